@@ -66,7 +66,7 @@ interface Active {
   last: Promise<'committed' | 'lost'> | null;
   readonly sessions: Sessions;
   readonly lossyWait: LossyWait;
-  /** Where the records end that took leaderships away from a leaving broker. */
+  /** Where the records end that took leaderships away from a leaving broker; of a predecessor's, at the latest. */
   readonly leftAt: Map<NodeId, Offset>;
   lastTickAt: Millis;
   /** No session ends before: after a stall of this process, frames lie unread in the sockets. */
@@ -208,6 +208,7 @@ export class Controller {
     const { clock, self, contactOf, sink } = this.#ports;
     const { sessionTimeout, lossyWait, leaderBalanceInterval } = this.#settings;
     const now = clock.now();
+    const leaving = [...this.#applied.brokers.values()].filter((broker) => broker.leaving);
     this.#active = {
       term,
       image: this.#applied,
@@ -215,7 +216,7 @@ export class Controller {
       last: null,
       sessions: new Sessions(self, contactOf, sessionTimeout, now),
       lossyWait: new LossyWait(lossyWait),
-      leftAt: new Map(),
+      leftAt: new Map(leaving.map(({ node }) => [node, this.#applied.end])),
       lastTickAt: now,
       graceUntil: now,
       nextBalanceAt: millis(now + leaderBalanceInterval),

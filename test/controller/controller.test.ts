@@ -326,6 +326,16 @@ describe('work on timers', () => {
     expect(rig.fenced()).toEqual([3]);
   });
 
+  it('keeps a broker that began to leave under its predecessor until the others know', async () => {
+    const rig = await active(1, 2, 3);
+    await rig.beat(3, true);
+    rig.log.lead(2);
+    await rig.clock.settle();
+    expect(await rig.beat(3, true)).toMatchObject({ answer: { value: { mayStop: false } } });
+    await rig.beat(2);
+    expect(await rig.beat(3, true)).toMatchObject({ answer: { value: { mayStop: true } } });
+  });
+
   it('lets a leaving broker go when the others know of a leader that was in sync only later', async () => {
     const rig = await active(1, 2, 3);
     const topic = newTopic('t', { partitions: null, replicationFactor: null, assignments: [[nodeId(3), nodeId(2)]] });
