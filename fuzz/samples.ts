@@ -116,6 +116,7 @@ function checkpoint(): Buffer {
     ],
     moving: [0],
     cleaned: offset(10),
+    compactedEnd: offset(15),
     states: [['producers', [100, 2000]]],
     lossy: false,
     gaps: true,

@@ -40,7 +40,8 @@ export interface Assignment {
 export type Input =
   /** Time passed; `now` says how much. At least every `heartbeat` / 2. */
   | { readonly kind: 'tick' }
-  | { readonly kind: 'receive'; readonly from: NodeId; readonly message: Message }
+  /** `compactedEnd`: records of the own log below it may have made compaction drop older ones; absent: none has. */
+  | { readonly kind: 'receive'; readonly from: NodeId; readonly message: Message; readonly compactedEnd?: Offset }
   /** Refused with a `refused` effect unless leader. */
   | { readonly kind: 'propose'; readonly batches: readonly Proposal[] }
   /** The persist effect `sequence` and all before it are durable by the group's flush policy. */

@@ -13,6 +13,8 @@
  * - The high watermark follows after the cut, and never beyond what is verified (KAFKA-14704, DLedger #278).
  * - Nothing below the own high watermark is ever cut, unless the appointment is unclean: that would be a lost record. A leader
  *   of which metadata has not told yet waits until it has.
+ * - A log that compaction may have thinned in favour of records which an unclean leader lacks is copied anew: cut at these only, it would
+ *   lack keys that the leader has.
  */
 import { assert } from './assert.ts';
 import type { BatchPosition } from './batch-position.ts';
@@ -87,6 +89,12 @@ function cutTo(state: CoreState, end: Offset): boolean {
   return true;
 }
 
+/** Gives up the whole log, and tells the leader where to begin. */
+function copyAnew(state: CoreState, from: NodeId, append: Append): void {
+  cutTo(state, state.log.start);
+  sendInTerm(state, from, replyOf(state, append, { kind: 'diverged', hint: lastPosition(state.log) }));
+}
+
 function assertRising(append: Append): void {
   let end = append.prevOffset;
   for (const batch of append.batches) {
@@ -98,6 +106,11 @@ function assertRising(append: Append): void {
     assert(batch.term <= append.term, () => `batch of term ${batch.term} in an append of term ${append.term}`);
     end = batch.end;
   }
+}
+
+/** Whether a batch holds the record before the own log start, and is of another term: voters have forgotten what they committed. */
+function contradictsStart({ log }: CoreState, { batches }: Append): boolean {
+  return batches.some(({ base, end, term }) => base < log.start && log.start <= end && term !== log.startTerm);
 }
 
 interface Walk {
@@ -119,22 +132,37 @@ function walk(state: CoreState, append: Append): Walk {
   return { verified, missing: [] };
 }
 
-/** Takes what the append brings. The end up to which the log now equals the leader's; null after a violation. */
-function takeBatches(state: CoreState, append: Append): Offset | null {
+/** Whether the append proves that the log holds, above what is verified, records which the leader's never had. */
+function hasForeignTail({ log }: CoreState, append: Append, { verified, missing }: Walk): boolean {
+  if (verified >= log.end) return false;
+  const [first] = missing;
+  if (first === undefined)
+    return verified >= append.termStart && verified >= log.start && termAt(log, verified) < append.term;
+  const end = Math.min(log.end, first.end) as Offset;
+  // Of a gap that compaction left in the leader's log only the starts of terms tell.
+  const inGap = append.terms.findLast(({ start }) => start < end)?.term ?? append.prevTerm;
+  return end > log.start && termBefore(log, end) !== (end > first.base ? first.term : inGap);
+}
+
+/**
+ * Takes what the append brings. The end up to which the log now equals the leader's; null when nothing is to be answered.
+ *
+ * @param foreign see {@link hasForeignTail}
+ */
+function takeBatches(state: CoreState, append: Append, { verified, missing }: Walk, foreign: boolean): Offset | null {
   const { log } = state;
-  const { verified, missing } = walk(state, append);
   const [first] = missing;
   if (first !== undefined) {
-    // In a gap that compaction left in the leader's log, what is committed here stays: it is the same, not yet compacted.
-    const kept = Math.max(verified, log.start, Math.min(state.highWatermark, first.base)) as Offset;
+    // In a gap that compaction left in the leader's log, what is committed here stays: it is the same, not yet compacted. Not so
+    // after an unclean election.
+    const same = foreign && (isUnannounced(state) || isOutlived(state)) ? verified : state.highWatermark;
+    const kept = Math.max(verified, log.start, Math.min(same, first.base)) as Offset;
     if (!cutTo(state, kept)) return null;
     // A term that was opened here and never written in (this node led it) stands in the way of an older batch: it goes.
     if (newestTerm(log) > first.term) writeTruncation(state, log.end);
     writeBatches(state, missing, append.terms);
     return log.end;
   }
-  const foreign =
-    verified >= append.termStart && verified >= log.start && verified < log.end && termAt(log, verified) < append.term;
   if (foreign && !cutTo(state, verified)) return null;
   return verified;
 }
@@ -187,8 +215,16 @@ function followLogStart(state: CoreState, leaders: Offset): boolean {
 /**
  * An append of the leader of the term: match, cut, take, follow its high watermark and log start, answer when
  * durable.
+ *
+ * @param compactedEnd records of the own log below it may have made compaction drop older ones
  */
-export function onAppend(state: CoreState, role: FollowerRole, from: NodeId, append: Append): void {
+export function onAppend(
+  state: CoreState,
+  role: FollowerRole,
+  from: NodeId,
+  append: Append,
+  compactedEnd: Offset,
+): void {
   assertRising(append);
   const installing = state.storing === 'last chunk';
   // Refused, the same batches would come again at once, and again: only heartbeats are answered.
@@ -202,7 +238,18 @@ export function onAppend(state: CoreState, role: FollowerRole, from: NodeId, app
     const hint = floor ?? { end: 0 as Offset, term: 0 as Term };
     return sendInTerm(state, from, replyOf(state, append, { kind: 'diverged', hint }));
   }
-  const verified = takeBatches(state, append);
+  if (isBelow && contradictsStart(state, append))
+    return violate(
+      state,
+      `the leader of term ${state.term} has another record before ${state.log.start} than was committed here`,
+    );
+  const walked = walk(state, append);
+  const foreign = hasForeignTail(state, append, walked);
+  if (foreign && state.log.start < walked.verified && walked.verified < compactedEnd) {
+    if (isUnannounced(state)) return;
+    if (isOutlived(state)) return copyAnew(state, from, append);
+  }
+  const verified = takeBatches(state, append, walked, foreign);
   if (verified === null) return;
   followHighWatermark(state, append.highWatermark, verified);
   const moved = followLogStart(state, append.logStart);

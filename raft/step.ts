@@ -26,7 +26,7 @@ import {
   onVoteReply,
   startPreVote,
 } from './election.ts';
-import type { DirectoryId, Incarnation, Millis, NodeId } from './ids.ts';
+import type { DirectoryId, Incarnation, Millis, NodeId, Offset } from './ids.ts';
 import type { Input } from './input.ts';
 import { lastPosition, recoverLogView } from './log-view.ts';
 import { onChangeVoters } from './membership.ts';
@@ -152,7 +152,7 @@ function dispatch(state: CoreState, input: Input): void {
     case 'tick':
       return onTick(state);
     case 'receive':
-      return onMessage(state, input.from, input.message);
+      return onMessage(state, input.from, input.message, input.compactedEnd ?? state.log.start);
     case 'propose':
       return onPropose(state, input.batches);
     case 'persisted':
@@ -196,7 +196,7 @@ function onTick(state: CoreState): void {
   else if (role.electionAt !== null && state.now >= role.electionAt) startPreVote(state);
 }
 
-function onMessage(state: CoreState, from: NodeId, message: Message): void {
+function onMessage(state: CoreState, from: NodeId, message: Message, compactedEnd: Offset): void {
   switch (message.kind) {
     case 'pre-vote':
       return onPreVote(state, from, message);
@@ -211,7 +211,7 @@ function onMessage(state: CoreState, from: NodeId, message: Message): void {
     case 'append':
     case 'reset':
     case 'snapshot':
-      return onFromLeader(state, from, message);
+      return onFromLeader(state, from, message, compactedEnd);
     case 'append-reply':
     case 'snapshot-reply':
       return onReply(state, from, message);
@@ -219,7 +219,12 @@ function onMessage(state: CoreState, from: NodeId, message: Message): void {
 }
 
 /** What only the leader of a term sends: the floor, then the one sender of the term, then the follower's work. */
-function onFromLeader(state: CoreState, from: NodeId, message: Append | Reset | SnapshotChunk): void {
+function onFromLeader(
+  state: CoreState,
+  from: NodeId,
+  message: Append | Reset | SnapshotChunk,
+  compactedEnd: Offset,
+): void {
   if (message.term < state.term) return fence(state, from, message);
   if (message.term > state.term) adoptTerm(state, message.term);
   // A disk has forgotten a vote that it had called durable: this group is over here, the others of the node are not.
@@ -230,7 +235,7 @@ function onFromLeader(state: CoreState, from: NodeId, message: Append | Reset | 
   noteLeader(state, role);
   switch (message.kind) {
     case 'append':
-      return onAppend(state, role, from, message);
+      return onAppend(state, role, from, message, compactedEnd);
     case 'reset':
       return onReset(state, role, from, message);
     case 'snapshot':

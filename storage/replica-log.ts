@@ -181,6 +181,8 @@ export interface ReplicaLog {
   readonly group: GroupId;
   readonly logStart: Offset;
   readonly logEnd: Offset;
+  /** Records below this may have made compaction drop older ones of their keys; 0 when it has dropped none. */
+  readonly compactedEnd: Offset;
   /** Bytes of all segments. */
   readonly sizeBytes: ByteCount;
   readonly settings: LogSettings;

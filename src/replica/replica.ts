@@ -159,7 +159,7 @@ export class Replica {
     if (this.log.failure !== null && bringsData(message)) return;
     if (message.kind === 'append' && message.batches.length > 0) return this.#receiveBatches(from, message, attachment);
     if (message.kind === 'snapshot') this.#chunk = attachment;
-    this.#step({ kind: 'receive', from, message });
+    this.#step({ kind: 'receive', from, message, compactedEnd: this.log.compactedEnd });
     this.#chunk = null;
     this.#settle();
   }
@@ -239,7 +239,7 @@ export class Replica {
       return;
     }
     this.#received = received;
-    this.#step({ kind: 'receive', from, message: received.message });
+    this.#step({ kind: 'receive', from, message: received.message, compactedEnd: this.log.compactedEnd });
     this.#received = null;
     this.#settle();
   }

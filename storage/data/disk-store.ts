@@ -366,6 +366,7 @@ export class DiskStore implements Store {
       segments: [],
       moving: [],
       cleaned: offset(0),
+      compactedEnd: offset(0),
       states: [],
       lossy: false,
       gaps: settings.compact,

@@ -206,7 +206,7 @@ async function cleanGroup(pass: Pass, group: Group): Promise<number | null> {
     // Else the file that was written is a rest.
     const isThere = group.every((segment) => set.segments.includes(segment) && set.segments.at(-1) !== segment);
     if (!isThere || log.isCut() || group.at(-1)?.end !== cleaned.end) return removeRest(set, cleaned);
-    await log.whileMoving(() => swap(log, group, cleaned));
+    await log.whileMoving(() => swap(pass, group, cleaned));
     freed = group.reduce((sum, segment) => sum + segment.bytes, -cleaned.bytes);
   });
   return freed;
@@ -231,12 +231,13 @@ function removeRest(set: SegmentSet, cleaned: Segment): Promise<void> {
  * 3. it does; 4. the record says that nothing is to be moved any more. Only then may another file of that name be written. What
  * a crash leaves of the group's other files is in no record, and goes at the next start.
  */
-async function swap(log: Compactable, group: Group, cleaned: Segment): Promise<void> {
+async function swap({ log, end }: Pass, group: Group, cleaned: Segment): Promise<void> {
   const { set } = log;
   const { disk, files } = set.ports;
   const move = { before: group.map((segment) => segment.summary()), after: cleaned.summary() };
   const record = log.record();
-  await log.store({ ...record, segments: moved(record.segments, move), moving: [cleaned.base] }, move);
+  const compactedEnd = offset(Math.max(record.compactedEnd, end));
+  await log.store({ ...record, segments: moved(record.segments, move), moving: [cleaned.base], compactedEnd }, move);
   for (const segment of group) {
     segment.removed = true;
     files.forget(segment.path);

@@ -9,9 +9,7 @@
 import { assert, byteCount, offset } from '../../raft/index.ts';
 import type { ByteCount, GroupId, Offset, RecoveredLog, TermStart } from '../../raft/index.ts';
 import type {
-  AbortedRange,
   BatchRun,
-  CompactionLimits,
   CompactionNeed,
   LogChange,
   LogFailure,
@@ -22,7 +20,7 @@ import type {
   TimestampedOffset,
 } from '../replica-log.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
-import { encodeGroupRecord, groupKey } from './group-record.ts';
+import { compactedAtMost, encodeGroupRecord, groupKey } from './group-record.ts';
 import type { GroupRecord } from './group-record.ts';
 import { FileMoves } from './file-moves.ts';
 import type { FileMove } from './file-moves.ts';
@@ -81,7 +79,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     const { group, log } = record;
     this.group = group;
     this.set = set;
-    this.#record = { ...record, cleaned: offset(Math.min(record.cleaned, kept)) };
+    this.#record = compactedAtMost(record, kept);
     this.#facts = withoutLost(facts);
     this.#settings = { ...settings, flush: record.flush };
     this.#wanted = this.#settings;
@@ -161,7 +159,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     if (change.reset !== null) {
       this.#step(steps, { kind: 'reset', to: change.reset });
       this.#environment.tails.shrank(this.#tail.reset(change.reset.end));
-      this.#record = { ...this.#record, cleaned: offset(0) };
+      this.#record = compactedAtMost(this.#record, offset(0));
       this.#states.truncate(offset(0));
       this.#cleaner.noteCut();
       this.#cuts += 1;
@@ -204,13 +202,12 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.#cleaner.rollIfOld(wallNow);
   }
 
-  compact(
-    wallNow: number,
-    stableEnd: Offset,
-    aborted: readonly AbortedRange[],
-    limits?: CompactionLimits,
-  ): Promise<number> {
-    return this.#cleaner.compact(wallNow, stableEnd, aborted, limits);
+  compact(...pass: Parameters<ReplicaLog['compact']>): Promise<number> {
+    return this.#cleaner.compact(...pass);
+  }
+
+  get compactedEnd(): Offset {
+    return this.#record.compactedEnd;
   }
 
   noteHighWatermark(highWatermark: Offset): void {
@@ -308,8 +305,8 @@ export class DiskLog implements ReplicaLog, HostedLog {
   /** The capture goes to the store now; answers the record to put there. Since it was made, files may have been moved, or cut. */
   issued(capture: LogCapture): GroupRecord {
     const segments = this.#moves.patched(capture.record.segments);
-    const { moving, cleaned } = this.#record;
-    this.#record = { ...capture.record, segments, moving, cleaned };
+    const { moving, cleaned, compactedEnd } = this.#record;
+    this.#record = { ...capture.record, segments, moving, cleaned, compactedEnd };
     return this.#record;
   }
 
@@ -347,7 +344,7 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.#environment.tails.shrank(this.#tail.truncate(to));
     this.#states.truncate(to);
     this.#highWatermark = offset(Math.min(this.#highWatermark, to));
-    if (this.#record.cleaned > to) this.#record = { ...this.#record, cleaned: to };
+    this.#record = compactedAtMost(this.#record, to);
     this.#cleaner.noteCut();
     this.#cuts += 1;
   }

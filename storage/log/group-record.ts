@@ -25,6 +25,8 @@ export interface GroupRecord {
   readonly moving: readonly number[];
   /** Below it no key stands twice: the next compaction begins there. */
   readonly cleaned: Offset;
+  /** How far passes had looked that replaced a segment, those that never ended included; see `ReplicaLog.compactedEnd`. */
+  readonly compactedEnd: Offset;
   /** Saved states: name and ends, ascending. */
   readonly states: readonly (readonly [name: string, ends: readonly number[]])[];
   readonly lossy: boolean;
@@ -46,6 +48,12 @@ export interface GroupRecord {
 
 export const GROUP_PREFIX = 'group/';
 export const GROUP_PREFIX_END = 'group0';
+
+/** The record of a log that is cut at `end`: no pass has seen what is written there from now on. */
+export function compactedAtMost(record: GroupRecord, end: Offset): GroupRecord {
+  const atMost = (seen: Offset): Offset => offset(Math.min(seen, end));
+  return { ...record, cleaned: atMost(record.cleaned), compactedEnd: atMost(record.compactedEnd) };
+}
 
 export function groupKey(group: GroupId): string {
   return `${GROUP_PREFIX}${group}`;
@@ -80,6 +88,7 @@ interface GroupJson {
   readonly moving: readonly number[];
   /** Absent: 0. */
   readonly cleaned?: number;
+  readonly compactedEnd?: number;
   readonly states: GroupRecord['states'];
   readonly lossy: boolean;
   readonly gaps: boolean;
@@ -118,6 +127,7 @@ export function encodeGroupRecord(record: GroupRecord): Buffer {
     ]),
     moving: record.moving,
     cleaned: record.cleaned,
+    compactedEnd: record.compactedEnd,
     states: record.states,
     lossy: record.lossy,
     gaps: record.gaps,
@@ -157,6 +167,7 @@ export function decodeGroupRecord(bytes: Uint8Array): GroupRecord | string {
     })),
     moving: json.moving,
     cleaned: offset(json.cleaned ?? 0),
+    compactedEnd: offset(json.compactedEnd ?? json.cleaned ?? 0),
     states: json.states,
     lossy: json.lossy,
     gaps: json.gaps,
@@ -212,6 +223,7 @@ const FORM: { readonly [Name in Exclude<keyof GroupJson, 'version'>]: Check } = 
   ),
   moving: isWholeList,
   cleaned: (value) => value === undefined || isWhole(value),
+  compactedEnd: (value) => value === undefined || isWhole(value),
   states: listOf(isTuple(isName, isWholeList)),
   lossy: isFlag,
   gaps: isFlag,

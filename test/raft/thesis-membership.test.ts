@@ -93,6 +93,16 @@ describe('5 snapshots', () => {
     expect(effects).toMatchObject([{ kind: 'send-snapshot', peer: 3, position: 0, bytesMax: 4, meta: null }]);
   });
 
+  it.each([
+    [1, []],
+    [2, ['the leader of term 2 has another record before 2 than was committed here']],
+  ])('the last record of a snapshot, of term 1, is compared with a batch of term %i for its place', (last, reasons) => {
+    const bench = new Bench({ log: [1, 1], term: 1, highWatermark: 2 });
+    bench.step({ kind: 'advance-log-start', to: offset(2) });
+    const effects = bench.receive(2, append(2, 1, 1, batches(1, last, 2)));
+    expect(effects.flatMap((effect) => (effect.kind === 'violation' ? [effect.reason] : []))).toEqual(reasons);
+  });
+
   it('nothing is taken from a later leader while a snapshot is taking the place of the log', () => {
     const bench = new Bench();
     const meta = { last: { end: offset(9), term: term(1) }, voters: voters(1, 2, 3), bytes: byteCount(4), crc: 0 };

@@ -96,6 +96,7 @@ export class MemoryReplicaLog implements ReplicaLog {
   readonly group: GroupId;
   readonly recovered: RecoveredLog;
   readonly lossy = false;
+  readonly compactedEnd = offset(0);
   readonly #clock: Clock;
   settings: LogSettings = PLAIN_LOG;
   failure: LogFailure | null = null;

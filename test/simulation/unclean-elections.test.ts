@@ -89,3 +89,74 @@ describe.each([0, 40])('after an unclean election, of a log that began at %i els
     cluster.close();
   });
 });
+
+/** Writes `key=value` for each, one batch after the other. */
+async function put(cluster: TestCluster, ...entries: readonly string[]): Promise<void> {
+  const producer = cluster.producer({ acks: 'all' });
+  for (const entry of entries)
+    await cluster.until(
+      producer.send({ topic: TOPIC, key: Buffer.from(entry.slice(0, 1)), value: Buffer.from(entry) }),
+    );
+}
+
+/** What a reader is given from the beginning to the end of a log that has gaps. */
+async function entriesOf(cluster: TestCluster): Promise<readonly string[]> {
+  const consumer = cluster.consumer({ assignments: [{ topic: TOPIC, partition: 0, from: { offset: 0 } }] });
+  const found: string[] = [];
+  do {
+    for (const { records } of (await cluster.until(consumer.poll())) ?? [])
+      for (const { value } of records) found.push(String(value));
+  } while (!consumer.caughtUp);
+  return found;
+}
+
+describe('after an unclean election in a compacted topic', () => {
+  /** Segments are closed, and cleaners come by. */
+  const CLEANED_MS = 40_000;
+
+  /** Both have a=1 and b=1; node 1 has `lost`, too, for so long, and is down; node 2 leads. */
+  async function parted(lost: readonly string[], milliseconds: number): Promise<TestCluster> {
+    const cluster = await startCluster({ nodes: 5, clock: 'virtual', seed: lost.join() });
+    const { admin } = cluster;
+    const configs = {
+      'min.insync.replicas': '1',
+      'cleanup.policy': 'compact',
+      'segment.ms': '10000',
+      'min.cleanable.dirty.ratio': '0',
+    };
+    await cluster.until(
+      admin.createTopic({ name: TOPIC, partitions: null, replicationFactor: null, assignments: [[1, 2]], configs }),
+    );
+    await cluster.pass(500);
+    await put(cluster, 'a=1', 'b=1');
+    cluster.kill(2);
+    await put(cluster, ...lost);
+    await cluster.pass(milliseconds);
+    await cluster.stop(1);
+    await cluster.start(2);
+    await cluster.until(admin.electLeader(TOPIC, 0, 'unclean'));
+    await cluster.pass(500);
+    return cluster;
+  }
+
+  async function expectOfBoth(cluster: TestCluster, entries: readonly string[]): Promise<void> {
+    expect(await entriesOf(cluster)).toEqual(entries);
+    await cluster.start(1);
+    await cluster.until(() => cluster.leader(TOPIC, 0) === 1, 60_000);
+    expect(await entriesOf(cluster)).toEqual(entries);
+    cluster.close();
+  }
+
+  it.each([[[]], [['c=3']]])('who had dropped a record for one that is lost gets it back (then: %j)', async (later) => {
+    const cluster = await parted(['a=2', 'x=2'], CLEANED_MS);
+    await put(cluster, ...later);
+    await expectOfBoth(cluster, ['a=1', 'b=1', ...later]);
+  });
+
+  it('what is lost does not stay where compaction has left a gap in the log of the new leader', async () => {
+    const cluster = await parted(['x=2', 'y=2'], 0);
+    await put(cluster, 'c=3', 'c=4', 'c=5');
+    await cluster.pass(CLEANED_MS);
+    await expectOfBoth(cluster, ['a=1', 'b=1', 'c=5']);
+  });
+});

@@ -28,6 +28,7 @@ function checkpointed(flush: GroupRecord['flush']): GroupRecord {
     segments: [{ base: offset(0), end: offset(100), bytes: 1000, lastBatch: 900, lastCrc: null, largest: null }],
     moving: [],
     cleaned: offset(0),
+    compactedEnd: offset(0),
     states: [],
     lossy: false,
     gaps: false,

@@ -35,6 +35,7 @@ const RECORD: GroupRecord = {
   ],
   moving: [0],
   cleaned: offset(10),
+  compactedEnd: offset(15),
   states: [['producers', [10, 20]]],
   lossy: false,
   gaps: true,
@@ -51,6 +52,7 @@ describe('a checkpoint of a group', () => {
   test('comes back as it was written', () => {
     expect(decodeGroupRecord(encodeGroupRecord(RECORD))).toEqual(RECORD);
     expect(decode({ cleaned: undefined, whole: undefined })).toEqual({ ...RECORD, cleaned: 0, whole: false });
+    expect(decode({ compactedEnd: undefined })).toEqual({ ...RECORD, compactedEnd: RECORD.cleaned });
   });
 
   test('of an older version does not know how its segments end', () => {
