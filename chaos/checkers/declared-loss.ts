@@ -12,6 +12,7 @@ import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/history.ts';
 import type { DeclaredLosses, History } from '../workload/history.ts';
 import { lostRecords, readPartition } from './kept-records.ts';
+import { judgeLosses } from './handovers.ts';
 
 /** Partitions, by what became of them. */
 export interface LoudOutcome {
@@ -89,7 +90,9 @@ export class DeclaredLoss implements DeclaredLosses {
     for (const { id, failed } of running.node.hosting.all())
       if (failed !== null) this.#note(id.topic, id.index, number);
     const image = running.node.image();
-    if (this.#images.get(number) === image) return;
+    const before = this.#images.get(number);
+    if (before === image) return;
+    if (before !== undefined) judgeLosses({ before, after: image });
     this.#images.set(number, image);
     for (const topic of image.topicsById.values()) {
       const first = this.#ids.get(topic.name) ?? topic.id;

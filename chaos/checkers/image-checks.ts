@@ -5,6 +5,7 @@
  *   P1  every running member of ISR and ELR holds what is committed
  *   P8  ISR and ELR of images                       P3  the ISR that a leader counts with covers the one that metadata knows
  *   P11 who is heard keeps its number, see `living-names.ts`
+ *   L9 P12 P13  who may go, serve, and lead with a loss, see `handovers.ts`
  *   P7  who came back with less than it had before is in no ISR before it has caught up
  */
 import { METADATA_GROUP } from '../../raft/index.ts';
@@ -19,6 +20,7 @@ import { compareTerms } from './committed-logs.ts';
 import type { CommittedLogs } from './committed-logs.ts';
 import { judgeMaximalIsr } from './copies.ts';
 import type { DurableCopies } from './durable-copies.ts';
+import { Handovers } from './handovers.ts';
 import { LivingNames } from './living-names.ts';
 import type { Restarts } from './restarts.ts';
 import { SameImages } from './same-images.ts';
@@ -37,11 +39,13 @@ export class ImageChecks {
   readonly #options: ImageChecksOptions;
   readonly #same = new SameImages();
   readonly #names: LivingNames;
+  readonly handovers: Handovers;
   newest: MetadataImage | null = null;
 
   constructor(options: ImageChecksOptions) {
     this.#options = options;
     this.#names = new LivingNames(options.cluster);
+    this.handovers = new Handovers(options.cluster);
   }
 
   /** A node has applied it. */
@@ -52,6 +56,7 @@ export class ImageChecks {
     this.#same.check(number, image);
     if (this.newest !== null && image.end <= this.newest.end) return;
     this.#names.check(this.newest, image);
+    if (this.newest !== null) this.handovers.check({ before: this.newest, after: image });
     this.newest = image;
     for (const topic of image.topicsById.values()) {
       for (const record of topic.partitions) {

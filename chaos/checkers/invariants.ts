@@ -171,6 +171,7 @@ export class Invariants {
       this.#watched[number] = watched;
       this.#disks.follow(number, node.hosting);
       this.#stops.follow(node);
+      this.#images.handovers.follow(node);
     }
     const metadata = node.metadata;
     const now = watched.clock.now();
@@ -240,7 +241,7 @@ export class Invariants {
     if (!failed) {
       this.#restarts.begin(name, replica, this.#lives.has(life));
       this.#cuts.begin(name, replica);
-      if (id !== null) this.#listenToLog(id, replica);
+      if (id !== null) this.#listenToLog(id, replica, seen);
       this.durable.judgeEnd(node, name, replica);
       this.#disks.judgeBegin(node, name, replica);
     } else this.#disks.judgeFailed(node, name, replica);
@@ -248,10 +249,13 @@ export class Invariants {
     return seen;
   }
 
-  #listenToLog(id: PartitionId, replica: Replica): void {
+  #listenToLog(id: PartitionId, replica: Replica, seen: Seen): void {
     const { log, group } = replica;
     const persist = log.persist.bind(log);
     log.persist = (change, done) => {
+      // The same step may write it again, so that nothing is seen of it afterwards; a crash in between would show it.
+      if (change.truncateTo !== null && change.truncateTo < seen.highWatermark && !this.#committed.isUnclean(replica))
+        violated('R8', `a replica of ${seen.name} is cut at ${change.truncateTo}, committed is ${seen.highWatermark}`);
       if (change.logStart !== null && replica.leads)
         this.onLogStart?.(id, change.logStart, bytesFrom(log, change.logStart));
       let end = change.reset?.end ?? Math.min(log.logEnd, change.truncateTo ?? log.logEnd);

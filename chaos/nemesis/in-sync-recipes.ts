@@ -11,11 +11,12 @@
  * | forgotten-leader    | a leader that only clients reach has a successor for long, and does not know            | KIP-320       |
  * | distant-joiner      | what who is to join says of its log is old when it is heard                            | KIP-107       |
  * | term-alone          | a candidate dies with a term that nobody else has heard of                               | Raft 5.1      |
+ * | last-in-sync-stops  | the set is its leader, which is told to stop while followers are up and yet to join      | found here    |
  *
  * Most need a controller that has no replica of the partition: clusters of five show them more often.
  */
 import type { Partition as PartitionRecord } from '../../src/metadata/index.ts';
-import { block, duration, nameOf, pick, slowLink } from './harm.ts';
+import { block, duration, nameOf, partitionOfSomething, pick, slowLink } from './harm.ts';
 import type { FaultContext } from './harm.ts';
 import { isProposed, once, part, slow, trio } from './recipe-steps.ts';
 
@@ -26,7 +27,8 @@ export type InSyncRecipeName =
   | 'stale-connection'
   | 'forgotten-leader'
   | 'distant-joiner'
-  | 'term-alone';
+  | 'term-alone'
+  | 'last-in-sync-stops';
 
 interface Scene {
   readonly partition: PartitionRecord;
@@ -212,6 +214,21 @@ function termAlone(context: FaultContext): void {
   );
 }
 
+function lastInSyncStops(context: FaultContext): void {
+  const { cluster, random, act, restart } = context;
+  const partition = partitionOfSomething(context);
+  const leader = partition?.leader ?? null;
+  if (partition === null || leader === null) return;
+  const followers = partition.replicas.filter((node) => node !== leader);
+  const milliseconds = duration(random, 500, 3000);
+  for (const node of followers) {
+    apart(context, leader, node, milliseconds);
+    if (act({ kind: 'kill', node })) restart(node, duration(random, 20, 200));
+  }
+  const areBack = (): boolean => followers.every((node) => cluster.isReady(node));
+  once(context, areBack, milliseconds, () => act({ kind: 'stop', node: leader }));
+}
+
 export const IN_SYNC_RECIPES: Readonly<Record<InSyncRecipeName, (context: FaultContext) => void>> = {
   'open-proposal': openProposal,
   'late-proposal': lateProposal,
@@ -220,4 +237,5 @@ export const IN_SYNC_RECIPES: Readonly<Record<InSyncRecipeName, (context: FaultC
   'forgotten-leader': forgottenLeader,
   'distant-joiner': distantJoiner,
   'term-alone': termAlone,
+  'last-in-sync-stops': lastInSyncStops,
 };

@@ -17,11 +17,13 @@ import { violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { worksInGraph } from './constant-graph.ts';
 import { pick } from './harm.ts';
+import { electsAfterMissedTerms } from './missed-terms.ts';
 
 /**
  * How one node is away; `nobody`: none is; `not-started`: some stay dead from the storm on (`comeback.ts`). Two that do not hear each
  * other: `one-link`, the controller and a voter; `two-brokers`, others, so that metadata has no reason to take a replica out of its set
  * but the word of the leader that it lags behind. `graph`: several voters do not hear each other (`constant-graph.ts`).
+ * `missed-terms`: one of three voters is dead, and of the others one has the newer log, one the newer term (`missed-terms.ts`).
  */
 export const LEFT_OUT = [
   'nobody',
@@ -32,6 +34,7 @@ export const LEFT_OUT = [
   'one-link',
   'two-brokers',
   'graph',
+  'missed-terms',
 ] as const;
 export type LeftOut = (typeof LEFT_OUT)[number];
 
@@ -57,7 +60,8 @@ export function drawLeftOut(random: Random, voters: number): LeftOut {
   const kind = random.below(4);
   if (voters < 3 || kind > 1) return 'nobody';
   if (kind === 1) return 'not-started';
-  return (['paused', 'cut-off', 'one-link', 'stalled', 'two-brokers', 'graph'] as const)[random.below(6)] ?? 'paused';
+  const ways = ['paused', 'cut-off', 'one-link', 'stalled', 'two-brokers', 'graph', 'missed-terms'] as const;
+  return pick(random, ways) ?? 'paused';
 }
 
 /** The faults are over, nothing is left of them, and nobody works on the cluster. */
@@ -71,6 +75,7 @@ export async function leaveOut(
   await recovered(cluster, { patience: timeouts });
   if (!canSpareOne(cluster, voters)) return;
   if (how === 'graph') return worksInGraph(stage, voters, timeouts, random);
+  if (how === 'missed-terms') return voters === 3 ? electsAfterMissedTerms(cluster, timeouts) : undefined;
   const controller = cluster.controller();
   if (how === 'two-brokers') return shrinks(stage, controller, timeouts, random);
   const node =
@@ -116,6 +121,7 @@ function away(cluster: SimCluster, node: number, how: LeftOut): () => void {
     case 'one-link':
     case 'two-brokers':
     case 'graph':
+    case 'missed-terms':
       return () => undefined;
     case 'paused':
       machine.pause();

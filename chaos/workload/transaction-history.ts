@@ -21,6 +21,8 @@ export interface KnownTransaction {
   readonly records: SentRecord[];
   /** The offset that it commits, was acknowledged as part of it; null: none. */
   offset: number | null;
+  /** What the group's offset was said to be for sure after that; right only if the transaction had been aborted by then. */
+  stableMeanwhile: number | null;
   state: 'open' | 'committing' | 'committed' | 'aborted' | 'unknown';
   /** Some of it was shown as committed. */
   shown: boolean;
@@ -60,7 +62,16 @@ export class TransactionLine {
     const number = this.#next;
     this.#next += 1;
     const name = `${this.transactionalId}.${number} of ${who}`;
-    const made: KnownTransaction = { name, line: this, number, records: [], offset: null, state: 'open', shown: false };
+    const made: KnownTransaction = {
+      name,
+      line: this,
+      number,
+      records: [],
+      offset: null,
+      stableMeanwhile: null,
+      state: 'open',
+      shown: false,
+    };
     this.transactions.push(made);
     return made;
   }

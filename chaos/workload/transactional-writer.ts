@@ -9,9 +9,10 @@
  */
 import type { Random } from '../../raft/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
-import { ClientError, TransactionalProducer } from '../../src/client/index.ts';
+import { ClientError, findCoordinator, TransactionalProducer } from '../../src/client/index.ts';
 import type { ClientOptions, KafkaClient } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/wire/index.ts';
+import { fetchOffsets } from './group-offsets.ts';
 import { violated } from './history.ts';
 import type { History } from './history.ts';
 import type { Pace } from './pace.ts';
@@ -189,6 +190,8 @@ export class TransactionalWriter {
     if (draw === 5) return this.#commitAndGo(transaction);
     await this.#producer.commit();
     judge();
+    if (transaction.stableMeanwhile !== null)
+      violated('E3', `offset ${transaction.stableMeanwhile} was called stable while ${transaction.name} was moving it`);
     transaction.state = 'committed';
     this.committed += 1;
     line.grant(this.#producer.identity);
@@ -263,6 +266,28 @@ export class TransactionalWriter {
     transaction.offset = offset;
     await this.#producer.sendOffsets({ group, offsets: [{ topic, partition: 0, offset }] });
     judge();
+    const { old, random } = this.#options;
+    if (!old && random.below(4) === 0) transaction.stableMeanwhile = await this.#stableOffset(group, offset);
+  }
+
+  /**
+   * What a coordinator calls the stable offset just after it has taken `offset` into the open transaction; null: nothing. It is
+   * given the offset once more, because one that was deposed and does not know it would have heard of no transaction.
+   */
+  async #stableOffset(group: string, offset: number): Promise<number | null> {
+    const { topic, line } = this.#options;
+    const { identity } = this.#producer;
+    if (identity === null) return null;
+    const node = await findCoordinator(this.#client, 'group', group);
+    const answer = await this.#client.on(node, API_TABLE.txnOffsetCommit.schema, {
+      transactionalId: line.transactionalId,
+      groupId: group,
+      producerId: identity.id,
+      producerEpoch: identity.epoch,
+      topics: [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: offset, committedMetadata: null }] }],
+    });
+    if (answer.topics[0]?.partitions[0]?.errorCode !== 0) return null;
+    return (await fetchOffsets(this.#client, node, group, topic))?.get(0) ?? null;
   }
 
   /** Nobody waits for these; the end of the transaction does, if it comes. */

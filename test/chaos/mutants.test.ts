@@ -20,9 +20,7 @@ const folder = 'chaos/mutants/list';
 const mutants = readdirSync(folder)
   .sort()
   .flatMap((name) => JSON.parse(readFileSync(`${folder}/${name}`, 'utf8')) as readonly Mutant[]);
-/** Planted, and not caught within the few seeds that were run so far: holes of the suite, or of their hints. */
-const uncaught = JSON.parse(readFileSync('chaos/mutants/uncaught.json', 'utf8')) as readonly Mutant[];
-const named = [...mutants, ...uncaught].map((mutant) => [`${mutant.id} ${mutant.name}`, mutant] as const);
+const named = mutants.map((mutant) => [`${mutant.id} ${mutant.name}`, mutant] as const);
 
 it.each(named)('%s applies', (_title, { edits, hint, expects, source }) => {
   const changed = new Map<string, string>();
@@ -39,7 +37,7 @@ it.each(named)('%s applies', (_title, { edits, hint, expects, source }) => {
 });
 
 it('every mutant has an id of its own', () => {
-  const all = [...mutants, ...uncaught].map(({ id }) => id);
+  const all = mutants.map(({ id }) => id);
   expect(new Set(all).size).toBe(all.length);
 });
 
