@@ -258,7 +258,16 @@ export class CoordinatorPartition {
       }
       case 'rename': {
         const value = renamed(this.image.group(group.id), effect.instanceId, effect.memberId);
-        if (value !== null) this.writer.append([groupRecord(this.options.codec, group.id, value)], () => undefined);
+        const waiting = this.#waiting.get(effect.request);
+        if (value === null || waiting === undefined) return;
+        const written = new Promise<number>((settled) => {
+          const refused = this.writer.append([groupRecord(this.options.codec, group.id, value)], settled);
+          if (refused !== 0) settled(groupWriteError(refused));
+        });
+        this.#waiting.set(
+          effect.request,
+          (given) => void written.then((error) => waiting(error === 0 ? given : error)),
+        );
         return;
       }
     }

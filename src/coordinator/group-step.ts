@@ -134,8 +134,16 @@ export type GroupEffect =
   | { readonly kind: 'answer'; readonly request: RequestNumber; readonly answer: GroupAnswer }
   /** Write the group as it is now, with these assignments; then give `persisted` back. */
   | { readonly kind: 'persist'; readonly assignments: ReadonlyMap<string, Uint8Array>; readonly reason: PersistReason }
-  /** Write the newest record of the group again, if it has this static member in it, with the id that it goes by now. */
-  | { readonly kind: 'rename'; readonly instanceId: string; readonly memberId: string };
+  /**
+   * Write the newest record of the group again, if it has this static member in it, with the id that it goes by now.
+   * The answer to `request` tells that id, and waits for the commit.
+   */
+  | {
+      readonly kind: 'rename';
+      readonly request: RequestNumber;
+      readonly instanceId: string;
+      readonly memberId: string;
+    };
 
 /** A refused Join: no generation, no protocol. */
 export function refusedJoin(error: number, memberId: string): JoinAnswer {

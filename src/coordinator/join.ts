@@ -169,7 +169,7 @@ function replaceStatic(step: Step, input: JoinInput, old: Member): void {
   if (group.state.kind !== 'stable' || chooseProtocol(group) !== group.protocol) {
     // A coordinator that takes over in the rebalance would fence the new id, and let the former self go on.
     if (member.instanceId !== null)
-      step.effects.push({ kind: 'rename', instanceId: member.instanceId, memberId: member.id });
+      step.effects.push({ kind: 'rename', request: input.request, instanceId: member.instanceId, memberId: member.id });
     park(step, member, 'joining', input.request);
     // Not while Completing: the leader may have been given the old id to assign to.
     if (group.state.kind === 'preparing') membersChanged(step);

@@ -127,7 +127,9 @@ describe('a coordinator that moves during a rebalance', () => {
     const bench = await ready();
     const former = await bench.stable('g', 5, 'one');
     const other = bench.ask('joinGroup', 3, JOIN);
-    const restarted = await bench.ask('joinGroup', 5, { ...JOIN, groupInstanceId: 'one' });
+    const restarting = bench.ask('joinGroup', 5, { ...JOIN, groupInstanceId: 'one' });
+    await bench.clock.settle();
+    const restarted = await restarting;
     expect([(await other).errorCode, restarted.errorCode, restarted.generationId]).toEqual([0, 0, 2]);
     await bench.lead();
     const beat = { groupId: 'g', groupInstanceId: 'one', generationId: 1 };
@@ -135,6 +137,17 @@ describe('a coordinator that moves during a rebalance', () => {
     const { memberId } = restarted;
     const again = await bench.ask('joinGroup', 5, { ...JOIN, groupInstanceId: 'one', memberId });
     expect(again).toMatchObject({ errorCode: 0, memberId });
+  });
+
+  test('a static member is not told an id that the next coordinator may not know', async () => {
+    const bench = await ready();
+    await bench.stable('g', 5, 'one');
+    bench.log.held = true;
+    const other = bench.ask('joinGroup', 3, JOIN);
+    const restarted = bench.ask('joinGroup', 5, { ...JOIN, groupInstanceId: 'one' });
+    expect((await other).errorCode).toBe(0);
+    await bench.lead();
+    expect(await restarted).toMatchObject({ errorCode: 16, memberId: '' });
   });
 
   test('a group that is larger than it may be by now rebalances as soon as it is loaded', async () => {
