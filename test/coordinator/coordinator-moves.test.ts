@@ -128,7 +128,7 @@ describe('a coordinator that moves during a rebalance', () => {
     const former = await bench.stable('g', 5, 'one');
     const other = bench.ask('joinGroup', 3, JOIN);
     const restarting = bench.ask('joinGroup', 5, { ...JOIN, groupInstanceId: 'one' });
-    await bench.clock.settle();
+    await bench.clock.advance(0);
     const restarted = await restarting;
     expect([(await other).errorCode, restarted.errorCode, restarted.generationId]).toEqual([0, 0, 2]);
     await bench.lead();
