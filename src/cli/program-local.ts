@@ -56,7 +56,7 @@ function upCommand(setExitCode: SetExitCode): Command {
     .option('--temp', 'data in a temporary directory, removed at the end')
     .option('--restart-nodes', 'start nodes that die again')
     .option('--detach', 'in the background; `flotilla down` ends it')
-    .option('--config <key=value>', 'a setting of all nodes; may be repeated', gather)
+    .option('--config <key=value>', 'a setting of all nodes, with {id} for the id of each; may be repeated', gather)
     .option('-X, --set <key=value>', 'as --config', gather)
     .addHelpText(
       'after',

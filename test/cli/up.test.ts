@@ -69,6 +69,11 @@ describe('the plan of up', () => {
     });
   });
 
+  it('{id} in a setting is the id of each node', () => {
+    const cluster = plan({ nodes: 2, settings: ['rack=zone-{id}'] });
+    expect(cluster.nodes.map((node) => nodeArguments(cluster, node)[1])).toEqual(['rack=zone-1', 'rack=zone-2']);
+  });
+
   it('another number of nodes than the directory’s is refused with 78', () => {
     expect(() => plan({ nodes: 3 }, plan({ nodes: 5 }))).toThrow(expect.objectContaining({ exitCode: 78 }));
   });

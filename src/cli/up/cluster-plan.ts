@@ -16,7 +16,7 @@ export interface PlanOptions {
   readonly basePort: number | undefined;
   readonly dataDir: string;
   readonly temporary: boolean;
-  /** `key=value`. */
+  /** `key=value`; `{id}` in a value stands for the id of each node. */
   readonly settings: readonly string[];
   /** Free ports, for base port 0: three for each node. */
   readonly freePorts: readonly number[];
@@ -115,7 +115,7 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
     `peer.port=${node.peerPort}`,
     `admin.port=${node.adminPort}`,
   ];
-  return [...cluster.settings, ...own];
+  return [...cluster.settings.map((setting) => setting.replaceAll('{id}', String(node.id))), ...own];
 }
 
 /** The command line of one node's process, behind the script. */
