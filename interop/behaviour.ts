@@ -42,6 +42,8 @@ export const BEHAVIOURS = {
   'produce-refusals':
     '270 broken, lying and odd batches, acks, sequences, transactions and versions that do not fit: the exact codes',
   'fetch-refusals': 'positions, leaders, topic ids and fetch sessions that are none: the exact codes',
+  'wrong-node': 'requests to a follower, and to a node that is not the coordinator: the exact codes',
+  'closest-replica': 'a consumer that names its rack is served by the replica there (KIP-392)',
   cluster: 'describe the cluster',
   'log-dirs': 'describe log directories',
   quorum: 'describe the metadata quorum',

@@ -21,8 +21,13 @@ export function running(name: System['name'], bootstrap: string): System {
   return { name, bootstrap, close: () => Promise.resolve() };
 }
 
-/** As Kafka's clients' own suites set it: a group does not wait for more members. And a group can be full. */
-const SETTINGS = { 'group.initial.rebalance.delay.ms': 0, 'group.consumer.max.size': 10 };
+/** As Kafka's clients' own suites set it: a group does not wait for more members. And a group can be full, and each node has its rack. */
+const SETTINGS = {
+  'group.initial.rebalance.delay.ms': 0,
+  'group.consumer.max.size': 10,
+  rack: 'zone-{id}',
+  'replica.selector.class': 'rack-aware',
+};
 
 function killNodes(cluster: RealCluster, everyMs: number): NodeDeaths {
   let restart: Promise<void> | null = null;

@@ -190,6 +190,8 @@ func behaviours() []Behaviour {
 		Can("producer-refusals", producerRefusals),
 		Can("produce-refusals", produceRefusals),
 		Can("fetch-refusals", fetchRefusals),
+		Can("wrong-node", wrongNode),
+		Can("closest-replica", closestReplica),
 		Can("cluster", cluster),
 		Can("log-dirs", logDirs),
 		Can("quorum", quorum),

@@ -43,8 +43,7 @@ func (self topicSender) toLeader(partition int32, request kmsg.Request) kmsg.Res
 // The client writes its own acks into what it knows as a request to write.
 type produceAsIs struct{ *kmsg.ProduceRequest }
 
-// The name of the answer; a leader that is not ready yet is asked again.
-func (self topicSender) produce(partition int32, records []byte, change func(*kmsg.ProduceRequest)) string {
+func (self topicSender) produceOnce(partition int32, records []byte, change func(*kmsg.ProduceRequest)) *kmsg.ProduceResponse {
 	request := kmsg.NewPtrProduceRequest()
 	request.Acks, request.TimeoutMillis = -1, 20_000
 	part := kmsg.NewProduceRequestTopicPartition()
@@ -55,9 +54,14 @@ func (self topicSender) produce(partition int32, records []byte, change func(*km
 	if change != nil {
 		change(request)
 	}
+	return self.toLeader(partition, produceAsIs{request}).(*kmsg.ProduceResponse)
+}
+
+// The name of the answer; a leader that is not ready yet is asked again.
+func (self topicSender) produce(partition int32, records []byte, change func(*kmsg.ProduceRequest)) string {
 	told := ""
 	Until("a leader", func() bool {
-		answer := self.toLeader(partition, produceAsIs{request}).(*kmsg.ProduceResponse)
+		answer := self.produceOnce(partition, records, change)
 		told = code(answer.Topics[0].Partitions[0].ErrorCode)
 		return told != "NOT_LEADER_FOR_PARTITION"
 	})
