@@ -100,6 +100,20 @@ describe('records whose segment could not be written', () => {
     await expectAll(rig, await rig.openLog(await rig.open()));
   });
 
+  it('are kept when a start has written them into a new file, and cannot sync that', async () => {
+    const { rig, store, mend } = await failing('new file');
+    await recycleJournal(rig, store);
+    rig.powerLoss('lose-all');
+    mend();
+    rig.machine.disk.inject({ operation: 'datasync', path: 'topic-a-0/00000000000000000010.log', times: 1 });
+    const again = await rig.open(SMALL_JOURNAL);
+    expect((await rig.openLog(again)).failure).toMatchObject({ kind: 'disk' });
+    await recycleJournal(rig, again);
+    // A power loss would bring back a file whose removal was not synced.
+    rig.kill();
+    await expectAll(rig, await rig.openLog(await rig.open()));
+  });
+
   it('are kept when the node dies at any moment, and the disk is well then', async () => {
     for (let steps = 1; steps < 1000; steps += 7) {
       const { rig, store, mend } = await failing(`crash ${steps}`);
