@@ -6,6 +6,7 @@
  * |-------------------|---------------------------------------------------------------------------------------------|---------------|
  * | power-in-sync     | the power fails at a sync, a cut or a rename, in part; often the process dies again soon     | etcd#5230     |
  * | power-in-recovery | a process dies at a sync; whoever comes next dies without power while it starts, or just after | fsync papers |
+ * | stop-after-tear   | the power tears a large round; the next life writes less, and dies after a checkpoint       | design 4      |
  * | new-disk-crash    | dies while it makes its first journal file; lives on with it, until the power fails          | etcd#6368     |
  * | cut-and-crash     | a leader's last records are cut after its restart: it dies at the cut, and while it starts   | design 4      |
  * | outgrown-cut      | a leader's last records are cut after its restart: it dies when its log is longer than before | design 4     |
@@ -16,10 +17,11 @@ import type { CrashMode, DiskOperation } from '../sim/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import { allWhole, block, duration, losePower, nameOf, pick, running, slowLink } from './harm.ts';
 import type { FaultContext } from './harm.ts';
-import { once, trio } from './recipe-steps.ts';
+import { once, slow, trio } from './recipe-steps.ts';
 
 export type CrashRecipeName =
   | 'power-in-sync'
+  | 'stop-after-tear'
   | 'power-in-recovery'
   | 'new-disk-crash'
   | 'cut-and-crash'
@@ -142,6 +144,28 @@ function powerInSync(context: FaultContext): void {
     // Again, with little more in its journal than what it began with.
     later(back + duration(random, 20, 1500), () => {
       if (act({ kind: 'kill', node })) restart(node, duration(random, 5, 1000));
+    });
+  });
+}
+
+/** Whole records lie behind the tear, and the next life's checkpoint names a sequence that one of them seems to continue. */
+function stopAfterTear(context: FaultContext): void {
+  const { cluster, random, act, restart } = context;
+  const node = pick(random, running(cluster));
+  if (node === null || !allWhole(cluster) || !context.budget.mayLosePower(node)) return;
+  slowSyncs(context, node, 3000);
+  // The third round is what has gathered during a slow one.
+  if (!act({ kind: 'kill-at', node, operation: 3, phase: 'start', ...JOURNAL_SYNC, mode: 'mixed' })) return;
+  whenDead(context, node, 3000, () => {
+    restart(node, duration(random, 5, 100));
+    // It hears of some metadata, and is gone before its partitions catch up.
+    for (const other of cluster.numbers()) if (other !== node) slow(context, other, node, 20, 1000);
+    const hasWritten = (): boolean => (cluster.node(node)?.node.metadata?.replica.core.sequence ?? 0) > 0;
+    once(context, hasWritten, 3000, () => {
+      // Between its last checkpoint and the word that it has ended in order, after which no journal is read.
+      if (!act({ kind: 'stop', node })) return;
+      act({ kind: 'kill-at', node, operation: 1, phase: 'done', ...FIRST_CHECKPOINT });
+      whenDead(context, node, STOP_MS, () => restart(node, duration(random, 5, 100)));
     });
   });
 }
@@ -306,6 +330,7 @@ function failedLogSync(context: FaultContext): void {
 
 export const CRASH_RECIPES: Readonly<Record<CrashRecipeName, (context: FaultContext) => void>> = {
   'power-in-sync': powerInSync,
+  'stop-after-tear': stopAfterTear,
   'power-in-recovery': powerInRecovery,
   'new-disk-crash': newDiskCrash,
   'cut-and-crash': cutAndCrash,
