@@ -34,8 +34,8 @@ export interface HeartbeatMemberOptions extends ParticipantOptions {
 /** One that it was and is no more. */
 interface FormerMember extends Membership {
   readonly partition: number;
-  /** Heartbeats that had been answered when it gave the partition up; the next one tells the coordinator so. */
-  readonly answered: number;
+  /** A heartbeat under this id was answered since it gave the partition up; one that vanished before has told nobody. */
+  hasTold: boolean;
 }
 
 const HEARTBEAT_MS = 500;
@@ -61,8 +61,6 @@ export class HeartbeatMember extends Participant {
   readonly #sessions = new Map<number, PollSession>();
   readonly #positions = new Map<number, number>();
   #former: FormerMember | null = null;
-  /** Heartbeats, well. */
-  #answered = 0;
   #beatAt = 0;
 
   constructor(home: WorkloadHome, history: History, shared: GroupHistory, options: HeartbeatMemberOptions) {
@@ -126,8 +124,7 @@ export class HeartbeatMember extends Participant {
   #rejoin(): void {
     const { ownership } = this.shared;
     const [partition] = this.#owned;
-    if (partition !== undefined)
-      this.#former = { id: this.id, epoch: this.#epoch, partition, answered: this.#answered };
+    if (partition !== undefined) this.#former = { id: this.id, epoch: this.#epoch, partition, hasTold: false };
     ownership.end(this.#holder);
     this.#holder = this.#newHolder();
     this.#epoch = 0;
@@ -180,7 +177,7 @@ export class HeartbeatMember extends Participant {
     }
     if (error === 'UNRELEASED_INSTANCE_ID') await this.client.sleep(TAKEN_MS);
     if (answer.errorCode !== 0) return false;
-    this.#answered += 1;
+    if (this.#former?.id === identity.memberId) this.#former.hasTold = true;
     this.#inFull = false;
     const { memberEpoch, assignment } = answer;
     if (memberEpoch < this.#epoch)
@@ -196,8 +193,7 @@ export class HeartbeatMember extends Participant {
     const fresh = told.filter((partition) => !before.includes(partition));
     const [lost] = before.filter((partition) => !told.includes(partition));
     this.#epoch = epoch;
-    if (lost !== undefined)
-      this.#former = { id: this.id, epoch: this.#epoch - 1, partition: lost, answered: this.#answered };
+    if (lost !== undefined) this.#former = { id: this.id, epoch: this.#epoch - 1, partition: lost, hasTold: false };
     for (const partition of fresh) this.#positions.delete(partition);
     this.shared.ownership.tell(this.#holder, epoch, told, asked);
     if (fresh.length === 0 && lost === undefined) return;
@@ -281,7 +277,7 @@ export class HeartbeatMember extends Participant {
     if (former === null || this.#holder.held.has(former.partition) || former.epoch <= 0) return;
     if (former.id === this.id && former.epoch >= this.#epoch) return;
     // Until the coordinator has heard that it was given up, the partition is its own, and may be committed (KIP-1251).
-    if (this.#answered <= former.answered) return;
+    if (!former.hasTold) return;
     if (await this.#commit(coordinator, former, former.partition, 0))
       this.shared.accuse(
         'C2',
