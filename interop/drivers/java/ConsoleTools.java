@@ -64,7 +64,8 @@ final class ConsoleTools {
     run("produce", "a\nb\nc\n", each -> true, "ConsoleProducer", "--topic", topic);
     run("consume", "consumer.ConsoleConsumer", "--topic", topic, "--from-beginning", "--max-messages", "3", "--timeout-ms", "30000", "--group", group);
     list("groups", "GroupsCommand", "--list");
-    run("group", "consumer.group.ConsumerGroupCommand", "--describe", "--group", group);
+    // The partition that has the records: the consumer may have ended before it had a position in the empty one.
+    run("group", "", each -> each.matches(".* 3 +3 +0 .*"), "consumer.group.ConsumerGroupCommand", "--describe", "--group", group);
     run("reset offsets", "consumer.group.ConsumerGroupCommand", "--reset-offsets", "--to-earliest", "--group", group, "--topic", topic, "--execute");
     run("offsets", "GetOffsetShell", "--topic", topic);
     run("configs", "ConfigCommand", "--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", "retention.ms=1000000");
@@ -79,7 +80,8 @@ final class ConsoleTools {
     var written = topic + "-transactions";
     var id = topic + "-id";
     Driver.create(written, 1);
-    try (var producer = Driver.transactional(id)) {
+    // It must stay open while five JVMs start.
+    try (var producer = Driver.transactional(id, "transaction.timeout.ms", 300_000)) {
       producer.beginTransaction();
       producer.send(new ProducerRecord<>(written, "a")).get();
       list("transactions", "TransactionsCommand", "list");
