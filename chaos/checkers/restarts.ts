@@ -6,7 +6,8 @@
  * Compared with what the core said, not with disk images: together with `ballots.ts` and the power losses it shows whoever
  * says so too early, or forgets at start.
  */
-import type { Offset, Term } from '../../raft/index.ts';
+import { termBefore } from '../../raft/index.ts';
+import type { CoreState, Offset, Term } from '../../raft/index.ts';
 import type { Replica } from '../../src/replica/index.ts';
 import type { SimDisk } from '../sim/index.ts';
 import { violated } from '../workload/history.ts';
@@ -22,12 +23,17 @@ interface Loss {
 /** Ghost: what has befallen a disk. */
 type DiskFate = Readonly<Pick<SimDisk, 'restores' | 'losses'>>;
 
+/** It died while it stored a snapshot of another history than its log's: the start has dropped that log, however long. */
+function isReplaced(former: CoreState, { log }: CoreState): boolean {
+  return former.storing === 'last chunk' && log.start === log.end && termBefore(former, log.end) !== log.startTerm;
+}
+
 export class Restarts {
   /** By group and directory: the log end, of logs that are not flushed always. */
   readonly #ends = new Map<string, { readonly end: Offset; readonly losses: number }>();
   readonly #losses = new WeakMap<Replica, Loss>();
   /** By group, directory, and how often that was replaced by an older copy of itself: such a copy owes nothing. */
-  readonly #durable = new Map<string, Offset>();
+  readonly #durable = new Map<string, { readonly end: Offset; readonly core: CoreState }>();
   readonly #diskOf: (node: number) => DiskFate;
 
   constructor(diskOf: (node: number) => DiskFate) {
@@ -37,7 +43,7 @@ export class Restarts {
   /** The replica has just come to be. `rebuilt`: in place of another in the same life of its node. An empty log is a new one. */
   begin(name: string, replica: Replica, rebuilt: boolean): void {
     const key = this.#keyOf(replica);
-    const before = this.#durable.get(key) ?? 0;
+    const before = this.#durable.get(key);
     const { log, config, term } = replica.core;
     const had = this.#ends.get(key);
     if (!rebuilt && had !== undefined && log.end < had.end) {
@@ -48,10 +54,16 @@ export class Restarts {
           `node ${config.self.node} begins ${name} with a log that ends at ${log.end}, ${had.end} was written`,
         );
     }
-    if (!rebuilt && log.end > 0 && log.end < before)
+    if (
+      !rebuilt &&
+      before !== undefined &&
+      log.end > 0 &&
+      log.end < before.end &&
+      !isReplaced(before.core, replica.core)
+    )
       violated(
         'D8',
-        `node ${config.self.node} begins ${name} with a log that ends at ${log.end}, durable was ${before}`,
+        `node ${config.self.node} begins ${name} with a log that ends at ${log.end}, durable was ${before.end}`,
       );
     this.note(replica);
   }
@@ -61,7 +73,7 @@ export class Restarts {
     const { core, log } = replica;
     const key = this.#keyOf(replica);
     const isFlushed = log.settings.flush === 'always' || core.config.policy === 'quorum';
-    if (isFlushed) this.#durable.set(key, core.durableEnd);
+    if (isFlushed) this.#durable.set(key, { end: core.durableEnd, core });
     else this.#durable.delete(key);
     if (isFlushed) this.#ends.delete(key);
     else this.#ends.set(key, { end: core.durableEnd, losses: this.#diskOf(core.config.self.node).losses });
