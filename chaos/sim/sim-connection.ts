@@ -28,6 +28,8 @@ export interface ConnectionParts {
   readonly chance: Random;
   /** Whether the machine of that index has power. */
   readonly powered: (machine: number) => boolean;
+  /** The machine of that index has reset its end, and a blocked link has lost the word of it. */
+  readonly onResetLost: (machine: number) => void;
 }
 
 export class SimConnection implements Connection, PipeReader {
@@ -141,7 +143,8 @@ export class SimConnection implements Connection, PipeReader {
     const { links, chance } = this.#parts;
     const link = links.link(peer.life.machine, this.life.machine);
     this.life.schedule('net-close', drawLatency(link.latency, chance), () => {
-      if (!link.blocked) this.#finish(this.#state === 'closing' ? 'local' : 'reset');
+      if (link.blocked) this.#parts.onResetLost(peer.life.machine);
+      else this.#finish(this.#state === 'closing' ? 'local' : 'reset');
     });
   }
 

@@ -128,7 +128,7 @@ export class SimNetwork {
   forget(there: NetworkMachine, here: NetworkMachine, which: number | null): number {
     const ends = this.#between(there, here, which);
     for (const end of ends) end.forget();
-    this.#forgets.set(there.index, this.forgets(there) + 1);
+    this.#noteForgotten(there.index);
     return ends.length;
   }
 
@@ -139,9 +139,13 @@ export class SimNetwork {
     return ends.length;
   }
 
-  /** How often the process on `there` has forgotten connections: it owes no answer on those. */
+  /** How often the process on `there` has lost connections whose other ends were not told: it owes no answer on those. */
   forgets(there: NetworkMachine): number {
     return this.#forgets.get(there.index) ?? 0;
+  }
+
+  #noteForgotten(machine: number): void {
+    this.#forgets.set(machine, (this.#forgets.get(machine) ?? 0) + 1);
   }
 
   /** Ends at `from` of open connections with `to`, oldest first. */
@@ -215,6 +219,7 @@ export class SimNetwork {
       links: this.links,
       chance: this.#chance,
       powered: (index: number): boolean => this.#machines[index]?.powered ?? false,
+      onResetLost: (index: number): void => this.#noteForgotten(index),
     };
     const client = new SimConnection({ ...shared, life, remote: address });
     const server = new SimConnection({ ...shared, life: listening.life, remote: `${machine.name}:${10_000 + id}` });
