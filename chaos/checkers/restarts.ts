@@ -65,6 +65,7 @@ export class Restarts {
         'D8',
         `node ${config.self.node} begins ${name} with a log that ends at ${log.end}, durable was ${before.end}`,
       );
+    this.#ends.delete(key);
     this.note(replica);
   }
 
@@ -75,8 +76,10 @@ export class Restarts {
     const isFlushed = log.settings.flush === 'always' || core.config.policy === 'quorum';
     if (isFlushed) this.#durable.set(key, { end: core.durableEnd, core });
     else this.#durable.delete(key);
+    // As of when the replica began: its last step is looked at after the power loss that has ended it.
+    const losses = this.#ends.get(key)?.losses ?? this.#diskOf(core.config.self.node).losses;
     if (isFlushed) this.#ends.delete(key);
-    else this.#ends.set(key, { end: core.durableEnd, losses: this.#diskOf(core.config.self.node).losses });
+    else this.#ends.set(key, { end: core.durableEnd, losses });
   }
 
   /** P7: records that this life of the replica began without, and whether it has followed or led since; null: it lost none. */
