@@ -2,7 +2,8 @@
  * OffsetFetch and OffsetDelete: from request to response, all versions.
  *
  * A fetch answers what the image says, once everything that the image says is committed: nobody is shown an offset that a
- * change of coordinator could take back. Who asks for stable offsets is told 88 of those that an open transaction may replace.
+ * change of coordinator could take back. Who asks for stable offsets is told 88 of those that an open transaction may replace,
+ * and is answered only by a coordinator that has proved to be one still.
  */
 import { ERROR_CODES } from '../wire/index.ts';
 import type {
@@ -12,6 +13,7 @@ import type {
   OffsetFetchResponse,
 } from '../wire/index.ts';
 import { admitFetch } from './commit-admission.ts';
+import { offsetRecord } from './coordinator-record.ts';
 import type { CommittedOffset } from './coordinator-record.ts';
 import type { CoordinatorPartition } from './coordinator-partition.ts';
 import type { RecordName } from './coordinator-image.ts';
@@ -126,6 +128,14 @@ interface Asking {
   readonly requireStable: boolean;
 }
 
+/**
+ * Appends a record that changes nothing, the deletion of an offset that cannot exist; 0, or why not. A coordinator that was deposed and
+ * does not know it cannot commit that. Its offsets may be old, and who went on from them would process records twice.
+ */
+function appendBarrier({ writer, options }: CoordinatorPartition): number {
+  return writer.append([offsetRecord(options.codec, '', '', 0, null)], () => undefined);
+}
+
 async function fetchGroup(
   coordinator: GroupCoordinator,
   groupId: string,
@@ -138,6 +148,9 @@ async function fetchGroup(
   const { partition } = found;
   const refused = admitFetch(partition, groupId, memberId, memberEpoch);
   if (refused !== 0) return { errorCode: refused, topics: [] };
+  // A member that names itself was given its partitions here, and a successor fences its commits.
+  const unproved = requireStable && (memberId ?? '') === '' ? appendBarrier(partition) : 0;
+  if (unproved !== 0) return refusedFetch(unproved);
   const byId = version >= TOPIC_ID_VERSION;
   const { pending } = partition.image;
   const unstable: IsUnstable = (topic, index) => requireStable && pending.has(groupId, topic, index);

@@ -150,6 +150,16 @@ describe('a coordinator that moves during a rebalance', () => {
     expect(await restarted).toMatchObject({ errorCode: 16, memberId: '' });
   });
 
+  test('one that is deposed and does not know it calls no offset stable', async () => {
+    const bench = await ready();
+    expect(await bench.commit('g', 5)).toBe(0);
+    bench.log.held = true;
+    const asked = bench.ask('offsetFetch', 8, { groups: [{ groupId: 'g', topics: null }], requireStable: true });
+    await bench.clock.advance(0);
+    bench.log.loseTerm();
+    expect((await asked).groups).toMatchObject([{ errorCode: 16, topics: [] }]);
+  });
+
   test('a group that is larger than it may be by now rebalances as soon as it is loaded', async () => {
     const settings = { groupMembersMax: 2 };
     const bench = new NodeBench(settings);
