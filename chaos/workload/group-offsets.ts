@@ -7,6 +7,7 @@ import { API_TABLE } from '../../src/wire/index.ts';
  * Of the topic, by partition; null: it does not tell. Rejects with a `ClientError` when the node cannot be asked.
  *
  * @param member who asks, of the newer protocol: refused when its epoch is over; null: anybody
+ * @param requireStable as consumers ask; false: as tools do, whom a coordinator answers without proving that it still is one
  */
 export async function fetchOffsets(
   client: KafkaClient,
@@ -14,10 +15,11 @@ export async function fetchOffsets(
   group: string,
   topic: string,
   member: { readonly memberId: string; readonly memberEpoch: number } | null = null,
+  requireStable = true,
 ): Promise<ReadonlyMap<number, number> | null> {
   const answer = await client.on(coordinator, API_TABLE.offsetFetch.schema, {
     groups: [{ groupId: group, topics: null, ...member }],
-    requireStable: true,
+    requireStable,
   });
   const [found] = answer.groups;
   if (found === undefined || found.errorCode !== 0) return null;

@@ -47,7 +47,7 @@ export class OffsetWatcher extends PacedUser {
     const coordinator = this.#coordinator ?? (await this.#admin.coordinator(group));
     // Unless it answers.
     this.#coordinator = null;
-    const offsets = await fetchOffsets(this.#client, coordinator, group, topic);
+    const offsets = await fetchOffsets(this.#client, coordinator, group, topic, null, false);
     if (offsets === null) return;
     this.#coordinator = coordinator;
     for (const [partition, offset] of offsets) {
