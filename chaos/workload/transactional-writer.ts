@@ -267,27 +267,13 @@ export class TransactionalWriter {
     await this.#producer.sendOffsets({ group, offsets: [{ topic, partition: 0, offset }] });
     judge();
     const { old, random } = this.#options;
-    if (!old && random.below(4) === 0) transaction.stableMeanwhile = await this.#stableOffset(group, offset);
+    if (!old && random.below(4) === 0) transaction.stableMeanwhile = await this.#stableOffset(group);
   }
 
-  /**
-   * What a coordinator calls the stable offset just after it has taken `offset` into the open transaction; null: nothing. It is
-   * given the offset once more, because one that was deposed and does not know it would have heard of no transaction.
-   */
-  async #stableOffset(group: string, offset: number): Promise<number | null> {
-    const { topic, line } = this.#options;
-    const { identity } = this.#producer;
-    if (identity === null) return null;
+  /** What a coordinator, deposed or not, calls the stable offset; null: nothing, as is right while a transaction moves it. */
+  async #stableOffset(group: string): Promise<number | null> {
     const node = await findCoordinator(this.#client, 'group', group);
-    const answer = await this.#client.on(node, API_TABLE.txnOffsetCommit.schema, {
-      transactionalId: line.transactionalId,
-      groupId: group,
-      producerId: identity.id,
-      producerEpoch: identity.epoch,
-      topics: [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: offset, committedMetadata: null }] }],
-    });
-    if (answer.topics[0]?.partitions[0]?.errorCode !== 0) return null;
-    return (await fetchOffsets(this.#client, node, group, topic))?.get(0) ?? null;
+    return (await fetchOffsets(this.#client, node, group, this.#options.topic))?.get(0) ?? null;
   }
 
   /** Nobody waits for these; the end of the transaction does, if it comes. */
