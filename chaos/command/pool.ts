@@ -45,6 +45,8 @@ export class Worker {
   coreSeconds = 0;
   /** Told of progress in shortening a schedule. */
   onShrinking: (seed: string, left: number, runs: number) => void = () => undefined;
+  /** Ctrl-C ended it before it had a handler; this process may not have heard the signal yet. */
+  onInterrupted: () => void = () => undefined;
 
   /** @param entry the program, to be started with the one argument `worker` */
   constructor(entry: string) {
@@ -55,9 +57,10 @@ export class Worker {
     this.#child.on('message', (message: FromWorker) => this.#onMessage(message));
     this.#child.on('error', (error) => this.#fail(`a worker cannot be reached: ${error.message}`));
     // Not `exit`: what it has said last is heard before this.
-    this.#child.on('close', (code, signal) =>
-      this.#fail(`a worker ended with ${signal ?? code} at seed ${this.#seed}`),
-    );
+    this.#child.on('close', (code, signal) => {
+      if (signal === 'SIGINT') this.onInterrupted();
+      this.#fail(`a worker ended with ${signal ?? code} at seed ${this.#seed}`);
+    });
   }
 
   /** Null: it was closed before. */
@@ -67,7 +70,8 @@ export class Worker {
       if (this.#closed) return resolve(null);
       this.#answer = { resolve, reject };
       this.#wait();
-      this.#child.send(task);
+      // A channel that is closed is told of by the end of the process, with the reason.
+      this.#child.send(task, () => undefined);
     });
   }
 

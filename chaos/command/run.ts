@@ -156,6 +156,7 @@ class Run {
     worker.onShrinking = (seed, left, runs) => {
       this.#doing = `  shrinking ${seed}: ${left} decisions after ${runs} runs`;
     };
+    worker.onInterrupted = () => this.#interrupt();
     this.#workers.push(worker);
     return worker;
   }

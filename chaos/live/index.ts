@@ -79,7 +79,7 @@ async function rounds(options: LiveOptions, { directory, report, interrupted }: 
   const { nodes, minutes, seed, room } = options;
   const faults = (options.faults ?? null) as readonly LiveFaultName[] | null;
   if ((await loadKafkajs()) === null) report.line('kafkajs is not installed: only our own client');
-  const programs = await nodePrograms();
+  const programs = nodePrograms();
   const random = seededRandom(`live ${seed}`);
   const roundMs = (options.roundSeconds ?? ROUND_SECONDS) * 1000;
   let left = minutes * 60_000;

@@ -1,9 +1,4 @@
-/**
- * Which program a node of a live cluster runs: the shipped bundle, or the same node with its disk under the harness's hand.
- *
- *   from the package   dist/bin/node.js      dist/lib/chaos/live/power-node.js
- *   from the tree      dist/bin/node.js      chaos/live/power-node.ts, bundled into dist/run
- */
+/** Which program a node of a live cluster runs: the shipped bundle, or the same node with its disk under the harness's hand. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -20,25 +15,11 @@ export function packageRoot(): string {
   }
 }
 
-/** Finds, or in the source tree makes, the programs. Rejects when the package is not built. */
-export async function nodePrograms(): Promise<NodePrograms> {
+/** Both are of the build, also where the harness runs from its sources. Throws when the package is not built. */
+export function nodePrograms(): NodePrograms {
   const root = packageRoot();
-  const shipped = join(root, 'dist/bin/node.js');
-  if (!existsSync(shipped)) throw new Error(`${shipped} is missing: run \`npm run build\` first`);
-  const source = join(root, 'chaos/live/power-node.ts');
-  if (!existsSync(source)) return { shipped, power: join(root, 'dist/lib/chaos/live/power-node.js') };
-  const power = join(root, 'dist/run/chaos/live/power-node.js');
-  const { build } = await import('esbuild');
-  await build({
-    absWorkingDir: root,
-    entryPoints: [source],
-    outfile: power,
-    bundle: true,
-    platform: 'node',
-    target: 'node20.19',
-    format: 'esm',
-    packages: 'external',
-    logLevel: 'warning',
-  });
-  return { shipped, power };
+  const programs = { shipped: join(root, 'dist/bin/node.js'), power: join(root, 'dist/lib/chaos/live/power-node.js') };
+  const missing = Object.values(programs).find((program) => !existsSync(program));
+  if (missing !== undefined) throw new Error(`${missing} is missing: run \`npm run build\` first`);
+  return programs;
 }

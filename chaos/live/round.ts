@@ -151,8 +151,10 @@ export class Round {
     const byDisk = this.#disturbed.has(node) && code !== null && DISK_EXITS.includes(code);
     // Another process of this machine has taken a port of it: for the moment, or the round cannot go on.
     const byPort = refusal?.includes('cannot listen') === true;
+    // Ctrl-C ends a node that has no handler yet, and this process may hear of that before it hears the signal itself.
+    const byUser = signal === 'SIGINT';
     if (code !== null && DAMAGED_EXITS.includes(code) && this.#spent === node) this.#cluster.wipe(node);
-    else if (!byDisk && !byPort) {
+    else if (!byDisk && !byPort && !byUser) {
       const log = this.#cluster.node(node).logFile;
       this.#home.world.fail(new Violation(`process: ${text}\n${tailOf(log)}`));
       return;

@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { live } from '../../chaos/live/index.ts';
 import { until, within } from './deadline.ts';
+import { CHILDREN_INTERRUPTED } from './early-interrupt.ts';
 
 function rootAbove(folder: string): string {
   return existsSync(join(folder, 'package.json')) ? folder : rootAbove(dirname(folder));
@@ -34,30 +35,37 @@ describe('Ctrl-C in a live run', () => {
   beforeEach(() => {
     scratch = mkdtempSync(join(tmpdir(), 'flotilla-interrupt-'));
     told = '';
+  });
+
+  function start(environment: NodeJS.ProcessEnv): void {
     const shape = JSON.stringify({ program: 'power', kafkajs: true, members: 2 });
     const options = ['--minutes', '5', '--faults', 'wipe,power-loss-all,pause,isolate', '--shape', shape];
-    child = spawn(process.execPath, ['scripts/run.mjs', 'chaos/main.ts', 'live', ...options], {
+    child = spawn(process.execPath, ['dist/lib/chaos/main.js', 'live', ...options], {
       cwd: rootAbove(import.meta.dirname),
-      env: { ...process.env, TMPDIR: scratch },
+      env: { ...process.env, ...environment, TMPDIR: scratch },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
     group = child.pid ?? 0;
     for (const stream of [child.stdout, child.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => (told += text));
-  });
+  }
+
   afterEach(() => {
     if (!isEmpty(group)) process.kill(-group, 'SIGKILL');
     rmSync(scratch, { recursive: true, force: true });
   });
 
   it.each([
-    ['while its first cluster starts', /round 1:/],
+    ['while its first cluster starts', /round 1:/, {}],
+    ['when it hears of the nodes that it ended first', /ended by itself with SIGINT/, CHILDREN_INTERRUPTED],
     [
       'in the middle of faults',
       /round 1:.*\n.*\d (pause|isolate|power-loss-all|wipe) .*\n.*\d (pause|isolate|power-loss-all|wipe) /,
+      {},
     ],
-  ])('%s: told, nothing left behind, 130', async (_when, reached) => {
+  ])('%s: told, nothing left behind, 130', async (_when, reached, environment) => {
+    start(environment);
     await until(`${reached.source} in the output`, 60_000, () => reached.test(told));
     const ended = new Promise<number | null>((resolve) => child.on('close', resolve));
     process.kill(-group, 'SIGINT');

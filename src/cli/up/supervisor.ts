@@ -197,7 +197,9 @@ export class Supervisor {
     const log = logFileOf(dataDir, node.id);
     if (!this.#started || !this.#ready.has(node.id)) {
       const message = `node ${node.id} ${exitText(exit)} before it was ready`;
-      this.#refuse(node, new CliError(EXIT.software, message, `its log: ${log}`));
+      // Ctrl-C ends a node that has no handler yet, and this process may hear of that first.
+      const code = exit.signal === 'SIGINT' ? EXIT.interrupted : EXIT.software;
+      this.#refuse(node, new CliError(code, message, `its log: ${log}`));
     }
     if (!this.#started) return;
     if (!restart)

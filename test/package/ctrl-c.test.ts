@@ -1,7 +1,8 @@
-/** `flotilla chaos` of a build: a program of its own behind the command, and Ctrl-C reaches both. */
-import { spawn } from 'node:child_process';
+/** Commands of a build that have other processes behind them: Ctrl-C reaches all. */
+import { spawn, spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { CHILDREN_INTERRUPTED } from '../e2e/early-interrupt.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 
@@ -23,3 +24,15 @@ describe('flotilla chaos run', () => {
     expect(code).toBe(130);
   });
 });
+
+it.each(['chaos run --seeds 2', 'up --temp --base-port 0'])(
+  'flotilla %s takes children that Ctrl-C ended for no defect',
+  (line) => {
+    const env = { ...process.env, ...CHILDREN_INTERRUPTED };
+    const { status, output } = spawnSync(process.execPath, ['dist/bin/flotilla.js', ...line.split(' ')], {
+      cwd: root,
+      env,
+    });
+    expect(status, output.join('')).toBe(130);
+  },
+);
