@@ -1,11 +1,11 @@
 /** kafkajs as its users set it up, quiet, and as patient as these tests need. */
 import { Kafka, logLevel } from 'kafkajs';
-import type { Admin, Consumer, IMemberAssignment, Producer } from 'kafkajs';
+import type { Admin, Consumer, IMemberAssignment, KafkaConfig, Producer } from 'kafkajs';
 import { until } from './deadline.ts';
 
 process.env['KAFKAJS_NO_PARTITIONER_WARNING'] = '1';
 
-export function kafkaOf(brokers: readonly string[]): Kafka {
+export function kafkaOf(brokers: readonly string[], config: Partial<KafkaConfig> = {}): Kafka {
   return new Kafka({
     brokers: [...brokers],
     clientId: 'e2e',
@@ -14,6 +14,7 @@ export function kafkaOf(brokers: readonly string[]): Kafka {
     connectionTimeout: 3000,
     // A broker that was killed is back within seconds; the client's own default gives up before.
     retry: { initialRetryTime: 50, maxRetryTime: 400, retries: 60 },
+    ...config,
   });
 }
 
