@@ -12,6 +12,7 @@ export function mutants(args: readonly string[], cores: number): Promise<number>
       jobs: { type: 'string' },
       output: { type: 'string', short: 'o' },
       swarm: { type: 'boolean' },
+      shrink: { type: 'boolean' },
       canaries: { type: 'boolean' },
       quiet: { type: 'boolean' },
     },
@@ -24,6 +25,7 @@ export function mutants(args: readonly string[], cores: number): Promise<number>
     jobs: whole('--jobs', text('jobs'), 1, 256) ?? cores,
     output: readOutput(text('output')) ? 'json' : 'text',
     swarm: values['swarm'] === true,
+    shrinks: values['shrink'] === true,
     canariesOnly: values['canaries'] === true,
     quiet: values['quiet'] === true,
   });

@@ -5,10 +5,9 @@
  *  seed ─▶ campaign ─ fails ─▶ decisions done again: the same hash? ─▶ shrink decisions ─▶ shrink shape ─▶ replay file
  * ```
  */
-import { campaign, isSameFailure, smallerShapes } from '../nemesis/index.ts';
-import type { CampaignResult, CampaignShape, ShapeOptions } from '../nemesis/index.ts';
-import { shrink } from '../schedule/index.ts';
-import type { Decision, ReplayFile } from '../schedule/index.ts';
+import { campaign, shrinkRun } from '../nemesis/index.ts';
+import type { CampaignResult, ShapeOptions, ShrinkOptions } from '../nemesis/index.ts';
+import type { ReplayFile } from '../schedule/index.ts';
 
 export interface FoundViolation {
   readonly replay: ReplayFile;
@@ -33,20 +32,14 @@ export interface SeedOutcome {
   readonly isUnrepeatable: boolean;
 }
 
-export interface SeedRunOptions {
+export interface SeedRunOptions extends ShrinkOptions {
   readonly seed: string;
   readonly shape: ShapeOptions;
   readonly shrinks: boolean;
   readonly commit: string;
-  /** Real milliseconds, for the bound on shrinking. */
-  readonly now: () => number;
   /** Told at once that the seed has failed, with its schedule as it came. */
   readonly onFound: (outcome: SeedOutcome) => void;
-  readonly onShrinking: (left: number, runs: number) => void;
 }
-
-const SHRINK_RUNS_MAX = 250;
-const SHRINK_MS_MAX = 120_000;
 
 export async function runSeed(options: SeedRunOptions): Promise<SeedOutcome> {
   const { seed, shape } = options;
@@ -57,7 +50,7 @@ export async function runSeed(options: SeedRunOptions): Promise<SeedOutcome> {
   const { details } = failure;
   const asItCame = { replay: replayOf(first, options.commit), before: first.decisions.length, runs: 0, details };
   options.onFound({ ...known, violation: asItCame, isUnrepeatable: false });
-  const again = await repeat(first, first.shape, first.decisions);
+  const again = await campaign({ seed, shape: first.shape, decisions: first.decisions });
   const isUnrepeatable = again.hash !== hash;
   const shrunk = options.shrinks && !isUnrepeatable ? await shrinkRun(first, options) : { result: first, runs: 0 };
   const violation = { ...asItCame, replay: replayOf(shrunk.result, options.commit), runs: shrunk.runs };
@@ -68,43 +61,4 @@ export async function runSeed(options: SeedRunOptions): Promise<SeedOutcome> {
 function replayOf({ seed, shape, hash, decisions, failure }: CampaignResult, commit: string): ReplayFile {
   const { invariant = '', text = '' } = failure ?? {};
   return { kind: 'flotilla-replay', commit, seed, profile: shape.profile, invariant, text, hash, shape, decisions };
-}
-
-function repeat(
-  { seed }: CampaignResult,
-  shape: CampaignShape,
-  decisions: readonly Decision[],
-): Promise<CampaignResult> {
-  return campaign({ seed, shape, decisions });
-}
-
-async function shrinkRun(
-  first: CampaignResult,
-  { now, onShrinking }: SeedRunOptions,
-): Promise<{ readonly result: CampaignResult; readonly runs: number }> {
-  const until = now() + SHRINK_MS_MAX;
-  let best = first;
-  let runs = 0;
-  const enough = (): boolean => runs >= SHRINK_RUNS_MAX || now() > until;
-  const tried = async (shape: CampaignShape, decisions: readonly Decision[]): Promise<boolean> => {
-    runs += 1;
-    const result = await repeat(first, shape, decisions);
-    if (!isSameFailure(result.failure, first.failure)) return false;
-    best = result;
-    onShrinking(best.decisions.length, runs);
-    return true;
-  };
-  await tried(endedSooner(first), first.decisions);
-  await shrink(best.decisions, { fails: (list) => tried(best.shape, list), enough });
-  for (const shape of smallerShapes(best.shape)) {
-    if (enough()) break;
-    await tried({ ...best.shape, ...shape(best.shape) }, best.decisions);
-  }
-  return { result: best, runs };
-}
-
-/** The faults end where the failure was. */
-function endedSooner({ shape, failure, decisions }: CampaignResult): CampaignShape {
-  const last = Math.max(failure?.at ?? 0, ...decisions.map(({ at }) => at));
-  return { ...shape, milliseconds: Math.min(shape.milliseconds, Math.ceil(last)) };
 }

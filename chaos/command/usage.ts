@@ -26,6 +26,7 @@ const PARTS: Readonly<Record<string, string>> = {
   mutants: `flotilla chaos mutants [ID …]     plants known bugs in copies of this build, and runs seeds until one is red
   --seeds N                      at most, for each (default 1000)      --jobs N   bugs at a time
   --swarm                        seeds draw all faults themselves, instead of those that make the bug likely
+  --shrink                       tells the shortest schedule that shows each ("schedule" in JSON); up to two minutes a bug
   --canaries                     only the few that every campaign runs      --quiet
   -o json                        [{"id","name","caught","seeds","invariant","seed","hinted"}]`,
   live: LIVE_USAGE,

@@ -27,6 +27,8 @@ export interface MutantsOptions {
   readonly canariesOnly?: boolean;
   /** Seeds draw their faults themselves, as in a plain campaign. */
   readonly swarm?: boolean;
+  /** Tells the shortest schedule that shows each bug. */
+  readonly shrinks?: boolean;
   /** No progress, and of text only what is not caught, on stderr. */
   readonly quiet?: boolean;
 }
@@ -42,11 +44,13 @@ export interface MutantResult {
   /** Hexadecimal, as `flotilla chaos run` takes it. */
   readonly seed: string | null;
   readonly hinted: boolean;
+  /** The shrunk decisions in words, where they were asked for and the bug did not end or hang its process. */
+  readonly schedule?: readonly string[] | undefined;
 }
 
 interface Judged {
   readonly result: MutantResult;
-  readonly outcome: Caught | { readonly kind: 'interrupted' };
+  readonly outcome: Caught;
   readonly expects: readonly string[];
 }
 
@@ -168,6 +172,7 @@ class Planting {
       invariant: isCaught ? outcome.invariant : null,
       seed: isCaught ? outcome.seed.toString(16) : null,
       hinted: !swarm,
+      schedule: isCaught ? outcome.schedule : undefined,
     };
     const judged = { result, outcome, expects: mutant.expects };
     this.#done += 1;
@@ -176,7 +181,7 @@ class Planting {
   }
 
   /** The seed passes where the bug is not: else it shows another bug, or one of the suite. */
-  async #confirmed(caught: Extract<Caught, { kind: 'caught' }>, hint: Hint | null): Promise<Judged['outcome']> {
+  async #confirmed(caught: Extract<Caught, { kind: 'caught' }>, hint: Hint | null): Promise<Caught> {
     if (this.#sound === null) {
       this.#sound = copyWith(this.#root, null);
       this.#copies.add(this.#sound);
@@ -184,7 +189,7 @@ class Planting {
     const { program } = this.#sound;
     const from = caught.seed;
     const again = await hunt({ program, hint, from, seeds: 1, onSeed: () => undefined, children: this.#children });
-    if (this.#interrupted) return { kind: 'interrupted' };
+    if (this.#interrupted || again.kind === 'interrupted') return { kind: 'interrupted' };
     if (again.kind === 'survived') return caught;
     return { kind: 'broken', reason: `seed ${from.toString(16)} fails without the bug, too: ${again.reason}` };
   }
@@ -193,15 +198,23 @@ class Planting {
     if (this.#options.quiet !== true) progress(text);
   }
 
-  async #outcome(mutant: Mutant, swarm: boolean, onSeed: () => void): Promise<Judged['outcome']> {
+  async #outcome(mutant: Mutant, swarm: boolean, onSeed: () => void): Promise<Caught> {
     if (this.#interrupted) return { kind: 'interrupted' };
     let copy: MutantCopy | null = null;
     try {
       copy = copyWith(this.#root, mutant);
       this.#copies.add(copy);
       const hint = swarm ? null : mutant.hint;
-      const { seeds } = this.#options;
-      const outcome = await hunt({ program: copy.program, hint, from: 1, seeds, onSeed, children: this.#children });
+      const { seeds, shrinks = false } = this.#options;
+      const outcome = await hunt({
+        program: copy.program,
+        hint,
+        from: 1,
+        seeds,
+        shrinks,
+        onSeed,
+        children: this.#children,
+      });
       if (this.#interrupted) return { kind: 'interrupted' };
       return outcome.kind === 'caught' ? await this.#confirmed(outcome, hint) : outcome;
     } catch (error) {
@@ -225,7 +238,7 @@ function line({ result, outcome, expects }: Judged): string {
   switch (outcome.kind) {
     case 'caught': {
       const other = expects.includes(outcome.invariant) ? '' : ` (expected ${expects.join(' or ')})`;
-      return `caught    ${who} · ${seeds} · ${outcome.invariant}${other} · ${outcome.reason}`;
+      return `caught    ${who} · ${seeds} · ${outcome.invariant}${other} · ${outcome.reason}${scheduleLines(outcome.schedule)}`;
     }
     case 'survived':
       return `SURVIVED  ${who} · ${seeds}`;
@@ -234,6 +247,11 @@ function line({ result, outcome, expects }: Judged): string {
     case 'interrupted':
       return `cut short ${who} · ${seeds}`;
   }
+}
+
+function scheduleLines(schedule: readonly string[] | undefined): string {
+  if (schedule === undefined) return '';
+  return (schedule.length === 0 ? ['it needs no fault'] : schedule).map((decision) => `\n    ${decision}`).join('');
 }
 
 function report(judged: readonly Judged[], { output, quiet = false }: MutantsOptions): void {

@@ -15,15 +15,33 @@ export interface Hunt {
   readonly hint: Hint | null;
   readonly from: number;
   readonly seeds: number;
+  /** The schedule of the seed that fails is made as short as it gets. */
+  readonly shrinks?: boolean;
   /** A seed passed. */
   readonly onSeed: (seed: number) => void;
   /** Holds the process while it runs. */
   readonly children: Set<ChildProcess>;
 }
 
+/** What `seed-runner.ts` says of a seed. */
+export interface SeedLine {
+  readonly seed: number;
+  readonly invariant?: string;
+  readonly text?: string;
+  /** The shrunk decisions, in words. */
+  readonly schedule?: readonly string[];
+}
+
 export type Caught =
-  | { readonly kind: 'caught'; readonly seed: number; readonly invariant: string; readonly reason: string }
+  | {
+      readonly kind: 'caught';
+      readonly seed: number;
+      readonly invariant: string;
+      readonly reason: string;
+      readonly schedule?: readonly string[];
+    }
   | { readonly kind: 'survived' }
+  | { readonly kind: 'interrupted' }
   /** The process died, and not by a seed. */
   | { readonly kind: 'broken'; readonly reason: string };
 
@@ -32,26 +50,27 @@ export const SEED_MAX_MS = 300_000;
 const TEXT_MAX = 200;
 
 /** Runs seeds `from`, `from + 1`, … until one fails. */
-export function hunt({ program, hint, from, seeds, onSeed, children }: Hunt): Promise<Caught> {
-  const order = { from, seeds, faults: hint?.faults ?? null, shape: hint?.shape ?? null };
+export function hunt({ program, hint, from, seeds, shrinks, onSeed, children }: Hunt): Promise<Caught> {
+  const order = { from, seeds, shrinks, faults: hint?.faults ?? null, shape: hint?.shape ?? null };
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [program, JSON.stringify(order)], { stdio: ['ignore', 'pipe', 'pipe'] });
     children.add(child);
     let seed = from;
-    let caught: Caught | null = null;
+    let caught: Extract<Caught, { kind: 'caught' }> | null = null;
     let errors = '';
     const hangs = (): void => {
       const reason = `seed ${seed} does not end`;
-      caught = { kind: 'caught', seed, invariant: 'hang', reason };
+      caught ??= { kind: 'caught', seed, invariant: 'hang', reason };
       child.kill('SIGKILL');
     };
     let patience = setTimeout(hangs, SEED_MAX_MS);
     createInterface({ input: child.stdout }).on('line', (text) => {
-      const line = JSON.parse(text) as { readonly invariant?: string; readonly text?: string };
+      const line = JSON.parse(text) as SeedLine;
       clearTimeout(patience);
       patience = setTimeout(hangs, SEED_MAX_MS);
-      if (line.invariant !== undefined)
-        caught = { kind: 'caught', seed, invariant: line.invariant, reason: (line.text ?? '').slice(0, TEXT_MAX) };
+      if (caught !== null && line.schedule !== undefined) caught = { ...caught, schedule: line.schedule };
+      else if (line.invariant !== undefined)
+        caught ??= { kind: 'caught', seed, invariant: line.invariant, reason: (line.text ?? '').slice(0, TEXT_MAX) };
       else onSeed(seed);
       seed += 1;
     });
@@ -60,6 +79,7 @@ export function hunt({ program, hint, from, seeds, onSeed, children }: Hunt): Pr
       clearTimeout(patience);
       children.delete(child);
       if (caught !== null) return resolve(caught);
+      if (signal === 'SIGINT') return resolve({ kind: 'interrupted' });
       if (code === 0) return resolve({ kind: 'survived' });
       resolve({
         kind: 'broken',

@@ -5,10 +5,13 @@
  *   node seed-runner.js '{"from":1,"seeds":20,"faults":["kill"],"shape":{"nodes":5}}'
  *
  * One line of JSON on stdout for each seed: `{"seed":1}`, and for the one that failed `{"seed":2,"invariant":"R7","text":"R7: …"}`.
+ * With `"shrinks":true` a last one follows: `{"seed":2,"schedule":["485.2 kill node3"]}`.
  */
 import { writeSync } from 'node:fs';
-import { campaign } from '../nemesis/index.ts';
+import { campaign, shrinkRun } from '../nemesis/index.ts';
 import type { FaultName, FixedShape } from '../nemesis/index.ts';
+import { describeDecision } from '../schedule/index.ts';
+import type { SeedLine } from './seed-hunt.ts';
 
 interface Order {
   readonly from: number;
@@ -16,13 +19,14 @@ interface Order {
   /** Null: as the seed draws. */
   readonly faults: readonly FaultName[] | null;
   readonly shape: FixedShape | null;
+  readonly shrinks?: boolean;
 }
 
-function say(line: { readonly seed: number; readonly invariant?: string; readonly text?: string }): void {
+function say(line: SeedLine): void {
   writeSync(1, `${JSON.stringify(line)}\n`);
 }
 
-const { from, seeds, faults, shape } = JSON.parse(process.argv[2] ?? '') as Order;
+const { from, seeds, faults, shape, shrinks = false } = JSON.parse(process.argv[2] ?? '') as Order;
 let seed = from;
 /** What no seed may let out: a node's process would have ended by it, or the suite is broken. */
 const escaped = (error: unknown): never => {
@@ -35,9 +39,14 @@ process.on('unhandledRejection', escaped);
 for (; seed < from + seeds; seed += 1) {
   const chosen = { ...(faults === null ? {} : { faults }), ...(shape === null ? {} : { shape }) };
   // As `flotilla chaos run` names it.
-  const { failure } = await campaign({ seed: seed.toString(16), ...chosen });
+  const run = await campaign({ seed: seed.toString(16), ...chosen });
+  const { failure } = run;
   if (failure !== null) {
     say({ seed, invariant: failure.invariant, text: failure.text });
+    if (shrinks) {
+      const { result } = await shrinkRun(run, { now: () => performance.now(), onShrinking: () => undefined });
+      say({ seed, schedule: result.decisions.map(describeDecision) });
+    }
     process.exit(1);
   }
   say({ seed });

@@ -11,4 +11,6 @@ export type { ProfileName } from './profiles.ts';
 export { LEFT_OUT } from './left-out.ts';
 export { drawShape } from './shape.ts';
 export type { CampaignShape, FixedShape, ShapeOptions } from './shape.ts';
+export { shrinkRun } from './shrink-run.ts';
+export type { ShrinkOptions } from './shrink-run.ts';
 export { smallerShapes } from './smaller-shapes.ts';

@@ -36,6 +36,14 @@ it('a planted bug is caught, and the failure that is none is reported as what it
   });
 });
 
+it('tells the few faults that it takes to show a bug', async () => {
+  const { stdout, stderr } = await mutants('M12', '--seeds', '10', '--shrink', '-o', 'json');
+  const [{ schedule }] = JSON.parse(stdout) as [{ readonly schedule: readonly string[] }];
+  expect(schedule).toContainEqual(expect.stringMatching(/^[\d.]+ \S+ node\d/));
+  expect(schedule.length).toBeLessThanOrEqual(20);
+  expect(stderr).toContain(schedule.join('\n    '));
+});
+
 it('an unknown id is answered with those that there are', async () => {
   const { code, stderr } = await mutants('M99');
   expect(code).toBe(64);
