@@ -553,6 +553,9 @@ public final class Driver {
       outcome.put("old epoch", told(admin.abortTransaction(spec.apply(open.producerId(), open.producerEpoch() - 1)).all()));
       outcome.put("unknown producer", told(admin.abortTransaction(spec.apply(open.producerId() + 100_000, 0)).all()));
       outcome.put("aborted", told(admin.abortTransaction(spec.apply(open.producerId(), open.producerEpoch())).all()));
+      // A producer of no transaction: its markers are these two alone.
+      for (var term : List.of(5, 4))
+        outcome.put("coordinator of term " + term, told(admin.abortTransaction(new AbortTransactionSpec(part, open.producerId() + 200_000, (short) 0, term)).all()));
       var after = admin.describeProducers(List.of(part)).partitionResult(part).get().activeProducers();
       outcome.put("still open", after.stream().filter(each -> each.currentTransactionStartOffset().isPresent()).count());
       outcome.put("committed", read(topic, 1, "read_committed").size());
