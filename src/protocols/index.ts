@@ -2,3 +2,6 @@
 export type { NodeServices, ProtocolServer, RelayedClient } from './protocol.ts';
 export { ProtocolListener } from './protocol-listener.ts';
 export type { ProtocolConnection } from './protocol-listener.ts';
+export { Admission } from './admission.ts';
+export { ClientLogin, requiresLogin } from './client-login.ts';
+export type { Credentials, LoginOutcome } from './client-login.ts';

@@ -5,9 +5,8 @@
  * in the queue service, so they overlap and share commits. Any other command runs alone.
  */
 import type { Connection } from '../../platform/ports/index.ts';
-import type { Queues } from '../../queue/service/index.ts';
-import { acquireAll, QuotaAccount, userName } from '../../security/index.ts';
-import type { Caller, Cost } from '../../security/index.ts';
+import type { Caller } from '../../security/index.ts';
+import { Admission } from '../index.ts';
 import type { ProtocolConnection } from '../index.ts';
 import { CommandReader } from './command-reader.ts';
 import type { Command } from './command-reader.ts';
@@ -32,18 +31,13 @@ const isReserve = ({ name }: Pick<Command, 'name'>): boolean => name === 'reserv
 export class BeanstalkConnection implements ProtocolConnection {
   readonly #server: ServerState;
   readonly #socket: Connection;
-  readonly #queues: Queues;
   readonly #session: Session;
   readonly #reader: CommandReader;
-  readonly #account: QuotaAccount;
+  readonly #admission: Admission;
   readonly #slots: Slot[] = [];
   /** Read, but not started. */
   #next: Command | null = null;
-  #isNextPaid = false;
   readonly #running = { puts: 0, deletes: 0, others: 0 };
-  /** Waits for the node's start, a quota or the publish buffer. */
-  #waits = 0;
-  #quotaWait: { cancel(): void } | null = null;
   #isSocketFull = false;
   #isPaused = false;
   #isFlushDue = false;
@@ -54,13 +48,11 @@ export class BeanstalkConnection implements ProtocolConnection {
     const { node } = server;
     this.#server = server;
     this.#socket = socket;
-    this.#queues = node.queues.as(caller, 'beanstalk');
-    this.#session = new Session(server, this.#queues);
+    this.#session = new Session(server, node.queues.as(caller, 'beanstalk'));
     this.#reader = new CommandReader(server.jobBytesMax);
-    const subjects = [{ user: userName(caller.principal), 'client-id': 'beanstalk' }, { ip: caller.host }];
-    this.#account = new QuotaAccount(node.security.quotas, subjects);
-    if (!node.security.isReady()) this.#waitFor(node.untilApplied(() => node.security.isReady(), STARTUP_WAIT_MS));
-    this.#pay([['connection_creation_rate', 1]]);
+    this.#admission = new Admission(node, caller, 'beanstalk', () => this.#advance());
+    if (!node.security.isReady())
+      this.#admission.waitFor(node.untilApplied(() => node.security.isReady(), STARTUP_WAIT_MS));
   }
 
   onData(chunk: Buffer): void {
@@ -82,7 +74,7 @@ export class BeanstalkConnection implements ProtocolConnection {
 
   onClose(): void {
     // Waiting for a quota would keep a connection that no limit counts any more.
-    if (this.#waits > 0 || this.#isSocketFull) return this.shutDown();
+    if (this.#admission.isWaiting || this.#isSocketFull) return this.shutDown();
     this.onHalfClose();
   }
 
@@ -90,32 +82,14 @@ export class BeanstalkConnection implements ProtocolConnection {
     if (this.#state === 'closed') return;
     this.#flush();
     this.#state = 'closed';
-    this.#quotaWait?.cancel();
+    this.#admission.close();
     this.#session.close();
     this.#socket.end();
   }
 
-  #waitFor(event: Promise<unknown>): void {
-    this.#waits += 1;
-    void event.then(() => this.#onWaitOver());
-  }
-
-  #onWaitOver(): void {
-    this.#waits -= 1;
-    this.#advance();
-  }
-
-  #pay(costs: readonly Cost[]): void {
-    const { quotas } = this.#server.node.security;
-    this.#quotaWait = quotas.enabled ? acquireAll(quotas, this.#account.claims(costs), () => this.#onWaitOver()) : null;
-    if (this.#quotaWait !== null) this.#waits += 1;
-  }
-
   #advance(): void {
     if (this.#state === 'closed') return;
-    const { quotas } = this.#server.node.security;
-    if (quotas.enabled) this.#account.timed(() => this.#startCommands());
-    else this.#startCommands();
+    this.#admission.timed(() => this.#startCommands());
     const isDone = this.#next === null ? this.#state === 'ending' : this.#next.name === 'quit';
     if (isDone && this.#slots.length === 0) return this.shutDown();
     const shouldPause = this.#next !== null && this.#reader.bufferedBytes >= READ_AHEAD_BYTES;
@@ -130,29 +104,21 @@ export class BeanstalkConnection implements ProtocolConnection {
       const command = (this.#next ??= this.#reader.next());
       if (command === null || command.name === 'quit' || !this.#mayStart(command) || !this.#admit(command)) return;
       this.#next = null;
-      this.#isNextPaid = false;
       this.#start(command);
     }
   }
 
   #mayStart(command: Command): boolean {
     const { puts, deletes, others } = this.#running;
-    if (this.#waits + others > 0 || this.#isSocketFull || this.#slots.length >= PIPELINE_MAX) return false;
+    if (others > 0 || this.#isSocketFull || this.#slots.length >= PIPELINE_MAX) return false;
     if (this.#session.isPipelined(command)) return true;
     return puts === 0 && (deletes === 0 || isReserve(command));
   }
 
   /** False: the command waits for a quota or for the publish buffer. */
   #admit(command: Command): boolean {
-    const room = command.name === 'put' ? this.#queues.backpressure() : null;
-    if (room !== null) this.#waitFor(room);
-    else if (!this.#isNextPaid && this.#server.node.security.quotas.enabled) {
-      this.#isNextPaid = true;
-      const bytes: Cost = command.name === 'put' ? ['producer_byte_rate', command.bytes] : ['consumer_byte_rate', 0];
-      const movesBytes = command.name === 'put' || /^(reserve|peek)/.test(command.name);
-      this.#pay([['request_rate', 1], ['request_percentage', 0], ...(movesBytes ? [bytes] : [])]);
-    }
-    return this.#waits === 0;
+    if (command.name === 'put') return this.#admission.admit(command.bytes);
+    return this.#admission.admit(/^(reserve|peek)/.test(command.name) ? 'consume' : null);
   }
 
   #start(command: Exclude<Command, { readonly name: 'quit' }>): void {
@@ -173,8 +139,7 @@ export class BeanstalkConnection implements ProtocolConnection {
   #complete(slot: Slot, response: Response): void {
     slot.response = response;
     const hasJob = typeof response !== 'string' && response.kind === 'data' && /^(reserve|peek)/.test(slot.name);
-    if (hasJob && this.#server.node.security.quotas.enabled)
-      this.#account.charge('consumer_byte_rate', response.body.length);
+    if (hasJob) this.#admission.chargeDelivery(response.body.length);
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
     this.#server.clock.defer(() => {

@@ -3,6 +3,8 @@
  * If the stream breaks, its messages stay held for the grace period, in which the lane attaches again and reclaims them.
  */
 import { millis } from '../../../raft/index.ts';
+import { compileSqlFilter } from '../../message/index.ts';
+import type { Filter } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import type * as engine from '../index.ts';
 import { LEADERSHIP_LOST, withSubscription } from './leader-calls.ts';
@@ -19,6 +21,8 @@ const ANNOUNCE_AGAIN = millis(1000);
 export interface ConsumeRequest extends SubscriptionRef {
   readonly holder: string;
   readonly lockMs: number | undefined;
+  /** Checked by the consumer's node. */
+  readonly selector?: string | undefined;
   readonly reclaim: readonly engine.Receipt[];
 }
 
@@ -41,6 +45,12 @@ export type ConsumeEvent =
   | { readonly kind: 'acquired'; readonly offset: number; readonly delivery: RelayedDelivery | null }
   | { readonly kind: 'revoked'; readonly receipts: readonly engine.Receipt[] };
 
+function selectorOf({ selector }: ConsumeRequest): Filter['matches'] | undefined {
+  if (selector == null) return undefined;
+  const filter = compileSqlFilter(selector);
+  return filter.kind === 'filter' ? filter.matches : () => false;
+}
+
 class RemoteConsumer implements LeaderListener<ConsumeCommand> {
   readonly #clock: Clock;
   readonly #subscription: engine.Subscription;
@@ -61,6 +71,7 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
     this.#consumer = subscription.attach({
       holder: request.holder,
       lockMs: request.lockMs,
+      selector: selectorOf(request),
       reclaim: request.reclaim,
       onDeliveries: (deliveries) => this.#deliver(deliveries),
       onRevoked: (receipts) => stream.send({ kind: 'revoked', receipts }),

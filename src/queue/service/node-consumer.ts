@@ -199,8 +199,8 @@ export class NodeConsumer implements Consumer {
     for (const lane of this.#lanes)
       if (lane.target.partition === partition && lane.target.topicId === topicId && isSame(lane.source, source))
         return lane;
-    const { lockMs, start } = this.#options;
-    const request = { group: source.group ?? QUEUE_GROUP, start, lockMs, holder: this.#context.newHolder() };
+    const { lockMs, start, selector } = this.#options;
+    const request = { group: source.group ?? QUEUE_GROUP, start, lockMs, selector, holder: this.#context.newHolder() };
     const lane = new ConsumerLane(
       this.#context.router,
       { source, target: { topicId, partition } },

@@ -124,6 +124,8 @@ export interface ConsumerOptions {
   /** Deliveries until the next `setCredit`. Default: unlimited. */
   readonly credit?: number;
   readonly lockMs?: number;
+  /** A SQL-92 condition on headers. Other messages stay queued for other consumers. */
+  readonly selector?: string;
   /** Creates missing subscriptions. */
   readonly start?: StartPosition;
   /** A source that does not exist is no error, and is consumed once it does. */
