@@ -32,7 +32,7 @@ export function succeed(what: string, command: string, ...args: readonly string[
 }
 
 /** Does `make` once; what it was made from is its name. */
-function once(name: string, make: () => void): void {
+export function once(name: string, make: () => void): void {
   const done = join(cache, `${name}.done`);
   if (existsSync(done)) return;
   mkdirSync(cache, { recursive: true });

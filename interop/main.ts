@@ -11,9 +11,12 @@
  *   --transactions        instead: transactions a second with Kafka's own client, for --seconds (default 15) with each system
  *   --table               only prints the table for docs/clients.md, from the last run
  *
+ * `npm run interop -- PROTOCOL [ARGUMENT …]` runs the suite in `interop/PROTOCOL` instead, and `protocols` runs all of those.
+ *
  * Exit code 0: all outcomes are the same. 1: some differ, or a driver failed or is not here; each is printed with both outcomes.
  */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { ParseArgsConfig } from 'node:util';
@@ -41,10 +44,13 @@ function outcomesOf(recorded: Record<string, Outcome> = {}): Outcomes {
   return new Map(Object.entries(recorded).flatMap(([name, outcome]) => (isBehaviour(name) ? [[name, outcome]] : [])));
 }
 
+const SUITES = readdirSync('interop').filter((name) => existsSync(join('interop', name, 'main.ts')));
+
 const USAGE = `npm run interop [-- CLIENT … OPTIONS]     each client does its list to a cluster of this build
 options: see interop/README.md
 clients: ${CLIENTS.map(({ name }) => name).join(' ')}
 behaviours: ${Object.keys(BEHAVIOURS).join(' ')}
+other protocols: npm run interop -- ${[...SUITES, 'protocols'].join('|')}
 `;
 
 function usage(problem: string): never {
@@ -97,6 +103,16 @@ async function ask(
     log,
   );
   return outcomes;
+}
+
+const [first = '', ...rest] = process.argv.slice(2);
+if (first === 'protocols' || SUITES.includes(first)) {
+  const failed = (first === 'protocols' ? SUITES : [first]).filter((name) => {
+    const command = ['scripts/run.mjs', `interop/${name}/main.ts`, ...rest];
+    return spawnSync(process.execPath, command, { stdio: 'inherit' }).status !== 0;
+  });
+  if (failed.length > 0) process.stdout.write(`failed: ${failed.join(', ')}\n`);
+  process.exit(failed.length === 0 ? 0 : 1);
 }
 
 const { values, positionals } = readArguments({

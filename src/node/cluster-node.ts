@@ -100,7 +100,7 @@ export class ClusterNode implements NodeServices {
   readonly #requests: ControllerRequests;
   readonly #voters: VoterReconciler;
   readonly #calls: PeerCalls;
-  readonly #protocols: Record<string, ProtocolServer>;
+  readonly protocols: Record<string, ProtocolServer>;
   /** The bound port of each protocol. */
   readonly #boundPorts = new Map<string, number>();
   #metadata: MetadataGroup | null = null;
@@ -174,7 +174,7 @@ export class ClusterNode implements NodeServices {
     this.queues = this.#makeQueues(producerIds);
     this.messages = this.#makeMessages();
     this.server = kafkaProtocol(this, this.#calls, producerIds);
-    this.#protocols = { kafka: this.server };
+    this.protocols = { kafka: this.server };
     this.maintenance = new LogMaintenance(options, image, this);
   }
 
@@ -323,8 +323,8 @@ export class ClusterNode implements NodeServices {
   async start(): Promise<void> {
     await this.security.start();
     await this.transport.start();
-    for (const each of this.options.config.protocols) this.#protocols[each.name] = await loadProtocol(this, each);
-    for (const [name, server] of Object.entries(this.#protocols)) this.#boundPorts.set(name, await server.start());
+    for (const each of this.options.config.protocols) this.protocols[each.name] = await loadProtocol(this, each);
+    for (const [name, server] of Object.entries(this.protocols)) this.#boundPorts.set(name, await server.start());
     const opened = await this.#openMetadata();
     if ('failed' in opened) {
       this.options.onEnd({ kind: 'damaged', reason: describeFailure(opened.failed), cause: opened.failed.kind });
@@ -382,7 +382,7 @@ export class ClusterNode implements NodeServices {
     const served = this.#serving;
     await this.lifecycle.shutdown(config.timing.controlledShutdown);
     if (served) tellLeaderless(this.image(), config.node, ports.log);
-    for (const server of Object.values(this.#protocols)) await server.stop();
+    for (const server of Object.values(this.protocols)) await server.stop();
     this.queues.close();
     await this.maintenance.stop();
     this.coordinators.close();

@@ -3,7 +3,7 @@ import { integerOf, setBrokerConfig } from '../cluster/metadata/index.ts';
 import type { ProtocolConfig } from '../config/index.ts';
 import { limitedLog, networkFor } from '../platform/ports/index.ts';
 import type { Connection, ConnectionHandler, Listener, LogSink } from '../platform/ports/index.ts';
-import type { NodeServices, ProtocolServer } from './protocol.ts';
+import type { NodeServices, ProtocolServer, ProtocolStats } from './protocol.ts';
 
 export interface ProtocolConnection extends ConnectionHandler {
   onHalfClose(): void;
@@ -14,15 +14,20 @@ export interface ProtocolConnection extends ConnectionHandler {
 const REFUSED: ConnectionHandler = { onData: () => undefined, onDrain: () => undefined, onClose: () => undefined };
 
 export class ProtocolListener implements ProtocolServer {
+  readonly stats: ProtocolStats = { connections: 0, refused: 0, published: 0, delivered: 0, errors: 0 };
   readonly #node: NodeServices;
   readonly #config: ProtocolConfig;
-  readonly #open: (connection: Connection) => ProtocolConnection;
+  readonly #open: (connection: Connection, stats: ProtocolStats) => ProtocolConnection;
   readonly #log: Pick<LogSink, 'log'>;
   readonly #connections = new Set<ProtocolConnection>();
   readonly #byAddress = new Map<string, number>();
   #listener: Listener | null = null;
 
-  constructor(node: NodeServices, config: ProtocolConfig, open: (connection: Connection) => ProtocolConnection) {
+  constructor(
+    node: NodeServices,
+    config: ProtocolConfig,
+    open: (connection: Connection, stats: ProtocolStats) => ProtocolConnection,
+  ) {
     this.#node = node;
     this.#config = config;
     this.#open = open;
@@ -52,6 +57,7 @@ export class ProtocolListener implements ProtocolServer {
 
   #count(address: string, change: number): void {
     const count = (this.#byAddress.get(address) ?? 0) + change;
+    this.stats.connections += change;
     if (count > 0) this.#byAddress.set(address, count);
     else this.#byAddress.delete(address);
   }
@@ -66,10 +72,11 @@ export class ProtocolListener implements ProtocolServer {
         remote,
         limit,
       });
+      this.stats.refused += 1;
       connection.destroy();
       return REFUSED;
     }
-    const handler = this.#open(connection);
+    const handler = this.#open(connection, this.stats);
     this.#connections.add(handler);
     this.#count(address, 1);
     return {

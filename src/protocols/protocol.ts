@@ -48,7 +48,18 @@ export interface NodeServices {
   untilApplied(applied: (image: MetadataImage) => boolean, timeoutMs: number): Promise<boolean>;
 }
 
+/** For the metrics. The listener counts the connections, and the protocol the rest. */
+export interface ProtocolStats {
+  connections: number;
+  refused: number;
+  published: number;
+  delivered: number;
+  /** Errors that closed a connection or a channel. */
+  errors: number;
+}
+
 export interface ProtocolServer {
+  readonly stats?: ProtocolStats;
   /** Resolves with the bound port. Rejects with `ListenError`. */
   start(): Promise<number>;
   /** Called after leaderships have moved away and before partitions close. */

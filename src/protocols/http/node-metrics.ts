@@ -208,3 +208,34 @@ export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
     gauge('queue_partitions_omitted', 'Queue partitions over the series limit.', led.length - largest.length),
   ];
 }
+
+export function protocolMetrics(node: ObservedNode): readonly MetricSample[] {
+  return Object.entries(node.protocols).flatMap(([protocol, { stats }]) =>
+    stats === undefined
+      ? []
+      : [
+          gauge('protocol_connections', 'Client connections, by optional protocol.', stats.connections, { protocol }),
+          counter(
+            'protocol_connections_refused_total',
+            'Connections rejected at the connection limit, by optional protocol.',
+            stats.refused,
+            { protocol },
+          ),
+          counter(
+            'protocol_published_total',
+            'Messages received from clients, by optional protocol.',
+            stats.published,
+            { protocol },
+          ),
+          counter('protocol_delivered_total', 'Messages sent to clients, by optional protocol.', stats.delivered, {
+            protocol,
+          }),
+          counter(
+            'protocol_errors_total',
+            'Errors that closed a connection or a channel, by optional protocol.',
+            stats.errors,
+            { protocol },
+          ),
+        ],
+  );
+}

@@ -1,8 +1,9 @@
 /** The parts of a node that the HTTP status routes and the metrics read. */
 import type { LatencyHistogram } from '../../../storage/index.ts';
-import type { NodeServices } from '../index.ts';
+import type { NodeServices, ProtocolServer } from '../index.ts';
 
 export interface ObservedNode extends NodeServices {
+  readonly protocols: Readonly<Record<string, ProtocolServer>>;
   /** Counters of the client listener. */
   readonly server: {
     readonly connections: number;
