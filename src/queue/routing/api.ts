@@ -1,0 +1,227 @@
+/**
+ * Exchanges, bindings and queues as AMQP and STOMP see them, independent of either protocol. See docs/internals/routing.md.
+ *
+ * ```
+ *  node.routing.as(caller, request) ─▶ Routing ─connect─▶ Owner (a connection) ─session─▶ Session (a channel)
+ * ```
+ * No promise rejects. A change resolves once every unfenced node has applied it.
+ */
+import type { Arguments, ExchangeType, Policy } from '../../cluster/metadata/index.ts';
+import type { Caller } from '../../security/index.ts';
+import type { Delivery, NewMessage, Settlement, SourcedReceipt } from '../service/index.ts';
+import type { RoutingError, RoutingResult } from './result.ts';
+
+export interface RoutingService {
+  /** Every call is authorized for `caller`. Quotas are left to the listener. */
+  as(caller: Caller, request: string): Routing;
+}
+
+export interface Routing {
+  /** One per client connection. `not-found`: no such virtual host. `onEnd`: the virtual host was deleted, and the owner is closed. */
+  connect(vhost: string, onEnd?: (error: RoutingError) => void): RoutingResult<Owner>;
+
+  /** Lists are sorted and hold what the caller may describe. Without `vhost` they cover all virtual hosts. */
+  vhosts(): readonly string[];
+  exchanges(vhost?: string): readonly ExchangeInfo[];
+  /** Without the implicit bindings of the default exchange. */
+  bindings(vhost?: string): readonly BindingInfo[];
+  /** Includes temporary queues, and in `/` the queues that other protocols created. */
+  queues(vhost?: string): readonly RoutedQueueInfo[];
+  policies(vhost?: string): readonly (Policy & { readonly vhost: string })[];
+  /** Of any queue, also another connection's. It does not count as a use for `x-expires`. */
+  counts(vhost: string, queue: string): Promise<RoutingResult<QueueCounts>>;
+
+  /** These four need ALTER on the cluster, and succeed if there is nothing to do. */
+  createVhost(vhost: string): Promise<RoutingResult>;
+  /** Deletes its queues too. `/` cannot be deleted. */
+  deleteVhost(vhost: string): Promise<RoutingResult>;
+  /** Creates or replaces the policy, and updates the existing queues. */
+  setPolicy(vhost: string, policy: Policy): Promise<RoutingResult>;
+  deletePolicy(vhost: string, name: string): Promise<RoutingResult>;
+}
+
+/** Owns exclusive queues. */
+export interface Owner {
+  readonly vhost: string;
+  /** Cheap. */
+  session(): Session;
+  /** Closes its sessions and deletes its exclusive queues. It need not be awaited. */
+  close(): Promise<void>;
+}
+
+/**
+ * A session reads its own writes: every asynchronous call but `publish` first waits for its earlier publishes and settlements.
+ * Await such a call before making one that depends on it.
+ */
+export interface Session {
+  declareExchange(exchange: ExchangeDeclaration): Promise<RoutingResult>;
+  /** A passive declare. */
+  checkExchange(name: string): RoutingResult;
+  /** Deleting or unbinding what is missing succeeds. */
+  deleteExchange(name: string, options?: { readonly ifUnused?: boolean }): Promise<RoutingResult>;
+  declareQueue(queue: QueueDeclaration): Promise<RoutingResult<QueueStatus>>;
+  /** A passive declare. Succeeds for `amq.rabbitmq.reply-to`. */
+  checkQueue(name: string): Promise<RoutingResult<QueueStatus>>;
+  /** Returns the number of ready messages that it had. Its consumers end with `not-found`. */
+  deleteQueue(name: string, options?: DeleteQueueOptions): Promise<RoutingResult<number>>;
+  purge(queue: string): Promise<RoutingResult<number>>;
+  bind(binding: BindingDeclaration): Promise<RoutingResult>;
+  unbind(binding: BindingDeclaration): Promise<RoutingResult>;
+
+  /**
+   * `routed`: every target has committed it. An error is a refusal by the exchange (`not-found`, `denied`) or by at least one target
+   * (`full`, `unavailable`, `too-large`, `invalid`). Each queue gets messages in call order, but promises may resolve out of order.
+   * The message's buffers must not change afterwards.
+   */
+  publish(message: RoutedMessage): Promise<RoutingResult<'routed' | 'unroutable'>>;
+  /** The error that `publish` would give for this exchange now, if any. For transactions, and to close a channel without delay. */
+  checkPublish(exchange: string, routingKey: string): RoutingError | null;
+  /** Null while the node's publish buffers have room. Otherwise stop reading from the client until the promise resolves. */
+  backpressure(): Promise<void> | null;
+  /** Resolves once the earlier publishes and settlements of this session have their results. */
+  flush(): Promise<void>;
+
+  /** Nothing is delivered before the code that awaits the result has run. Consuming `amq.rabbitmq.reply-to` sets `replyAddress`. */
+  consume(queue: string, options: ConsumeOptions): Promise<RoutingResult<QueueConsumer>>;
+  /** Null if no message is ready. */
+  get(queue: string, options?: Pick<ConsumeOptions, 'lockMs'>): Promise<RoutingResult<Fetched | null>>;
+  /** Replaces `amq.rabbitmq.reply-to` in a request's reply-to. As a key of the default exchange, it works on every node. */
+  readonly replyAddress: string | null;
+
+  /** Cancels its consumers and requeues all that is unsettled. It need not be awaited. */
+  close(): Promise<void>;
+}
+
+export interface ExchangeDeclaration {
+  readonly name: string;
+  /** `direct`, `topic`, `fanout`, `headers`, or `x-delayed-message` with the argument `x-delayed-type`. Otherwise: `invalid`. */
+  readonly type: string;
+  /** Default true. It is only compared: every exchange survives restarts. */
+  readonly durable?: boolean;
+  readonly autoDelete?: boolean;
+  readonly internal?: boolean;
+  readonly arguments?: Arguments;
+}
+
+export interface QueueDeclaration {
+  /** Empty: the server chooses a name. */
+  readonly name: string;
+  /** Default true. It is only compared: every queue that is not exclusive is replicated. */
+  readonly durable?: boolean;
+  /** A temporary queue: it lives in this node's memory, only its owner consumes it, and it ends with the owner. */
+  readonly exclusive?: boolean;
+  readonly autoDelete?: boolean;
+  /** RabbitMQ's `x-` arguments. */
+  readonly arguments?: Arguments;
+  /** Accepts an existing queue however it was declared, and reports counts of 0. */
+  readonly ifMissing?: boolean;
+  /** Topic configs of a new replicated queue. They replace the defaults; arguments and policies override them. */
+  readonly configs?: Readonly<Record<string, string>>;
+  /** For an exclusive queue: an SQL-92 condition on headers. Other messages are not enqueued. */
+  readonly selector?: string;
+}
+
+export interface DeleteQueueOptions {
+  readonly ifUnused?: boolean;
+  readonly ifEmpty?: boolean;
+}
+
+export interface BindingDeclaration {
+  readonly source: string;
+  readonly destinationType: 'queue' | 'exchange';
+  /** In `/`, a queue destination may also name a plain topic or one with subscriptions. */
+  readonly destination: string;
+  readonly routingKey: string;
+  /** A headers exchange compares `String(value)` with the record header's text. Null matches any value. */
+  readonly arguments?: Arguments;
+}
+
+/** `headers` may hold the `flotilla-*` options, for every kind of queue. Headers named `routing.*` are dropped. */
+export interface RoutedMessage extends Omit<NewMessage, 'partition'> {
+  /** Empty: the default exchange, which routes to the queue or topic that the key names. */
+  readonly exchange: string;
+  readonly routingKey: string;
+  /** Further routing keys. `cc` is kept for dead-lettering, `bcc` is not stored. */
+  readonly cc?: readonly string[] | undefined;
+  readonly bcc?: readonly string[] | undefined;
+  /** 0 to 255, highest first. Becomes `flotilla-priority` according to each target's `x-max-priority`. */
+  readonly priority?: number | undefined;
+  /** AMQP's `expiration`; may be 0. Becomes `flotilla-ttl`. */
+  readonly ttlMs?: number | undefined;
+  /** `x-delay`. Only `x-delayed-message` exchanges use it. */
+  readonly delayMs?: number | undefined;
+}
+
+export interface ConsumeOptions {
+  /** Most unsettled deliveries. May be Infinity. */
+  readonly prefetch: number;
+  /** Deliveries until the next `setCredit`. Default: unlimited. */
+  readonly credit?: number;
+  readonly exclusive?: boolean;
+  /** An SQL-92 condition on headers. Other messages stay queued. */
+  readonly selector?: string;
+  /** Default: the queue's `queue.lock.ms`, which is 30 minutes if it was declared here. Temporary queues have no locks. */
+  readonly lockMs?: number;
+  /** `attempts > 1` means redelivered. `readEnvelope` gives the exchange, the routing key and the deaths. */
+  onDeliveries(deliveries: readonly Delivery[]): void;
+  /** Locks that expired or were lost. They keep their place in the prefetch until they are settled. */
+  onRevoked?(receipts: readonly SourcedReceipt[]): void;
+  /** The queue was deleted (`not-found`) or may no longer be consumed. Settling afterwards is harmless. */
+  onEnd(error: RoutingError): void;
+}
+
+export interface Settling {
+  /** Requeue with `{ kind: 'release', delayMs: 0 }`; `reject` dead-letters or drops. Without acknowledgements, ack on delivery. */
+  settle(delivery: SourcedReceipt, settlement: Settlement): Promise<RoutingResult>;
+}
+
+export interface QueueConsumer extends Settling {
+  setPrefetch(prefetch: number): void;
+  /** Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit. */
+  setCredit(credit: number): void;
+  /** Stops deliveries at once. What it holds can be settled until the session closes. Resolves after an auto-delete. */
+  cancel(): Promise<void>;
+  /** Like `cancel`, and requeues what it holds. */
+  close(): Promise<void>;
+}
+
+export interface Fetched extends Settling {
+  readonly delivery: Delivery;
+  /** Ready messages that are left. */
+  readonly remaining: number;
+}
+
+export interface QueueCounts {
+  /** Ready messages. */
+  readonly messages: number;
+  readonly unacknowledged: number;
+  readonly consumers: number;
+}
+
+export interface QueueStatus extends QueueCounts {
+  readonly name: string;
+}
+
+export interface ExchangeInfo extends Required<ExchangeDeclaration> {
+  readonly vhost: string;
+  readonly type: ExchangeType;
+  readonly policy: string | null;
+}
+
+export interface BindingInfo extends Required<BindingDeclaration> {
+  readonly vhost: string;
+}
+
+export interface RoutedQueueInfo {
+  readonly vhost: string;
+  readonly name: string;
+  /** Null for a temporary queue. */
+  readonly topic: string | null;
+  /** The node that holds a temporary queue. */
+  readonly node: number | null;
+  readonly durable: boolean;
+  readonly exclusive: boolean;
+  readonly autoDelete: boolean;
+  readonly arguments: Arguments;
+  readonly policy: string | null;
+}
