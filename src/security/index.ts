@@ -1,6 +1,7 @@
 /** Public API of the security module: principals, authentication, authorization and the audit log. */
 export { CLUSTER_RESOURCE } from '../cluster/metadata/index.ts';
 export type { Operation, ResourceType } from '../cluster/metadata/index.ts';
+export { AccessKeys, parseAccessKeys } from './access-keys.ts';
 export { AuditLog } from './audit-log.ts';
 export { Authorizer, describeVerdict, parseSuperUsers } from './authorizer.ts';
 export { parseMappingRules } from './principal-mapping.ts';

@@ -20,12 +20,26 @@ export function decompressGzip(bytes: Uint8Array, maxBytes: number): Decoded {
   // The trailer states the size. A chunk that holds it all saves zlib a second copy.
   const stated = bytes.length < 4 ? 0 : asBuffer(bytes).readUInt32LE(bytes.length - 4);
   const chunkSize = Math.max(CHUNK_BYTES_MIN, Math.min(stated, maxBytes, bytes.length * DEFLATE_RATIO_MAX) + 1);
+  return inflating('gzip', maxBytes, () => zlib().gunzipSync(bytes, { maxOutputLength: maxBytes, chunkSize }));
+}
+
+/** The zlib format (RFC 1950), which record batches do not use. */
+export function decompressZlib(bytes: Uint8Array, maxBytes: number): Decoded {
+  return inflating('zlib', maxBytes, () => zlib().inflateSync(bytes, { maxOutputLength: maxBytes }));
+}
+
+function inflating(format: string, maxBytes: number, inflate: () => Uint8Array): Decoded {
   try {
-    return zlib().gunzipSync(bytes, { maxOutputLength: maxBytes, chunkSize });
+    return inflate();
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    return code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge(maxBytes) : `gzip: ${message}`;
+    return code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge(maxBytes) : `${format}: ${message}`;
   }
+}
+
+/** Returns the CRC-32 of gzip, which is not the CRC-32C of record batches. */
+export function loadCrc32(): (bytes: Uint8Array) => number {
+  return zlib().crc32;
 }
 
 /** Writes one gzip member. Each piece ends on a byte boundary (sync flush), so the pieces form one deflate stream. */

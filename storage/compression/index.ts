@@ -7,4 +7,5 @@ export { compressSteps, compressStream } from './compress.ts';
 export { decompressSteps, decompressStream } from './decompress.ts';
 export { compressionOf, decompressedBytesMax } from './compression.ts';
 export type { Compression } from './compression.ts';
+export { decompressZlib, loadCrc32 } from './gzip.ts';
 export { preloadZstd } from './libzstd.ts';

@@ -22,7 +22,7 @@ export interface CryptoPort {
   /** Unpredictable, unlike the `Random` port. */
   randomBytes(count: number): Buffer;
   hash(hash: HashName, data: Uint8Array): Buffer;
-  hmac(hash: HashName, key: Uint8Array | string, data: string): Buffer;
+  hmac(hash: HashName | 'sha1', key: Uint8Array | string, data: Uint8Array | string): Buffer;
   /** The result is as long as the hash. */
   pbkdf2(hash: HashName, password: string, salt: Uint8Array, iterations: number): Promise<Buffer>;
   /** Takes constant time for inputs of the same length. */

@@ -15,7 +15,7 @@ export class NodeCrypto implements CryptoPort {
     return builtin().createHash(hash).update(data).digest();
   }
 
-  hmac(hash: HashName, key: Uint8Array | string, data: string): Buffer {
+  hmac(hash: HashName | 'sha1', key: Uint8Array | string, data: Uint8Array | string): Buffer {
     return builtin().createHmac(hash, key).update(data).digest();
   }
 

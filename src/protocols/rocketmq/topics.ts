@@ -1,0 +1,171 @@
+/**
+ * Finds, creates and deletes topics by their RocketMQ names. Any topic can be used. New ones get `queue.mode=subscriptions`, which
+ * lets groups lease their messages as well as pull them.
+ *
+ * A group's retry and dead-letter topics belong to the group: READ on the group allows reading, writing and creating them.
+ */
+import { millis } from '../../../raft/index.ts';
+import { noAnswer } from '../../cluster/controller/index.ts';
+import type { Command } from '../../cluster/controller/index.ts';
+import { QUEUE_MODE } from '../../cluster/metadata/index.ts';
+import type { Topic } from '../../cluster/metadata/index.ts';
+import { OK, ok, queueError } from '../../queue/service/index.ts';
+import type { QueueError, Result } from '../../queue/service/index.ts';
+import { RequestAccess } from '../../security/index.ts';
+import type { Caller, Operation } from '../../security/index.ts';
+import type { NodeServices } from '../index.ts';
+import { DEFAULT_TOPIC, groupOfTopic, invalidGroup, invalidTopic, nameOf, REPLY_TOPIC, topicOf } from './names.ts';
+import { rocketSettings } from './settings.ts';
+
+/** A message id has 12 bits for the queue. */
+export const QUEUES_MAX = 4096;
+/** Most queues of a topic that a send creates. */
+export const DEFAULT_QUEUES = 8;
+
+const TIMEOUT = millis(10_000);
+/** Room for the largest properties as headers. */
+const RECORD_OVERHEAD_BYTES = 256 << 10;
+/** Publishes stop when the disk has no room for two more segments, so the usual 1 GiB would be wasteful. */
+const SEGMENT_BYTES = 128 << 20;
+const NOT_APPLIED = queueError('unavailable', "the change is committed, but has not reached this node's metadata");
+
+type TopicCommand = Extract<Command, { readonly kind: 'create-topics' | 'create-partitions' | 'delete-topics' }>;
+
+export class Topics {
+  readonly access: RequestAccess;
+  readonly #node: NodeServices;
+  readonly #caller: Caller;
+  readonly #request: string;
+  /** Concurrent sends to a new topic share one command. */
+  readonly #creating = new Map<string, Promise<Result>>();
+
+  /** Denials and changes are audited under `request`. Make one per connection. */
+  constructor(node: NodeServices, caller: Caller, request: string) {
+    this.#node = node;
+    this.#caller = caller;
+    this.#request = request;
+    this.access = new RequestAccess(node.security.authorizer, caller, request);
+  }
+
+  /** Why the caller may not consume as this group; null if it may. */
+  deniedGroup(group: string, operation: Operation = 'read'): QueueError | null {
+    const invalid = invalidGroup(group);
+    if (invalid !== null || !this.access.denies(operation, 'group', group)) return invalid;
+    return queueError('denied', `not authorized to ${operation} group ${group}`);
+  }
+
+  /** Checks the name and the permission before the existence. */
+  find(name: string, operation: Operation): Result<Topic> {
+    const refusal = invalidTopic(name) ?? this.#denied(name, operation);
+    if (refusal !== null) return refusal;
+    const topic = this.#node.image().topicsByName.get(topicOf(name));
+    if (topic === undefined) return queueError('not-found', `topic ${name} does not exist`);
+    return topic.partitions.length > QUEUES_MAX
+      ? queueError('invalid', `topic ${name} has more than ${QUEUES_MAX} partitions`)
+      : ok(topic);
+  }
+
+  /** Like `find`, but creates a missing topic if `auto.create.topics.enable` is set, or if it belongs to a group. */
+  async ensure(name: string, operation: Operation, queues: number): Promise<Result<Topic>> {
+    const found = this.find(name, operation);
+    const isGroups = groupOfTopic(name) !== null;
+    if (found.kind === 'ok' || found.code !== 'not-found') return found;
+    if (!isGroups && !this.#node.options.config.autoCreateTopics) return found;
+    const creating = this.#creating.get(name) ?? this.#create(name, isGroups ? 1 : queues);
+    this.#creating.set(name, creating);
+    const created = await creating;
+    this.#creating.delete(name);
+    return created.kind === 'error' ? created : this.find(name, operation);
+  }
+
+  /** Creates the topic, or adds queues to it. */
+  async resize(name: string, queues: number): Promise<Result> {
+    if (!Number.isInteger(queues) || queues < 1 || queues > QUEUES_MAX)
+      return queueError('invalid', `the number of queues must be from 1 to ${QUEUES_MAX}`);
+    const found = this.find(name, 'describe');
+    if (found.kind === 'error') return found.code === 'not-found' ? this.#create(name, queues) : found;
+    const { name: topic, partitions } = found.value;
+    if (partitions.length === queues) return OK;
+    if (partitions.length > queues)
+      return queueError('invalid', `topic ${name} has ${partitions.length} queues, and their number can only increase`);
+    const topics = [{ name: topic, count: queues, assignments: null }];
+    return (
+      this.#denied(name, 'alter') ??
+      this.#change(
+        { kind: 'create-partitions', topics, validateOnly: false },
+        `grow topic ${topic} to ${queues} partitions`,
+        () => (this.#node.image().topicsByName.get(topic)?.partitions.length ?? queues) >= queues,
+      )
+    );
+  }
+
+  /** Also discards the topic's delayed messages. A missing topic is no error. */
+  async delete(name: string): Promise<Result> {
+    const found = this.find(name, 'delete');
+    if (found.kind === 'error') return found.code === 'not-found' ? OK : found;
+    const { id, name: topic } = found.value;
+    const deleted = await this.#change(
+      { kind: 'delete-topics', topics: [{ kind: 'id', id }] },
+      `delete topic ${topic}`,
+      () => !this.#node.image().topicsById.has(id),
+    );
+    const delays = this.#node.image().topicsByName.get(delayQueueOf(topic));
+    return deleted.kind === 'ok' && delays?.internal === true
+      ? this.#node.queues.internal.delete(delays.name)
+      : deleted;
+  }
+
+  /** The names of the topics that the caller may describe. */
+  list(): readonly string[] {
+    return [...this.#node.image().topicsByName.keys()]
+      .flatMap((topic) => (this.access.allows('describe', 'topic', topic) ? (nameOf(topic) ?? []) : []))
+      .sort();
+  }
+
+  #isOwnGroups(name: string): boolean {
+    const group = groupOfTopic(name);
+    return group !== null && this.access.allows('read', 'group', group);
+  }
+
+  #denied(name: string, operation: Operation): QueueError | null {
+    if (!this.#node.security.authorizer.enabled) return null;
+    const isUse = operation === 'read' || operation === 'write' || operation === 'describe';
+    if ((isUse && this.#isOwnGroups(name)) || !this.access.denies(operation, 'topic', topicOf(name))) return null;
+    return queueError('denied', `not authorized to ${operation} topic ${name}`);
+  }
+
+  async #create(name: string, partitions: number): Promise<Result> {
+    const topic = topicOf(name);
+    if (name === DEFAULT_TOPIC || name === REPLY_TOPIC) return queueError('invalid', `topic ${name} is reserved`);
+    if (!(partitions === 1 && this.#isOwnGroups(name)) && this.access.deniesTopicCreation(topic))
+      return queueError('denied', `not authorized to create topic ${name}`);
+    const configs = Object.entries({
+      [QUEUE_MODE]: 'subscriptions',
+      'max.message.bytes': String(recordBytesMax(this.#node)),
+      'segment.bytes': String(SEGMENT_BYTES),
+    }).map(([key, value]) => ({ key, value }));
+    const topics = [{ name: topic, partitions, replicationFactor: null, assignments: null, configs, internal: false }];
+    return await this.#change({ kind: 'create-topics', topics, validateOnly: false }, `create topic ${topic}`, () =>
+      this.#node.image().topicsByName.has(topic),
+    );
+  }
+
+  async #change(command: TopicCommand, change: string, isApplied: () => boolean): Promise<Result> {
+    const outcome = await this.#node.commands().submit(command, TIMEOUT);
+    if (outcome.kind !== 'answer') return queueError('unavailable', noAnswer(outcome).message);
+    const [result] = outcome.answer;
+    if (result?.kind !== 'refused') this.#node.security.audit.change(this.#caller, this.#request, { change });
+    else if (!['topic-already-exists', 'unknown-topic-id'].includes(result.refusal.reason))
+      return queueError('invalid', result.refusal.message);
+    return (await this.#node.untilApplied(isApplied, TIMEOUT)) ? OK : NOT_APPLIED;
+  }
+}
+
+/** The internal queue that holds a topic's delayed messages until they are due. */
+export function delayQueueOf(topic: string): string {
+  return `__delay.${topic}`;
+}
+
+export function recordBytesMax(node: NodeServices): number {
+  return rocketSettings(node).messageBytesMax + RECORD_OVERHEAD_BYTES;
+}
