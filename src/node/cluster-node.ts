@@ -23,7 +23,7 @@ import {
 } from '../cluster/controller/index.ts';
 import type { CommandPort, LifecycleState } from '../cluster/controller/index.ts';
 import { Bootstrap, MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
-import { emptyImage, ImageWaiters, RemovedTopics } from '../cluster/metadata/index.ts';
+import { emptyImage, ImageWaiters, TopicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { memoryBudget } from '../config/index.ts';
 import { Coordinators } from '../coordinators/index.ts';
@@ -96,7 +96,7 @@ export class ClusterNode implements NodeServices {
   readonly #discovery: VoterDiscovery;
   readonly #found: FoundLogs;
   readonly #waiters: ImageWaiters;
-  readonly #removedTopics = new RemovedTopics();
+  readonly #topicChanges = new TopicChanges();
   readonly #requests: ControllerRequests;
   readonly #voters: VoterReconciler;
   readonly #calls: PeerCalls;
@@ -455,7 +455,8 @@ export class ClusterNode implements NodeServices {
     this.controller.onApplied(image);
     if (this.#metadata !== null) this.#connectPeers(image);
     // Committed offsets go with their topic.
-    for (const { name, id } of this.#removedTopics.after(image)) this.coordinators.groups.topicDeleted(name, id);
+    for (const { before, after } of this.#topicChanges.upTo(image))
+      if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);
     this.security.onImage(image);
     this.hosting.apply(image);
     this.queueEngine.onImage(image);
@@ -463,7 +464,7 @@ export class ClusterNode implements NodeServices {
     this.failed.onImage();
     this.maintenance.onImage();
     this.#voters.onImage();
-    this.#requests.onImage(image, this.hosting.all());
+    this.#requests.onImage(image, this.hosting.quorumPartitions());
     this.lifecycle.onApplied();
     this.#waiters.onImage();
     this.#maybeReady(image);

@@ -80,12 +80,12 @@ export class ControllerRequests {
   }
 
   /** Metadata has been applied. While this node was fenced the leaders it hosts were forgotten, and went on all the same. */
-  onImage(image: MetadataImage, hosted: readonly Partition[]): void {
+  onImage(image: MetadataImage, quorumPartitions: readonly Partition[]): void {
     const self = image.brokers.get(this.#self.node);
     if (self === undefined || self.fenced || self.incarnation !== this.#self.incarnation) return;
-    for (const partition of hosted) {
-      const { leading, id, settings } = partition;
-      if (leading === null || settings.minInsyncReplicas !== null) continue;
+    for (const partition of quorumPartitions) {
+      const { leading, id } = partition;
+      if (leading === null) continue;
       const record = image.topicsById.get(id.topicId)?.partitions[id.index];
       const isForgotten = record?.leader === null && record.leaderTerm <= leading.term;
       if (isForgotten) this.reportQuorumLeader(partition);

@@ -14,7 +14,8 @@ import { assert, groupId, term } from '../../raft/index.ts';
 import type { Assignment, GroupId, Incarnation, NodeId, RecoveredLog, Voter } from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
 import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store } from '../../storage/index.ts';
-import type { MetadataImage, Partition as PartitionRecord, Topic } from '../cluster/metadata/index.ts';
+import { topicChanges } from '../cluster/metadata/index.ts';
+import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { quarantineRecords } from './orphan-logs.ts';
@@ -54,12 +55,11 @@ export interface HostingOptions {
 /** One partition on its way to being hosted, or hosted. */
 interface Entry {
   readonly group: GroupId;
+  /** As of the last change to this partition or to the topic's configs. */
   topic: Topic;
   record: PartitionRecord;
   /** Null while its log is being opened; one whose log cannot be used has failed. */
   partition: Partition | null;
-  /** Its log has been opened, for better or worse. */
-  opened: boolean;
   /** Set when it was removed while its log was being opened. */
   removed: boolean;
 }
@@ -82,6 +82,9 @@ export class Hosting {
   readonly traffic = new Traffic();
   readonly #options: HostingOptions;
   readonly #entries = new Map<GroupId, Entry>();
+  /** The entries whose log has not been opened yet. */
+  readonly #opening = new Set<Entry>();
+  readonly #quorum = new Set<Entry>();
   /** Openings and deletions of each group's log under way: one after the other, since a partition may leave and come back. */
   readonly #work = new Map<GroupId, Promise<void>>();
   #image: MetadataImage | null = null;
@@ -103,6 +106,11 @@ export class Hosting {
     return this.#hosted;
   }
 
+  /** The hosted partitions with `replication=quorum`. */
+  quorumPartitions(): readonly Partition[] {
+    return [...this.#quorum].flatMap(({ partition }) => partition ?? []);
+  }
+
   /** What the group's log (null: any log) has accepted waits for space. */
   refuseWaiting(group: GroupId | null, reason: string): void {
     for (const entry of this.#entries.values())
@@ -111,7 +119,7 @@ export class Hosting {
 
   /** Partitions whose log is still being opened. */
   get opening(): number {
-    return [...this.#entries.values()].filter(({ opened }) => !opened).length;
+    return this.#opening.size;
   }
 
   /** Brings what is hosted in line with `image`. Ignored until the image holds this life's registration, and once closed. */
@@ -121,19 +129,22 @@ export class Hosting {
     if (broker === undefined || broker.incarnation !== this.#options.incarnation) return;
     const previous = this.#image;
     this.#image = image;
-    this.traffic.dropDeleted(image);
+    const changes = topicChanges(previous, image);
+    for (const { before } of changes)
+      if (before !== undefined && !image.topicsByName.has(before.name)) this.traffic.drop(before.name);
     const everything =
       previous === null ||
       previous.brokers !== image.brokers ||
       previous.clusterConfigs !== image.clusterConfigs ||
       previous.brokerConfigs !== image.brokerConfigs;
-    for (const topic of image.topicsById.values()) {
-      if (!everything && previous.topicsById.get(topic.id) === topic) continue;
-      const known = previous === null ? null : (previous.topicsById.get(topic.id)?.partitions.length ?? 0);
+    for (const topic of everything ? image.topicsById.values() : changes.flatMap(({ after }) => after ?? [])) {
+      const before = previous?.topicsById.get(topic.id);
+      const known = previous === null ? Infinity : (before?.partitions.length ?? 0);
+      const settled = everything || before?.configs !== topic.configs ? [] : before.partitions;
       for (const record of topic.partitions)
-        this.#follow(topic, record, image, known !== null && record.index >= known);
+        if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known);
     }
-    this.#removeUnknown(image);
+    for (const change of changes) this.#removeUnassigned(change);
     if (previous === null) this.#deleteOrphans(image);
   }
 
@@ -148,6 +159,8 @@ export class Hosting {
       entry.partition?.close();
     }
     this.#entries.clear();
+    this.#opening.clear();
+    this.#quorum.clear();
     this.#hosted = null;
   }
 
@@ -164,8 +177,10 @@ export class Hosting {
   }
 
   #open(group: GroupId, topic: Topic, record: PartitionRecord, image: MetadataImage, created: boolean): void {
-    const entry: Entry = { group, topic, record, partition: null, opened: false, removed: false };
+    const entry: Entry = { group, topic, record, partition: null, removed: false };
     this.#entries.set(group, entry);
+    this.#opening.add(entry);
+    if (record.replication === 'quorum') this.#quorum.add(entry);
     this.#openLog(entry, image, created);
   }
 
@@ -258,7 +273,7 @@ export class Hosting {
   #opened(entry: Entry, log: ReplicaLog, settings: PartitionSettings, created: boolean): void {
     // Removed, and its deletion waits for this opening; or the node closes.
     if (entry.removed) return;
-    entry.opened = true;
+    this.#opening.delete(entry);
     const { topic, record } = entry;
     const image = this.#image;
     assert(image !== null, 'a log was opened without an image');
@@ -308,11 +323,15 @@ export class Hosting {
     }
   }
 
-  #removeUnknown(image: MetadataImage): void {
-    for (const entry of [...this.#entries.values()]) {
-      const record = image.topicsById.get(entry.topic.id)?.partitions[entry.record.index];
-      if (record?.replicas.includes(this.#options.self) === true) continue;
+  #removeUnassigned({ before, after }: TopicChange): void {
+    for (const old of before?.partitions ?? []) {
+      const record = after?.partitions[old.index];
+      if (record === old || record?.replicas.includes(this.#options.self) === true) continue;
+      const entry = this.#entries.get(partitionGroup(old.topicId, old.index));
+      if (entry === undefined) continue;
       this.#entries.delete(entry.group);
+      this.#opening.delete(entry);
+      this.#quorum.delete(entry);
       this.#hosted = null;
       entry.removed = true;
       this.#options.sink.log('info', 'partition removed', { topic: entry.topic.name, partition: entry.record.index });

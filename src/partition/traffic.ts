@@ -1,5 +1,4 @@
 /** Throughput counters per topic. They outlive replicas, so that moving a partition away does not look like a counter reset. */
-import type { MetadataImage } from '../cluster/metadata/index.ts';
 
 const TOPICS_MAX = 1000;
 /** Shared by the topics over the limit. Not a valid topic name. */
@@ -21,8 +20,7 @@ export class Traffic {
     return traffic;
   }
 
-  dropDeleted({ topicsByName }: MetadataImage): void {
-    for (const name of this.topics.keys())
-      if (name !== OTHER_TOPICS && !topicsByName.has(name)) this.topics.delete(name);
+  drop(topic: string): void {
+    this.topics.delete(topic);
   }
 }

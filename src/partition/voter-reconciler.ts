@@ -29,7 +29,7 @@ export interface VoterReconcilerPorts {
   readonly client: Pick<ControllerClient, 'ask'>;
   readonly clock: Clock;
   readonly sink: LogSink;
-  readonly hosting: Pick<Hosting, 'all'>;
+  readonly hosting: Pick<Hosting, 'quorumPartitions'>;
   readonly image: () => MetadataImage;
   readonly metadata: () => Replica | null;
 }
@@ -82,8 +82,8 @@ export class VoterReconciler {
     };
     const metadata = this.#ports.metadata();
     if (metadata?.leads === true && metadata.term === image.term) add('metadata', metadata, image.assignedVoters, null);
-    for (const { leading, id, replica } of this.#ports.hosting.all()) {
-      if (leading === null || replica.core.config.policy !== 'quorum') continue;
+    for (const { leading, id, replica } of this.#ports.hosting.quorumPartitions()) {
+      if (leading === null) continue;
       const record = image.topicsById.get(id.topicId)?.partitions[id.index];
       if (record?.leaderTerm === leading.term)
         add(`${id.topic}-${id.index}`, replica, intendedReplicas(record), record);

@@ -61,7 +61,7 @@ it('limits the topics with their own counters and frees those of deleted topics'
   const traffic = new Traffic();
   for (let index = 0; index < 1500; index += 1) traffic.of(`t${index}`).producedRecords += 1;
   expect(traffic.topics.size).toBe(1001);
-  traffic.dropDeleted({ topicsByName: new Map([['t0', {}]]) });
+  for (let index = 1; index < 1500; index += 1) traffic.drop(`t${index}`);
   traffic.of('new');
   expect([...traffic.topics].map(([name, each]) => [name, each.producedRecords])).toEqual([
     ['t0', 1],

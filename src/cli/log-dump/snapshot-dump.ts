@@ -5,7 +5,7 @@
  *   <end>-<term>.snapshot    state │ footer, a JSON text │ footer bytes u32 │ footer CRC u32 │ magic u32
  */
 import { crc32c, isJsonObject, readJson } from '../../../storage/index.ts';
-import { decodeImage } from '../../cluster/metadata/index.ts';
+import { PersistentMap, decodeImage } from '../../cluster/metadata/index.ts';
 import { orNone, toFact } from './fact.ts';
 import type { Tell } from './fact.ts';
 
@@ -84,7 +84,8 @@ export function dumpMetadataSnapshot(bytes: Buffer, records: boolean, tell: Tell
 
 /** Maps as objects, at every depth. */
 function plain(value: unknown): unknown {
-  if (value instanceof Map) return Object.fromEntries([...value].map(([key, inner]) => [String(key), plain(inner)]));
+  if (value instanceof Map || value instanceof PersistentMap)
+    return Object.fromEntries([...value].map(([key, inner]) => [String(key), plain(inner)]));
   if (value instanceof Set) return [...value].map(plain);
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;

@@ -26,6 +26,7 @@ import { Sessions } from './sessions.ts';
 import type { ContactOf } from './sessions.ts';
 import { withCauses } from './change-cause.ts';
 import { RebalanceBackoff } from './rebalance-backoff.ts';
+import { TopicTotals } from './topic-totals.ts';
 
 export interface ControllerSettings {
   /** A broker silent for this long is fenced; 2 s. */
@@ -97,6 +98,7 @@ const BINDS_LITTLE: readonly Command['kind'][] = [
 export class Controller {
   readonly #ports: ControllerPorts;
   readonly #settings: ControllerSettings;
+  readonly #totals = new TopicTotals();
   #leadership: { readonly term: Term; readonly termStart: Offset } | null = null;
   #applied: MetadataImage;
   #active: Active | null = null;
@@ -317,6 +319,7 @@ export class Controller {
     const { clock, random } = this.#ports;
     return {
       random,
+      totals: this.#totals,
       versions: this.#ports.versions,
       defaults: this.#settings.defaults,
       sessionAlive: (node, incarnation) => active.sessions.isAlive(node, incarnation, clock.now()),

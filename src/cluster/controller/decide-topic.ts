@@ -35,8 +35,9 @@ import type { Decision, DecisionContext } from './decision.ts';
 import { refusal } from './refusal.ts';
 import { refuseRepeated, repeated } from './repeated.ts';
 import type { Refusal } from './refusal.ts';
-import { addLoad, countLoad, invalidAssignments, partitionCreated, place } from './topic-placement.ts';
+import { addLoad, invalidAssignments, partitionCreated, place } from './topic-placement.ts';
 import type { Assignments, Load } from './topic-placement.ts';
+import type { TopicTotals } from './topic-totals.ts';
 
 /** Replicas of a topic when nobody says how many, and there are nodes enough. */
 const REPLICAS_MAX = 3;
@@ -46,7 +47,9 @@ const QUEUE_ID_DRAWS_MAX = 1000;
 interface Progress {
   readonly records: MetadataRecord[];
   readonly load: Load;
-  readonly names: ReadonlyMap<string, string>;
+  /** Of the topics that existed before the command. */
+  readonly totals: TopicTotals;
+  readonly queueNumbers: Set<number>;
   partitionsLeft: number;
 }
 
@@ -55,11 +58,12 @@ export function decideCreateTopics(
   command: CreateTopics,
   context: DecisionContext,
 ): Decision<Answers['create-topics']> {
-  const names = new Map([...image.topicsByName.keys()].map((name) => [collisionKey(name), name]));
+  const totals = context.totals.at(image);
   const progress: Progress = {
     records: [],
-    load: countLoad(image),
-    names,
+    load: totals.load(),
+    totals,
+    queueNumbers: new Set(),
     partitionsLeft: context.defaults.partitionsPerCommandMax,
   };
   const twice = repeated(command.topics.map(({ name }) => collisionKey(name)));
@@ -78,14 +82,16 @@ function createTopic(
   context: DecisionContext,
 ): CreatedTopic | Refusal {
   const configs = topic.configs.map(tidied);
-  const refused = refuseName(topic.name, progress.names) ?? refuseConfigs(configs) ?? refuseQueue(image, configs);
+  const refused =
+    refuseName(topic.name, progress.totals.names) ?? refuseConfigs(configs) ?? refuseQueue(image, configs);
   if (refused !== null) return refused;
   const assignments = assign(image, topic, progress, context);
   if ('reason' in assignments) return assignments;
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
   const isQueue = configs.some(({ key, value }) => key === QUEUE_MODE && value === 'queue');
-  const topicId = isQueue ? queueId(image, progress, context.random) : randomId(context.random);
+  const topicId = isQueue ? queueId(progress, context.random) : randomId(context.random);
+  progress.queueNumbers.add(queueNumber(topicId));
   const replication: Replication = configs.some(({ key, value }) => key === 'replication' && value === 'quorum')
     ? 'quorum'
     : 'isr';
@@ -98,12 +104,10 @@ function createTopic(
 }
 
 /** An id whose queue number is unused, unless nearly all numbers are taken. */
-function queueId(image: MetadataImage, { records }: Progress, random: Random): string {
-  const queues = [...image.topicsById.values()].filter((topic) => queueMode(topic) === 'queue').map(({ id }) => id);
-  const created = records.flatMap((record) => (record.kind === 'topic-created' ? [record.topicId] : []));
-  const taken = new Set([...queues, ...created].map(queueNumber));
+function queueId({ totals, queueNumbers }: Progress, random: Random): string {
+  const isTaken = (number: number): boolean => totals.hasQueueNumber(number) || queueNumbers.has(number);
   let id = randomId(random);
-  for (let draws = 1; draws < QUEUE_ID_DRAWS_MAX && taken.has(queueNumber(id)); draws += 1) id = randomId(random);
+  for (let draws = 1; draws < QUEUE_ID_DRAWS_MAX && isTaken(queueNumber(id)); draws += 1) id = randomId(random);
   return id;
 }
 
@@ -232,7 +236,7 @@ export function decideCreatePartitions(
   context: DecisionContext,
 ): Decision<Answers['create-partitions']> {
   const records: MetadataRecord[] = [];
-  const progress = { load: countLoad(image), partitionsLeft: context.defaults.partitionsPerCommandMax };
+  const progress = { load: context.totals.at(image).load(), partitionsLeft: context.defaults.partitionsPerCommandMax };
   const twice = repeated(command.topics.map(({ name }) => name));
   const answer = command.topics.map((item): ItemResult => {
     const topic = image.topicsByName.get(item.name);

@@ -8,6 +8,7 @@ import type { Incarnation, NodeId, Random } from '../../../raft/index.ts';
 import type { FlushPolicy } from '../../../storage/index.ts';
 import type { Broker, MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
+import type { TopicTotals } from './topic-totals.ts';
 
 export interface Decision<Answer> {
   readonly records: readonly MetadataRecord[];
@@ -45,6 +46,8 @@ export interface NodeVersions {
 export interface DecisionContext {
   readonly versions: NodeVersions;
   readonly random: Random;
+  /** A cache; it does not affect the decision. */
+  readonly totals: TopicTotals;
   readonly defaults: ControllerDefaults;
   /** True while frames of this very life of the node still come in (within the session timeout). */
   readonly sessionAlive: (node: NodeId, incarnation: Incarnation) => boolean;

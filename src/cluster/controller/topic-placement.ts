@@ -13,23 +13,16 @@ import type { Refusal } from './refusal.ts';
 import { isCordoned } from '../metadata/index.ts';
 
 export type Assignments = readonly (readonly NodeId[])[];
-/** Replicas and leads of each node over all topics; counted once per command and kept up while it creates. */
+/** Replicas and leads of each node over all topics. A command adds to it while it creates. */
 export type Load = Map<NodeId, { replicas: number; leads: number }>;
 
-export function countLoad(image: MetadataImage): Load {
-  const load: Load = new Map();
-  for (const topic of image.topicsById.values())
-    for (const partition of topic.partitions) addLoad(load, [partition.replicas]);
-  return load;
-}
-
 /** Counts new partitions in; the first replica is the one that will lead. */
-export function addLoad(load: Load, assignments: Assignments): void {
+export function addLoad(load: Load, assignments: Assignments, sign: 1 | -1 = 1): void {
   for (const replicas of assignments) {
     for (const [index, node] of replicas.entries()) {
       const entry = load.get(node) ?? { replicas: 0, leads: 0 };
-      entry.replicas += 1;
-      if (index === 0) entry.leads += 1;
+      entry.replicas += sign;
+      if (index === 0) entry.leads += sign;
       load.set(node, entry);
     }
   }

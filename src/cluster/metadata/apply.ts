@@ -2,7 +2,7 @@
  * Applies records to the image: the only way in which an image changes, the same on every node.
  *
  * ```
- *  image ──draft──▶ record, record, … (maps and topics copied once, on first touch) ──finish──▶ new image
+ *  image ──draft──▶ record, record, … (topics and small maps copied on first touch) ──finish──▶ new image
  * ```
  *
  * The old image stays as it was; untouched topics and maps are shared. Applying needs only image and record (no clock,
@@ -12,6 +12,7 @@
 import { assert, offset, present, unreachable } from '../../../raft/index.ts';
 import type { Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
+import { PersistentMap } from './persistent-map.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { applySecurity } from './security-image.ts';
 import type { SecurityRecord } from './security-image.ts';
@@ -302,10 +303,6 @@ function changeConfigs(draft: Draft, scope: ConfigScope, key: string, value: str
 
 function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
   const { base } = draft;
-  const touched = draft.topics.size > 0;
-  const topicsByName = touched ? new Map(base.topicsByName) : base.topicsByName;
-  const topicsById = touched ? new Map(base.topicsById) : base.topicsById;
-  if (touched) finishTopics(draft, topicsByName as Map<string, Topic>, topicsById as Map<string, Topic>);
   return {
     end,
     term: inTerm,
@@ -314,8 +311,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     voters: base.voters,
     assignedVoters: draft.assignedVoters,
     brokers: draft.brokers ?? base.brokers,
-    topicsByName,
-    topicsById,
+    ...finishTopics(draft),
     clusterConfigs: draft.clusterConfigs,
     brokerConfigs: draft.brokerConfigs ?? base.brokerConfigs,
     groupConfigs: draft.groupConfigs ?? base.groupConfigs,
@@ -326,12 +322,14 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
 }
 
 /** Removals first: a batch may remove a topic and create another of the same name. */
-function finishTopics(draft: Draft, byName: Map<string, Topic>, byId: Map<string, Topic>): void {
+function finishTopics(draft: Draft): Pick<MetadataImage, 'topicsByName' | 'topicsById'> {
+  let byName = PersistentMap.from(draft.base.topicsByName);
+  let byId = PersistentMap.from(draft.base.topicsById);
   for (const [id, touched] of draft.topics) {
     const before = draft.base.topicsById.get(id);
     if (touched !== null || before === undefined) continue;
-    byName.delete(before.name);
-    byId.delete(id);
+    byName = byName.without(before.name);
+    byId = byId.without(id);
   }
   for (const [id, touched] of draft.topics) {
     if (touched === null) continue;
@@ -339,7 +337,8 @@ function finishTopics(draft: Draft, byName: Map<string, Topic>, byId: Map<string
     const present = byName.get(topic.name);
     assert(present === undefined || present.id === id, () => `topic name ${topic.name} is taken`);
     const finished: Topic = { ...topic, partitions, configs };
-    byName.set(topic.name, finished);
-    byId.set(id, finished);
+    byName = byName.with(topic.name, finished);
+    byId = byId.with(id, finished);
   }
+  return { topicsByName: byName, topicsById: byId };
 }

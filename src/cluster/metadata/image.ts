@@ -12,6 +12,7 @@ import type { DirectoryId, Incarnation, LogPosition, NodeId, Offset, Term, Voter
 import type { Endpoint } from '../../platform/ports/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
+import { PersistentMap } from './persistent-map.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
 
@@ -114,6 +115,7 @@ export interface MetadataImage {
   /** The nodes that should vote. The controller changes `voters` until they match. */
   readonly assignedVoters: readonly NodeId[];
   readonly brokers: ReadonlyMap<NodeId, Broker>;
+  /** Both are persistent maps: `topicChanges` compares two images without scanning them. */
   readonly topicsByName: ReadonlyMap<string, Topic>;
   readonly topicsById: ReadonlyMap<string, Topic>;
   /** Cluster-wide dynamic configs (resource "default broker") and per-broker ones, as set. */
@@ -138,8 +140,8 @@ export function emptyImage(): MetadataImage {
     voters: [],
     assignedVoters: [],
     brokers: new Map(),
-    topicsByName: new Map(),
-    topicsById: new Map(),
+    topicsByName: PersistentMap.from(),
+    topicsById: PersistentMap.from(),
     clusterConfigs: new Map(),
     brokerConfigs: new Map(),
     groupConfigs: new Map(),

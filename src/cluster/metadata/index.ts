@@ -38,7 +38,9 @@ export {
 export type { ConfigSource, ConfigSynonym, DescribedConfig, NodeValue, NodeValues } from './effective-config.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
-export { RemovedTopics } from './removed-topics.ts';
+export { PersistentMap } from './persistent-map.ts';
+export { topicChanges, TopicChanges } from './topic-changes.ts';
+export type { TopicChange } from './topic-changes.ts';
 export type { ReportedVoters } from './image.ts';
 export { hasVote, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
 export { controllerTolerance, countingReplicas, partitionTolerance, whyIrreplaceable } from './redundancy.ts';

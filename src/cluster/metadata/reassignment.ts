@@ -44,9 +44,15 @@ export function reassigningPartitions(topic: Topic): readonly Partition[] {
   return found;
 }
 
-export function countReassignments(image: MetadataImage): number {
-  let count = 0;
-  for (const topic of image.topicsById.values()) count += reassigningPartitions(topic).length;
+const counts = new WeakMap<MetadataImage['topicsById'], number>();
+
+export function countReassignments({ topicsById }: MetadataImage): number {
+  let count = counts.get(topicsById);
+  if (count === undefined) {
+    count = 0;
+    for (const topic of topicsById.values()) count += reassigningPartitions(topic).length;
+    counts.set(topicsById, count);
+  }
   return count;
 }
 

@@ -10,6 +10,7 @@ import type { NodeId, Term } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import type { Leadership } from './record.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
+import { PersistentMap } from './persistent-map.ts';
 import { readReportedVoters, readVoters, writeReportedVoters } from './voter-codec.ts';
 import {
   readLeadership,
@@ -109,8 +110,8 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     voters: readVoters(message.voters),
     assignedVoters: readNodes(message.assignedVoters),
     brokers,
-    topicsByName: new Map(topics.map((topic) => [topic.name, topic])),
-    topicsById: new Map(topics.map((topic) => [topic.id, topic])),
+    topicsByName: PersistentMap.from(topics.map((topic) => [topic.name, topic])),
+    topicsById: PersistentMap.from(topics.map((topic) => [topic.id, topic])),
     clusterConfigs: readConfigs(message.clusterConfigs),
     brokerConfigs: new Map(
       (message.brokerConfigs ?? []).map((each) => [nodeId(each.node ?? 0), readConfigs(each.configs)]),

@@ -6,7 +6,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { Partition } from '../partition.ts';
-import { topicConfig } from '../../cluster/metadata/index.ts';
+import { topicChanges, topicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 
 /** Delay of the check after a topic's retention changed, and between checks while the disk is full. */
@@ -50,7 +50,8 @@ export class RetentionLoop {
     const before = this.#image;
     this.#image = image;
     if (before === null) return;
-    for (const topic of image.topicsById.values()) {
+    const changed = topicChanges(before.clusterConfigs === image.clusterConfigs ? before : null, image);
+    for (const topic of changed.flatMap(({ after }) => after ?? [])) {
       const old = before.topicsById.get(topic.id);
       if (old === undefined || (old.configs === topic.configs && before.clusterConfigs === image.clusterConfigs))
         continue;

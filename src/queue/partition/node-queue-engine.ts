@@ -2,6 +2,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { DiskError, KeyValueError, Timer } from '../../../storage/index.ts';
 import { QUEUE_INDEX_DIRECTORY } from '../../../storage/index.ts';
+import { topicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { memoryBudget } from '../../config/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
@@ -34,6 +35,9 @@ export interface QueueEngineOptions {
 export class NodeQueueEngine implements QueueEngine {
   readonly #options: QueueEngineOptions;
   readonly #partitions = new Map<Partition, QueuePartition>();
+  readonly #byTopic = new Map<string, Set<QueuePartition>>();
+  /** The number of partitions when all were last configured. */
+  #configuredCount = 0;
   readonly #listeners: ((subscription: Subscription) => void)[] = [];
   readonly #observers: (readonly [wants: (partition: Partition) => boolean, observer: QueueObserver])[] = [];
   readonly #cacheBytes: number;
@@ -78,7 +82,8 @@ export class NodeQueueEngine implements QueueEngine {
   host(partition: Partition): void {
     const { config, ports, image, freeBytes } = this.#options;
     let topic = { name: partition.id.topic, configs: new Map<string, string>() as ReadonlyMap<string, string> };
-    const hosted = new QueuePartition({
+    const siblings = this.#byTopic.get(partition.id.topicId) ?? new Set();
+    const hosted: QueuePartition = new QueuePartition({
       partition,
       clock: ports.clock,
       sink: ports.log,
@@ -95,8 +100,12 @@ export class NodeQueueEngine implements QueueEngine {
       onSubscription: (subscription) => {
         for (const listener of this.#listeners) listener(subscription);
       },
-      onClosed: () => this.#partitions.delete(partition),
+      onClosed: () => {
+        this.#partitions.delete(partition);
+        if (siblings.delete(hosted) && siblings.size === 0) this.#byTopic.delete(partition.id.topicId);
+      },
     });
+    this.#byTopic.set(partition.id.topicId, siblings.add(hosted));
     this.#partitions.set(partition, hosted);
     partition.queueHooks = hosted;
     if (this.#store !== null) hosted.useStore(this.#store);
@@ -108,9 +117,21 @@ export class NodeQueueEngine implements QueueEngine {
     const before = this.#image;
     this.#image = image;
     if (this.#store === null) return;
-    if (before?.topicsById === image.topicsById && before.groupConfigs === image.groupConfigs) return;
-    for (const hosted of this.#partitions.values()) hosted.configure();
-    this.#dropRemoved(image);
+    const changes = topicChanges(before, image);
+    // Each partition's share of the page cache follows their number, in steps.
+    const resized = Math.abs(this.#partitions.size - this.#configuredCount) > this.#configuredCount / 8;
+    if (resized || before?.groupConfigs !== image.groupConfigs || before.clusterConfigs !== image.clusterConfigs) {
+      this.#configuredCount = this.#partitions.size;
+      for (const hosted of this.#partitions.values()) hosted.configure();
+    } else {
+      for (const { before: old, after } of changes)
+        if (after !== undefined && old?.configs !== after.configs)
+          for (const hosted of this.#byTopic.get(after.id) ?? []) hosted.configure();
+    }
+    for (const { before: old, after } of changes) {
+      const replaced = old?.partitions.filter((record) => record !== after?.partitions[record.index]) ?? [];
+      for (const { topicId, index } of replaced) this.#dropIfRemoved(image, `${topicId}:${index}`);
+    }
   }
 
   /** Call this after the partitions were closed. */
@@ -125,12 +146,10 @@ export class NodeQueueEngine implements QueueEngine {
     return Math.max(CACHED_PAGES_MIN, this.#cacheBytes / 2 / PAGE_BYTES / this.#partitions.size);
   }
 
-  #dropRemoved(image: MetadataImage): void {
-    for (const key of this.#store?.partitions ?? []) {
-      const [topicId = '', index] = key.split(':');
-      const replicas = image.topicsById.get(topicId)?.partitions[Number(index)]?.replicas;
-      if (replicas?.includes(this.#options.config.node) !== true) this.#store?.drop(key);
-    }
+  #dropIfRemoved(image: MetadataImage, key: string): void {
+    const [topicId = '', index] = key.split(':');
+    const replicas = image.topicsById.get(topicId)?.partitions[Number(index)]?.replicas;
+    if (replicas?.includes(this.#options.config.node) !== true) this.#store?.drop(key);
   }
 
   async #open(wipe: boolean): Promise<void> {
@@ -147,7 +166,7 @@ export class NodeQueueEngine implements QueueEngine {
     });
     await store.open(wipe);
     this.#store = store;
-    this.#dropRemoved(image());
+    for (const key of store.partitions) this.#dropIfRemoved(image(), key);
     for (const hosted of this.#partitions.values()) hosted.useStore(store);
   }
 

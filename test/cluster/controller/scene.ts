@@ -14,6 +14,7 @@ import type {
   NewTopic,
   RegisterBroker,
 } from '../../../src/cluster/controller/index.ts';
+import { TopicTotals } from '../../../src/cluster/controller/topic-totals.ts';
 import { applyRecords, emptyImage } from '../../../src/cluster/metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../../../src/cluster/metadata/index.ts';
 
@@ -67,9 +68,12 @@ export class Scene {
     this.run({ kind: 'create-cluster' });
   }
 
+  readonly #totals = new TopicTotals();
+
   context(): DecisionContext {
     return {
       random: this.#random,
+      totals: this.#totals,
       appliedEnd: () => this.image.end,
       versions: this.versions,
       defaults: {
