@@ -175,12 +175,15 @@ function keepTag(target: Record<string | symbol, unknown>, tag: UnknownTag): voi
 
 /** Makes the decoder of one struct; it reads from the reader's position and leaves it behind the struct. */
 export function compileDecoder(plan: StructPlan, options: DecodeOptions): Decode {
-  const { defaults } = plan;
-  const names = plan.plain.map((field) => field.name);
-  const decoders = plan.plain.map((field) => compileField(field, plan.flexible, options));
+  const names = Object.keys(plan.defaults);
+  // One store per field: copying the defaults first is several times slower, because this code sees every struct.
+  const decoders = Object.entries(plan.defaults).map(([name, fallback]): Decode => {
+    const field = plan.plain.find((each) => each.name === name);
+    return field === undefined ? () => fallback : compileField(field, plan.flexible, options);
+  });
   const tags = plan.flexible ? compileTags(plan, options) : null;
   return (reader) => {
-    const target: Record<string | symbol, unknown> = { ...defaults };
+    const target: Record<string | symbol, unknown> = {};
     let at = 0;
     try {
       for (; at < decoders.length; at += 1)

@@ -186,6 +186,7 @@ function compileTags(plan: StructPlan): (writer: Writer, value: Record<string | 
     encode: compileField(field, true),
   }));
   return (writer, value) => {
+    if (fields.length === 0 && value[UNKNOWN_TAGS] === undefined) return writer.uvarint(0);
     const filled = fields.filter(({ field }) => !isDefault(value[field.name], field.fallback));
     const unknown = (value[UNKNOWN_TAGS] ?? []) as readonly UnknownTag[];
     writer.uvarint(filled.length + unknown.length);

@@ -12,7 +12,7 @@ import { isFlexible } from './codec.ts';
 import { Reader } from './reader.ts';
 import type { ApiSchema, Encodable } from './schema/field.ts';
 import { WireError } from './wire-error.ts';
-import { Writer } from './writer.ts';
+import { writeInt32, Writer } from './writer.ts';
 
 const API_VERSIONS_KEY = 18;
 /** Bytes of key, version and correlation id. */
@@ -67,7 +67,8 @@ export function readRequestHeader(frame: Uint8Array, api: ApiSchema): RequestHea
     if (size < -1) throw new WireError('length', `a length of ${size}`).within('clientId');
     const clientId = size === -1 ? '' : reader.text(size);
     if (flexible) skipTags(reader);
-    return { ...start, clientId, bodyAt: reader.position };
+    const { apiKey, apiVersion, correlationId } = start;
+    return { apiKey, apiVersion, correlationId, clientId, bodyAt: reader.position };
   });
 }
 
@@ -80,7 +81,7 @@ function framed(writer: Writer): readonly Uint8Array[] {
   const size = writer.size() - 4;
   const buffers = writer.finish();
   const first = buffers[0];
-  if (first !== undefined) new DataView(first.buffer, first.byteOffset).setInt32(0, size);
+  if (first !== undefined) writeInt32(first, 0, size);
   return buffers;
 }
 

@@ -15,6 +15,14 @@ const LARGEST_CHUNK = 64 * 1024;
 const UUID = /^[A-Za-z0-9_-]{22}(?:==)?$/;
 const TWO_32 = 0x1_0000_0000;
 
+/** Big-endian, without the range checks of Buffer's methods: the codec has made them. */
+export function writeInt32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >>> 24;
+  bytes[at + 1] = value >>> 16;
+  bytes[at + 2] = value >>> 8;
+  bytes[at + 3] = value;
+}
+
 export class Writer {
   private readonly done: Uint8Array[] = [];
   private doneSize = 0;
@@ -78,8 +86,8 @@ export class Writer {
   int64(value: number): void {
     const at = this.room(8);
     const high = Math.floor(value / TWO_32);
-    this.chunk.writeInt32BE(high, at);
-    this.chunk.writeUInt32BE(value - high * TWO_32, at + 4);
+    writeInt32(this.chunk, at, high);
+    writeInt32(this.chunk, at + 4, value - high * TWO_32);
   }
   bigInt64(value: bigint): void {
     const at = this.room(8);
@@ -93,7 +101,7 @@ export class Writer {
     let rest = value;
     while (rest > 0x7f) {
       const at = this.room(1);
-      this.chunk.writeUInt8((rest & 0x7f) | 0x80, at);
+      this.chunk[at] = (rest & 0x7f) | 0x80;
       rest >>>= 7;
     }
     const at = this.room(1);

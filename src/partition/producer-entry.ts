@@ -40,7 +40,18 @@ export function producerEntryOf(batch: Uint8Array): ProducerEntry | null {
   if (header.control) return markerOf(batch, header);
   const sequenced = sequencedOf(header);
   if (sequenced === null) return forwardOf(batch, header);
-  const its: ProducerBatch = { ...sequenced, base: header.baseOffset, end: batchEndOffset(batch) };
+  const { producerId, producerEpoch, firstSequence, lastSequence, timestamp, transactional } = sequenced;
+  const [base, end] = [header.baseOffset, batchEndOffset(batch)];
+  const its: ProducerBatch = {
+    producerId,
+    producerEpoch,
+    firstSequence,
+    lastSequence,
+    timestamp,
+    transactional,
+    base,
+    end,
+  };
   return { kind: 'data', batch: its };
 }
 

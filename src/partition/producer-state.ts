@@ -67,6 +67,8 @@ export class ProducerState {
   readonly #transactions = new OpenTransactions();
   readonly #aborted = new AbortedIndex();
   readonly #producersMax: number;
+  /** If the map has this producer, it is the last one. */
+  #newest = -1;
 
   constructor(producersMax = PRODUCERS_MAX) {
     this.#producersMax = producersMax;
@@ -172,7 +174,8 @@ export class ProducerState {
 
   #put(producerId: number, producer: SeenProducer): void {
     // Delete first: the map then runs from the producer that wrote longest ago to the newest.
-    this.#producers.delete(producerId);
+    if (producerId !== this.#newest) this.#producers.delete(producerId);
+    this.#newest = producerId;
     this.#producers.set(producerId, producer);
     if (this.#producers.size > this.#producersMax) this.#forgetOldest();
   }
@@ -201,6 +204,7 @@ export class ProducerState {
   clear(): void {
     this.forwards.clear();
     this.#producers.clear();
+    this.#newest = -1;
     this.#transactions.clear();
     this.#aborted.replace([]);
   }

@@ -31,6 +31,11 @@ const ITEM_TAG = (1 << 3) | 2;
 
 const NOTHING = Buffer.alloc(0);
 
+/** A DataView would cost more than the rest of a small frame. */
+function writeUint32(bytes: Uint8Array, at: number, value: number): void {
+  for (let index = 0; index < 4; index += 1) bytes[at + index] = value >>> (24 - 8 * index);
+}
+
 /** A frame that is being filled. Items are encoded as they come; attachments are only remembered, never copied. */
 export class FrameBuilder {
   readonly #writer = protobuf.Writer.create().fixed32(0).fixed32(0);
@@ -61,11 +66,10 @@ export class FrameBuilder {
   /** The whole frame as buffers to be written in order. The builder is used up. */
   seal(): readonly Uint8Array[] {
     const head = this.#writer.fixed32(0).finish();
-    const view = new DataView(head.buffer, head.byteOffset, head.length);
     const crcAt = head.length - CRC_BYTES;
-    view.setUint32(0, head.length - LENGTH_BYTES + this.#attachmentBytes);
-    view.setUint32(LENGTH_BYTES, crcAt - HEADER_AT);
-    view.setUint32(crcAt, crc32c(head.subarray(0, crcAt)));
+    writeUint32(head, 0, head.length - LENGTH_BYTES + this.#attachmentBytes);
+    writeUint32(head, LENGTH_BYTES, crcAt - HEADER_AT);
+    writeUint32(head, crcAt, crc32c(head.subarray(0, crcAt)));
     return [head, ...this.#attachments];
   }
 }

@@ -130,20 +130,20 @@ function outcomeOf(
     return failedResponse(target, code, leads ? currentLeader(found.record) : null);
   }
   const { highWatermark, lastStableOffset, logStart } = read;
-  const common = {
+  const run = read.kind === 'read' ? read.run : null;
+  const response = {
     partitionIndex: target.index,
     errorCode: 0,
     highWatermark,
     lastStableOffset: lastStableOffset ?? -1,
     logStartOffset: logStart,
+    abortedTransactions: read.kind === 'read' ? read.aborted : null,
+    records: run?.buffers ?? [],
   };
   if (read.kind === 'diverged') {
     const divergingEpoch = { epoch: read.term, endOffset: read.end };
-    const response = { ...common, abortedTransactions: null, divergingEpoch, records: [] };
-    return { target, response, bytes: 0, urgent: true, seen };
+    return { target, response: { ...response, divergingEpoch }, bytes: 0, urgent: true, seen };
   }
-  const { run, aborted } = read;
-  const response = { ...common, abortedTransactions: aborted, records: run?.buffers ?? [] };
   return { target, response, bytes: run?.bytes ?? 0, urgent: false, seen, run };
 }
 
