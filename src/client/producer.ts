@@ -71,6 +71,7 @@ export class Producer {
   readonly #waiters: (() => void)[] = [];
   /** Nodes that were sent records since the last flush and answer nothing (acks=0). */
   readonly #told = new Set<number>();
+  #lastQueue: PartitionQueue | null = null;
   #identity: ProducerIdentity | null = null;
   #identifying = false;
   #bufferedBytes = 0;
@@ -127,9 +128,8 @@ export class Producer {
     };
     const { topic } = record;
     const deadline = this.#client.ports.clock.now() + this.#options.deliveryTimeoutMs;
-    const place = (): void => this.#place(record, size, deadline, settled);
-    if (this.#search.isOver(topic)) place();
-    else this.#search.wait(topic, { deadline, place, failed: settled });
+    if (this.#search.isOver(topic)) return this.#place(record, size, deadline, settled);
+    this.#search.wait(topic, { deadline, place: () => this.#place(record, size, deadline, settled), failed: settled });
   }
 
   /** Resolves when fewer bytes than the buffer's bound wait. */
@@ -171,7 +171,7 @@ export class Producer {
   }
 
   #wake(): void {
-    for (const waiter of this.#waiters.splice(0)) waiter();
+    if (this.#waiters.length > 0) for (const waiter of this.#waiters.splice(0)) waiter();
   }
 
   #end(error: ClientError): void {
@@ -198,12 +198,11 @@ export class Producer {
   }
 
   #queueOf(topic: string, index: number): PartitionQueue {
+    if (this.#lastQueue?.topic === topic && this.#lastQueue.index === index) return this.#lastQueue;
     const name = `${topic}/${index}`;
-    const found = this.#queues.get(name);
-    if (found !== undefined) return found;
-    const made = new PartitionQueue(topic, index);
-    this.#queues.set(name, made);
-    return made;
+    this.#lastQueue = this.#queues.get(name) ?? new PartitionQueue(topic, index);
+    this.#queues.set(name, this.#lastQueue);
+    return this.#lastQueue;
   }
 
   /** Sends at the end of this turn, or after the linger. */

@@ -165,6 +165,7 @@ const FAULTS = [
   (cluster, rig, random) => {
     const node = rig.leaderNode;
     cluster.kill(node);
+    rig.damaged.add(node);
     const kind = ['lose-tail', 'lose-batch', 'flip-value', 'lose-key', null][random.below(5)];
     cluster.machine(node).damageStore('/data/queue-index', kind ? { kind, at: random.below(100) / 100 } : undefined);
   },

@@ -1,5 +1,6 @@
 /** One queue partition in a simulated cluster, used through the engine on its current leader. */
 import { optionHeaders } from '../../src/message/index.ts';
+import { unlessDamaged } from '../../src/queue/index-store/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
 
 export const texts = (messages) => messages.map(({ record }) => Buffer.from(record.value).toString().trim());
@@ -9,6 +10,8 @@ export class QueueRig {
     this.stage = stage;
     this.cluster = stage.cluster;
     this.name = name;
+    /** Nodes whose index the test has damaged. They notice only when they need the page. */
+    this.damaged = new Set();
   }
 
   static async create(stage, configs = {}) {
@@ -73,7 +76,7 @@ export class QueueRig {
       state.applied === this.leader?.partition.logEnd &&
       [...state.subscriptions.values()].every(({ cursor }) => cursor === null);
     await cluster.until(() => cluster.numbers().map(stateOf).every(isCurrent), 20_000, 'all replicas are current');
-    return cluster.numbers().map((node) =>
+    const read = (node) =>
       [...stateOf(node).subscriptions.values()].map(({ group, state, notes }) => ({
         group,
         totals: state.totals,
@@ -81,7 +84,15 @@ export class QueueRig {
         messages: [...state.runs()].flatMap(({ first, last, ...run }) =>
           Array.from({ length: last - first + 1 }, (_, index) => ({ offset: first + index, ...run })),
         ),
-      })),
+      }));
+    return cluster.numbers().flatMap((node) =>
+      unlessDamaged(
+        () => [read(node)],
+        (error) => {
+          if (!this.damaged.has(node)) throw error;
+          return [];
+        },
+      ),
     );
   }
 }

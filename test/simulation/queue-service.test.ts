@@ -190,3 +190,24 @@ it('a waiting consumer gets a relayed message in the round that commits it', () 
     const deliveredAt = clock.now();
     expect(deliveredAt - (await cluster.wait(confirmedAt))).toBeLessThan(0.2);
   }));
+
+it.each([
+  { mayLinger: false, records: 10 },
+  { mayLinger: true, records: 3 },
+])('commits acks 1 ms apart in $records records if mayLinger is $mayLinger', ({ mayLinger, records }) =>
+  story({ seed: '1' }, async ({ cluster, on, value, send, consume, declare }) => {
+    const [leader] = await declare({});
+    await cluster.wait(send(leader, numbers(10)));
+    const { consumer, got } = consume(leader, 10);
+    await cluster.run(1000);
+    const logEnd = async () => (await value(on(leader).read('jobs', 0, { from: 0, max: 0 }))).highWatermark;
+    const before = await logEnd();
+    const acks: Promise<{ kind: string }>[] = [];
+    for (const delivery of got) {
+      acks.push(consumer.settle(delivery, { kind: 'ack', mayLinger }));
+      await cluster.run(1);
+    }
+    expect((await cluster.wait(Promise.all(acks))).map(({ kind }) => kind)).toEqual(Array(10).fill('ok'));
+    expect((await logEnd()) - before).toBe(records);
+  }),
+);

@@ -29,6 +29,8 @@ import type { TransactionOptions, Transactions } from './transaction-types.ts';
 import { senderPlan, TransactionalSender } from './transactional-sender.ts';
 
 const INT32_MAX = 0x7fff_ffff;
+/** Large enough that a node writes a full batch once instead of journaling it, and below the default `max.message.bytes`. */
+const BATCH_BYTES_MAX = 512 << 10;
 
 /** Takes over `kafka`: closing the result closes it. */
 export function openClient(kafka: KafkaClient, onError: ErrorListener): Client {
@@ -56,10 +58,11 @@ class ClusterClient implements Client {
   constructor(kafka: KafkaClient, onError: ErrorListener) {
     this.#kafka = kafka;
     this.#onError = onError;
-    this.#producer = new Producer(kafka.fork(), { createTopics: true, deliveryTimeoutMs: kafka.callTimeoutMs });
+    const sending = { deliveryTimeoutMs: kafka.callTimeoutMs, batchBytesMax: BATCH_BYTES_MAX };
+    this.#producer = new Producer(kafka.fork(), { ...sending, createTopics: true });
     this.#queues = {
       kafka,
-      producer: new Producer(kafka.fork(), { deliveryTimeoutMs: kafka.callTimeoutMs }),
+      producer: new Producer(kafka.fork(), sending),
       idlePollers: [],
       onError,
       start: (create) => this.#start(create),

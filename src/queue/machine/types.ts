@@ -77,7 +77,8 @@ export interface Receipt {
 
 /** What a holder does with a message. */
 export type Settlement =
-  | { readonly kind: 'ack' }
+  /** `mayLinger`: the commit may wait up to 5 ms for other changes. */
+  | { readonly kind: 'ack'; readonly mayLinger?: boolean }
   /** A failed attempt: available again after `delayMs` (default 0), or dead-lettered at the delivery limit. */
   | { readonly kind: 'release'; readonly delayMs?: number | undefined; readonly priority?: number | undefined }
   /** Like `release`, with the delay of the retry schedule. */

@@ -38,7 +38,7 @@ export interface SubscriptionHost {
   readonly reader: MessageReader;
   /** Asks for a turn. */
   schedule(): void;
-  commit(): Promise<boolean>;
+  commit(mayLinger?: boolean): Promise<boolean>;
   onDamage(error: IndexDamaged): void;
 }
 
@@ -132,7 +132,8 @@ export class LedSubscription implements Subscription {
   }
 
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null> {
-    return this.#committed(this.#change((machine) => machine.settle(receipts, settlement)));
+    const outcomes = this.#change((machine) => machine.settle(receipts, settlement));
+    return this.#committed(outcomes, settlement.kind === 'ack' && settlement.mayLinger === true);
   }
 
   delete(offsets: readonly number[], states = REVOCABLE): Promise<readonly Outcome[] | null> {
@@ -243,8 +244,8 @@ export class LedSubscription implements Subscription {
     this.#host.schedule();
   }
 
-  commit(): Promise<boolean> {
-    return this.#closed ? Promise.resolve(false) : this.#host.commit();
+  commit(mayLinger = false): Promise<boolean> {
+    return this.#closed ? Promise.resolve(false) : this.#host.commit(mayLinger);
   }
 
   configure(policy: SubscriptionPolicy): void {
@@ -338,8 +339,8 @@ export class LedSubscription implements Subscription {
     return this.#run(action);
   }
 
-  async #committed<T>(result: T): Promise<T | null> {
-    return (await this.commit()) ? result : null;
+  async #committed<T>(result: T, mayLinger = false): Promise<T | null> {
+    return (await this.commit(mayLinger)) ? result : null;
   }
 
   async #take(consumer: MachineConsumer, count: number, bytesMax: number): Promise<readonly Delivery[] | null> {
@@ -379,9 +380,11 @@ export class LedSubscription implements Subscription {
   /** Leaves out messages whose acquisition has ended meanwhile. */
   async #load(grants: readonly Grant[]): Promise<readonly Delivery[] | null> {
     const deliveries: Delivery[] = [];
+    let hasWaited = false;
     for (const { first, last, token, attempts, priority, lockMs, location: base } of grants) {
       const read = this.#host.reader.read(base);
       const original = read instanceof Promise ? await read : read;
+      hasWaited ||= original !== read || original === null;
       for (let offset = first; offset <= last; offset += 1) {
         const location = original ?? (await this.#locate(offset));
         if (location === null || !this.#machine.holds(offset, token)) continue;
@@ -389,7 +392,8 @@ export class LedSubscription implements Subscription {
         deliveries.push({ offset, token, attempts, priority, lockMs, record, batch: batch.bytes });
       }
     }
-    return this.#closed ? null : deliveries.filter(({ offset, token }) => this.#machine.holds(offset, token));
+    if (this.#closed) return null;
+    return hasWaited ? deliveries.filter(({ offset, token }) => this.#machine.holds(offset, token)) : deliveries;
   }
 
   /** The batch that holds an unfinished message now. The message may be copied forward during the read. */

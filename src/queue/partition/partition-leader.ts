@@ -2,7 +2,7 @@
  * The queue engine on a partition that this node leads, for one term.
  *
  * Decisions are applied to the state at once. Everything decided in a turn is then appended as one control record, and
- * callers wait for its commit.
+ * callers wait for its commit. On a busy partition, decisions that nobody is waiting for join a later record instead.
  */
 import { assert } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
@@ -21,6 +21,8 @@ import type { PartitionState } from './partition-state.ts';
 
 export const SUBSCRIPTIONS_MAX = 100;
 const RETRY_WRITE_MS = 100;
+/** Decisions that may linger are appended at most this often. Otherwise each ack would cost a replication round of its own. */
+const LINGER_MS = 5;
 
 export interface LeaderOptions {
   readonly partition: Partition;
@@ -52,6 +54,9 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   readonly #served = new Map<string, LedSubscription>();
   #unwritten: ControlEntry[] = [];
   #nextCommit: Commit | null = null;
+  #isUrgent = false;
+  #writeFailed = false;
+  #appendedAt = -Infinity;
   /** Callers of `subscribe` that wait for an index. */
   #waiting: (() => void)[] = [];
   #closed = false;
@@ -142,8 +147,12 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     }
   }
 
-  commit(): Promise<boolean> {
+  commit(mayLinger = false): Promise<boolean> {
     if (this.#closed) return Promise.resolve(false);
+    if (!mayLinger && !this.#isUrgent) {
+      this.#isUrgent = true;
+      this.schedule();
+    }
     if (this.#nextCommit === null) {
       let resolve: Commit['resolve'] = () => undefined;
       const promise = new Promise<boolean>((settle) => {
@@ -157,11 +166,15 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   /** Returns the milliseconds until the next turn is needed. While `throttled`, nothing new is started. */
   turn(throttled: boolean): number {
-    if (this.#unwritten.length > 0 && !this.flush()) return RETRY_WRITE_MS;
+    if (this.#writeFailed && !this.flush()) return RETRY_WRITE_MS;
     if (!this.isServingAll) this.#serve();
     let nextMs = Infinity;
     if (!throttled) for (const subscription of this.#served.values()) nextMs = Math.min(nextMs, subscription.turn());
-    if (!this.flush()) nextMs = RETRY_WRITE_MS;
+    const lingerMs = this.#isUrgent ? 0 : this.#appendedAt + LINGER_MS - this.clock.now();
+    if (lingerMs > 0) {
+      this.#drain();
+      if (this.#unwritten.length > 0 || this.#nextCommit !== null) nextMs = Math.min(nextMs, lingerMs);
+    } else if (!this.flush()) nextMs = RETRY_WRITE_MS;
     for (const subscription of this.#served.values()) subscription.notify();
     return nextMs;
   }
@@ -169,12 +182,14 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   /** Appends everything decided so far. False if the log takes no writes; a later call tries again. */
   flush(): boolean {
     if (this.#closed) return false;
-    for (const subscription of this.#served.values()) subscription.drainEntries(this.#unwritten);
+    this.#drain();
     const entries = this.#unwritten;
     const commit = this.#nextCommit;
     this.#unwritten = [];
     this.#nextCommit = null;
-    if (entries.length > 0 && !this.append(entries)) {
+    this.#isUrgent = false;
+    this.#writeFailed = entries.length > 0 && !this.append(entries);
+    if (this.#writeFailed) {
       this.#unwritten = entries;
       this.#nextCommit = commit;
       return false;
@@ -191,6 +206,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     if (proposed.kind !== 'appended') return false;
     this.state.writtenEnd = proposed.end;
     this.state.term = proposed.term;
+    this.#appendedAt = this.clock.now();
     for (const { stored } of this.#served.values()) stored.writtenEnd = proposed.end;
     return true;
   }
@@ -201,6 +217,10 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.#nextCommit?.resolve(false);
     this.#wakeWaiting();
     this.reader.close();
+  }
+
+  #drain(): void {
+    for (const subscription of this.#served.values()) subscription.drainEntries(this.#unwritten);
   }
 
   #serve(): void {

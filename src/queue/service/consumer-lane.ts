@@ -8,6 +8,7 @@ import { Attachment } from './relay/router.ts';
 import type { Router } from './relay/router.ts';
 import { ok } from './result.ts';
 import type { QueueError, Result } from './result.ts';
+import type { SettlementOwner } from './settler.ts';
 
 export interface LaneOwner {
   onDeliveries(lane: ConsumerLane, deliveries: readonly RelayedDelivery[]): void;
@@ -17,13 +18,13 @@ export interface LaneOwner {
   onEnd(lane: ConsumerLane, error: QueueError): void;
 }
 
-export class ConsumerLane {
+export class ConsumerLane implements SettlementOwner {
   readonly source: Source;
   readonly target: PartitionRef;
   /** Tokens by offset of the deliveries that count against the prefetch. */
   readonly held = new Map<number, number>();
   /** Deliveries whose settlement is not confirmed yet. They are reclaimed too, or a failover would release them. */
-  readonly settling = new Set<engine.Receipt>();
+  readonly settling = new Set<readonly engine.Receipt[]>();
   /** False: it gets no credit, and is kept only for what it holds. */
   isActive = true;
   /** Messages that may still arrive. */
@@ -70,6 +71,10 @@ export class ConsumerLane {
     return this.held.size + this.settling.size + this.granted + this.#acquiring.size === 0;
   }
 
+  onSettled(): void {
+    if (!this.isActive) this.#owner.onChange();
+  }
+
   addCredit(count: number): void {
     this.granted += count;
     this.hasCredit = true;
@@ -104,7 +109,7 @@ export class ConsumerLane {
   }
 
   #receipts(): engine.Receipt[] {
-    return [...[...this.held].map(([offset, token]) => ({ offset, token })), ...this.settling];
+    return [...[...this.held].map(([offset, token]) => ({ offset, token })), ...[...this.settling].flat()];
   }
 
   #onInterrupted(): void {

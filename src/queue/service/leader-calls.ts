@@ -69,8 +69,12 @@ async function loadSubscription(
   return created ?? LEADERSHIP_LOST;
 }
 
-async function settle(subscription: engine.Subscription, runs: readonly SettleRun[]): Promise<engine.Outcome[] | null> {
+async function settle(
+  subscription: engine.Subscription,
+  runs: readonly SettleRun[],
+): Promise<readonly engine.Outcome[] | null> {
   const outcomes = await Promise.all(runs.map(({ receipts, settlement }) => subscription.settle(receipts, settlement)));
+  if (outcomes.length === 1) return outcomes[0] ?? null;
   return outcomes.includes(null) ? null : outcomes.flatMap((run) => run ?? []);
 }
 

@@ -49,7 +49,8 @@ export interface Delivery extends StoredMessage, SourcedReceipt {
 }
 
 export type Settlement =
-  | { readonly kind: 'ack' }
+  /** `mayLinger`: the client is not waiting for the result, so the commit may wait up to 5 ms for other changes. */
+  | { readonly kind: 'ack'; readonly mayLinger?: boolean }
   /** Without `delayMs` and `priority` the retry schedule applies. `uncounted`: the consumer never saw it, so it was no attempt. */
   | { readonly kind: 'release'; readonly delayMs?: number; readonly priority?: number; readonly uncounted?: boolean }
   | { readonly kind: 'reject' }

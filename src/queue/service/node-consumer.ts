@@ -175,16 +175,12 @@ export class NodeConsumer implements Consumer {
   #settle(lane: ConsumerLane, { offset, token }: engine.Receipt, settlement: Settlement): Promise<Result> {
     const { topicId, partition } = lane.target;
     const receipt = { partition, offset, token };
-    const settled = this.#context.settler.settle(topicId, lane.source.group ?? QUEUE_GROUP, receipt, settlement);
-    if (settlement.kind === 'renew') return settled;
+    const { settler } = this.#context;
+    const group = lane.source.group ?? QUEUE_GROUP;
+    if (settlement.kind === 'renew') return settler.settle(topicId, group, receipt, settlement);
     lane.held.delete(offset);
-    lane.settling.add(receipt);
     this.#schedule();
-    void settled.then(() => {
-      lane.settling.delete(receipt);
-      if (!lane.isActive) this.#schedule();
-    });
-    return settled;
+    return settler.settle(topicId, group, receipt, settlement, lane);
   }
 
   #holderOf({ source, partition, offset, token }: SourcedReceipt): ConsumerLane | null {
@@ -232,10 +228,25 @@ export class NodeConsumer implements Consumer {
   #onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[]): void {
     const room = lane.isActive && !this.#closed ? this.#room() : 0;
     const deliveries: Delivery[] = [];
+    const { source } = lane;
     for (const each of relayed) {
-      lane.held.set(each.offset, each.token);
-      if (deliveries.length < room) deliveries.push(Object.assign(each, { source: lane.source }));
-      else void this.#settle(lane, each, RETURN);
+      const { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs } = each;
+      lane.held.set(offset, token);
+      if (deliveries.length >= room) void this.#settle(lane, each, RETURN);
+      else
+        deliveries.push({
+          source,
+          partition,
+          offset,
+          timestamp,
+          key,
+          value,
+          headers,
+          token,
+          attempts,
+          priority,
+          lockMs,
+        });
     }
     this.#credit -= deliveries.length;
     if (deliveries.length > 0) this.#options.onDeliveries(deliveries);

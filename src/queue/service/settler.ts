@@ -8,18 +8,28 @@ import { OK, queueError } from './result.ts';
 import type { Result } from './result.ts';
 
 const ACK: engine.Settlement = { kind: 'ack' };
+const LINGERING_ACK: engine.Settlement = { kind: 'ack', mayLinger: true };
 const STALE = queueError('stale', 'the receipt no longer holds the message: its lock has expired, or it is finished');
+
+/** Knows which of its settlements are not confirmed yet. */
+export interface SettlementOwner {
+  /** By call. */
+  readonly settling: Set<readonly engine.Receipt[]>;
+  onSettled(): void;
+}
 
 interface Waiting {
   readonly topicId: string;
   readonly partition: number;
   readonly group: string;
   readonly runs: SettleRun[];
-  readonly callers: { readonly isAck: boolean; readonly resolve: (result: Result) => void }[];
+  /** One for each receipt of `runs`. */
+  readonly callers: ((result: Result) => void)[];
+  readonly owners: Map<SettlementOwner, engine.Receipt[]>;
 }
 
 function engineSettlement(settlement: Settlement): engine.Settlement {
-  if (settlement.kind === 'ack') return ACK;
+  if (settlement.kind === 'ack') return settlement.mayLinger === true ? LINGERING_ACK : ACK;
   if (settlement.kind !== 'release') return settlement;
   if (settlement.uncounted === true) return { kind: 'return' };
   return settlement.delayMs === undefined && settlement.priority === undefined ? { kind: 'retry' } : settlement;
@@ -36,20 +46,32 @@ export class Settler {
     this.#call = call;
   }
 
-  settle(topicId: string, group: string, { partition, offset, token }: Receipt, how: Settlement): Promise<Result> {
-    const { runs, callers } = this.#waitingFor(topicId, partition, group);
+  settle(
+    topicId: string,
+    group: string,
+    { partition, offset, token }: Receipt,
+    how: Settlement,
+    owner?: SettlementOwner,
+  ): Promise<Result> {
+    const { runs, callers, owners } = this.#waitingFor(topicId, partition, group);
     const settlement = engineSettlement(how);
+    const receipt = { offset, token };
     const run = runs.at(-1);
-    if (run?.settlement === settlement) run.receipts.push({ offset, token });
-    else runs.push({ settlement, receipts: [{ offset, token }] });
-    return new Promise((resolve) => callers.push({ isAck: settlement === ACK, resolve }));
+    if (run?.settlement === settlement) run.receipts.push(receipt);
+    else runs.push({ settlement, receipts: [receipt] });
+    if (owner !== undefined && owners.get(owner)?.push(receipt) === undefined) {
+      const receipts = [receipt];
+      owners.set(owner, receipts);
+      owner.settling.add(receipts);
+    }
+    return new Promise((resolve) => callers.push(resolve));
   }
 
   #waitingFor(topicId: string, partition: number, group: string): Waiting {
     const last = this.#last;
     if (last?.topicId === topicId && last.partition === partition && last.group === group) return last;
     const key = `${topicId}:${partition}:${group}`;
-    this.#last = this.#waiting.get(key) ?? { topicId, partition, group, runs: [], callers: [] };
+    this.#last = this.#waiting.get(key) ?? { topicId, partition, group, runs: [], callers: [], owners: new Map() };
     this.#waiting.set(key, this.#last);
     this.#turn.add(Phase.Requests, this.#flush);
     return this.#last;
@@ -61,13 +83,20 @@ export class Settler {
     this.#last = null;
   };
 
-  async #send({ topicId, partition, group, runs, callers }: Waiting): Promise<void> {
+  async #send({ topicId, partition, group, runs, callers, owners }: Waiting): Promise<void> {
     const result = await this.#call({ topicId, partition }, { group, runs });
-    for (const [index, { isAck, resolve }] of callers.entries()) {
-      const outcome = result.kind === 'ok' ? result.value[index] : null;
-      // An ack may be a repeat of one whose response was lost.
-      const isDone = outcome === 'ok' || (isAck && outcome === 'finished');
-      resolve(result.kind === 'error' ? result : isDone ? OK : STALE);
+    for (const [owner, receipts] of owners) {
+      owner.settling.delete(receipts);
+      owner.onSettled();
+    }
+    let index = 0;
+    for (const { settlement, receipts } of runs) {
+      for (const end = index + receipts.length; index < end; index += 1) {
+        const outcome = result.kind === 'ok' ? result.value[index] : null;
+        // An ack may be a repeat of one whose response was lost.
+        const isDone = outcome === 'ok' || (settlement.kind === 'ack' && outcome === 'finished');
+        callers[index]?.(result.kind === 'error' ? result : isDone ? OK : STALE);
+      }
     }
   }
 }

@@ -16,6 +16,7 @@ type SettleResponse = Encodable<typeof API_TABLE.queueSettle.schema.response>;
 
 const SESSIONS_MAX = 20_000;
 const INT32_MAX = 0x7fff_ffff;
+const WORKER_ACK: Settlement = { kind: 'ack', mayLinger: true };
 
 /** Null for an unknown action or a duration out of range. */
 function settlementOf({ action, durationMs }: SettleRequest['settlements'][number]): Settlement | null {
@@ -72,8 +73,10 @@ class QueueConsumers {
             queueError('invalid', `action ${each.action} with durationMs ${each.durationMs} is not valid`),
           );
         const { partition, offset, token } = each;
-        return (
-          consumer?.settle({ source, partition, offset, token }, settlement) ?? queues.settle(source, each, settlement)
+        if (consumer === null) return queues.settle(source, each, settlement);
+        return consumer.settle(
+          { source, partition, offset, token },
+          settlement.kind === 'ack' ? WORKER_ACK : settlement,
         );
       }),
     );
@@ -134,7 +137,7 @@ export function receiveAndSettleHandlers(broker: QueueBroker): readonly ApiHandl
     apiHandler(API_TABLE.queueReceive, async (request, context) => {
       const received = await consumers.receive(request, context);
       if (received.kind === 'error') return respond({ ...statusOf(broker, request.topic, received), messages: [] });
-      return respond({ ...NO_ERROR, messages: received.value });
+      return respond({ errorCode: 0, messages: received.value });
     }),
     apiHandler(API_TABLE.queueSettle, async (request, context) => respond(await consumers.settle(request, context)), {
       pipelined: true,
