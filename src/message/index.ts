@@ -17,3 +17,4 @@ export { compileSqlFilter } from './filter/sql-filter.ts';
 export { compileTagFilter } from './filter/tag-filter.ts';
 export { buildForwardedBatch, forwardSource, isAfter, isForwardedBatch, readForwardId } from './forward-id.ts';
 export type { ForwardId, ForwardSequence } from './forward-id.ts';
+export { fromJmsPriority, JMS_DEFAULT_PRIORITY, toJmsPriority } from './jms-fields.ts';

@@ -7,10 +7,11 @@
  *  test      = BETWEEN sum AND sum | IN (literal, …) | LIKE string [ESCAPE string] | (CONTAINS | STARTSWITH | ENDSWITH) string
  *  sum       = signed { (+ | - | * | / | %) signed }      signed = { + | - } (literal | header | "(" condition ")")
  * ```
- * A message matches only if the condition is TRUE. A missing header is NULL. `TAGS` is the message's tag.
+ * A message matches only if the condition is TRUE. A missing header is NULL. `TAGS` is the message's tag; see also `JMS_FIELDS`.
  */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import { HEADERS } from '../header-names.ts';
+import { DEFAULT_PRIORITY, HEADERS } from '../header-names.ts';
+import { JMS_FIELDS, toJmsPriority } from '../jms-fields.ts';
 import { decodeHeader } from '../message-options.ts';
 import { FILTER_LIMITS, invalidFilter, MATCH_ALL, oversizedFilter } from './filter.ts';
 import type { Filter, InvalidFilter } from './filter.ts';
@@ -242,9 +243,15 @@ class Parser {
     const { kind, text, position } = token;
     if (kind !== 'name' && (kind !== 'word' || RESERVED.has(text.toUpperCase())))
       this.#tokens.expected('a header name or a value', token);
-    const name = kind === 'word' && text === 'TAGS' ? HEADERS.tag : text;
+    const name = kind !== 'word' ? text : text === 'TAGS' ? HEADERS.tag : (JMS_FIELDS.get(text) ?? text);
     const slot = this.slots.get(name) ?? this.slots.size;
     this.slots.set(name, slot);
+    if (kind === 'word' && text === 'JMSPriority')
+      return {
+        type: 'number',
+        position,
+        evaluate: (headers) => toJmsPriority(Number(headers[slot] ?? DEFAULT_PRIORITY)),
+      };
     return { type: 'header', position, evaluate: (headers) => headers[slot] ?? null };
   }
 }

@@ -21,7 +21,7 @@ export type TokenVerifier = (token: string) => Promise<TokenResult>;
 export interface CryptoPort {
   /** Unpredictable, unlike the `Random` port. */
   randomBytes(count: number): Buffer;
-  hash(hash: HashName, data: Uint8Array): Buffer;
+  hash(hash: HashName | 'sha1', data: Uint8Array): Buffer;
   hmac(hash: HashName | 'sha1', key: Uint8Array | string, data: Uint8Array | string): Buffer;
   /** The result is as long as the hash. */
   pbkdf2(hash: HashName, password: string, salt: Uint8Array, iterations: number): Promise<Buffer>;

@@ -11,7 +11,7 @@ export class NodeCrypto implements CryptoPort {
     return builtin().randomBytes(count);
   }
 
-  hash(hash: HashName, data: Uint8Array): Buffer {
+  hash(hash: HashName | 'sha1', data: Uint8Array): Buffer {
     return builtin().createHash(hash).update(data).digest();
   }
 
