@@ -207,6 +207,27 @@ describe('a share group on a topic with its own subscriptions', () => {
     expect([await member.positions(), await member.reset(0)]).toEqual([[[0, 3]], 'INVALID_REQUEST']);
   });
 
+  it('responds in time while a queue cannot commit, and counts no attempt for what it did not send', async () => {
+    const cluster = await start({ topic: { 'queue.mode': 'queue', 'min.insync.replicas': '3' } });
+    await write(cluster, ['a', 'b', 'c', 'd', 'e']);
+    const [stays, leaves] = [await join(cluster, 'stays'), await join(cluster, 'leaves')];
+    const [a, b] = [await stays.take(1), await leaves.take(1)];
+    expect(await leaves.acknowledge(b)).toBe('ok');
+    const follower = (cluster.leader('t', 0) % 3) + 1;
+    await cluster.kill(follower);
+    const timed = async (request) => {
+      const startedAt = cluster.now();
+      const result = await request();
+      expect(cluster.now() - startedAt).toBeLessThan(5000);
+      return result;
+    };
+    for (const member of [stays, leaves, stays]) expect(await timed(() => member.fetch({ maxRecords: 2 }))).toEqual([]);
+    expect(await timed(() => stays.acknowledge(a))).toBe('REQUEST_TIMED_OUT');
+    await leaves.send('shareAcknowledge', { shareSessionEpoch: -1 });
+    await cluster.start(follower);
+    expect(shown([...(await stays.take(1)), ...(await stays.take(2))])).toEqual(['c#1', 'd#1', 'e#1']);
+  });
+
   it('sends a rejected message to the dead-letter topic', async () => {
     const cluster = await start({ topic: { 'queue.mode': 'queue' } });
     await write(cluster, ['bad']);

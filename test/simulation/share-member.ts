@@ -1,27 +1,25 @@
 /** A share group member for simulated clusters. It reads responses as stock clients do, and fails on any that would lose records. */
 import { expect } from 'vitest';
-import { findCoordinator } from '../../src/client/find-coordinator.ts';
+import { acquiredRecords } from '../../chaos/checkers/index.ts';
+import { ClientError, findCoordinator } from '../../src/client/index.ts';
 import { API_TABLE, errorName } from '../../src/kafka-wire/index.ts';
-import { nextBatch, readRecords, refuseCompressed } from '../../storage/batch/index.ts';
 
 export const [GAP, ACCEPT, RELEASE, REJECT, RENEW] = [0, 1, 2, 3, 4];
 
 export const nameOf = (code) => (code === 0 ? 'ok' : errorName(code));
 
-/** One pass over batches and ranges together. */
-function deliveriesOf({ records: bytes, acquiredRecords }) {
-  const records = [];
-  for (let at = 0; at < bytes.length; at += nextBatch(bytes, at).size)
-    records.push(...readRecords(bytes.subarray(at, at + nextBatch(bytes, at).size), refuseCompressed).records);
-  const walk = records.values();
-  return acquiredRecords.flatMap(({ firstOffset, lastOffset, deliveryCount: count }) =>
-    Array.from({ length: lastOffset - firstOffset + 1 }, (_, at) => {
-      let record = walk.next().value;
-      while (record?.offset < firstOffset + at) record = walk.next().value;
-      expect(record?.offset, 'an acquired offset would be taken for a gap').toBe(firstOffset + at);
-      return { offset: record.offset, value: String(Buffer.from(record.value)), count };
-    }),
-  );
+function deliveriesOf({ records, acquiredRecords: ranges }) {
+  return acquiredRecords(records, ranges).map(({ offset, value, attempts }) => ({
+    offset,
+    value: String(Buffer.from(value)),
+    count: attempts,
+  }));
+}
+
+/** Only a failed connection is expected. */
+function noResponse(error) {
+  if (!(error instanceof ClientError) || !['unreachable', 'timeout'].includes(error.kind)) throw error;
+  return null;
 }
 
 /** Consumes partition 0 of one topic. */
@@ -73,8 +71,12 @@ export class ShareMember {
     if (this.#session.node !== node) this.#session = { node, epoch: 0 };
     const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }];
     const request = { ...this.ids, shareSessionEpoch: this.#session.epoch, topics, ...fields };
+    // As franz-go, which then closes the connection.
+    const timeoutMs = (request.maxWaitMs ?? 0) + 5000;
     const response =
-      node === null ? null : await cluster.until(client.on(node, API_TABLE[api].schema, request).catch(() => null));
+      node === null
+        ? null
+        : await cluster.until(client.on(node, API_TABLE[api].schema, request, timeoutMs).catch(noResponse));
     this.#session.epoch = response?.errorCode === 0 && request.shareSessionEpoch >= 0 ? this.#session.epoch + 1 : 0;
     return response;
   }

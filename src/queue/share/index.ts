@@ -1,4 +1,5 @@
 /** Kafka share groups on partition leaders: acquiring and acknowledging records on the queue engine. */
+export { unlessLate } from './deadline.ts';
 export { invalidAcknowledgements } from './acknowledgements.ts';
 export { NOT_LEADER } from './share-consumer.ts';
 export type { AcknowledgementBatch, AcquireLimits, Acquisition, ShareConsumer, ShareError } from './share-consumer.ts';

@@ -18,6 +18,8 @@ export interface AcquireLimits {
   readonly bytesMax: number;
   /** Whether `recordsMax` may be exceeded to end on a batch. */
   readonly wholeBatches: boolean;
+  /** Monotonic time until which to wait for the acquisition to commit. After that, a later call gets its records. */
+  readonly deadline: number;
 }
 
 export interface AcquiredRange {

@@ -144,6 +144,7 @@ export class SharePartitions {
     const hasOwnLock = image().groupConfigs.get(groupId)?.has(SHARE_LOCK_DURATION) === true;
     return new SubscriptionConsumer(
       subscription,
+      this.#options.clock,
       holder,
       hasOwnLock ? shareConfig(image(), groupId).lockMs : undefined,
     );

@@ -1,7 +1,15 @@
-/** A share group member on a queue or an opt-in topic: a consumer of the partition's own subscription. */
+/**
+ * A share group member on a queue or an opt-in topic: a consumer of the partition's own subscription.
+ *
+ * An acquisition is sent once it is committed. A fetch does not wait long for that, because the same response carries the records of
+ * other partitions. A late acquisition goes to the next fetch, and one that was never sent does not count as an attempt.
+ */
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
+import type { Clock } from '../../../storage/index.ts';
+import type { Receipt } from '../machine/index.ts';
 import type { Consumer, Delivery, Subscription } from '../partition/index.ts';
 import { settlementsOf } from './acknowledgements.ts';
+import { unlessLate } from './deadline.ts';
 import { ACQUIRE_BYTES_MAX, addRange, NOT_LEADER, NOTHING_ACQUIRED } from './share-consumer.ts';
 import type {
   AcknowledgementBatch,
@@ -16,11 +24,18 @@ export class SubscriptionConsumer implements ShareConsumer {
   readonly #subscription: Subscription;
   readonly #consumer: Consumer;
   readonly #lockMs: number | undefined;
+  readonly #clock: Clock;
+  readonly #listeners = new Set<() => void>();
+  /** The acquisition that is being committed, or is committed and not sent yet. */
+  #unsent: readonly Delivery[] | 'committing' | null = null;
+  /** Tokens rise, so a held message with a higher one was not sent. */
+  #sentToken = -1;
   #closed = false;
 
   /** @param lockMs the group's own lock duration, if it has one */
-  constructor(subscription: Subscription, holder: string, lockMs: number | undefined) {
+  constructor(subscription: Subscription, clock: Clock, holder: string, lockMs: number | undefined) {
     this.#subscription = subscription;
+    this.#clock = clock;
     this.#lockMs = lockMs;
     // Kafka clients drop their records when the leader changes, so nothing is reclaimed.
     this.#consumer = subscription.attach({ holder, lockMs, reclaim: [], onClosed: () => (this.#closed = true) });
@@ -38,11 +53,44 @@ export class SubscriptionConsumer implements ShareConsumer {
     return !this.closed && this.#consumer.held().length > 0;
   }
 
-  async acquire({ recordsMax, bytesMax }: AcquireLimits): Promise<Acquisition | ShareError> {
+  async acquire({ recordsMax, bytesMax, deadline }: AcquireLimits): Promise<Acquisition | ShareError> {
     if (this.closed) return NOT_LEADER;
+    if (this.#unsent !== null) return this.#send(this.#unexpired(), recordsMax);
     if (this.#subscription.head() === null) return NOTHING_ACQUIRED;
-    const deliveries = await this.#consumer.take(recordsMax, Math.min(bytesMax, ACQUIRE_BYTES_MAX));
-    return deliveries === null ? NOT_LEADER : acquisitionOf(deliveries);
+    this.#unsent = 'committing';
+    const taken = this.#consumer.take(recordsMax, Math.min(bytesMax, ACQUIRE_BYTES_MAX));
+    const deliveries = await unlessLate<readonly Delivery[] | null | 'late'>(
+      this.#clock,
+      deadline - this.#clock.now(),
+      taken,
+      'late',
+    );
+    if (deliveries !== 'late') return this.#send(deliveries ?? [], recordsMax);
+    void taken.then((late) => {
+      this.#unsent = late ?? [];
+      for (const listener of [...this.#listeners]) listener();
+    });
+    return NOTHING_ACQUIRED;
+  }
+
+  /** The late acquisition without the locks that have ended since; null while it is being committed. */
+  #unexpired(): readonly Delivery[] | null {
+    if (this.#unsent === null || this.#unsent === 'committing') return null;
+    const held = new Set(this.#consumer.held().map(({ offset }) => offset));
+    return this.#unsent.filter(({ offset }) => held.has(offset));
+  }
+
+  #send(deliveries: readonly Delivery[] | null, recordsMax: number): Acquisition | ShareError {
+    if (deliveries === null) return NOTHING_ACQUIRED;
+    this.#unsent = null;
+    if (this.closed) return NOT_LEADER;
+    this.#sentToken = deliveries[0]?.token ?? this.#sentToken;
+    this.#giveBack(deliveries.slice(recordsMax));
+    return acquisitionOf(deliveries.slice(0, recordsMax));
+  }
+
+  #giveBack(receipts: readonly Receipt[]): void {
+    if (receipts.length > 0) void this.#subscription.settle(receipts, { kind: 'return' });
   }
 
   async acknowledge(batches: readonly AcknowledgementBatch[]): Promise<ShareError | null> {
@@ -59,11 +107,19 @@ export class SubscriptionConsumer implements ShareConsumer {
   }
 
   watch(listener: () => void): () => void {
-    return this.#subscription.watch(listener);
+    const own = (): void => listener();
+    const unwatch = this.#subscription.watch(own);
+    this.#listeners.add(own);
+    return () => {
+      unwatch();
+      this.#listeners.delete(own);
+    };
   }
 
   detach(): void {
-    if (!this.closed) this.#consumer.detach('release');
+    if (this.closed) return;
+    this.#giveBack(this.#consumer.held().filter(({ token }) => token > this.#sentToken));
+    this.#consumer.detach('release');
     this.#closed = true;
   }
 }

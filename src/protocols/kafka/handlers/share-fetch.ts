@@ -26,6 +26,8 @@ import { CLOSE_EPOCH, OPEN_EPOCH, partitionKey, SESSION_PARTITIONS_MAX } from '.
 import type { SharePartitionId, ShareSession, ShareSessions } from './share-session.ts';
 
 const [BATCH_OPTIMIZED, RECORD_LIMIT] = [0, 1];
+/** How long one round over the partitions waits for acquisitions to commit. */
+const COMMIT_WAIT_MS = 1000;
 
 interface Fetched extends SharePartitionId {
   readonly result: Acquisition | ShareError;
@@ -122,6 +124,7 @@ async function acquireRound(
 ): Promise<readonly Fetched[]> {
   const { session } = call;
   const wholeBatches = request.shareAcquireMode === BATCH_OPTIMIZED;
+  const deadline = call.broker.clock.now() + COMMIT_WAIT_MS;
   let recordsMax = request.maxRecords;
   let bytesMax = Math.max(1, Math.min(request.maxBytes, limits.fetchBytesMax, limits.bytesLeft()));
   const fetched: Fetched[] = [];
@@ -135,7 +138,8 @@ async function acquireRound(
     const consumer = session.attached(key, partition);
     if (consumer === null) continue;
     if (!('error' in consumer)) watch(consumer);
-    const result = 'error' in consumer ? consumer : await consumer.acquire({ recordsMax, bytesMax, wholeBatches });
+    const result =
+      'error' in consumer ? consumer : await consumer.acquire({ recordsMax, bytesMax, wholeBatches, deadline });
     if ('error' in result || result.ranges.length > 0) fetched.push({ ...id, result });
     if ('error' in result || result.ranges.length === 0) continue;
     const bytes = result.batches.reduce((sum, batch) => sum + batch.length, 0);

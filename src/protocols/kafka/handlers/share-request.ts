@@ -5,7 +5,7 @@ import { errorCode } from '../../../kafka-wire/index.ts';
 import type { ShareAcknowledgeRequest } from '../../../kafka-wire/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { invalidAcknowledgements, NOT_LEADER } from '../../../queue/share/index.ts';
+import { invalidAcknowledgements, NOT_LEADER, unlessLate } from '../../../queue/share/index.ts';
 import type { AcknowledgementBatch, ShareError } from '../../../queue/share/index.ts';
 import type { RequestContext } from '../server/index.ts';
 import type { BrokerView } from './broker-view.ts';
@@ -15,6 +15,12 @@ import { partitionKey, SESSION_PARTITIONS_MAX } from './share-session.ts';
 import type { SessionRequest, SharePartitionId, ShareSession } from './share-session.ts';
 
 const ID_LENGTH_MAX = 1000;
+/** franz-go closes the connection 5 s after MaxWaitMs. */
+const ACKNOWLEDGE_WAIT_MS = 4000;
+const NOT_COMMITTED: ShareError = {
+  error: 'REQUEST_TIMED_OUT',
+  message: 'The acknowledgements are not committed yet. They may still take effect.',
+};
 const NO_LEADER: CurrentLeader = { leaderId: -1, leaderEpoch: -1 };
 
 export interface ShareCall {
@@ -98,7 +104,8 @@ async function acknowledge(
   const partition = ledPartition(call, id);
   if ('error' in partition) return partition;
   const consumer = call.session.consumer(partitionKey(id));
-  if (consumer !== null) return consumer.acknowledge(batches);
+  if (consumer !== null)
+    return unlessLate(call.broker.clock, ACKNOWLEDGE_WAIT_MS, consumer.acknowledge(batches), NOT_COMMITTED);
   return { error: 'INVALID_RECORD_STATE', message: 'The member holds no records of this partition.' };
 }
 
