@@ -23,6 +23,8 @@ export { checkIndexes, openMessages, unsettledReplica } from './queue-endings.ts
 export type { LedgerMessage, LedgerPolicy, QueueLedger } from './queue-ledger.ts';
 export { checkDecision, checkDelivery, checkPrefetch, checkSent, checkSettled } from './queue-responses.ts';
 export type { Held } from './queue-responses.ts';
+export { acquiredRecords, PlainShareLedger, queueShareLedger } from './share-ledger.ts';
+export type { Acknowledging, ShareAction, ShareFetchCheck, ShareLedger } from './share-ledger.ts';
 export { judgeLogs, lostFrom, readBack } from './read-back.ts';
 export { readWholeLog } from './replica-log.ts';
 export type { LoggedBatch, WholeLog } from './replica-log.ts';

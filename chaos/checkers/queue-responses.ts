@@ -27,7 +27,11 @@ export function checkSent(ledger: QueueLedger, offset: number, id: string): Ledg
   return message;
 }
 
-export function checkDelivery(ledger: QueueLedger, who: string, delivery: ReceivedMessage): Held {
+export function checkDelivery(
+  ledger: QueueLedger,
+  who: string,
+  delivery: Pick<ReceivedMessage, 'offset' | 'token' | 'attempts' | 'value' | 'headers'>,
+): Held {
   const { offset, token, attempts } = delivery;
   const message = ledger.messages.get(offset);
   if (message?.id !== recordId(delivery))

@@ -3,7 +3,7 @@
  *
  * | profile      | what it is for                                                                                       |
  * |--------------|------------------------------------------------------------------------------------------------------|
- * | default      | everything that keeps the promise, some of it in each run                                            |
+ * | default      | everything that keeps the promise, some of it in each run; queues in one run of four                 |
  * | network      | partitions, slow and lossy links only: elections and replication                                     |
  * | disk         | slow, full, failing and damaged disks, deaths in the middle of disk operations                       |
  * | clock        | clocks that run wrong, and pauses                                                                    |

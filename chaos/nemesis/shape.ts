@@ -172,7 +172,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     shape.voters ?? (options.nodes === undefined && shape.nodes === undefined ? drawn.voters : votersOf(nodes));
   const { workload: { queues: _, ...fixed } = {}, ...rest } = shape;
   const plain = drawWorkload(random.fork('workload'), nodes, { ...PROFILES[profile].workload, ...fixed });
-  const hasQueues = runsQueues(options);
+  const hasQueues = runsQueues(random.fork('runs queues'), options);
   const workload = hasQueues ? withQueues(random.fork('queues'), plain, shape) : plain;
   const isCalm = workload.phases.kind === 'with-storms';
   const timeouts = shape.timeouts ?? (isCalm && (nodes > 3 || random.fork('timeouts').below(4) > 0) ? SLOW : 1);
@@ -204,18 +204,24 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   };
 }
 
-function runsQueues({ profile, shape }: ShapeOptions): boolean {
+function runsQueues(random: Random, { profile = 'default', shape }: ShapeOptions): boolean {
   const fixed = shape?.workload?.queues;
   if (fixed !== undefined) return fixed !== null;
   // A replay fixes the storms. If it names no queues, it had none.
-  return profile === 'queues' && shape?.storms === undefined;
+  if (shape?.storms !== undefined) return false;
+  // An upgrade starts at a feature level without queues.
+  return (
+    profile === 'queues' || (profile === 'default' && typeof shape?.upgradeAt !== 'number' && random.below(4) === 0)
+  );
 }
 
 /** A queue reclaims only closed segments, so most seeds make them small. */
-function withQueues(random: Random, workload: WorkloadShape, { workload: fixed }: FixedShape): WorkloadShape {
+function withQueues(random: Random, workload: WorkloadShape, { workload: fixed, storms }: FixedShape): WorkloadShape {
   const isSmall = fixed?.segmentBytes === undefined && random.fork('segments').below(4) > 0;
   const segmentBytes = isSmall ? segmentFor(workload.padding) : workload.segmentBytes;
-  return { ...workload, segmentBytes, queues: { ...drawQueues(random), ...fixed?.queues } };
+  // A replay that names no share group members had none.
+  const replayed = storms === undefined ? {} : { sharers: 0, plainSharers: 0 };
+  return { ...workload, segmentBytes, queues: { ...drawQueues(random), ...replayed, ...fixed?.queues } };
 }
 
 /** The memory budget sets the size of the queue index's pages and cache. */

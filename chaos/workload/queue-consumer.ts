@@ -3,12 +3,13 @@
  * locks, and vanishes with what it holds. After `stop` it behaves, and works until `close`.
  */
 import type { Random } from '../../raft/index.ts';
-import { ClientError, receiveMessages, settleMessages } from '../../src/client/index.ts';
+import { receiveMessages, settleMessages } from '../../src/client/index.ts';
 import type { KafkaClient, ReceivedMessage, SettleAction } from '../../src/client/index.ts';
 import { checkDelivery, checkPrefetch, checkSettled } from '../checkers/index.ts';
 import type { Held } from '../checkers/index.ts';
 import { violated } from './history.ts';
 import { POISON } from './queue-sender.ts';
+import { QueueWorker, retriable } from './queue-worker.ts';
 import type { Stage } from './stage.ts';
 
 export interface QueueConsumerOptions {
@@ -33,65 +34,34 @@ const RETRY_MS = 200;
 const SETTLE_TRIES = 3;
 const ACTIONS: readonly SettleAction[] = ['retry', 'retry', 'retry', 'return', 'reject', 'bury'];
 
-export class QueueConsumer {
-  readonly name: string;
-  /** Its work never ends by itself, so nobody waits for it. */
-  readonly pending = 0;
-  readonly #stage: Stage;
+export class QueueConsumer extends QueueWorker {
   readonly #options: QueueConsumerOptions;
-  readonly #client: KafkaClient;
   #sessions = 0;
-  #behaves = false;
 
   constructor(stage: Stage, options: QueueConsumerOptions) {
-    this.name = options.name;
-    this.#stage = stage;
+    super(stage, options);
     this.#options = options;
-    this.#client = stage.cluster.client(options.name, { requestTimeoutMs: 1500 });
-  }
-
-  start(): this {
-    this.#spawn(this.#run());
-    return this;
-  }
-
-  stop(): void {
-    this.#behaves = true;
-  }
-
-  close(): void {
-    this.#client.close();
-  }
-
-  #spawn(work: Promise<void>): void {
-    work.catch((error: unknown) => {
-      if (!(error instanceof ClientError && error.kind === 'closed')) this.#stage.cluster.world.fail(error);
-    });
-  }
-
-  #misbehaves(oneIn: number): boolean {
-    return !this.#behaves && this.#options.random.below(oneIn) === 0;
   }
 
   #anyNode(): number {
-    return 1 + this.#options.random.below(this.#stage.nodes);
+    return 1 + this.#options.random.below(this.stage.nodes);
   }
 
-  async #run(): Promise<void> {
+  protected override async run(): Promise<void> {
     const { random, topic } = this.#options;
-    while (!this.#client.closed) {
-      if (this.#client.metadata.brokers.size < this.#stage.nodes) await this.#client.refresh([topic]).catch(retriable);
+    while (!this.client.closed) {
+      if (this.client.metadata.brokers.size < this.stage.nodes) await this.client.refresh([topic]).catch(retriable);
       const session: Session = {
-        id: this.#misbehaves(4) ? '' : `${this.name}-${this.#sessions++}`,
+        id: this.misbehaves(4) ? '' : `${this.name}-${this.#sessions++}`,
         node: this.#anyNode(),
         prefetch: 1 << random.below(5),
-        client: this.#client.fork(),
+        client: this.client.fork(),
         unsettled: new Set(),
         vanished: false,
       };
       await this.#poll(session).catch(retriable);
       session.client.close();
-      if (!this.#client.closed) await this.#client.sleep(RETRY_MS);
+      if (!this.client.closed) await this.client.sleep(RETRY_MS);
     }
   }
 
@@ -103,56 +73,47 @@ export class QueueConsumer {
       if (consumerId === '' && received.length > max)
         violated('Q9', `${this.name} asked for ${max} messages and received ${received.length}`);
       for (const delivery of received) {
-        const held = checkDelivery(
-          this.#stage.invariants.queues.ledger(topic, delivery.partition),
-          this.name,
-          delivery,
-        );
+        const held = checkDelivery(this.stage.invariants.queues.ledger(topic, delivery.partition), this.name, delivery);
         unsettled.add(held);
-        this.#spawn(this.#process(session, delivery, held));
+        this.spawn(this.#process(session, delivery, held));
       }
       if (consumerId !== '') checkPrefetch(this.name, [...unsettled], max);
-      session.vanished = this.#misbehaves(40);
+      session.vanished = this.misbehaves(40);
     }
   }
 
   async #process(session: Session, delivery: ReceivedMessage, held: Held): Promise<void> {
     const { random, lockMs } = this.#options;
-    await this.#client.sleep(this.#misbehaves(20) ? random.below(2 * lockMs) : random.below(this.#behaves ? 5 : 60));
-    while (this.#misbehaves(10)) {
+    await this.client.sleep(this.misbehaves(20) ? random.below(2 * lockMs) : random.below(this.behaves ? 5 : 60));
+    while (this.misbehaves(10)) {
       await this.#settle(session, delivery, held, 'renew');
-      await this.#client.sleep(random.below(lockMs));
+      await this.client.sleep(random.below(lockMs));
     }
     if (session.vanished) return;
-    const other = this.#misbehaves(3) ? ACTIONS[random.below(ACTIONS.length)] : undefined;
+    const other = this.misbehaves(3) ? ACTIONS[random.below(ACTIONS.length)] : undefined;
     const action = held.message.id.endsWith(POISON) ? 'retry' : (other ?? 'ack');
     session.unsettled.delete(held);
     await this.#settle(session, delivery, held, action);
     // By now the token is stale, unless the first settlement was lost.
-    if (action === 'ack' || !this.#misbehaves(4)) return;
-    await this.#client.sleep(random.below(100));
+    if (action === 'ack' || !this.misbehaves(4)) return;
+    await this.client.sleep(random.below(100));
     await this.#settle(session, delivery, held, 'ack');
   }
 
   /** Only the session's node frees its prefetch, so a failure there ends the session. */
   async #settle(session: Session, receipt: ReceivedMessage, held: Held, action: SettleAction): Promise<void> {
     const { random, topic } = this.#options;
-    const durationMs = action === 'retry' && this.#misbehaves(3) ? random.below(500) : undefined;
+    const durationMs = action === 'retry' && this.misbehaves(3) ? random.below(500) : undefined;
     const settlements = [{ receipt, action, durationMs }];
     held.acquisition.requested.add(action);
-    for (let tries = 0; tries < SETTLE_TRIES && !this.#client.closed; tries += 1) {
+    for (let tries = 0; tries < SETTLE_TRIES && !this.client.closed; tries += 1) {
       const node = tries === 0 && session.id !== '' ? session.node : this.#anyNode();
-      const request = settleMessages(this.#client, node, { topic }, settlements, { consumerId: session.id });
+      const request = settleMessages(this.client, node, { topic }, settlements, { consumerId: session.id });
       const [result] = (await request.catch(retriable)) ?? [];
       if (result === 'ok') return checkSettled(held, action);
       if (result === 'stale') return;
       session.client.close();
-      await this.#client.sleep(RETRY_MS);
+      await this.client.sleep(RETRY_MS);
     }
   }
-}
-
-/** Faults cause client errors. Anything else ends the run. */
-function retriable(error: unknown): undefined {
-  if (!(error instanceof ClientError)) throw error;
 }

@@ -25,6 +25,10 @@ export interface QueueShape extends LedgerPolicy {
   readonly timers: boolean;
   /** Half messages go to `jobs` and `due`. */
   readonly halves: boolean;
+  /** Share group members on `jobs`. */
+  readonly sharers: number;
+  /** Share group members on the plain topic `events`. */
+  readonly plainSharers: number;
 }
 
 export function drawQueues(random: Random): QueueShape {
@@ -50,6 +54,8 @@ export function drawQueues(random: Random): QueueShape {
     redrive: pick('redrive', false, true),
     timers: pick('timers', false, true),
     halves: pick('halves', false, true),
+    sharers: pick('sharers', 0, 1, 2),
+    plainSharers: pick('plain sharers', 0, 1, 2),
   };
 }
 
@@ -60,6 +66,8 @@ export function lessQueueWork(shape: QueueShape): readonly Partial<QueueShape>[]
     redrive: false,
     timers: false,
     halves: false,
+    sharers: 0,
+    plainSharers: 0,
     backlog: 0,
     consumers: 1,
     partitions: 1,

@@ -4,10 +4,19 @@
  * ```
  *  sender ─▶ jobs ─▶ consumers        jobs ─dead letters─▶ jobs.dlq ─redrive─▶ jobs
  *  timer  ─▶ timers ─▶ due            half messages ─commit─▶ jobs or due
+ *  jobs ─▶ share group                writer ─▶ events ─▶ share group
  * ```
  */
-import { checkIndexes, openMessages, readPartition, unsettledReplica } from '../checkers/index.ts';
-import type { LedgerMessage, LedgerPolicy } from '../checkers/index.ts';
+import { present } from '../../raft/index.ts';
+import {
+  checkIndexes,
+  openMessages,
+  PlainShareLedger,
+  queueShareLedger,
+  readPartition,
+  unsettledReplica,
+} from '../checkers/index.ts';
+import type { LedgerMessage, LedgerPolicy, ShareLedger } from '../checkers/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import type { Worker } from './bare-stage.ts';
 import { HALF_TOPIC, HalfSender } from './half-sender.ts';
@@ -17,9 +26,16 @@ import { QueueConsumer } from './queue-consumer.ts';
 import { QueueOperator } from './queue-operator.ts';
 import { QueueSender } from './queue-sender.ts';
 import type { QueueShape } from './queue-shape.ts';
+import { SHARE_GROUP, ShareConsumer } from './share-consumer.ts';
 import type { Stage } from './stage.ts';
 
-const [JOBS, DEAD_LETTERS, TIMERS, DUE] = ['jobs', 'jobs.dlq', 'timers', 'due'];
+const [JOBS, DEAD_LETTERS, TIMERS, DUE, EVENTS] = ['jobs', 'jobs.dlq', 'timers', 'due', 'events'];
+const SHARE_DELIVERY_LIMIT = 10;
+const SHARE_CONFIGS = [
+  { key: 'share.auto.offset.reset', value: 'earliest' },
+  { key: 'share.delivery.count.limit', value: String(SHARE_DELIVERY_LIMIT) },
+  { key: 'share.partition.max.record.locks', value: '100' },
+];
 const KEEPS_ALL: LedgerPolicy = { order: 'none', deliveryLimit: null, deadLetter: 'bury', lengthMax: null };
 const KEEPS_ALL_CONFIGS = { 'queue.mode': 'queue', 'queue.dead.letter': 'bury', 'queue.delivery.limit': '-1' };
 /** Longer than any delay of the workload. A message that is due later was appended by a clock that had jumped. */
@@ -47,11 +63,8 @@ function configsOf(shape: QueueShape): Readonly<Record<string, string>> {
   };
 }
 
-export async function makeQueueTopics(
-  { invariants, history }: Stage,
-  shape: QueueShape,
-  make: MakeTopic,
-): Promise<void> {
+export async function makeQueueTopics(stage: Stage, shape: QueueShape, make: MakeTopic): Promise<void> {
+  const { invariants, history, admin } = stage;
   const { queues } = invariants;
   queues.follow(JOBS, shape);
   queues.follow(DEAD_LETTERS, KEEPS_ALL);
@@ -63,6 +76,10 @@ export async function makeQueueTopics(
   if (shape.deadLetterExists) await make(DEAD_LETTERS, 1, KEEPS_ALL_CONFIGS);
   if (shape.timers || shape.halves) await make(DUE, 2, {});
   if (shape.timers) await make(TIMERS, 1, { ...KEEPS_ALL_CONFIGS, 'queue.forward.topic': DUE });
+  if (shape.plainSharers === 0) return;
+  queues.follow(EVENTS, null);
+  await make(EVENTS, shape.partitions, {});
+  await stage.wait(admin.alterConfigs({ kind: 'group', name: SHARE_GROUP }, SHARE_CONFIGS));
 }
 
 export function startQueues(stage: Stage, shape: QueueShape, pace: Pace): void {
@@ -70,11 +87,30 @@ export function startQueues(stage: Stage, shape: QueueShape, pace: Pace): void {
   const user = (name: string, everyMs: number) => ({ name, everyMs, pace, random: stage.random(name), topic: JOBS });
   const jobs = { partitions, padding, backlog, delayedOneIn: 4, parks: shape.order !== 'strict' };
   const timers = { topic: TIMERS, partitions: 1, padding, backlog: 0, delayedOneIn: 1, parks: true };
+  const { queues } = stage.invariants;
+  const indexes = Array.from({ length: partitions }, (_, index) => index);
+  const sharers = (count: number, topic: string, ledgers: readonly ShareLedger[]): ShareConsumer[] =>
+    Array.from(
+      { length: count },
+      (_, index) =>
+        new ShareConsumer(stage, { ...user(`${topic}-sharer${index + 1}`, 0), topic, ledgers, stallMs: 2 * lockMs }),
+    );
+  const plain = (shape.plainSharers === 0 ? [] : indexes).map(
+    (index) => new PlainShareLedger(present(queues.log(EVENTS, index), EVENTS), SHARE_DELIVERY_LIMIT),
+  );
+  if (plain.length > 0)
+    stage.writer({ topic: EVENTS, partitions, idempotent: true, everyMs: 40, pendingMax: 10 }).start();
   const servers = [
     ...Array.from(
       { length: shape.consumers },
       (_, index) => new QueueConsumer(stage, { ...user(`worker${index + 1}`, 0), lockMs }),
     ),
+    ...sharers(
+      shape.sharers,
+      JOBS,
+      indexes.map((index) => queueShareLedger(queues.ledger(JOBS, index))),
+    ),
+    ...sharers(shape.plainSharers, EVENTS, plain),
     ...(shape.halves ? [new HalfSender(stage, { ...user('half', 150), targets: [JOBS, DUE] })] : []),
   ];
   const redrives = shape.redrive && shape.deadLetter === 'topic';
@@ -84,15 +120,16 @@ export function startQueues(stage: Stage, shape: QueueShape, pace: Pace): void {
     ...(shape.operator ? [new QueueOperator(stage, user('kicker', 300))] : []),
     ...(redrives ? [new QueueOperator(stage, { ...user('redriver', 400), redrives: DEAD_LETTERS })] : []),
   ];
-  stage.workers.push(...[...users, ...servers].map((each) => each.start()), auditor(stage, servers));
+  stage.workers.push(...[...users, ...servers].map((each) => each.start()), auditor(stage, servers, plain));
 }
 
 /** `servers` work until the queues are drained. */
-function auditor(stage: Stage, servers: readonly { close(): void }[]): Worker {
+function auditor(stage: Stage, servers: readonly { close(): void }[], plain: readonly PlainShareLedger[]): Worker {
   const name = 'queue-auditor';
   const atEnd = async (): Promise<void> => {
     const client = stage.cluster.client(name);
     await drained(stage, client);
+    await shared(stage, client, plain);
     for (const server of servers) server.close();
     await indexed(stage, client);
     await readTargets(stage, client);
@@ -118,6 +155,21 @@ async function drained({ invariants: { queues }, cluster, patience }: Stage, cli
         'Q4',
         `${first.name} stays ${first.state} (${first.cause}) in a healthy cluster; ${open().length} are stuck`,
       );
+    await client.sleep(LOOK_MS);
+  }
+}
+
+async function shared(
+  { cluster, patience }: Stage,
+  client: KafkaClient,
+  ledgers: readonly PlainShareLedger[],
+): Promise<void> {
+  const owed = (): readonly string[] => ledgers.flatMap((ledger) => ledger.owed());
+  let progress = { left: Infinity, at: 0 };
+  for (let left = owed(); left.length > 0; left = owed()) {
+    if (left.length < progress.left) progress = { left: left.length, at: cluster.world.now() };
+    if (cluster.world.now() - progress.at > patience * STALLED_MS)
+      violated('Q1', `no member has settled ${left[0]}, and it is not delivered; ${left.length} are missing`);
     await client.sleep(LOOK_MS);
   }
 }
