@@ -214,7 +214,7 @@ describe('a share group on a topic with its own subscriptions', () => {
     const [a, b] = [await stays.take(1), await leaves.take(1)];
     expect(await leaves.acknowledge(b)).toBe('ok');
     const follower = (cluster.leader('t', 0) % 3) + 1;
-    await cluster.kill(follower);
+    cluster.kill(follower);
     const timed = async (request) => {
       const startedAt = cluster.now();
       const result = await request();

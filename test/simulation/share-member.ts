@@ -17,9 +17,9 @@ function deliveriesOf({ records, acquiredRecords: ranges }) {
 }
 
 /** Only a failed connection is expected. */
-function noResponse(error) {
-  if (!(error instanceof ClientError) || !['unreachable', 'timeout'].includes(error.kind)) throw error;
-  return null;
+function noResponse(error: unknown) {
+  if (error instanceof ClientError && ['unreachable', 'timeout'].includes(error.kind)) return null;
+  throw error;
 }
 
 /** Consumes partition 0 of one topic. */
