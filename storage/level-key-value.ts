@@ -82,15 +82,20 @@ class LevelKeyValue implements OpenedKeyValue {
   }
 
   async apply(changes: readonly KeyValueChange[], options: { readonly sync: boolean }): Promise<void> {
-    const operations = changes.map((change) =>
-      change.kind === 'put'
-        ? { type: 'put' as const, key: change.key, value: change.value }
-        : { type: 'del' as const, key: change.key },
-    );
-    await refined(this.#path, this.#database.batch(operations, { sync: options.sync }));
+    await refined(this.#path, this.#write(changes, options.sync));
     // On macOS LevelDB calls fsync, which leaves the batch in the drive's cache; Node's sync is F_FULLFSYNC, which empties it.
     // Everywhere, this also makes the name of a new LevelDB log file durable.
     if (options.sync) await refined(this.#path, this.#directory.datasync());
+  }
+
+  /** A chained batch is as atomic as an array, and blocks the event loop for a fraction of the time. */
+  async #write(changes: readonly KeyValueChange[], sync: boolean): Promise<void> {
+    const batch = this.#database.batch();
+    for (const change of changes) {
+      if (change.kind === 'put') batch.put(change.key, change.value);
+      else batch.del(change.key);
+    }
+    await batch.write({ sync });
   }
 
   async close(): Promise<void> {

@@ -174,7 +174,7 @@ export class Lane {
     const timestamp = Math.floor(context.clock.wallNow());
     const batch = buildForwardedBatch(
       id,
-      messages.map(({ record }) => ({ ...record, timestamp })),
+      messages.map(({ record: { key, value, headers = [] } }) => ({ key, value, headers, timestamp })),
     );
     const hasKeylessRecord = messages.some(({ record }) => record.key === null);
     const request = { targetTerm: this.#targetTerm, batch, hasKeylessRecord };

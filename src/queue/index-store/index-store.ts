@@ -8,7 +8,7 @@
  * A rebuild starts a new generation. Writes are not synced: a power loss only takes the index back to an earlier checkpoint.
  */
 import { DiskError, KeyValueError } from '../../../storage/index.ts';
-import type { Disk, KeyValueChange, KeyValueOpener, OpenedKeyValue } from '../../../storage/index.ts';
+import type { Disk, KeyValueChange, KeyValueOpener, OpenedKeyValue, WorkBudget } from '../../../storage/index.ts';
 import { Decoder, Encoder } from './encoding.ts';
 import { checked, IndexDamaged, withChecksum } from './pager.ts';
 import type { PageWrites } from './pager.ts';
@@ -17,6 +17,7 @@ export interface IndexStoreOptions {
   readonly path: string;
   readonly disk: Disk;
   readonly keyValues: KeyValueOpener;
+  readonly budget: WorkBudget;
   /** Called once. Nothing is written afterwards. */
   readonly onFailure: (error: KeyValueError | DiskError) => void;
 }
@@ -26,6 +27,8 @@ export interface IndexFile {
   readonly partition: string;
   readonly generation: number;
 }
+
+const PAGES_PER_STEP = 16;
 
 const sortable = (value: number): string => value.toString(36).padStart(9, '0');
 const pagesOf = (partition: string): string => `p/${partition}/`;
@@ -109,11 +112,15 @@ export class IndexStore {
     head.number(file.generation);
     head.bytes(checkpoint);
     const changes: KeyValueChange[] = [{ kind: 'put', key: `h/${file.partition}`, value: withChecksum(head.finish()) }];
-    for (const [id, value] of pages) {
-      const key = pageKey(file, id);
-      changes.push(value === null ? { kind: 'delete', key } : { kind: 'put', key, value });
-    }
-    return this.#enqueue(async () => this.#store?.apply(changes, { sync: false }));
+    const { budget } = this.#options;
+    return this.#enqueue(async () => {
+      for (const [id, value] of pages) {
+        const key = pageKey(file, id);
+        changes.push(value === null ? { kind: 'delete', key } : { kind: 'put', key, value });
+        if (changes.length % PAGES_PER_STEP === 0 && budget.exhausted()) await budget.nextSlice();
+      }
+      await this.#store?.apply(changes, { sync: false });
+    });
   }
 
   #get(key: string): Uint8Array | null {

@@ -34,8 +34,8 @@ export interface Page {
   used: boolean;
 }
 
-/** Changed pages by id; null deletes. */
-export type PageWrites = ReadonlyMap<number, Uint8Array | null>;
+/** Changed pages by id; null deletes. They are encoded during the one iteration, so that the writer can spread the work. */
+export type PageWrites = Iterable<readonly [id: number, bytes: Uint8Array | null]>;
 
 /** What a checkpoint stores about the pager itself. */
 export interface PagerPosition {
@@ -64,6 +64,11 @@ function encodePage({ id, version, leaf, width, cells }: Page): Uint8Array {
   for (let at = 0; at < cells.length; at += 1)
     encoder.number((cells[at] ?? 0) - (at < width ? 0 : (cells[at - width] ?? 0)));
   return withChecksum(encoder.finish());
+}
+
+function* encodePages(freed: readonly number[], copies: Page[]): PageWrites {
+  for (const id of freed) yield [id, null];
+  for (let page = copies.pop(); page !== undefined; page = copies.pop()) yield [page.id, encodePage(page)];
 }
 
 function decodePage(bytes: Uint8Array): Page {
@@ -105,6 +110,11 @@ export class Pager {
 
   get dirtyPages(): number {
     return this.#dirty.size;
+  }
+
+  /** Created since the last checkpoint. */
+  get newPages(): number {
+    return this.#nextId - this.#firstNewId;
   }
 
   get cachedPages(): number {
@@ -151,9 +161,8 @@ export class Pager {
 
   /** Ends the current version. The caller stores the result atomically and then calls {@link written}. */
   checkpoint(): { readonly position: PagerPosition; readonly writes: PageWrites } {
-    const writes = new Map<number, Uint8Array | null>();
-    for (const id of this.#freed) writes.set(id, null);
-    for (const page of this.#dirty) writes.set(page.id, encodePage(page));
+    const copies = Array.from(this.#dirty, (page) => ({ ...page, cells: page.cells.slice() }));
+    const writes = encodePages(this.#freed, copies);
     const position = { version: this.#version, nextId: this.#nextId };
     this.#dirty = new Set();
     this.#freed = [];

@@ -205,7 +205,7 @@ export class LedSubscription implements Subscription {
       const { record, batch } = location.message(offset);
       bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
       if (bytes > bytesMax && messages.length > 0) break;
-      messages.push({ ...info, record, batch: batch.bytes });
+      messages.push(Object.assign(info, { record, batch: batch.bytes }));
     }
     // Only committed records are shown.
     const newest = messages.reduce((highest, { offset }) => Math.max(highest, offset), -1);

@@ -49,6 +49,15 @@ function canMerge(run: Run, next: Run): boolean {
   );
 }
 
+function recordPositions(cursor: VarintCursor, count: number): Uint32Array {
+  const positions = new Uint32Array(count);
+  for (let index = 0; index < count; index += 1) {
+    positions[index] = cursor.position;
+    cursor.skip(cursor.varint());
+  }
+  return positions;
+}
+
 export class MessageBatch {
   readonly bytes: Uint8Array;
   readonly header: BatchHeader;
@@ -81,11 +90,7 @@ export class MessageBatch {
   record(index: number): LogRecord {
     const { body } = this;
     const cursor = new VarintCursor(body, 0, body.length);
-    this.#positions ??= Uint32Array.from({ length: this.header.recordCount }, () => {
-      const { position } = cursor;
-      cursor.skip(cursor.varint());
-      return position;
-    });
+    this.#positions ??= recordPositions(cursor, this.header.recordCount);
     cursor.position = present(this.#positions[index], 'a record of the batch');
     return present(readRecord(cursor, this.header), 'a record of an accepted batch');
   }

@@ -30,7 +30,10 @@ const READ_BYTES = byteCount(512 << 10);
 /** Reads per turn. */
 const READS_MAX = 8;
 const CHECKPOINT_MS = 1000;
-const CHECKPOINT_PAGES = 512;
+/** Timers and priorities change pages all over the index. The more there are, the more changes each write should carry. */
+const CHECKPOINT_MS_PER_PAGE = 3;
+const CHECKPOINT_PAGES = 2560;
+const CHECKPOINT_NEW_PAGES = 512;
 /** With this many unwritten pages, the state waits for the index store. */
 const DIRTY_PAGES_MAX = 4096;
 /** Publishes are refused while the state is this many offsets behind the log. */
@@ -375,8 +378,11 @@ export class QueuePartition implements QueueHooks {
   #checkpoint(loaded: Loaded): number {
     const { state, store, file } = loaded;
     if (loaded.checkpoint === null && loaded.changedAt !== null) {
-      const waitMs = loaded.changedAt + CHECKPOINT_MS - this.#options.clock.now();
-      if (waitMs > 0 && state.pager.dirtyPages < CHECKPOINT_PAGES) return waitMs;
+      const { dirtyPages, newPages } = state.pager;
+      const intervalMs = Math.max(CHECKPOINT_MS, dirtyPages * CHECKPOINT_MS_PER_PAGE);
+      const waitMs = loaded.changedAt + intervalMs - this.#options.clock.now();
+      if (waitMs > 0 && dirtyPages < CHECKPOINT_PAGES && Math.min(newPages, dirtyPages) < CHECKPOINT_NEW_PAGES)
+        return waitMs;
       if (this.#leader?.flush() === false) return CHECKPOINT_MS;
       loaded.checkpoint = { ...state.checkpoint(), end: state.end, writing: false };
       loaded.changedAt = null;
