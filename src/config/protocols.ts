@@ -34,6 +34,24 @@ export const PROTOCOLS = {
       },
     },
   },
+  rocketmq: {
+    title: 'RocketMQ',
+    defaultPort: 9876,
+    basePortDistance: 350,
+    hasLogin: true,
+    settings: {
+      'rocketmq.credentials.file': {
+        kind: { kind: 'text', allowed: 'a path' },
+        default: null,
+        doc: 'File with lines of accessKey=secretKey. If set, RocketMQ clients must sign their requests.',
+      },
+      'rocketmq.max.message.bytes': {
+        kind: { kind: 'whole', least: 1024, most: 15 << 20, unit: 'bytes' },
+        default: '4194304',
+        doc: 'Largest message body or batch, before and after decompression.',
+      },
+    },
+  },
 } as const satisfies Readonly<Record<string, ProtocolDefinition>>;
 
 export type ProtocolName = keyof typeof PROTOCOLS;

@@ -9,6 +9,7 @@ interface ProtocolModule {
 // oxlint-disable flotilla/no-dynamic-import -- simulated nodes enable no protocol; their tests call createServer
 const MODULES: Readonly<Record<ProtocolName, () => Promise<ProtocolModule>>> = {
   beanstalk: () => import('../protocols/beanstalk/index.ts'),
+  rocketmq: () => import('../protocols/rocketmq/index.ts'),
 };
 
 export async function loadProtocol(node: NodeServices, config: ProtocolConfig): Promise<ProtocolServer> {

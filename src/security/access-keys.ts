@@ -5,7 +5,6 @@
  * operator gives each node, like a TLS key. They never enter the metadata log, the settings, a log line or an error.
  */
 import { millis } from '../../raft/index.ts';
-import { DiskError } from '../../storage/index.ts';
 import { SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import type { Ports, Timer } from '../platform/ports/index.ts';
 import type { AuthResult } from './principal.ts';
@@ -81,8 +80,7 @@ export class AccessKeys {
     try {
       return parseAccessKeys(await this.#ports.disk.readFile(this.#path));
     } catch (error) {
-      if (error instanceof DiskError) return error.message;
-      throw error;
+      return (error as Error).message;
     }
   }
 }

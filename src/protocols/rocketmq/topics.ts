@@ -59,7 +59,7 @@ export class Topics {
     const refusal = invalidTopic(name) ?? this.#denied(name, operation);
     if (refusal !== null) return refusal;
     const topic = this.#node.image().topicsByName.get(topicOf(name));
-    if (topic === undefined) return queueError('not-found', `topic ${name} does not exist`);
+    if (topic === undefined || topic.internal) return queueError('not-found', `topic ${name} does not exist`);
     return topic.partitions.length > QUEUES_MAX
       ? queueError('invalid', `topic ${name} has more than ${QUEUES_MAX} partitions`)
       : ok(topic);

@@ -1,0 +1,104 @@
+/** Heartbeats, the members of a consumer group, and the queue locks of orderly consumers. */
+import { queueError } from '../../../../queue/service/index.ts';
+import type { QueueError } from '../../../../queue/service/index.ts';
+import { invalidGroup, invalidTopic } from '../../names.ts';
+import type { Broker, Handler } from '../broker.ts';
+import type { Client } from '../client.ts';
+import { errorResponse, jsonResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
+import { isObject, objectsOf, textOf } from '../json.ts';
+import type { JsonObject } from '../json.ts';
+import { EVERYTHING } from '../subscription.ts';
+import type { Subscription } from '../subscription.ts';
+
+const GROUPS_MAX = 1000;
+const CLIENT_ID_LENGTH_MAX = 255;
+
+function invalidClientId(id: string): QueueError | null {
+  const isValid = id !== '' && id.length <= CLIENT_ID_LENGTH_MAX;
+  return isValid ? null : queueError('invalid', `the client id must have 1 to ${CLIENT_ID_LENGTH_MAX} characters`);
+}
+
+function subscriptionOf(data: JsonObject): Subscription {
+  const version = data['subVersion'];
+  return {
+    topic: textOf(data['topic']),
+    type: textOf(data['expressionType']) || EVERYTHING.type,
+    text: textOf(data['subString']),
+    version: typeof version === 'number' ? version : 0,
+  };
+}
+
+function joinConsumer(broker: Broker, client: Client, clientId: string, data: JsonObject): QueueError | null {
+  const group = textOf(data['groupName']);
+  const denied = client.topics.deniedGroup(group);
+  if (denied !== null) return denied;
+  const known = client.consumerIds.get(group);
+  if (known === undefined && client.consumerIds.size >= GROUPS_MAX)
+    return queueError('invalid', `a connection can be in at most ${GROUPS_MAX} consumer groups`);
+  if (known !== undefined && known !== clientId) broker.groups.leave(group, client);
+  client.consumerIds.set(group, clientId);
+  broker.groups.join(group, clientId, client, objectsOf(data['subscriptionDataSet']).map(subscriptionOf));
+  return null;
+}
+
+/** One heartbeat covers all groups of a process, so a refused group does not keep out the others. */
+export const heartbeat: Handler = (broker, client, request) => {
+  const data = request.json();
+  const clientId = textOf(data['clientID']);
+  const invalid = request.fault ?? invalidClientId(clientId);
+  if (invalid !== null) return errorResponse(invalid);
+  for (const producer of objectsOf(data['producerDataSet'])) {
+    const group = textOf(producer['groupName']);
+    if (invalidGroup(group) === null) broker.transactions.join(group, client);
+  }
+  const [refusal] = objectsOf(data['consumerDataSet']).flatMap(
+    (each) => joinConsumer(broker, client, clientId, each) ?? [],
+  );
+  return refusal === undefined ? SUCCESS : errorResponse(refusal);
+};
+
+export const unregister: Handler = async (broker, client, request) => {
+  broker.transactions.leave(request.text('producerGroup', ''), client);
+  const group = request.text('consumerGroup', '');
+  if (!client.consumerIds.has(group)) return SUCCESS;
+  // The next owners of its queues must find its last offsets.
+  await broker.offsets.flush(group);
+  client.consumerIds.delete(group);
+  broker.groups.leave(group, client);
+  return SUCCESS;
+};
+
+export const consumerList: Handler = async (broker, client, request) => {
+  const group = request.text('consumerGroup');
+  const view = request.fault ?? client.topics.deniedGroup(group, 'describe') ?? (await broker.groups.describe(group));
+  if (view.kind === 'error') return errorResponse(view);
+  const { members } = view.value;
+  return members.length === 0
+    ? { code: RESPONSE.systemError, remark: `no consumer for this group, ${group}` }
+    : jsonResponse({ consumerIdList: members });
+};
+
+export const lockQueues: Handler = async (broker, client, request) => {
+  const data = request.json();
+  const [group, clientId] = [textOf(data['consumerGroup']), textOf(data['clientId'])];
+  const refusal = request.fault ?? invalidClientId(clientId) ?? client.topics.deniedGroup(group);
+  if (refusal !== null) return errorResponse(refusal);
+  const asked = new Map<string, JsonObject>();
+  for (const { topic, brokerName, queueId } of objectsOf(data['mqSet'])) {
+    if (invalidTopic(textOf(topic)) !== null || !Number.isInteger(queueId))
+      return errorResponse(queueError('invalid', 'each entry of mqSet needs a valid topic and queueId'));
+    asked.set(`${textOf(topic)}/${Number(queueId)}`, { brokerName: textOf(brokerName), queueId, topic });
+  }
+  const kind = request.code === REQUEST.lock ? 'lock' : 'unlock';
+  if (kind === 'unlock') await broker.offsets.flush(group);
+  const granted = await broker.groups.lock(group, { kind, clientId, queues: [...asked.keys()] });
+  if (granted.kind === 'error') return errorResponse(granted);
+  return kind === 'lock' ? jsonResponse({ lockOKMQSet: granted.value.map((queue) => asked.get(queue)) }) : SUCCESS;
+};
+
+export const checkFilter: Handler = (broker, _client, request) => {
+  const data = request.json()['subscriptionData'];
+  if (request.fault !== null) return errorResponse(request.fault);
+  const filter = broker.filters.compile(isObject(data) ? subscriptionOf(data) : EVERYTHING);
+  return typeof filter === 'string' ? { code: RESPONSE.subscriptionParseFailed, remark: filter } : SUCCESS;
+};

@@ -1,0 +1,166 @@
+/** Pulls, and the requests for the offsets of message queues and consumer groups. */
+import type { Topic } from '../../../../cluster/metadata/index.ts';
+import { ok, queueError } from '../../../../queue/service/index.ts';
+import type { PartitionRef, Result } from '../../../../queue/service/index.ts';
+import type { Operation } from '../../../../security/index.ts';
+import { isRetryTopic, topicOf } from '../../names.ts';
+import type { Broker, Handler } from '../broker.ts';
+import type { Client } from '../client.ts';
+import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
+import type { Response } from '../codes.ts';
+import type { Pulled } from '../leader-pull.ts';
+import { topicNumberOf } from '../message-id.ts';
+import type { Request } from '../request.ts';
+import { EVERYTHING, SQL } from '../subscription.ts';
+import type { Expression } from '../subscription.ts';
+import { responseOf } from './routes.ts';
+
+const PULL_FLAG = { commit: 1, suspend: 2, subscription: 4, classFilter: 8 } as const;
+const MESSAGES_MAX = 1024;
+const BYTES_MAX = 1 << 20;
+/** Clients give up after 30 s. */
+const WAIT_MAX_MS = 20_000;
+const FAILOVER_MS = 8000;
+/** RocketMQ starts a new group at offset 0 while that is still in the page cache. This stands in for the page cache. */
+const YOUNG_QUEUE_BYTES = 1 << 30;
+
+const STATUS = {
+  found: [RESPONSE.success, 'FOUND'],
+  'no-new': [RESPONSE.noNewMessage, 'OFFSET_OVERFLOW_ONE'],
+  'no-match': [RESPONSE.noMatchedMessage, 'NO_MATCHED_MESSAGE'],
+  moved: [RESPONSE.offsetMoved, 'the offset is outside the message queue'],
+} as const;
+
+interface MessageQueue extends PartitionRef {
+  readonly topic: Topic;
+}
+
+/** Null for a retry topic that no failure has created yet. Reports the request's fault, so read the other fields first. */
+function queueOf(client: Client, request: Request, operation: Operation): Result<MessageQueue | null> {
+  const [name, partition] = [request.text('topic'), request.integer('queueId')];
+  const topic = request.fault ?? client.topics.find(name, operation);
+  if (topic.kind === 'error') return topic.code === 'not-found' && isRetryTopic(name) ? ok(null) : topic;
+  const { id, partitions } = topic.value;
+  return partitions[partition] === undefined
+    ? queueError('invalid', `queueId is ${partition}, but the topic has ${partitions.length} queues`)
+    : ok({ topic: topic.value, topicId: id, partition });
+}
+
+const targetOf = ({ topicId, partition }: MessageQueue): PartitionRef => ({ topicId, partition });
+const clamp = (value: number, least: number, most: number): number => Math.max(least, Math.min(value, most));
+const numberResponse = (name: string, value: number): Response => ({ ...SUCCESS, fields: { [name]: String(value) } });
+
+function pullResponse({ status, next, start, end, body }: Pulled): Response {
+  const [code, remark] = STATUS[status];
+  const offsets = { nextBeginOffset: String(next), minOffset: String(start), maxOffset: String(end) };
+  return { code, remark, fields: { ...offsets, suggestWhichBrokerId: '0' }, ...(body !== null && { body }) };
+}
+
+/** Null if the client has a SQL filter that no heartbeat has brought yet. */
+async function expressionOf(broker: Broker, client: Client, request: Request): Promise<Expression | null> {
+  const [group, topic] = [request.text('consumerGroup'), request.text('topic')];
+  const type = request.text('expressionType', '') || EVERYTHING.type;
+  if (request.integer('sysFlag') & PULL_FLAG.subscription) return { type, text: request.text('subscription', '') };
+  const version = Number(request.text('subVersion', '0'));
+  const local = broker.groups.subscription(group, topic, client);
+  if (local !== undefined && local.version >= version) return { type: local.type, text: local.text };
+  // The client may have moved here since its last heartbeat. It checks tags itself.
+  if (type !== SQL) return EVERYTHING;
+  const view = await broker.groups.describe(group);
+  const known = view.kind === 'ok' ? view.value.subscriptions : [];
+  const found = known.find((each) => each.topic === topic && each.version >= version);
+  return found === undefined ? null : { type, text: found.text };
+}
+
+export const pull: Handler = async (broker, client, request) => {
+  const [group, name] = [request.text('consumerGroup'), request.text('topic')];
+  const [offset, flags] = [request.integer('queueOffset'), request.integer('sysFlag')];
+  const max = clamp(request.integer('maxMsgNums'), 1, MESSAGES_MAX);
+  const bytesMax = clamp(request.integer('maxMsgBytes', 0) || BYTES_MAX, 1, BYTES_MAX);
+  const committed = flags & PULL_FLAG.commit ? request.integer('commitOffset') : -1;
+  let waitMs = flags & PULL_FLAG.suspend ? clamp(request.integer('suspendTimeoutMillis'), 0, WAIT_MAX_MS) : 0;
+  let queue = request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
+  if (queue.kind === 'ok' && queue.value === null && offset === 0 && waitMs > 0) {
+    await broker.node.untilApplied((image) => image.topicsByName.has(topicOf(name)), waitMs);
+    queue = queueOf(client, request, 'read');
+    waitMs = 0;
+  }
+  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.value === null)
+    return pullResponse({ status: offset === 0 ? 'no-new' : 'moved', next: 0, start: 0, end: 0, count: 0, body: null });
+  if (flags & PULL_FLAG.classFilter)
+    return { code: RESPONSE.notSupported, remark: 'Flotilla does not support class filters' };
+  const { topic, partition } = queue.value;
+  if (committed >= 0) broker.offsets.note({ group, topic: topic.name, partition, offset: committed });
+  const expression = await expressionOf(broker, client, request);
+  if (expression === null)
+    return { code: RESPONSE.subscriptionNotExist, remark: 'no heartbeat has brought the SQL filter yet' };
+  const filter = broker.filters.compile(expression);
+  if (typeof filter === 'string') return { code: RESPONSE.subscriptionParseFailed, remark: filter };
+  const envelope = { topic: name, topicNumber: topicNumberOf(topic), storeHost: broker.storeHost };
+  const asked = { envelope, expression, offset, max, bytesMax, waitMs };
+  const pulled = await pullUntil(broker, queue.value, asked);
+  if (pulled.kind === 'error') return errorResponse(pulled);
+  client.link.stats.delivered += pulled.value.count;
+  return pullResponse(pulled.value);
+};
+
+/** A wait starts again at a new leader, and may then outlast the call. That is no error for the client. */
+async function pullUntil(
+  { logs }: Broker,
+  queue: MessageQueue,
+  request: Parameters<Broker['logs']['pull']>[1],
+): Promise<Result<Pulled>> {
+  const pulled = await logs.pull(targetOf(queue), request, request.waitMs + FAILOVER_MS / 2);
+  if (pulled.kind === 'ok' || pulled.code !== 'unavailable') return pulled;
+  return logs.pull(targetOf(queue), { ...request, waitMs: 0 }, FAILOVER_MS / 2);
+}
+
+export const queryOffset: Handler = async (broker, client, request) => {
+  const group = request.text('consumerGroup');
+  const queue = request.fault ?? client.topics.deniedGroup(group, 'describe') ?? queueOf(client, request, 'describe');
+  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.value === null) return numberResponse('offset', 0);
+  const { topic, partition } = queue.value;
+  const committed = await broker.offsets.committed({ group, topic: topic.name, partition });
+  if (committed.kind === 'error') return errorResponse(committed);
+  if (committed.value !== null) return numberResponse('offset', committed.value);
+  const extent = await broker.logs.extent(targetOf(queue.value), null);
+  if (extent.kind === 'error') return errorResponse(extent);
+  const isYoung = extent.value.start === 0 && extent.value.bytes < YOUNG_QUEUE_BYTES;
+  return isYoung && request.text('setZeroIfNotFound', '') !== 'false'
+    ? numberResponse('offset', 0)
+    : { code: RESPONSE.queryNotFound, remark: 'the group has no committed offset for this queue' };
+};
+
+export const updateOffset: Handler = async (broker, client, request) => {
+  const [group, offset] = [request.text('consumerGroup'), request.integer('commitOffset')];
+  const queue = request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
+  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.value === null || offset < 0) return SUCCESS;
+  broker.offsets.note({ group, topic: queue.value.topic.name, partition: queue.value.partition, offset });
+  return responseOf(await broker.offsets.flush(group));
+};
+
+export const queueBound: Handler = async (broker, client, request) => {
+  const queue = queueOf(client, request, 'describe');
+  if (queue.kind === 'error') return errorResponse(queue);
+  const extent =
+    queue.value === null ? ok({ start: 0, end: 0 }) : await broker.logs.extent(targetOf(queue.value), null);
+  if (extent.kind === 'error') return errorResponse(extent);
+  return numberResponse('offset', request.code === REQUEST.minOffset ? extent.value.start : extent.value.end);
+};
+
+/** The first offset at or after a time, the last one at or before it, or the time of the first message. */
+export const searchByTime: Handler = async (broker, client, request) => {
+  const isEarliest = request.code === REQUEST.earliestStoreTime;
+  const past = request.text('boundaryType', '').toLowerCase() === 'upper' ? 1 : 0;
+  const time = isEarliest ? 0 : request.integer('timestamp') + past;
+  const queue = queueOf(client, request, 'describe');
+  if (queue.kind === 'error') return errorResponse(queue);
+  const found =
+    queue.value === null ? ok({ offset: 0, timestamp: -1 }) : await broker.logs.atTime(targetOf(queue.value), time);
+  if (found.kind === 'error') return errorResponse(found);
+  const { offset, timestamp } = found.value;
+  return isEarliest ? numberResponse('timestamp', timestamp) : numberResponse('offset', Math.max(0, offset - past));
+};

@@ -1,0 +1,267 @@
+/** Sends of single messages, batches, half messages and replies, and the end of a transaction. */
+import type { Topic } from '../../../../cluster/metadata/index.ts';
+import { ok, queueError } from '../../../../queue/service/index.ts';
+import type { QueueError, Result } from '../../../../queue/service/index.ts';
+import { decompressBody } from '../../body-compression.ts';
+import type { BodyCompression } from '../../body-compression.ts';
+import { PROPERTY } from '../../message.ts';
+import type { RocketMessage } from '../../message.ts';
+import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
+import { delayOf } from '../../sender.ts';
+import { DEFAULT_QUEUES, delayQueueOf } from '../../topics.ts';
+import type { Broker, Handler } from '../broker.ts';
+import type { Client } from '../client.ts';
+import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
+import type { Response } from '../codes.ts';
+import { decodeBatch, parseProperties, SENT_PROPERTIES_BYTES_MAX } from '../message-codec.ts';
+import { messageIds, topicNumberOf } from '../message-id.ts';
+import { AWAITED_MAX, replyKeyOf } from '../replies.ts';
+import type { Request } from '../request.ts';
+import { halfLocation } from '../transactions.ts';
+import { responseOf } from './routes.ts';
+
+export const RECONSUME_TIMES_DEFAULT = 16;
+
+const COMPRESSED = 1;
+/** By bits 8 to 10 of `sysFlag`. */
+const COMPRESSIONS: readonly BodyCompression[] = ['zlib', 'lz4', 'zstd', 'zlib'];
+const DECISIONS: Readonly<Record<number, 'commit' | 'rollback'>> = { 8: 'commit', 12: 'rollback' };
+
+const FULL_NAMES = {
+  group: 'producerGroup',
+  topic: 'topic',
+  queues: 'defaultTopicQueueNums',
+  queueId: 'queueId',
+  sysFlag: 'sysFlag',
+  bornTimestamp: 'bornTimestamp',
+  flag: 'flag',
+  properties: 'properties',
+  reconsumeTimes: 'reconsumeTimes',
+  reconsumeTimesMax: 'maxReconsumeTimes',
+  batch: 'batch',
+};
+const COMPACT_NAMES: typeof FULL_NAMES = {
+  group: 'a',
+  topic: 'b',
+  queues: 'd',
+  queueId: 'e',
+  sysFlag: 'f',
+  bornTimestamp: 'g',
+  flag: 'h',
+  properties: 'i',
+  reconsumeTimes: 'j',
+  reconsumeTimesMax: 'l',
+  batch: 'm',
+};
+
+interface Send {
+  readonly group: string;
+  readonly topic: string;
+  /** For a topic that this send creates. */
+  readonly queues: number;
+  /** Negative: any. */
+  readonly queueId: number;
+  readonly sysFlag: number;
+  readonly bornTimestamp: number;
+  readonly flag: number;
+  readonly properties: string;
+  readonly reconsumeTimes: number;
+  readonly reconsumeTimesMax: number;
+  readonly isBatch: boolean;
+}
+
+function readSend(request: Request): Send {
+  const names = request.code === REQUEST.send || request.code === REQUEST.reply ? FULL_NAMES : COMPACT_NAMES;
+  return {
+    group: request.text(names.group),
+    topic: request.text(names.topic),
+    queues: Math.max(1, Math.min(request.integer(names.queues, 4), DEFAULT_QUEUES)),
+    queueId: request.integer(names.queueId),
+    sysFlag: request.integer(names.sysFlag, 0),
+    bornTimestamp: request.integer(names.bornTimestamp),
+    flag: request.integer(names.flag, 0) | 0,
+    properties: request.text(names.properties, ''),
+    reconsumeTimes: Math.max(0, request.integer(names.reconsumeTimes, 0) | 0),
+    reconsumeTimesMax: request.integer(names.reconsumeTimesMax, RECONSUME_TIMES_DEFAULT),
+    isBatch: request.code === REQUEST.sendBatch || request.text(names.batch, '') === 'true',
+  };
+}
+
+function illegal(remark: string): Response {
+  return { code: RESPONSE.messageIllegal, remark };
+}
+
+/** For the errors of a message, as opposed to those of the request. */
+function refused(error: QueueError): Response {
+  return error.code === 'invalid' ? illegal(error.message) : errorResponse(error);
+}
+
+function sent(msgId: string, queueId: number, queueOffset: number, transactionId: string | undefined): Response {
+  const fields: Record<string, string> = { msgId, queueId: String(queueId), queueOffset: String(queueOffset) };
+  if (transactionId !== undefined) fields['transactionId'] = transactionId;
+  return { code: RESPONSE.success, fields };
+}
+
+function plainBody({ messageBytesMax }: Broker, { sysFlag }: Send, body: Buffer): Result<Uint8Array> {
+  if (body.length > messageBytesMax)
+    return queueError(
+      'too-large',
+      `a body of ${body.length} bytes exceeds rocketmq.max.message.bytes (${messageBytesMax})`,
+    );
+  if ((sysFlag & COMPRESSED) === 0) return ok(body);
+  const compression = COMPRESSIONS[(sysFlag >> 8) & 7];
+  if (compression === undefined) return queueError('invalid', 'sysFlag names an unknown compression');
+  return decompressBody(compression, body, messageBytesMax);
+}
+
+function messagesOf(broker: Broker, client: Client, send: Send, given: Buffer): Result<readonly RocketMessage[]> {
+  const body = plainBody(broker, send, given);
+  if (body.kind === 'error') return body;
+  if (
+    send.properties.length * 3 > SENT_PROPERTIES_BYTES_MAX &&
+    Buffer.byteLength(send.properties) > SENT_PROPERTIES_BYTES_MAX
+  )
+    return queueError('invalid', `the properties exceed ${SENT_PROPERTIES_BYTES_MAX} bytes`);
+  const entries = send.isBatch
+    ? decodeBatch(Buffer.from(body.value.buffer, body.value.byteOffset, body.value.length))
+    : [{ body: body.value, flag: send.flag, properties: parseProperties(send.properties) }];
+  if (typeof entries === 'string') return queueError('invalid', entries);
+  const { bornTimestamp, reconsumeTimes } = send;
+  const bornHost = client.link.remote;
+  return ok(
+    entries.map(({ body, flag, properties }) => ({ body, flag, properties, bornTimestamp, bornHost, reconsumeTimes })),
+  );
+}
+
+/** A consumer that sends to its retry topic gives up on the message if it is out of attempts or consumes in order. */
+async function isDeadLetter(broker: Broker, group: string, send: Send): Promise<Result<boolean>> {
+  if (send.reconsumeTimes > send.reconsumeTimesMax) return ok(true);
+  const view = await broker.groups.describe(group);
+  return view.kind === 'error' ? view : ok(view.value.hasLocks);
+}
+
+async function sendRetry(broker: Broker, client: Client, send: Send, message: RocketMessage): Promise<Response> {
+  const group = groupOfTopic(send.topic) ?? '';
+  const isDead = client.topics.deniedGroup(group) ?? (await isDeadLetter(broker, group, send));
+  if (isDead.kind === 'error') return errorResponse(isDead);
+  const topic = await client.topics.ensure(isDead.value ? deadLetterTopicOf(group) : send.topic, 'write', 1);
+  if (topic.kind === 'error') return errorResponse(topic);
+  const delay = isDead.value ? ok(0) : delayOf(message, broker.clock.wallNow());
+  return delay.kind === 'error' ? refused(delay) : store(broker, client, topic.value, 0, [message], delay.value);
+}
+
+async function store(
+  broker: Broker,
+  client: Client,
+  topic: Topic,
+  partition: number,
+  messages: readonly RocketMessage[],
+  delayMs: number,
+): Promise<Response> {
+  const offsets: number[] = [];
+  for (const pending of messages.map((message) => client.sender.send(topic, partition, message, delayMs))) {
+    const result = await pending;
+    if (result.kind === 'error') return refused(result);
+    offsets.push(result.value.offset);
+  }
+  client.link.stats.published += offsets.length;
+  const holder = delayMs > 0 ? (broker.node.image().topicsByName.get(delayQueueOf(topic.name)) ?? topic) : topic;
+  const ids = messageIds(broker.storeHost, { topicNumber: topicNumberOf(holder), partition }, offsets);
+  return sent(ids, partition, offsets[0] ?? 0, messages[0]?.properties.get(PROPERTY.id));
+}
+
+async function prepare(
+  broker: Broker,
+  client: Client,
+  place: { readonly group: string; readonly topic: Topic; readonly partition: number },
+  message: RocketMessage,
+): Promise<Response> {
+  const { group, topic, partition } = place;
+  const id = invalidGroup(group) ?? (await client.sender.prepare(group, topic, partition, message));
+  if (id.kind === 'error') return refused(id);
+  client.link.stats.published += 1;
+  broker.transactions.join(group, client);
+  const location = halfLocation(id.value);
+  const msgId = messageIds(broker.storeHost, location, [location.offset]);
+  return sent(msgId, partition, location.offset, message.properties.get(PROPERTY.id));
+}
+
+function sendTo(
+  broker: Broker,
+  client: Client,
+  send: Send,
+  topic: Topic,
+  messages: readonly RocketMessage[],
+): Response | Promise<Response> {
+  const queues = topic.partitions.length;
+  if (send.queueId >= queues)
+    return errorResponse(queueError('invalid', `queueId is ${send.queueId}, but the topic has ${queues} queues`));
+  const partition = send.queueId < 0 ? Math.abs(send.bornTimestamp) % queues : send.queueId;
+  const now = broker.clock.wallNow();
+  for (const message of messages) {
+    const delay = delayOf(message, now);
+    if (delay.kind === 'error') return refused(delay);
+    const isHalf = message.properties.get(PROPERTY.half) === 'true';
+    if (send.isBatch && (isHalf || delay.value > 0)) return illegal('a batch cannot be delayed or transactional');
+    if (isHalf && delay.value > 0) return illegal('a transactional message cannot be delayed');
+    if (isHalf) return prepare(broker, client, { group: send.group, topic, partition }, message);
+    const replyKey = send.isBatch ? null : replyKeyOf(message.properties);
+    if (replyKey !== null) {
+      if (client.awaitedReplies >= AWAITED_MAX)
+        return errorResponse(queueError('full', `the connection already waits for ${AWAITED_MAX} replies`));
+      void broker.replies.expect(client, replyKey, message.properties);
+    }
+    if (delay.value > 0) return store(broker, client, topic, partition, messages, delay.value);
+  }
+  return store(broker, client, topic, partition, messages, 0);
+}
+
+export const send: Handler = (broker, client, request) => {
+  const header = readSend(request);
+  if (request.fault !== null) return errorResponse(request.fault);
+  const topic = client.topics.find(header.topic, 'write');
+  if (topic.kind === 'error' && topic.code !== 'not-found') return errorResponse(topic);
+  const messages = messagesOf(broker, client, header, request.body);
+  if (messages.kind === 'error') return refused(messages);
+  if (isRetryTopic(header.topic)) {
+    const [message] = messages.value;
+    return header.isBatch || message === undefined
+      ? illegal('a batch cannot go to a retry topic')
+      : sendRetry(broker, client, header, message);
+  }
+  if (topic.kind === 'ok') return sendTo(broker, client, header, topic.value, messages.value);
+  return client.topics
+    .ensure(header.topic, 'write', header.queues)
+    .then((made) =>
+      made.kind === 'error' ? errorResponse(made) : sendTo(broker, client, header, made.value, messages.value),
+    );
+};
+
+export const reply: Handler = async (broker, client, request) => {
+  const { group, topic, queues, queueId, sysFlag, bornTimestamp, flag, properties } = readSend(request);
+  if (request.fault !== null) return errorResponse(request.fault);
+  if (client.topics.access.denies('write', 'topic', REPLY_TOPIC))
+    return errorResponse(queueError('denied', `not authorized to write topic ${REPLY_TOPIC}`));
+  const key = replyKeyOf(parseProperties(properties));
+  if (key === null) return illegal(`a reply needs the properties ${PROPERTY.replyTo} and ${PROPERTY.correlationId}`);
+  const values = {
+    ...{ producerGroup: group, topic, defaultTopic: topic, defaultTopicQueueNums: queues, queueId, sysFlag, flag },
+    ...{ properties, reconsumeTimes: 0, unitMode: false, bornTimestamp, bornHost: client.link.remote },
+    ...{ storeHost: broker.address, storeTimestamp: Math.floor(broker.clock.wallNow()) },
+  };
+  const fields = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
+  const delivered = await broker.replies.deliver(key, { fields, body: request.body });
+  if (delivered.kind === 'error') return errorResponse(delivered);
+  return delivered.value
+    ? sent('0', queueId, 0, undefined)
+    : { code: RESPONSE.systemError, remark: 'no client waits for this reply; its request may have timed out' };
+};
+
+export const endTransaction: Handler = async (broker, client, request) => {
+  const group = request.text('producerGroup');
+  const [offset, packed] = [request.integer('tranStateTableOffset'), request.long('commitLogOffset')];
+  const decision = DECISIONS[request.integer('commitOrRollback')];
+  if (request.fault !== null) return errorResponse(request.fault);
+  if (decision === undefined) return SUCCESS;
+  return responseOf(await broker.transactions.decide(client, group, offset, packed, decision));
+};

@@ -1,0 +1,108 @@
+/**
+ * Decodes a partition's committed records at its leader, a page at a time.
+ *
+ * A pull takes 32 messages, and a stored batch may hold thousands. What a pull leaves of a page is kept for the next one.
+ */
+import { byteCount, millis } from '../../../../raft/index.ts';
+import { nextBatch, readBatchHeader } from '../../../../storage/batch/index.ts';
+import type { LogRecord } from '../../../../storage/batch/index.ts';
+import { decompressedBytesMax } from '../../../../storage/compression/index.ts';
+import { openBatches } from '../../../client/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import type { Clock, Timer } from '../../../platform/ports/index.ts';
+import { ok, queueError } from '../../../queue/service/index.ts';
+import type { Result } from '../../../queue/service/index.ts';
+
+const PAGE_BYTES = 256 << 10;
+const KEPT_BYTES_MAX = 32 << 20;
+/** Heap that a decoded record takes besides its bytes. */
+const RECORD_OVERHEAD = 512;
+const KEPT_MS = millis(5000);
+const VIEW = { term: null, lastFetchedTerm: null, isolation: 'committed' } as const;
+
+export const NOT_LEADING = queueError('unavailable', 'the leader of the message queue is changing');
+
+export interface Page {
+  readonly records: readonly LogRecord[];
+  /** Where the next page starts. At the end of the log, where this one does. */
+  readonly next: number;
+  /** Of the whole page, also after records were taken from it. */
+  readonly bytes: number;
+}
+
+function hasCompressedBatch(batches: Buffer): boolean {
+  for (let at = 0, next = nextBatch(batches, 0); 'size' in next; at += next.size, next = nextBatch(batches, at))
+    if (readBatchHeader(batches.subarray(at)).compression !== 'none') return true;
+  return false;
+}
+
+/**
+ * Null if `from` is outside the log.
+ * @param wanted records are not decoded unless the page may contain these bytes
+ */
+export async function readPage(partition: Partition, from: number, wanted?: Buffer): Promise<Result<Page | null>> {
+  const read = await partition.read(from, byteCount(PAGE_BYTES), true, VIEW);
+  if (read.kind === 'offset-out-of-range') return ok(null);
+  if (read.kind !== 'read') return NOT_LEADING;
+  const { run } = read;
+  if (run === null) return ok({ records: [], next: from, bytes: 0 });
+  const bytes = Buffer.concat(run.buffers);
+  const isSkipped = wanted !== undefined && !bytes.includes(wanted) && !hasCompressedBatch(bytes);
+  const end = run.positions.at(-1)?.end ?? from;
+  run.release();
+  if (isSkipped) return ok({ records: [], next: end, bytes: bytes.length });
+  const batchBytesMax = decompressedBytesMax(bytes.length);
+  const { records, position, unreadable } = openBatches(bytes, { from, aborted: read.aborted ?? [], batchBytesMax });
+  if (unreadable !== null && position === from)
+    return queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
+  const decoded = records.reduce((sum, { value }) => sum + RECORD_OVERHEAD + (value?.length ?? 0), 0);
+  return ok({ records, next: position, bytes: Math.max(bytes.length, decoded) });
+}
+
+export class PageRemainders {
+  readonly #clock: Clock;
+  /** Oldest first. */
+  readonly #kept = new Map<string, Page>();
+  #bytes = 0;
+  #expiry: Timer | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Removes and returns the page that was kept for this offset. */
+  take(partition: Partition, from: number): Page | null {
+    return from < partition.logStart ? null : this.#remove(keyOf(partition, from));
+  }
+
+  keep(partition: Partition, from: number, page: Page): void {
+    const key = keyOf(partition, from);
+    this.#remove(key);
+    this.#kept.set(key, page);
+    this.#bytes += page.bytes;
+    for (const oldest of this.#kept.keys()) {
+      if (this.#bytes <= KEPT_BYTES_MAX) break;
+      this.#remove(oldest);
+    }
+    this.#expiry ??= this.#clock.setTimer(KEPT_MS, () => this.clear());
+  }
+
+  clear(): void {
+    this.#expiry?.cancel();
+    this.#expiry = null;
+    this.#kept.clear();
+    this.#bytes = 0;
+  }
+
+  #remove(key: string): Page | null {
+    const page = this.#kept.get(key) ?? null;
+    this.#kept.delete(key);
+    this.#bytes -= page?.bytes ?? 0;
+    return page;
+  }
+}
+
+/** With the term, because an unclean election can replace committed records. */
+function keyOf({ id, leading }: Partition, from: number): string {
+  return `${id.topicId}/${id.index}/${leading?.term}/${from}`;
+}
