@@ -3,11 +3,10 @@
  *
  *   1  format, types, lint, proto     two at a time: they share no state
  *   2  tools                          arrows, tidy, and the rules on planted violations
- *   3  unit, scripts, properties, simulation   one vitest process on both cores
- *   4  e2e, chaos:check               real processes mostly wait, so regressions, canaries and seeds run beside them at low priority
- *   5  package                        the tarball
+ *   3  e2e, then package              real processes, which mostly wait; beside them, at low priority:
+ *      unit, scripts, properties and simulation, then chaos:check
  *
- * The first failing stage ends the run and prints the command that repeats it alone. A skipped test is a failure,
+ * The first failing stage ends the run, which prints the command that repeats it alone. A skipped test is a failure,
  * so is a project without tests. The last line is `N passed, N failed`: tests, and one for each other step.
  *
  *   node scripts/check.mjs            all
@@ -30,6 +29,10 @@ const tool = (name, script, ...args) => ({ name, repeat: `npm run ${name}`, scri
 /** A step that runs vitest projects and counts their tests. */
 const tests = (...projects) => ({ name: projects.join(' '), projects, script: bin('vitest/vitest.mjs') });
 
+const simulated = tests('unit', 'scripts', 'properties', 'simulation');
+const background = (step) => ({ ...step, background: true });
+
+/** Each entry of a stage is a step, or a list of steps that run one after the other. */
 const stages = [
   [
     tool('types', bin('typescript/bin/tsc'), '--noEmit'),
@@ -39,20 +42,21 @@ const stages = [
     tool('proto:check', 'scripts/proto.mjs', '--check'),
   ],
   [tests('tools')],
-  [tests('unit', 'scripts', 'properties', 'simulation')],
   ...(fast
-    ? []
+    ? [[simulated]]
     : [
         [tool('build', 'scripts/build.mjs', '--if-stale')],
-        [tests('e2e'), { ...tool('chaos:check', 'dist/lib/chaos/main.js', 'check'), background: true }],
-        [tests('package')],
+        [
+          [tests('e2e'), tests('package')],
+          [simulated, tool('chaos:check', 'dist/lib/chaos/main.js', 'check')].map(background),
+        ],
       ]),
 ];
 
 const totals = { passed: 0, failed: 0 };
 const seconds = (since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
-/** Runs a step's process; output is kept and shown only on failure, unless the step is alone in its stage. */
+/** Runs a step's process; output is kept and shown only on failure, unless `alone`. */
 function run(step, alone) {
   const summary = join(scratch, `${step.name.replaceAll(' ', '-')}.json`);
   const reporters = ['--reporter=dot', '--reporter=./scripts/test-summary.mjs'];
@@ -65,7 +69,7 @@ function run(step, alone) {
       env: { ...process.env, FLOTILLA_TEST_SUMMARY: summary },
       stdio: alone ? 'inherit' : ['ignore', 'pipe', 'pipe'],
     });
-    if (step.background) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+    if (step.background) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
     const output = [];
     child.stdout?.on('data', (chunk) => output.push(chunk));
     child.stderr?.on('data', (chunk) => output.push(chunk));
@@ -78,7 +82,8 @@ function say(ok, text) {
 }
 
 /** Prints a line per project and adds to the totals. Returns whether every project had tests, none of them skipped. */
-function reportTests(step, { ok, summary }) {
+function reportTests(step, { ok, output, summary }) {
+  if (!ok) process.stdout.write(output);
   let report;
   try {
     report = JSON.parse(readFileSync(summary, 'utf8'));
@@ -120,15 +125,18 @@ function reportTool(step, { ok, output }, since) {
   return ok;
 }
 
-/** Runs the steps of a stage, two at a time. Returns whether all of them are good. */
+/** Runs the entries of a stage, two at a time. Returns whether all of them are good. */
 async function runStage(steps) {
   const queue = [...steps];
   let good = true;
   const lane = async () => {
-    for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
-      const since = performance.now();
-      const result = await run(step, step.projects !== undefined);
-      good = (step.projects ? reportTests(step, result) : reportTool(step, result, since)) && good;
+    for (let entry = queue.shift(); entry !== undefined; entry = queue.shift()) {
+      for (const step of [entry].flat()) {
+        const since = performance.now();
+        const result = await run(step, step.projects !== undefined && !step.background);
+        good = (step.projects ? reportTests(step, result) : reportTool(step, result, since)) && good;
+        if (!good && !all) break;
+      }
     }
   };
   await Promise.all([lane(), lane()]);
