@@ -2360,6 +2360,702 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of a RoutingName.
+         * @deprecated Use flotilla.metadata.RoutingName.$Properties instead.
+         */
+        interface IRoutingName extends flotilla.metadata.RoutingName.$Properties {
+        }
+
+        /** Represents a RoutingName. */
+        class RoutingName {
+
+            /**
+             * Constructs a new RoutingName.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.RoutingName.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RoutingName vhost. */
+            vhost: string;
+
+            /** RoutingName name. */
+            name: string;
+
+            /**
+             * Encodes the specified RoutingName message. Does not implicitly {@link flotilla.metadata.RoutingName.verify|verify} messages.
+             * @param message RoutingName message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.RoutingName.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RoutingName message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.RoutingName & flotilla.metadata.RoutingName.$Shape} RoutingName
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.RoutingName & flotilla.metadata.RoutingName.$Shape;
+        }
+
+        namespace RoutingName {
+
+            /** Properties of a RoutingName. */
+            interface $Properties {
+
+                /** RoutingName vhost */
+                vhost?: (string|null);
+
+                /** RoutingName name */
+                name?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RoutingName. */
+            type $Shape = flotilla.metadata.RoutingName.$Properties;
+        }
+
+        /**
+         * Properties of a RoutingPolicy.
+         * @deprecated Use flotilla.metadata.RoutingPolicy.$Properties instead.
+         */
+        interface IRoutingPolicy extends flotilla.metadata.RoutingPolicy.$Properties {
+        }
+
+        /** Represents a RoutingPolicy. */
+        class RoutingPolicy {
+
+            /**
+             * Constructs a new RoutingPolicy.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.RoutingPolicy.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RoutingPolicy vhost. */
+            vhost: string;
+
+            /** RoutingPolicy name. */
+            name: string;
+
+            /** RoutingPolicy pattern. */
+            pattern: string;
+
+            /** RoutingPolicy applyTo. */
+            applyTo: string;
+
+            /** RoutingPolicy priority. */
+            priority: number;
+
+            /** RoutingPolicy definitionJson. */
+            definitionJson: string;
+
+            /**
+             * Encodes the specified RoutingPolicy message. Does not implicitly {@link flotilla.metadata.RoutingPolicy.verify|verify} messages.
+             * @param message RoutingPolicy message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.RoutingPolicy.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RoutingPolicy message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.RoutingPolicy & flotilla.metadata.RoutingPolicy.$Shape} RoutingPolicy
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.RoutingPolicy & flotilla.metadata.RoutingPolicy.$Shape;
+        }
+
+        namespace RoutingPolicy {
+
+            /** Properties of a RoutingPolicy. */
+            interface $Properties {
+
+                /** RoutingPolicy vhost */
+                vhost?: (string|null);
+
+                /** RoutingPolicy name */
+                name?: (string|null);
+
+                /** RoutingPolicy pattern */
+                pattern?: (string|null);
+
+                /** RoutingPolicy applyTo */
+                applyTo?: (string|null);
+
+                /** RoutingPolicy priority */
+                priority?: (number|null);
+
+                /** RoutingPolicy definitionJson */
+                definitionJson?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RoutingPolicy. */
+            type $Shape = flotilla.metadata.RoutingPolicy.$Properties;
+        }
+
+        /**
+         * Properties of an Exchange.
+         * @deprecated Use flotilla.metadata.Exchange.$Properties instead.
+         */
+        interface IExchange extends flotilla.metadata.Exchange.$Properties {
+        }
+
+        /** Represents an Exchange. */
+        class Exchange {
+
+            /**
+             * Constructs a new Exchange.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.Exchange.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Exchange vhost. */
+            vhost: string;
+
+            /** Exchange name. */
+            name: string;
+
+            /** Exchange type. */
+            type: string;
+
+            /** Exchange durable. */
+            durable: boolean;
+
+            /** Exchange autoDelete. */
+            autoDelete: boolean;
+
+            /** Exchange internal. */
+            internal: boolean;
+
+            /** Exchange argumentsJson. */
+            argumentsJson: string;
+
+            /**
+             * Encodes the specified Exchange message. Does not implicitly {@link flotilla.metadata.Exchange.verify|verify} messages.
+             * @param message Exchange message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.Exchange.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an Exchange message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.Exchange & flotilla.metadata.Exchange.$Shape} Exchange
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.Exchange & flotilla.metadata.Exchange.$Shape;
+        }
+
+        namespace Exchange {
+
+            /** Properties of an Exchange. */
+            interface $Properties {
+
+                /** Exchange vhost */
+                vhost?: (string|null);
+
+                /** Exchange name */
+                name?: (string|null);
+
+                /** Exchange type */
+                type?: (string|null);
+
+                /** Exchange durable */
+                durable?: (boolean|null);
+
+                /** Exchange autoDelete */
+                autoDelete?: (boolean|null);
+
+                /** Exchange internal */
+                internal?: (boolean|null);
+
+                /** Exchange argumentsJson */
+                argumentsJson?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an Exchange. */
+            type $Shape = flotilla.metadata.Exchange.$Properties;
+        }
+
+        /**
+         * Properties of a QueueHome.
+         * @deprecated Use flotilla.metadata.QueueHome.$Properties instead.
+         */
+        interface IQueueHome extends flotilla.metadata.QueueHome.$Properties {
+        }
+
+        /** Represents a QueueHome. */
+        class QueueHome {
+
+            /**
+             * Constructs a new QueueHome.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.QueueHome.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** QueueHome node. */
+            node: number;
+
+            /** QueueHome incarnation. */
+            incarnation: string;
+
+            /** QueueHome id. */
+            id: number;
+
+            /**
+             * Encodes the specified QueueHome message. Does not implicitly {@link flotilla.metadata.QueueHome.verify|verify} messages.
+             * @param message QueueHome message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.QueueHome.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a QueueHome message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.QueueHome & flotilla.metadata.QueueHome.$Shape} QueueHome
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.QueueHome & flotilla.metadata.QueueHome.$Shape;
+        }
+
+        namespace QueueHome {
+
+            /** Properties of a QueueHome. */
+            interface $Properties {
+
+                /** QueueHome node */
+                node?: (number|null);
+
+                /** QueueHome incarnation */
+                incarnation?: (string|null);
+
+                /** QueueHome id */
+                id?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a QueueHome. */
+            type $Shape = flotilla.metadata.QueueHome.$Properties;
+        }
+
+        /**
+         * Properties of a DeclaredQueue.
+         * @deprecated Use flotilla.metadata.DeclaredQueue.$Properties instead.
+         */
+        interface IDeclaredQueue extends flotilla.metadata.DeclaredQueue.$Properties {
+        }
+
+        /** Represents a DeclaredQueue. */
+        class DeclaredQueue {
+
+            /**
+             * Constructs a new DeclaredQueue.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.DeclaredQueue.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DeclaredQueue vhost. */
+            vhost: string;
+
+            /** DeclaredQueue name. */
+            name: string;
+
+            /** DeclaredQueue topic. */
+            topic: string;
+
+            /** DeclaredQueue durable. */
+            durable: boolean;
+
+            /** DeclaredQueue autoDelete. */
+            autoDelete: boolean;
+
+            /** DeclaredQueue argumentsJson. */
+            argumentsJson: string;
+
+            /** DeclaredQueue configs. */
+            configs: flotilla.metadata.Config.$Properties[];
+
+            /** DeclaredQueue home. */
+            home?: (flotilla.metadata.QueueHome.$Properties|null);
+
+            /**
+             * Encodes the specified DeclaredQueue message. Does not implicitly {@link flotilla.metadata.DeclaredQueue.verify|verify} messages.
+             * @param message DeclaredQueue message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.DeclaredQueue.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DeclaredQueue message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.DeclaredQueue & flotilla.metadata.DeclaredQueue.$Shape} DeclaredQueue
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.DeclaredQueue & flotilla.metadata.DeclaredQueue.$Shape;
+        }
+
+        namespace DeclaredQueue {
+
+            /** Properties of a DeclaredQueue. */
+            interface $Properties {
+
+                /** DeclaredQueue vhost */
+                vhost?: (string|null);
+
+                /** DeclaredQueue name */
+                name?: (string|null);
+
+                /** DeclaredQueue topic */
+                topic?: (string|null);
+
+                /** DeclaredQueue durable */
+                durable?: (boolean|null);
+
+                /** DeclaredQueue autoDelete */
+                autoDelete?: (boolean|null);
+
+                /** DeclaredQueue argumentsJson */
+                argumentsJson?: (string|null);
+
+                /** DeclaredQueue configs */
+                configs?: (flotilla.metadata.Config.$Properties[]|null);
+
+                /** DeclaredQueue home */
+                home?: (flotilla.metadata.QueueHome.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DeclaredQueue. */
+            type $Shape = flotilla.metadata.DeclaredQueue.$Properties;
+        }
+
+        /**
+         * Properties of a Binding.
+         * @deprecated Use flotilla.metadata.Binding.$Properties instead.
+         */
+        interface IBinding extends flotilla.metadata.Binding.$Properties {
+        }
+
+        /** Represents a Binding. */
+        class Binding {
+
+            /**
+             * Constructs a new Binding.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.Binding.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Binding vhost. */
+            vhost: string;
+
+            /** Binding source. */
+            source: string;
+
+            /** Binding destination. */
+            destination: string;
+
+            /** Binding topic. */
+            topic: string;
+
+            /** Binding routingKey. */
+            routingKey: string;
+
+            /** Binding argumentsJson. */
+            argumentsJson: string;
+
+            /**
+             * Encodes the specified Binding message. Does not implicitly {@link flotilla.metadata.Binding.verify|verify} messages.
+             * @param message Binding message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.Binding.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Binding message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.Binding & flotilla.metadata.Binding.$Shape} Binding
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.Binding & flotilla.metadata.Binding.$Shape;
+        }
+
+        namespace Binding {
+
+            /** Properties of a Binding. */
+            interface $Properties {
+
+                /** Binding vhost */
+                vhost?: (string|null);
+
+                /** Binding source */
+                source?: (string|null);
+
+                /** Binding destination */
+                destination?: (string|null);
+
+                /** Binding topic */
+                topic?: (string|null);
+
+                /** Binding routingKey */
+                routingKey?: (string|null);
+
+                /** Binding argumentsJson */
+                argumentsJson?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Binding. */
+            type $Shape = flotilla.metadata.Binding.$Properties;
+        }
+
+        /**
+         * Properties of a RoutingChange.
+         * @deprecated Use flotilla.metadata.RoutingChange.$Properties instead.
+         */
+        interface IRoutingChange extends flotilla.metadata.RoutingChange.$Properties {
+        }
+
+        /** Represents a RoutingChange. */
+        class RoutingChange {
+
+            /**
+             * Constructs a new RoutingChange.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.RoutingChange.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RoutingChange createVhost. */
+            createVhost?: (flotilla.metadata.RoutingName.$Properties|null);
+
+            /** RoutingChange deleteVhost. */
+            deleteVhost?: (flotilla.metadata.RoutingName.$Properties|null);
+
+            /** RoutingChange setPolicy. */
+            setPolicy?: (flotilla.metadata.RoutingPolicy.$Properties|null);
+
+            /** RoutingChange deletePolicy. */
+            deletePolicy?: (flotilla.metadata.RoutingName.$Properties|null);
+
+            /** RoutingChange declareExchange. */
+            declareExchange?: (flotilla.metadata.Exchange.$Properties|null);
+
+            /** RoutingChange deleteExchange. */
+            deleteExchange?: (flotilla.metadata.RoutingName.$Properties|null);
+
+            /** RoutingChange declareQueue. */
+            declareQueue?: (flotilla.metadata.DeclaredQueue.$Properties|null);
+
+            /** RoutingChange deleteQueue. */
+            deleteQueue?: (flotilla.metadata.RoutingName.$Properties|null);
+
+            /** RoutingChange bind. */
+            bind?: (flotilla.metadata.Binding.$Properties|null);
+
+            /** RoutingChange unbind. */
+            unbind?: (flotilla.metadata.Binding.$Properties|null);
+
+            /** RoutingChange change. */
+            change?: ("createVhost"|"deleteVhost"|"setPolicy"|"deletePolicy"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind");
+
+            /**
+             * Encodes the specified RoutingChange message. Does not implicitly {@link flotilla.metadata.RoutingChange.verify|verify} messages.
+             * @param message RoutingChange message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.RoutingChange.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RoutingChange message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.RoutingChange & flotilla.metadata.RoutingChange.$Shape} RoutingChange
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.RoutingChange & flotilla.metadata.RoutingChange.$Shape;
+        }
+
+        namespace RoutingChange {
+
+            /** Properties of a RoutingChange. */
+            interface $Properties {
+
+                /** RoutingChange createVhost */
+                createVhost?: (flotilla.metadata.RoutingName.$Properties|null);
+
+                /** RoutingChange deleteVhost */
+                deleteVhost?: (flotilla.metadata.RoutingName.$Properties|null);
+
+                /** RoutingChange setPolicy */
+                setPolicy?: (flotilla.metadata.RoutingPolicy.$Properties|null);
+
+                /** RoutingChange deletePolicy */
+                deletePolicy?: (flotilla.metadata.RoutingName.$Properties|null);
+
+                /** RoutingChange declareExchange */
+                declareExchange?: (flotilla.metadata.Exchange.$Properties|null);
+
+                /** RoutingChange deleteExchange */
+                deleteExchange?: (flotilla.metadata.RoutingName.$Properties|null);
+
+                /** RoutingChange declareQueue */
+                declareQueue?: (flotilla.metadata.DeclaredQueue.$Properties|null);
+
+                /** RoutingChange deleteQueue */
+                deleteQueue?: (flotilla.metadata.RoutingName.$Properties|null);
+
+                /** RoutingChange bind */
+                bind?: (flotilla.metadata.Binding.$Properties|null);
+
+                /** RoutingChange unbind */
+                unbind?: (flotilla.metadata.Binding.$Properties|null);
+
+                /** RoutingChange change */
+                change?: ("createVhost"|"deleteVhost"|"setPolicy"|"deletePolicy"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind");
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Narrowed shape of a RoutingChange. */
+            type $Shape = {
+              createVhost?: flotilla.metadata.RoutingName.$Shape|null;
+              deleteVhost?: flotilla.metadata.RoutingName.$Shape|null;
+              setPolicy?: flotilla.metadata.RoutingPolicy.$Shape|null;
+              deletePolicy?: flotilla.metadata.RoutingName.$Shape|null;
+              declareExchange?: flotilla.metadata.Exchange.$Shape|null;
+              deleteExchange?: flotilla.metadata.RoutingName.$Shape|null;
+              declareQueue?: flotilla.metadata.DeclaredQueue.$Shape|null;
+              deleteQueue?: flotilla.metadata.RoutingName.$Shape|null;
+              bind?: flotilla.metadata.Binding.$Shape|null;
+              unbind?: flotilla.metadata.Binding.$Shape|null;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ change?: undefined; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "createVhost"; createVhost: flotilla.metadata.RoutingName.$Shape; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deleteVhost"; createVhost?: null; deleteVhost: flotilla.metadata.RoutingName.$Shape; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "setPolicy"; createVhost?: null; deleteVhost?: null; setPolicy: flotilla.metadata.RoutingPolicy.$Shape; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deletePolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy: flotilla.metadata.RoutingName.$Shape; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "declareExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange: flotilla.metadata.Exchange.$Shape; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deleteExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange: flotilla.metadata.RoutingName.$Shape; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "declareQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue: flotilla.metadata.DeclaredQueue.$Shape; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deleteQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue: flotilla.metadata.RoutingName.$Shape; bind?: null; unbind?: null }|{ change?: "bind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind: flotilla.metadata.Binding.$Shape; unbind?: null }|{ change?: "unbind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind: flotilla.metadata.Binding.$Shape })
+            );
+        }
+
+        /**
+         * Properties of a RoutingState.
+         * @deprecated Use flotilla.metadata.RoutingState.$Properties instead.
+         */
+        interface IRoutingState extends flotilla.metadata.RoutingState.$Properties {
+        }
+
+        /** Represents a RoutingState. */
+        class RoutingState {
+
+            /**
+             * Constructs a new RoutingState.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.RoutingState.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RoutingState version. */
+            version: number;
+
+            /** RoutingState changes. */
+            changes: flotilla.metadata.RoutingChange.$Properties[];
+
+            /**
+             * Encodes the specified RoutingState message. Does not implicitly {@link flotilla.metadata.RoutingState.verify|verify} messages.
+             * @param message RoutingState message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.RoutingState.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RoutingState message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.RoutingState & flotilla.metadata.RoutingState.$Shape} RoutingState
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.RoutingState & flotilla.metadata.RoutingState.$Shape;
+        }
+
+        namespace RoutingState {
+
+            /** Properties of a RoutingState. */
+            interface $Properties {
+
+                /** RoutingState version */
+                version?: (number|null);
+
+                /** RoutingState changes */
+                changes?: (flotilla.metadata.RoutingChange.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RoutingState. */
+            type $Shape = {
+              version?: number|null;
+              changes?: flotilla.metadata.RoutingChange.$Shape[]|null;
+              $unknowns?: Uint8Array[];
+            };
+        }
+
+        /**
          * Properties of a MetadataRecord.
          * @deprecated Use flotilla.metadata.MetadataRecord.$Properties instead.
          */
@@ -2435,8 +3131,11 @@ export namespace flotilla {
             /** MetadataRecord security. */
             security?: (flotilla.metadata.SecurityRecord.$Properties|null);
 
+            /** MetadataRecord routing. */
+            routing?: (flotilla.metadata.RoutingChange.$Properties|null);
+
             /** MetadataRecord record. */
-            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security");
+            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing");
 
             /**
              * Encodes the specified MetadataRecord message. Does not implicitly {@link flotilla.metadata.MetadataRecord.verify|verify} messages.
@@ -2519,8 +3218,11 @@ export namespace flotilla {
                 /** MetadataRecord security */
                 security?: (flotilla.metadata.SecurityRecord.$Properties|null);
 
+                /** MetadataRecord routing */
+                routing?: (flotilla.metadata.RoutingChange.$Properties|null);
+
                 /** MetadataRecord record */
-                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security");
+                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2547,9 +3249,10 @@ export namespace flotilla {
               votersAssigned?: flotilla.metadata.Nodes.$Shape|null;
               quorumVotersReported?: flotilla.metadata.QuorumVotersReported.$Shape|null;
               security?: flotilla.metadata.SecurityRecord.$Shape|null;
+              routing?: flotilla.metadata.RoutingChange.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape })
+              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape })
             );
         }
 
@@ -3085,6 +3788,9 @@ export namespace flotilla {
             /** Image security. */
             security?: (flotilla.metadata.SecurityState.$Properties|null);
 
+            /** Image routing. */
+            routing?: (flotilla.metadata.RoutingState.$Properties|null);
+
             /**
              * Encodes the specified Image message. Does not implicitly {@link flotilla.metadata.Image.verify|verify} messages.
              * @param message Image message or plain object to encode
@@ -3154,6 +3860,9 @@ export namespace flotilla {
                 /** Image security */
                 security?: (flotilla.metadata.SecurityState.$Properties|null);
 
+                /** Image routing */
+                routing?: (flotilla.metadata.RoutingState.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -3175,6 +3884,7 @@ export namespace flotilla {
               voters?: flotilla.metadata.Voter.$Shape[]|null;
               assignedVoters?: number[]|null;
               security?: flotilla.metadata.SecurityState.$Shape|null;
+              routing?: flotilla.metadata.RoutingState.$Shape|null;
               $unknowns?: Uint8Array[];
             };
         }

@@ -48,6 +48,7 @@ import { BROKER_CALL, PeerCalls } from '../protocols/kafka/server/index.ts';
 import type { KafkaServer } from '../protocols/kafka/server/index.ts';
 import { NodeQueueEngine } from '../queue/index.ts';
 import { NodeMessages } from '../queue/message-service/index.ts';
+import { NodeRouting } from '../queue/routing/index.ts';
 import { NodeQueues } from '../queue/service/index.ts';
 import { SharePartitions } from '../queue/share/index.ts';
 import { createPeerTransport } from '../replication/peer/index.ts';
@@ -82,6 +83,7 @@ export class ClusterNode implements NodeServices {
   readonly security: Security;
   readonly queueEngine: NodeQueueEngine;
   readonly queues: NodeQueues;
+  readonly routing: NodeRouting;
   readonly messages: NodeMessages;
   readonly lifecycle: BrokerLifecycle;
   readonly server: KafkaServer;
@@ -172,6 +174,7 @@ export class ClusterNode implements NodeServices {
     this.lifecycle = this.#makeLifecycle();
     this.security = this.#makeSecurity();
     this.queues = this.#makeQueues(producerIds);
+    this.routing = this.#makeRouting();
     this.messages = this.#makeMessages();
     this.server = kafkaProtocol(this, this.#calls, producerIds);
     this.protocols = { kafka: this.server };
@@ -230,8 +233,26 @@ export class ClusterNode implements NodeServices {
     });
   }
 
+  #makeRouting(): NodeRouting {
+    const { config, ports, incarnation } = this.options;
+    return new NodeRouting({
+      self: config.node,
+      incarnation,
+      ports,
+      security: this.security,
+      engine: this.queueEngine,
+      queues: this.queues,
+      commands: this.commands(),
+      image: () => this.image(),
+      untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
+      sessionMs: config.timing.brokerSession,
+      heardAt: () => this.lifecycle.heardAt,
+    });
+  }
+
   #makeMessages(): NodeMessages {
     return new NodeMessages({
+      exchanges: this.routing.router,
       ports: this.options.ports,
       dataDirectory: this.options.config.dataDirectory,
       security: this.security,
@@ -383,6 +404,7 @@ export class ClusterNode implements NodeServices {
     await this.lifecycle.shutdown(config.timing.controlledShutdown);
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
+    this.routing.close();
     this.queues.close();
     await this.maintenance.stop();
     this.coordinators.close();
@@ -461,6 +483,7 @@ export class ClusterNode implements NodeServices {
     this.hosting.apply(image);
     this.queueEngine.onImage(image);
     this.queues.onImage(image);
+    this.routing.onImage(image);
     this.failed.onImage();
     this.maintenance.onImage();
     this.#voters.onImage();

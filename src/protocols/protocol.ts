@@ -14,6 +14,7 @@ import type { FailedReplicas, Hosting, LossAcceptance } from '../partition/index
 import type { Ports } from '../platform/ports/index.ts';
 import type { QueueEngine } from '../queue/index.ts';
 import type { MessageService } from '../queue/message-service/index.ts';
+import type { RoutingService } from '../queue/routing/index.ts';
 import type { QueueService } from '../queue/service/index.ts';
 import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
@@ -38,6 +39,7 @@ export interface NodeServices {
   readonly queueEngine: QueueEngine;
   readonly queues: QueueService;
   readonly messages: MessageService;
+  readonly routing: RoutingService;
   /** Null until the metadata log is open. */
   readonly metadata: MetadataGroup | null;
   readonly history: MetadataHistory;

@@ -22,6 +22,7 @@ import {
   RESOURCE_TYPES,
   SCRAM_MECHANISMS,
 } from '../metadata/index.ts';
+import type { RoutingChange } from '../metadata/routing/index.ts';
 
 /** Commands that travel as JSON. */
 export type JsonCommand =
@@ -111,7 +112,37 @@ const quotaChange = object({
   changes: list(object({ key: text, value: nullable(numeric) })),
 });
 
+const table = object({});
+const named = { vhost: text, name: text };
+const declared = { ...named, durable: flag, autoDelete: flag, arguments: table };
+const binding = object({
+  vhost: text,
+  source: text,
+  destination: text,
+  topic: nullable(name),
+  routingKey: text,
+  arguments: table,
+});
+const routingChange = union<RoutingChange>({
+  'create-vhost': object({ vhost: text }),
+  'delete-vhost': object({ vhost: text }),
+  'set-policy': object({
+    vhost: text,
+    policy: object({ name: text, pattern: text, applyTo: text, priority: whole, definition: table }),
+  }),
+  'delete-policy': object(named),
+  'declare-exchange': object({ exchange: object({ ...declared, type: text, internal: flag }) }),
+  'delete-exchange': object(named),
+  'declare-queue': object({
+    queue: object({ ...declared, topic: name, configs: table, home: nullable(object({ ...life, id: natural })) }),
+  }),
+  'delete-queue': object({ topic: name }),
+  bind: object({ binding }),
+  unbind: object({ binding }),
+});
+
 const COMMAND = union<JsonCommand>({
+  'change-routing': object({ change: nullable(routingChange) }),
   'create-acls': object({ acls: list(object(acl)) }),
   'delete-acls': object({ filters: list(aclFilter) }),
   'alter-users': object({

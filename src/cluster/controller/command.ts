@@ -16,6 +16,7 @@ import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { Acl, ReportedVoters } from '../metadata/index.ts';
 import type { Refusal } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
+import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 import type { SecurityCommand } from './security-command.ts';
 
 /** One life of a broker. */
@@ -244,6 +245,7 @@ export interface ReassignPartitions {
 
 export type AdminCommand =
   | SecurityCommand
+  | ChangeRouting
   | ReassignPartitions
   | ChangeVoter
   | RaiseFeatureLevel
@@ -325,6 +327,7 @@ export interface Answers {
   readonly 'delete-acls': readonly ItemResult<readonly Acl[]>[];
   readonly 'alter-users': readonly ItemResult[];
   readonly 'alter-quotas': readonly ItemResult[];
+  readonly 'change-routing': RoutingAnswer;
   readonly 'create-cluster': null;
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;

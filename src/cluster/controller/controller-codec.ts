@@ -79,6 +79,7 @@ export function encodeCommand(command: RemoteCommand): EncodedCommand {
     case 'delete-acls':
     case 'alter-users':
     case 'alter-quotas':
+    case 'change-routing':
     case 'change-voter':
     case 'report-quorum-voters':
     case 'unregister-broker':
@@ -235,6 +236,7 @@ function replyMessage(command: RemoteCommand, answer: AnswerOf<RemoteCommand>): 
     case 'delete-acls':
     case 'alter-users':
     case 'alter-quotas':
+    case 'change-routing':
     case 'change-voter':
     case 'report-quorum-voters':
     case 'unregister-broker':
@@ -291,6 +293,7 @@ function readAnswer(command: RemoteCommand, reply: ReplyMessage): AnswerOf<Remot
     case 'delete-acls':
     case 'alter-users':
     case 'alter-quotas':
+    case 'change-routing':
     case 'change-voter':
     case 'report-quorum-voters':
     case 'unregister-broker':

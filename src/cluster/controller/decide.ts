@@ -32,6 +32,7 @@ import {
   withThrottleReset,
 } from './decide-reassignment.ts';
 import { decideAlterUsers, decideCreateAcls, decideDeleteAcls } from './decide-access.ts';
+import { decideRouting } from './decide-routing.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
 
 /** Producer ids that a broker gets at a time, as in Kafka. */
@@ -100,6 +101,8 @@ function decideAny(
       return decideAlterUsers(image, command);
     case 'alter-quotas':
       return decideAlterQuotas(image, command);
+    case 'change-routing':
+      return decideRouting(image, command, context);
     case 'create-cluster':
       return decideCreateCluster(image, context);
     case 'fence-broker':

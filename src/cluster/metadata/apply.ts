@@ -14,6 +14,7 @@ import type { Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/ind
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { PersistentMap } from './persistent-map.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
+import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
 import { applySecurity } from './security-image.ts';
 import type { SecurityRecord } from './security-image.ts';
 
@@ -39,6 +40,7 @@ interface Draft {
   nextProducerId: number;
   uncleanElections: number;
   readonly security: SecurityRecord[];
+  routing: MetadataImage['routing'];
 }
 
 /** Applies one record at `at`; for many at once use {@link applyRecords}. */
@@ -68,6 +70,7 @@ export function applyRecords(
     nextProducerId: image.nextProducerId,
     uncleanElections: image.uncleanElections,
     security: [],
+    routing: image.routing,
   };
   for (const [index, record] of records.entries()) applyToDraft(draft, record, offset(base + index));
   return finish(draft, offset(base + records.length), inTerm);
@@ -91,6 +94,7 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'broker-registered': {
       const { kind: _kind, ...broker } = record;
       brokersOf(draft).set(record.node, { ...broker, fenced: true, leaving: false, registeredAt: at });
+      draft.routing = withoutTemporaryQueues(draft.routing, record.node, record.incarnation);
       return;
     }
     case 'broker-fenced':
@@ -102,11 +106,12 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'broker-unregistered':
       brokerOf(draft, record);
       brokersOf(draft).delete(record.node);
+      draft.routing = withoutTemporaryQueues(draft.routing, record.node, null);
       return;
     case 'topic-created':
       return createTopic(draft, record.topicId, record.name, record.internal);
     case 'topic-removed':
-      topicOf(draft, record.topicId);
+      draft.routing = withoutTopic(draft.routing, topicOf(draft, record.topicId).topic.name);
       draft.topics.set(record.topicId, null);
       return;
     case 'partition-created':
@@ -134,6 +139,9 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'acl-removed':
     case 'quota-set':
       draft.security.push(record);
+      return;
+    case 'routing-changed':
+      draft.routing = applyRouting(draft.routing, record.change);
       return;
     case 'no-op':
       return;
@@ -318,6 +326,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     nextProducerId: draft.nextProducerId,
     uncleanElections: draft.uncleanElections,
     security: applySecurity(base.security, draft.security),
+    routing: draft.routing,
   };
 }
 

@@ -13,6 +13,8 @@ import type { Endpoint } from '../../platform/ports/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
 import { PersistentMap } from './persistent-map.ts';
+import { emptyRouting } from './routing/table.ts';
+import type { RoutingTable } from './routing/table.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
 
@@ -128,6 +130,7 @@ export interface MetadataImage {
   /** Elections that accepted possible loss, over the cluster's life. */
   readonly uncleanElections: number;
   readonly security: SecurityImage;
+  readonly routing: RoutingTable;
 }
 
 /** The image before the first record. */
@@ -148,5 +151,6 @@ export function emptyImage(): MetadataImage {
     nextProducerId: 0,
     uncleanElections: 0,
     security: emptySecurity(),
+    routing: emptyRouting(),
   };
 }

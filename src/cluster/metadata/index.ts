@@ -77,4 +77,3 @@ export type { QueueMode } from './queue-config.ts';
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';
-export type * from './routing/types.ts';

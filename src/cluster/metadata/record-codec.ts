@@ -23,6 +23,7 @@ import {
   writeReassignment,
 } from './wire-parts.ts';
 import type { LifeMessage, RecordMessage, ScopeMessage } from './wire-parts.ts';
+import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
 
 /** A decoded record, or why it cannot be applied; the node then stops, it must not guess. */
@@ -101,6 +102,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
     case 'acl-removed':
     case 'quota-set':
       return { security: writeSecurityRecord(record) };
+    case 'routing-changed':
+      return { routing: writeRoutingChange(record.change) };
     case 'no-op':
       return { noOp: {} };
   }
@@ -178,6 +181,7 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   }
   if (message.featureLevelSet) return { kind: 'feature-level-set', level: message.featureLevelSet.level ?? 0 };
   if (message.security) return readSecurityRecord(message.security);
+  if (message.routing) return { kind: 'routing-changed', change: readRoutingChange(message.routing) };
   if (message.noOp) return { kind: 'no-op' };
   return readPartitionRecord(message) ?? readVotersRecord(message);
 }

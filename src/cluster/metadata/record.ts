@@ -13,6 +13,7 @@ import type { DirectoryId, Incarnation, NodeId, Term } from '../../../raft/index
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LossyReplica, Replication, ReportedVoters, Reassignment } from './image.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
+import type { RoutingChange } from './routing/types.ts';
 import type { SecurityRecord } from './security-image.ts';
 
 /** Who leads from now on; the four always change together. */
@@ -124,6 +125,7 @@ export type MetadataRecord =
       readonly next: number;
     }
   | SecurityRecord
+  | { readonly kind: 'routing-changed'; readonly change: RoutingChange }
   /** Takes an offset, changes nothing else. */
   | { readonly kind: 'no-op' };
 

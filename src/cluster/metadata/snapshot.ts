@@ -26,6 +26,7 @@ import {
   writeReassignment,
 } from './wire-parts.ts';
 import type { ConfigMessage, PartitionMessage } from './wire-parts.ts';
+import { readRouting, writeRouting } from './routing/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
 
 export type DecodedImage =
@@ -61,6 +62,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
     nextProducerId: image.nextProducerId,
     uncleanElections: image.uncleanElections,
     security: writeSecurity(image.security),
+    routing: writeRouting(image.routing),
   };
   return wire.Image.encode(message).finish();
 }
@@ -120,6 +122,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     nextProducerId: message.nextProducerId,
     uncleanElections: message.uncleanElections,
     security: readSecurity(message.security),
+    routing: readRouting(message.routing),
   };
 }
 

@@ -4,6 +4,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
 import type { QueueEngine } from '../index.ts';
 import type { PartitionRef, QueueService, Result } from '../service/index.ts';
+import type { ExchangeRouter } from './forward-plan.ts';
 
 export interface ForwardingContext {
   readonly clock: Clock;
@@ -12,6 +13,7 @@ export interface ForwardingContext {
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
   readonly engine: QueueEngine;
   readonly queues: QueueService;
+  readonly exchanges: ExchangeRouter;
 }
 
 export interface AppendRequest {

@@ -19,7 +19,7 @@ export interface ForwardSource {
   readonly topic: string;
   readonly partition: number;
   readonly group: string;
-  readonly policy: Pick<SubscriptionPolicy, 'deadLetterTopic' | 'forwardTopic'>;
+  readonly policy: Pick<SubscriptionPolicy, 'deadLetter' | 'deadLetterTopic' | 'forwardTopic'>;
 }
 
 export interface ForwardedMessage extends Pick<MessageInfo, 'cause' | 'attempts' | 'expiresAt'> {
@@ -37,6 +37,21 @@ export interface Destination {
 }
 
 export type Route = Destination | { readonly kind: 'cycle' } | { readonly kind: 'refused'; readonly reason: string };
+
+/** Where an exchange sends a message. */
+export interface ExchangeRoute {
+  readonly topics: readonly string[];
+  headersFor(topic: string): readonly RecordHeader[];
+  /** Sends the copies for temporary queues, without waiting. Null if there are none. */
+  readonly sendTemporary: (() => void) | null;
+}
+
+/** `carried` gives the headers of an ordinary copy. Null: no exchange is involved. */
+export type ExchangeRouter = (
+  source: ForwardSource,
+  message: ForwardedMessage,
+  carried: () => readonly RecordHeader[],
+) => ExchangeRoute | null;
 
 /** Topics that a message may leave in a row without a consumer or an operator acting on it. */
 const PATH_MAX = 16;

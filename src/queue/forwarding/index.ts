@@ -6,6 +6,7 @@ import { PinRelease } from './pin-release.ts';
 import { ForwardTarget } from './target.ts';
 
 export type { ForwardingContext } from './context.ts';
+export type { ExchangeRouter } from './forward-plan.ts';
 export { Redrive } from './redrive.ts';
 export type { RedriveOptions, RedriveProgress } from './redrive.ts';
 

@@ -31,8 +31,8 @@ export interface LaneOwner {
   readonly subscription: Subscription;
   readonly term: number;
   /** These messages have left the lane: settled, or to be routed again. */
-  finish(offsets: readonly number[], refusal: string | null): void;
-  postpone(offsets: readonly number[]): void;
+  finish(offsets: readonly number[], refusal: string | null, target: PartitionRef): void;
+  postpone(offsets: readonly number[], target: PartitionRef): void;
   onProgress(recovered: boolean): void;
 }
 
@@ -69,7 +69,7 @@ export class Lane {
   }
 
   add(message: Outgoing): void {
-    if (this.#stalled) return this.#owner.postpone([message.offset]);
+    if (this.#stalled) return this.#owner.postpone([message.offset], this.target);
     this.#waiting.push(message);
     this.#waitingBytes += message.bytes;
   }
@@ -118,8 +118,8 @@ export class Lane {
   async #forward(intent: Intent, messages: readonly Outgoing[]): Promise<void> {
     const response = await this.#send(intent, messages);
     if (response === null) return;
-    if (response.kind !== 'refused') this.#owner.finish(intent.offsets, null);
-    else if (messages.length === 1) this.#owner.finish(intent.offsets, response.reason);
+    if (response.kind !== 'refused') this.#owner.finish(intent.offsets, null, this.target);
+    else if (messages.length === 1) this.#owner.finish(intent.offsets, response.reason, this.target);
     else this.#split(messages, response.bytesMax ?? Infinity);
     this.#owner.subscription.putNote(intentKey(this.target), null);
     const recovered = this.#stalled;
@@ -184,7 +184,10 @@ export class Lane {
 
   #stall(): void {
     this.#stalled = true;
-    this.#owner.postpone(this.#waiting.map(({ offset }) => offset));
+    this.#owner.postpone(
+      this.#waiting.map(({ offset }) => offset),
+      this.target,
+    );
     this.#waiting = [];
     this.#waitingBytes = 0;
     this.#owner.onProgress(false);

@@ -6,7 +6,7 @@
  * ```
  * No promise rejects. A change resolves once every unfenced node has applied it.
  */
-import type { Arguments, ExchangeType, Policy } from '../../cluster/metadata/index.ts';
+import type { Arguments, ExchangeType, Policy } from '../../cluster/metadata/routing/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type { Delivery, NewMessage, Settlement, SourcedReceipt } from '../service/index.ts';
 import type { RoutingError, RoutingResult } from './result.ts';

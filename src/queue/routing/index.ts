@@ -1,6 +1,15 @@
 /** Public API of routing: virtual hosts, exchanges, bindings and temporary queues. */
-export type { Arguments, ArgumentValue, ExchangeType, Policy } from '../../cluster/metadata/index.ts';
+export { invalidChange } from '../../cluster/metadata/routing/index.ts';
+export type {
+  Arguments,
+  ArgumentValue,
+  ExchangeType,
+  Policy,
+  RoutingChange,
+} from '../../cluster/metadata/routing/index.ts';
 export type * from './api.ts';
 export { readEnvelope, ROUTING_HEADER_PREFIX } from './envelope.ts';
 export type { Death, Envelope } from './envelope.ts';
+export { DIRECT_REPLY } from './names.ts';
+export { NodeRouting } from './node-routing.ts';
 export type { RoutingError, RoutingErrorCode, RoutingResult } from './result.ts';

@@ -12,11 +12,15 @@ const KEPT = /[A-Za-z0-9._]/;
 export function topicOfQueueName(name: string): string {
   const isReserved = name.startsWith(PREFIX) || name.startsWith('__');
   if (!isReserved && invalidTopicName(name) === null) return name;
+  return PREFIX + escapeQueueName(name);
+}
+
+export function escapeQueueName(name: string): string {
   const escaped = [...Buffer.from(name)].map((byte) => {
     const character = String.fromCharCode(byte);
     return KEPT.test(character) ? character : `-${byte.toString(16).padStart(2, '0')}`;
   });
-  return PREFIX + escaped.join('');
+  return escaped.join('');
 }
 
 /** Null if no queue name maps to this topic. */

@@ -22,3 +22,58 @@ export interface Policy {
   /** RabbitMQ's keys, such as `message-ttl`. */
   readonly definition: Arguments;
 }
+
+export interface Exchange {
+  readonly vhost: string;
+  readonly name: string;
+  readonly type: ExchangeType;
+  readonly durable: boolean;
+  readonly autoDelete: boolean;
+  readonly internal: boolean;
+  readonly arguments: Arguments;
+}
+
+/** Where a temporary queue lives. `id` is unique within the incarnation. */
+export interface QueueHome {
+  readonly node: number;
+  readonly incarnation: string;
+  readonly id: number;
+}
+
+/** A queue that was declared through routing. A queue that another protocol created has no entry, but can have bindings. */
+export interface DeclaredQueue {
+  readonly vhost: string;
+  readonly name: string;
+  /** Its key in the table and its name in ACLs. A temporary queue has no topic of this name. */
+  readonly topic: string;
+  readonly durable: boolean;
+  readonly autoDelete: boolean;
+  readonly arguments: Arguments;
+  /** Topic configs that apply unless an argument or a policy sets them. */
+  readonly configs: Readonly<Record<string, string>>;
+  /** Null: it is replicated. */
+  readonly home: QueueHome | null;
+}
+
+export interface Binding {
+  readonly vhost: string;
+  readonly source: string;
+  readonly destination: string;
+  /** Of the destination queue. Null: the destination is an exchange. */
+  readonly topic: string | null;
+  readonly routingKey: string;
+  readonly arguments: Arguments;
+}
+
+/** A deletion also removes the bindings concerned, and then the auto-delete exchanges that have lost their last one. */
+export type RoutingChange =
+  | { readonly kind: 'create-vhost'; readonly vhost: string }
+  | { readonly kind: 'delete-vhost'; readonly vhost: string }
+  | { readonly kind: 'set-policy'; readonly vhost: string; readonly policy: Policy }
+  | { readonly kind: 'delete-policy'; readonly vhost: string; readonly name: string }
+  | { readonly kind: 'declare-exchange'; readonly exchange: Exchange }
+  | { readonly kind: 'delete-exchange'; readonly vhost: string; readonly name: string }
+  | { readonly kind: 'declare-queue'; readonly queue: DeclaredQueue }
+  | { readonly kind: 'delete-queue'; readonly topic: string }
+  | { readonly kind: 'bind'; readonly binding: Binding }
+  | { readonly kind: 'unbind'; readonly binding: Binding };

@@ -56,6 +56,7 @@ export class Relay {
   readonly #options: RelayOptions;
   readonly #context: LinkContext;
   readonly #handlers = new Map<string, StreamHandler>();
+  readonly #nodeHandlers = new Map<string, (request: never, stream: LeaderStream) => void>();
   readonly #calling = new Map<NodeId, Session<CallerListener>>();
   readonly #serving = new Map<NodeId, Session<LeaderListener<never> | null>>();
   /** The last session that ended with each node, per role. */
@@ -69,6 +70,11 @@ export class Relay {
 
   serve<Request, Received, Sent>(method: string, handler: StreamHandler<Request, Received, Sent>): void {
     this.#handlers.set(method, handler);
+  }
+
+  /** A method of the node itself, which ignores the target. */
+  serveNode<Request>(method: string, handler: (request: Request, stream: LeaderStream) => void): void {
+    this.#nodeHandlers.set(method, handler);
   }
 
   /** The listener is never called before this returns. */
@@ -198,6 +204,8 @@ export class Relay {
       },
     };
     streams.set(id, null);
+    const nodeHandler = this.#nodeHandlers.get(method);
+    if (nodeHandler !== undefined) return nodeHandler(item.body as never, stream);
     const handler = this.#handlers.get(method);
     if (handler === undefined) return stream.end(queueError('unsupported', `node ${self} does not support ${method}`));
     const partition = this.#options.partition(target);

@@ -1,0 +1,93 @@
+/** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
+import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
+import { applyRouting, queueConfigs } from '../metadata/routing/index.ts';
+import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
+import { decideCreateTopics } from './decide-topic.ts';
+import type { Decision, DecisionContext } from './decision.ts';
+import type { ChangeRouting, RoutingAnswer, RoutingRefusal } from './routing-command.ts';
+import { judgeRouting } from './routing-rules.ts';
+
+const recordOf = (change: RoutingChange): MetadataRecord => ({ kind: 'routing-changed', change });
+
+export function decideRouting(
+  image: MetadataImage,
+  command: ChangeRouting,
+  context: DecisionContext,
+): Decision<RoutingAnswer> {
+  const { change } = command;
+  const { version } = image.routing;
+  const verdict = judgeRouting(image, command);
+  if (typeof verdict !== 'string') return { records: [], answer: verdict };
+  if (verdict === 'unchanged' || change === null)
+    return { records: [], answer: { kind: 'done', version, changed: false } };
+  const implied = impliedRecords(image, change, context);
+  if ('code' in implied) return { records: [], answer: implied };
+  const records = [...implied, recordOf(change)];
+  const added = records.filter(({ kind }) => kind === 'routing-changed').length;
+  return { records, answer: { kind: 'done', version: version + added, changed: true } };
+}
+
+function impliedRecords(
+  image: MetadataImage,
+  change: RoutingChange,
+  context: DecisionContext,
+): readonly MetadataRecord[] | RoutingRefusal {
+  const { queues } = image.routing;
+  const inVhost = (vhost: string): DeclaredQueue[] => [...queues.values()].filter((queue) => queue.vhost === vhost);
+  if (change.kind === 'declare-queue') return queueRecords(image, change.queue, context);
+  if (change.kind === 'delete-queue') return topicRemoval(image, change.topic);
+  if (change.kind === 'delete-vhost') return inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic));
+  if (change.kind !== 'set-policy' && change.kind !== 'delete-policy') return [];
+  const after = applyRouting(image.routing, change);
+  return inVhost(change.vhost).flatMap((queue) => configRecords(image, queue, queueConfigs(after, queue)));
+}
+
+/** Undefined for a temporary queue, even if a topic has its name. */
+function topicIdOf(image: MetadataImage, topic: string): string | undefined {
+  return image.routing.queues.get(topic)?.home ? undefined : image.topicsByName.get(topic)?.id;
+}
+
+function topicRemoval(image: MetadataImage, topic: string): readonly MetadataRecord[] {
+  const topicId = topicIdOf(image, topic);
+  return topicId === undefined ? [] : [{ kind: 'topic-removed', topicId }];
+}
+
+function queueRecords(
+  image: MetadataImage,
+  queue: DeclaredQueue,
+  context: DecisionContext,
+): readonly MetadataRecord[] | RoutingRefusal {
+  const { topic: name } = queue;
+  // The temporary queue of a fenced node gives way.
+  const replaced = image.routing.queues.has(name) ? [recordOf({ kind: 'delete-queue', topic: name })] : [];
+  if (queue.home !== null) return replaced;
+  const configs = [...queueConfigs(image.routing, queue)].map(([key, value]) => ({ key, value }));
+  const topic = { name, partitions: 1, replicationFactor: null, assignments: null, configs, internal: false };
+  const { records, answer } = decideCreateTopics(
+    image,
+    { kind: 'create-topics', topics: [topic], validateOnly: false },
+    context,
+  );
+  const [result] = answer;
+  return result?.kind === 'refused'
+    ? { kind: 'error', code: 'invalid', message: result.refusal.message }
+    : [...replaced, ...records];
+}
+
+/** Touches only the configs that the policy change affects, so an operator's other changes stay. */
+function configRecords(
+  image: MetadataImage,
+  queue: DeclaredQueue,
+  after: ReadonlyMap<string, string>,
+): readonly MetadataRecord[] {
+  const topicId = topicIdOf(image, queue.topic);
+  if (topicId === undefined) return [];
+  const scope = { kind: 'topic', topicId } as const;
+  const before = queueConfigs(image.routing, queue);
+  const set = [...after].filter(([key, value]) => before.get(key) !== value);
+  const removed = [...before.keys()].filter((key) => !after.has(key));
+  return [
+    ...set.map(([key, value]) => ({ kind: 'config-set', scope, key, value }) as const),
+    ...removed.map((key) => ({ kind: 'config-removed', scope, key }) as const),
+  ];
+}

@@ -1,0 +1,26 @@
+/** The command that changes the routing table, and its answer. Repeating it after an unknown outcome is safe. */
+import type { RoutingChange } from '../metadata/routing/index.ts';
+
+export interface ChangeRouting {
+  readonly kind: 'change-routing';
+  /** Null only reads the table's version. */
+  readonly change: RoutingChange | null;
+  /** Declaring a queue: accept any existing one. */
+  readonly ifMissing?: boolean;
+  /** Deleting an exchange: refuse if it is the source of a binding. */
+  readonly ifUnused?: boolean;
+  /** Deleting a queue: only this one (see `queueInstance`), and not a later one of the same name. */
+  readonly instance?: string;
+}
+
+export interface RoutingRefusal {
+  readonly kind: 'error';
+  readonly code: 'not-found' | 'conflict' | 'invalid' | 'denied' | 'locked' | 'full' | 'unsupported';
+  /** Clients match on RabbitMQ's phrases, so keep them. */
+  readonly message: string;
+}
+
+/** The table shows the change from `version` on. */
+export type RoutingAnswer =
+  | { readonly kind: 'done'; readonly version: number; readonly changed: boolean }
+  | RoutingRefusal;

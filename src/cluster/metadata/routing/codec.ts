@@ -1,0 +1,141 @@
+/** Protobuf encoding of routing changes. A snapshot stores the table as the changes that recreate it. Arguments are JSON. */
+import { present } from '../../../../raft/index.ts';
+import type { flotilla } from '../../../generated/metadata.js';
+import { applyRouting, emptyRouting } from './table.ts';
+import type { RoutingTable } from './table.ts';
+import { EXCHANGE_TYPES, POLICY_TARGETS } from './types.ts';
+import type { Arguments, Binding, DeclaredQueue, Exchange, Policy, RoutingChange } from './types.ts';
+
+type ChangeMessage = flotilla.metadata.RoutingChange.$Properties;
+type StateMessage = flotilla.metadata.RoutingState.$Properties;
+type Part<Field extends keyof ChangeMessage> = NonNullable<ChangeMessage[Field]>;
+
+function withJson<Entry extends { readonly arguments: Arguments }>(
+  entry: Entry,
+): Omit<Entry, 'arguments'> & { argumentsJson: string } {
+  return { ...entry, argumentsJson: JSON.stringify(entry.arguments) };
+}
+
+export function writeRoutingChange(change: RoutingChange): ChangeMessage {
+  switch (change.kind) {
+    case 'create-vhost':
+      return { createVhost: { vhost: change.vhost } };
+    case 'delete-vhost':
+      return { deleteVhost: { vhost: change.vhost } };
+    case 'set-policy':
+      return {
+        setPolicy: { ...change.policy, vhost: change.vhost, definitionJson: JSON.stringify(change.policy.definition) },
+      };
+    case 'delete-policy':
+      return { deletePolicy: { vhost: change.vhost, name: change.name } };
+    case 'declare-exchange':
+      return { declareExchange: withJson(change.exchange) };
+    case 'delete-exchange':
+      return { deleteExchange: { vhost: change.vhost, name: change.name } };
+    case 'declare-queue': {
+      const configs = Object.entries(change.queue.configs).map(([key, value]) => ({ key, value }));
+      return { declareQueue: { ...withJson(change.queue), configs } };
+    }
+    case 'delete-queue':
+      return { deleteQueue: { name: change.topic } };
+    case 'bind':
+      return { bind: withJson(change.binding) };
+    case 'unbind':
+      return { unbind: withJson(change.binding) };
+  }
+}
+
+/** Throws for a change or value that this version does not know. */
+export function readRoutingChange(message: ChangeMessage): RoutingChange {
+  const { createVhost, deleteVhost, setPolicy, deletePolicy, declareExchange, deleteExchange } = message;
+  if (createVhost) return { kind: 'create-vhost', vhost: createVhost.vhost ?? '' };
+  if (deleteVhost) return { kind: 'delete-vhost', vhost: deleteVhost.vhost ?? '' };
+  if (setPolicy) return { kind: 'set-policy', vhost: setPolicy.vhost ?? '', policy: readPolicy(setPolicy) };
+  if (deletePolicy) return { kind: 'delete-policy', ...readName(deletePolicy) };
+  if (declareExchange) return { kind: 'declare-exchange', exchange: readExchange(declareExchange) };
+  if (deleteExchange) return { kind: 'delete-exchange', ...readName(deleteExchange) };
+  if (message.declareQueue) return { kind: 'declare-queue', queue: readQueue(message.declareQueue) };
+  if (message.deleteQueue) return { kind: 'delete-queue', topic: message.deleteQueue.name ?? '' };
+  if (message.bind) return { kind: 'bind', binding: readBinding(message.bind) };
+  return { kind: 'unbind', binding: readBinding(present(message.unbind, 'a known kind of routing change')) };
+}
+
+function readName({ vhost, name }: Pick<Part<'deletePolicy'>, 'vhost' | 'name'>): { vhost: string; name: string } {
+  return { vhost: vhost ?? '', name: name ?? '' };
+}
+
+function readArguments(json: string | null | undefined): Arguments {
+  const value: unknown = JSON.parse(json ?? '');
+  return present(typeof value === 'object' ? (value as Arguments | null) : null, 'a table of arguments');
+}
+
+function known<Value>(values: readonly Value[], text: string | null | undefined): Value {
+  return present(
+    values.find((value) => value === text),
+    `a known value instead of ${text}`,
+  );
+}
+
+function readPolicy({ name, pattern, applyTo, priority, definitionJson }: Part<'setPolicy'>): Policy {
+  return {
+    name: name ?? '',
+    pattern: pattern ?? '',
+    applyTo: known(POLICY_TARGETS, applyTo),
+    priority: priority ?? 0,
+    definition: readArguments(definitionJson),
+  };
+}
+
+function readExchange(message: Part<'declareExchange'>): Exchange {
+  return {
+    ...readName(message),
+    type: known(EXCHANGE_TYPES, message.type),
+    durable: message.durable ?? false,
+    autoDelete: message.autoDelete ?? false,
+    internal: message.internal ?? false,
+    arguments: readArguments(message.argumentsJson),
+  };
+}
+
+function readQueue(message: Part<'declareQueue'>): DeclaredQueue {
+  const { home } = message;
+  return {
+    ...readName(message),
+    topic: message.topic ?? '',
+    durable: message.durable ?? false,
+    autoDelete: message.autoDelete ?? false,
+    arguments: readArguments(message.argumentsJson),
+    configs: Object.fromEntries((message.configs ?? []).map(({ key, value }) => [key ?? '', value ?? ''])),
+    home: home ? { node: home.node ?? 0, incarnation: home.incarnation ?? '', id: home.id ?? 0 } : null,
+  };
+}
+
+function readBinding(message: Part<'bind'>): Binding {
+  return {
+    vhost: message.vhost ?? '',
+    source: message.source ?? '',
+    destination: message.destination ?? '',
+    topic: message.topic || null,
+    routingKey: message.routingKey ?? '',
+    arguments: readArguments(message.argumentsJson),
+  };
+}
+
+/** Null if routing was never used, so that such a snapshot has no new field. */
+export function writeRouting({ version, vhosts, exchanges, queues, bindings }: RoutingTable): StateMessage | null {
+  if (version === 0) return null;
+  const changes: RoutingChange[] = [];
+  for (const [vhost, policies] of vhosts) {
+    changes.push({ kind: 'create-vhost', vhost });
+    for (const policy of policies) changes.push({ kind: 'set-policy', vhost, policy });
+  }
+  for (const exchange of exchanges.values()) changes.push({ kind: 'declare-exchange', exchange });
+  for (const queue of queues.values()) changes.push({ kind: 'declare-queue', queue });
+  for (const binding of bindings.values()) changes.push({ kind: 'bind', binding });
+  return { version, changes: changes.map(writeRoutingChange) };
+}
+
+export function readRouting(message: StateMessage | null | undefined): RoutingTable {
+  const table = (message?.changes ?? []).map(readRoutingChange).reduce(applyRouting, emptyRouting());
+  return { ...table, version: message?.version ?? 0 };
+}

@@ -1,0 +1,9 @@
+/** Public API of the routing table: its entries, what their arguments and policies mean, and which changes are valid. */
+export { exchangeSettings, policyOfExchange, policyOfQueue, queueConfigs, queueSettings } from './settings.ts';
+export type { QueueSettings } from './settings.ts';
+export { argumentsConfigs, COMPARED_QUEUE_ARGUMENTS, SQL_FILTER_ARGUMENT, ZERO_TTL_MS } from './settings.ts';
+export { applyRouting, bindingKey, builtInExchanges, canonical, DEFAULT_VHOST, emptyRouting } from './table.ts';
+export { exchangeKey, findExchange, sizeOf } from './table.ts';
+export type { RoutingTable } from './table.ts';
+export * from './types.ts';
+export { invalidChange, ROUTING_LIMITS } from './validation.ts';

@@ -1,0 +1,139 @@
+/** The checks of a routing change that need no table: names, arguments and policy definitions. */
+import { compileSqlFilter, DURATION_MAX_MS } from '../../../message/index.ts';
+import { SQL_FILTER_ARGUMENT } from './settings.ts';
+import { EXCHANGE_TYPES, POLICY_TARGETS } from './types.ts';
+import type { Arguments, ArgumentValue, Binding, DeclaredQueue, Exchange, Policy, RoutingChange } from './types.ts';
+
+export const ROUTING_LIMITS = {
+  /** Of a name, a routing key and a policy's pattern. */
+  nameBytes: 255,
+  /** Of one set of arguments, as JSON. */
+  argumentsBytes: 16 << 10,
+  vhosts: 1000,
+  policiesPerVhost: 256,
+  /** Of all entries, as JSON. */
+  tableBytes: 16 << 20,
+} as const;
+
+/** Returns what was expected, or null if the value is valid. */
+type Check = (value: ArgumentValue) => string | null;
+
+const integer =
+  (min: number, max: number): Check =>
+  (value) =>
+    Number.isInteger(value) && Number(value) >= min && Number(value) <= max ? null : `an integer from ${min} to ${max}`;
+const oneOf =
+  (...values: readonly ArgumentValue[]): Check =>
+  (value) =>
+    values.includes(value) ? null : `one of ${values.map((each) => JSON.stringify(each)).join(', ')}`;
+const shortText: Check = (value) =>
+  typeof value === 'string' && Buffer.byteLength(value) <= ROUTING_LIMITS.nameBytes
+    ? null
+    : `text of at most ${ROUTING_LIMITS.nameBytes} bytes`;
+
+/** Policy keys. With the prefix `x-` they are queue arguments. */
+const QUEUE_KEYS: Readonly<Record<string, Check>> = {
+  'message-ttl': integer(0, DURATION_MAX_MS),
+  expires: integer(1, DURATION_MAX_MS),
+  'max-length': integer(0, Number.MAX_SAFE_INTEGER),
+  'max-length-bytes': integer(0, Number.MAX_SAFE_INTEGER),
+  overflow: oneOf('drop-head', 'reject-publish'),
+  'delivery-limit': integer(-1, 2 ** 31 - 2),
+  'consumer-timeout': integer(1, 2 ** 31 - 1),
+  'dead-letter-exchange': shortText,
+  'dead-letter-routing-key': shortText,
+};
+
+const QUEUE_ARGUMENTS: Readonly<Record<string, Check>> = {
+  ...Object.fromEntries(Object.entries(QUEUE_KEYS).map(([key, check]) => [`x-${key}`, check])),
+  'x-max-priority': integer(0, 255),
+  'x-single-active-consumer': oneOf(true, false),
+  'x-queue-type': oneOf('classic', 'quorum'),
+};
+
+const POLICY_KEYS: Readonly<Record<string, Check>> = { ...QUEUE_KEYS, 'alternate-exchange': shortText };
+/** Policy keys that tune RabbitMQ's storage and replication, and have no effect here. */
+const IGNORED_POLICY_KEY =
+  /^(ha-.*|queue-(mode|version|leader-locator|master-locator)|dead-letter-strategy|target-group-size|max-in-memory-.*)$/;
+
+function invalidArguments(given: Arguments, checks: Readonly<Record<string, Check>>, owner: string): string | null {
+  if (Buffer.byteLength(JSON.stringify(given)) > ROUTING_LIMITS.argumentsBytes)
+    return `the arguments of ${owner} exceed ${ROUTING_LIMITS.argumentsBytes} bytes`;
+  for (const [key, check] of Object.entries(checks)) {
+    const value = given[key];
+    const expected = value === undefined ? null : check(value);
+    if (expected !== null)
+      return `invalid arg '${key}' for ${owner}: expected ${expected}, not ${JSON.stringify(value)}`;
+  }
+  return null;
+}
+
+function invalidName(field: string, name: string): string | null {
+  const isValid = name !== '' && shortText(name) === null && !name.includes('\0');
+  return isValid ? null : `${field} must have 1 to ${ROUTING_LIMITS.nameBytes} bytes and no NUL character`;
+}
+
+function invalidQueue({ vhost, name, arguments: given }: DeclaredQueue): string | null {
+  const owner = `queue '${name}' in vhost '${vhost}'`;
+  if (given['x-dead-letter-routing-key'] !== undefined && given['x-dead-letter-exchange'] === undefined)
+    return `invalid arg 'x-dead-letter-routing-key' for ${owner}: it needs x-dead-letter-exchange`;
+  return invalidName('a queue name', name) ?? invalidArguments(given, QUEUE_ARGUMENTS, owner);
+}
+
+function invalidExchange({ vhost, name, type, arguments: given }: Exchange): string | null {
+  if (!EXCHANGE_TYPES.includes(type))
+    return `unknown exchange type '${type}': expected one of ${EXCHANGE_TYPES.join(', ')}`;
+  const owner = `exchange '${name}' in vhost '${vhost}'`;
+  const delayed = { 'x-delayed-type': oneOf('direct', 'topic', 'fanout', 'headers') };
+  return (
+    (name === '' ? null : invalidName('an exchange name', name)) ??
+    invalidArguments(given, { 'alternate-exchange': shortText }, owner) ??
+    (type === 'x-delayed-message' ? invalidArguments({ 'x-delayed-type': null, ...given }, delayed, owner) : null)
+  );
+}
+
+const sqlFilter: Check = (value) => {
+  const filter = typeof value === 'string' ? compileSqlFilter(value) : null;
+  return filter?.kind === 'filter' ? null : `an SQL-92 condition (${filter?.reason ?? 'text'})`;
+};
+
+function invalidBinding({ routingKey, arguments: given }: Binding): string | null {
+  if (shortText(routingKey) !== null) return `a routing key must have at most ${ROUTING_LIMITS.nameBytes} bytes`;
+  const checks = { 'x-match': oneOf('all', 'any', 'all-with-x', 'any-with-x'), [SQL_FILTER_ARGUMENT]: sqlFilter };
+  return invalidArguments(given, checks, 'the binding');
+}
+
+/** RabbitMQ's patterns often use lookahead, which RE2 lacks. Refusing repeated groups rules out exponential backtracking. */
+function invalidPattern(pattern: string): string | null {
+  if (shortText(pattern) !== null) return `must have at most ${ROUTING_LIMITS.nameBytes} bytes`;
+  if (/\)[*+{]/.test(pattern.replaceAll(/\\.|\[[^\]]*\]/g, '_'))) return 'must not repeat a group';
+  try {
+    new RegExp(pattern).test('');
+    return null;
+  } catch (error) {
+    return `is invalid: ${error instanceof Error ? error.message : 'not a regular expression'}`;
+  }
+}
+
+function invalidPolicy({ name, pattern, applyTo, priority, definition }: Policy): string | null {
+  const owner = `policy '${name}'`;
+  const fault = invalidPattern(pattern);
+  if (fault !== null) return `the pattern of ${owner} ${fault}`;
+  if (!POLICY_TARGETS.includes(applyTo)) return `apply-to of ${owner} must be one of ${POLICY_TARGETS.join(', ')}`;
+  if (integer(-(2 ** 31), 2 ** 31 - 1)(priority) !== null) return `the priority of ${owner} must be a 32-bit integer`;
+  const unknown = Object.keys(definition).find(
+    (key) => !Object.hasOwn(POLICY_KEYS, key) && !IGNORED_POLICY_KEY.test(key),
+  );
+  if (unknown !== undefined)
+    return `${owner} has the unsupported key '${unknown}': expected one of ${Object.keys(POLICY_KEYS).join(', ')}`;
+  return invalidName('a policy name', name) ?? invalidArguments(definition, POLICY_KEYS, owner);
+}
+
+/** Why no table would accept the change; null if one might. */
+export function invalidChange(change: RoutingChange): string | null {
+  if (change.kind === 'create-vhost') return invalidName('a virtual host name', change.vhost);
+  if (change.kind === 'set-policy') return invalidPolicy(change.policy);
+  if (change.kind === 'declare-exchange') return invalidExchange(change.exchange);
+  if (change.kind === 'declare-queue') return invalidQueue(change.queue);
+  return change.kind === 'bind' ? invalidBinding(change.binding) : null;
+}

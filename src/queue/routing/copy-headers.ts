@@ -1,0 +1,83 @@
+/** The headers that routing gives each copy of a message: its envelope, its priority in the target, and its deaths. Pure. */
+import type { RecordHeader } from '../../../storage/batch/index.ts';
+import { ZERO_TTL_MS } from '../../cluster/metadata/routing/index.ts';
+import {
+  DEFAULT_PRIORITY,
+  DURATION_MAX_MS,
+  HEADERS,
+  headerText,
+  readOptions,
+  textHeader,
+} from '../../message/index.ts';
+import { isShortText, jsonList, readEnvelope, ROUTING_HEADER_PREFIX, ROUTING_HEADERS } from './envelope.ts';
+import type { Death } from './envelope.ts';
+import type { RoutedMessage } from './api.ts';
+import type { Route, Target } from './routes.ts';
+
+type Headers = readonly RecordHeader[];
+
+export const NONE: readonly never[] = [];
+const DEATHS_MAX = 128;
+
+const isReserved = ({ key }: RecordHeader): boolean => key.startsWith(ROUTING_HEADER_PREFIX);
+
+export function withoutHeaders(headers: Headers, names: readonly string[]): Headers {
+  return headers.filter(({ key }) => !names.includes(key));
+}
+
+/** Returns one of its inputs if that is all there is, which is the usual case. */
+export function publishedHeaders({ headers: given = NONE, cc, priority }: RoutedMessage, route: Route): Headers {
+  const own = given.some(isReserved) ? given.filter((header) => !isReserved(header)) : given;
+  let headers = route.headers.length === 0 ? own : own.length === 0 ? route.headers : own.concat(route.headers);
+  if (cc !== undefined && cc.length > 0) headers = [...headers, textHeader(ROUTING_HEADERS.cc, JSON.stringify(cc))];
+  return priority === undefined || priority === 0
+    ? headers
+    : [...headers, textHeader(ROUTING_HEADERS.priority, priority)];
+}
+
+export function withTtl(headers: Headers, ttlMs: number | undefined): Headers {
+  if (ttlMs === undefined) return headers;
+  return [...headers, textHeader(HEADERS.ttl, ttlMs === 0 ? ZERO_TTL_MS : Math.min(ttlMs, DURATION_MAX_MS))];
+}
+
+export function withPriority(
+  headers: Headers,
+  priority: number | undefined,
+  { priorityMax }: Pick<Target, 'priorityMax'>,
+): Headers {
+  const level = Math.min(priority ?? 0, priorityMax);
+  return level > 0 ? [...headers, textHeader(HEADERS.priority, DEFAULT_PRIORITY - level)] : headers;
+}
+
+export function publishedPriority(headers: Headers): number | undefined {
+  const text = headerText(headers, ROUTING_HEADERS.priority);
+  return text !== null && /^\d{1,3}$/.test(text) ? Number(text) : undefined;
+}
+
+export const ccKeys = (headers: Headers): readonly string[] =>
+  jsonList(headers, ROUTING_HEADERS.cc).filter(isShortText);
+
+/** The message's deaths after one more in `queue`. */
+export function deathsAfter(headers: Headers, queue: string, reason: Death['reason'], time: number): readonly Death[] {
+  const { exchange, routingKey, deaths } = readEnvelope(headers, queue);
+  const same = deaths.find((death) => death.queue === queue && death.reason === reason);
+  if (same !== undefined) return [{ ...same, count: same.count + 1 }, ...deaths.filter((death) => death !== same)];
+  const { ttl } = readOptions(headers).options;
+  const death: Death = {
+    queue,
+    reason,
+    count: 1,
+    time: Math.floor(time),
+    exchange,
+    routingKeys: [routingKey, ...ccKeys(headers)],
+    ...(ttl === undefined ? {} : { ttlMs: ttl }),
+    ...(deaths.length === 0 ? { first: true } : {}),
+  };
+  return [death, ...deaths.slice(0, DEATHS_MAX - 1)];
+}
+
+/** Whether the message has left `queue` since a consumer last failed it. It would then circle forever. */
+export function closesCycle(deaths: readonly Death[], queue: string): boolean {
+  const failed = deaths.findIndex(({ reason }) => reason === 'rejected' || reason === 'delivery_limit');
+  return deaths.slice(0, failed < 0 ? deaths.length : failed).some((death) => death.queue === queue);
+}

@@ -1,0 +1,91 @@
+/** Declares and deletes the exchanges and bindings of one owner's virtual host, with the permissions that each needs. */
+import { notFound } from '../../cluster/controller/index.ts';
+import { findExchange, invalidChange } from '../../cluster/metadata/routing/index.ts';
+import type { ExchangeType, RoutingChange } from '../../cluster/metadata/routing/index.ts';
+import { OK } from '../service/index.ts';
+import type { BindingDeclaration, ExchangeDeclaration } from './api.ts';
+import { DELAYED_TOPIC, exchangeResource } from './names.ts';
+import { denied, deniedCreation } from './parts.ts';
+import type { CallerParts, OwnerParts } from './parts.ts';
+import { refuseAccess, topicOf } from './queue-operations.ts';
+import type { RoutingResult } from './result.ts';
+import type { ChangeConditions } from './table-writer.ts';
+
+/** The engine forwards due messages if a target is set. The forwarder then asks routing instead of using it. */
+const DELAYED_CONFIGS = {
+  'queue.forward.topic': DELAYED_TOPIC,
+  'queue.dead.letter': 'drop',
+  'max.message.bytes': String(17 << 20),
+};
+
+const resourceOf = ({ context, vhost }: OwnerParts, name: string): string =>
+  exchangeResource(context.ports.crypto, vhost, name);
+
+/** Audits `description` if the table changed. */
+export async function applyAudited(
+  { writer, audit }: CallerParts,
+  change: RoutingChange,
+  description: string | null,
+  conditions?: ChangeConditions,
+): Promise<RoutingResult> {
+  const result = await writer.apply(change, conditions);
+  if (result.kind === 'error') return result;
+  if (result.value && description !== null) audit(description);
+  return OK;
+}
+
+export function checkExchange(parts: OwnerParts, name: string): RoutingResult {
+  const exists = findExchange(parts.context.image().routing, parts.vhost, name) !== undefined;
+  return denied(parts, 'describe', resourceOf(parts, name)) ?? (exists ? OK : notFound('exchange', parts.vhost, name));
+}
+
+export async function declareExchange(parts: OwnerParts, declaration: ExchangeDeclaration): Promise<RoutingResult> {
+  const { vhost, context } = parts;
+  const { name, durable = true, autoDelete = false, internal = false, arguments: given = {} } = declaration;
+  const exchange = {
+    vhost,
+    name,
+    type: declaration.type as ExchangeType,
+    durable,
+    autoDelete,
+    internal,
+    arguments: given,
+  };
+  const change = { kind: 'declare-exchange', exchange } as const;
+  const resource = resourceOf(parts, name);
+  const alternate = given['alternate-exchange'];
+  const refusal =
+    findExchange(context.image().routing, vhost, name) === undefined
+      ? (deniedCreation(parts, resource) ??
+        (typeof alternate === 'string' ? denied(parts, 'write', resourceOf(parts, alternate)) : null))
+      : denied(parts, 'describe', resource);
+  if (refusal !== null) return refusal;
+  if (exchange.type === 'x-delayed-message' && invalidChange(change) === null) {
+    const holder = await context.queues.internal.declare(DELAYED_TOPIC, { internal: true, configs: DELAYED_CONFIGS });
+    if (holder.kind === 'error') return holder;
+  }
+  return applyAudited(parts, change, `create ${resource}`);
+}
+
+export async function deleteExchange(parts: OwnerParts, name: string, ifUnused: boolean): Promise<RoutingResult> {
+  const resource = resourceOf(parts, name);
+  const change = { kind: 'delete-exchange', vhost: parts.vhost, name } as const;
+  return denied(parts, 'delete', resource) ?? applyAudited(parts, change, `delete ${resource}`, { ifUnused });
+}
+
+/** A binding reads from its source and writes to its destination. */
+export async function changeBinding(
+  parts: OwnerParts,
+  kind: 'bind' | 'unbind',
+  declaration: BindingDeclaration,
+): Promise<RoutingResult> {
+  const { source, destination, routingKey, arguments: given = {} } = declaration;
+  const topic = declaration.destinationType === 'queue' ? topicOf(parts, destination) : null;
+  const [from, to] = [resourceOf(parts, source), topic ?? resourceOf(parts, destination)];
+  const refusal =
+    denied(parts, 'read', from) ??
+    (topic === null ? denied(parts, 'write', to) : refuseAccess(parts, destination, 'write'));
+  const binding = { vhost: parts.vhost, source, destination, topic, routingKey, arguments: given };
+  const isTemporary = topic !== null && parts.owned.has(destination);
+  return refusal ?? applyAudited(parts, { kind, binding }, isTemporary ? null : `${kind} ${to} to ${from}`);
+}

@@ -1,0 +1,58 @@
+/** Tells the forwarder where the dead letters of a queue with a dead-letter exchange go, and the due messages of delayed exchanges. */
+import { queueSettings } from '../../cluster/metadata/routing/index.ts';
+import type { ExchangeRouter } from '../forwarding/index.ts';
+import { withPriority } from './copy-headers.ts';
+import type { Death } from './envelope.ts';
+import { DELAYED_TOPIC } from './names.ts';
+import type { NodeParts } from './parts.ts';
+import { routeDeadLetter, routeHeld } from './rerouting.ts';
+import type { Rerouted } from './rerouting.ts';
+
+const REASONS: Readonly<Record<string, Death['reason']>> = {
+  rejected: 'rejected',
+  attempts: 'delivery_limit',
+  expired: 'expired',
+  overflow: 'maxlen',
+};
+
+function reroute(
+  { context, routes }: NodeParts,
+  ...[source, { cause, record }, carried]: Parameters<ExchangeRouter>
+): Rerouted | null {
+  const { routing, topicsByName } = context.image();
+  if (source.topic === DELAYED_TOPIC && topicsByName.get(DELAYED_TOPIC)?.internal === true)
+    return routeHeld(routes, carried());
+  const queue = routing.queues.get(source.topic);
+  const reason = REASONS[cause];
+  if (queue?.home !== null || reason === undefined) return null;
+  const dying = {
+    queue,
+    settings: queueSettings(routing, queue),
+    reason,
+    time: context.ports.clock.wallNow(),
+    headers: record.headers,
+  };
+  // A policy may have removed the exchange after the message died.
+  const dropped = source.policy.deadLetter === 'drop' ? { targets: [], headers: carried(), priority: undefined } : null;
+  return routeDeadLetter(routes, dying, carried()) ?? dropped;
+}
+
+export function exchangeRouter(parts: NodeParts): ExchangeRouter {
+  return (source, message, carried) => {
+    const rerouted = reroute(parts, source, message, carried);
+    if (rerouted === null) return null;
+    const { targets, headers, priority } = rerouted;
+    const temporary = targets.filter((target) => target.temporary !== null);
+    return {
+      topics: targets.filter((target) => target.temporary === null).map(({ topic }) => topic),
+      headersFor: (topic) =>
+        priority === undefined
+          ? headers
+          : withPriority(headers, priority, targets.find((target) => target.topic === topic) ?? { priorityMax: 0 }),
+      sendTemporary:
+        temporary.length === 0
+          ? null
+          : () => void parts.publisher.send({ ...rerouted, targets: temporary }, message.record),
+    };
+  };
+}

@@ -1,0 +1,102 @@
+/** Assembles routing on a node. It holds no timer and sends nothing until it is used. */
+import { unknownVhost } from '../../cluster/controller/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { RoutingTable } from '../../cluster/metadata/routing/index.ts';
+import { RequestAccess } from '../../security/index.ts';
+import type { Caller } from '../../security/index.ts';
+import type { ExchangeRouter } from '../forwarding/index.ts';
+import { ok } from '../service/index.ts';
+import type { Owner, Routing, RoutingService } from './api.ts';
+import { CallerRouting } from './caller-routing.ts';
+import { ConnectionOwner } from './connection-owner.ts';
+import type { RoutingContext } from './context.ts';
+import { exchangeRouter } from './exchange-router.ts';
+import type { CallerParts, NodeParts } from './parts.ts';
+import { QueueKeepers } from './queue-keepers.ts';
+import { routeDeadLetter } from './rerouting.ts';
+import { routingError } from './result.ts';
+import type { RoutingError, RoutingResult } from './result.ts';
+import { RoutedPublisher } from './routed-publisher.ts';
+import { Routes } from './routes.ts';
+import { TableLease } from './table-lease.ts';
+import { TableWriter } from './table-writer.ts';
+import { TemporaryQueues } from './temporary-queues.ts';
+
+export class NodeRouting implements RoutingService {
+  /** For the forwarder. */
+  readonly router: ExchangeRouter;
+  readonly #parts: NodeParts;
+  readonly #owners = new Set<ConnectionOwner>();
+  #table: RoutingTable;
+
+  constructor(context: RoutingContext) {
+    const routes = new Routes(context);
+    const lease = new TableLease(context);
+    const writer = new TableWriter(context, lease);
+    const temporaries = new TemporaryQueues(context, writer, (dying, message) => {
+      const rerouted = routeDeadLetter(routes, dying, message.headers);
+      // Deferred, because the queue may be its own target.
+      if (rerouted !== null) context.ports.clock.defer(() => void publisher.send(rerouted, message));
+    });
+    const publisher: RoutedPublisher = new RoutedPublisher(context, lease, temporaries.enqueue);
+    this.#parts = {
+      context,
+      routes,
+      lease,
+      writer,
+      temporaries,
+      publisher,
+      keepers: new QueueKeepers(context, writer),
+    };
+    this.#table = context.image().routing;
+    this.router = exchangeRouter(this.#parts);
+  }
+
+  /** What this node holds in memory. */
+  get usage(): { readonly owners: number; readonly temporaryQueues: number; readonly temporaryBytes: number } {
+    const { size, memory } = this.#parts.temporaries;
+    return { owners: this.#owners.size, temporaryQueues: size, temporaryBytes: memory.used };
+  }
+
+  as(caller: Caller, request: string): Routing {
+    const { security, queues } = this.#parts.context;
+    const parts: CallerParts = {
+      ...this.#parts,
+      access: new RequestAccess(security.authorizer, caller, request),
+      queues: queues.as(caller, request),
+      audit: (change) => security.audit.change(caller, request, { change }),
+    };
+    return new CallerRouting(parts, (vhost, onEnd) => this.#connect(parts, vhost, onEnd));
+  }
+
+  onImage({ routing: table }: MetadataImage): void {
+    const before = this.#table;
+    this.#parts.lease.onImage();
+    if (table === before) return;
+    this.#table = table;
+    if (table.vhosts !== before.vhosts) {
+      for (const owner of this.#owners) if (!table.vhosts.has(owner.vhost)) owner.end(unknownVhost(owner.vhost));
+      this.#parts.keepers.onPolicies();
+    }
+    this.#parts.temporaries.onTable(before, table);
+  }
+
+  close(): void {
+    this.#parts.lease.keepAlive(false);
+  }
+
+  #connect(parts: CallerParts, vhost: string, onEnd?: (error: RoutingError) => void): RoutingResult<Owner> {
+    const { context, lease } = this.#parts;
+    const { routing, brokers } = context.image();
+    if (!routing.vhosts.has(vhost))
+      return brokers.get(context.self)?.incarnation === context.incarnation
+        ? unknownVhost(vhost)
+        : routingError('unavailable', 'the node is starting');
+    const onClosed = (closed: ConnectionOwner): void => {
+      if (this.#owners.delete(closed) && this.#owners.size === 0) lease.keepAlive(false);
+    };
+    const owner = new ConnectionOwner(parts, vhost, { onEnd, onClosed });
+    if (this.#owners.add(owner).size === 1) lease.keepAlive(true);
+    return ok(owner);
+  }
+}

@@ -1,0 +1,215 @@
+/** One session of an owner. It orders its calls after its own writes, and keeps the consumers that it must close. */
+import { OK, ok } from '../service/index.ts';
+import type { Delivery, QueueError } from '../service/index.ts';
+import type * as api from './api.ts';
+import { changeBinding, checkExchange, declareExchange, deleteExchange } from './exchange-operations.ts';
+import { DIRECT_REPLY } from './names.ts';
+import type { OwnerParts } from './parts.ts';
+import { Presence } from './presence.ts';
+import {
+  checkQueue,
+  declareQueue,
+  deleteQueue,
+  explain,
+  findQueue,
+  purgeQueue,
+  selectorOf,
+  statusOf,
+} from './queue-operations.ts';
+import { ReplicatedConsumer } from './replicated-consumer.ts';
+import { routingError } from './result.ts';
+import type { RoutingError, RoutingResult } from './result.ts';
+import { SessionPublishes } from './session-publishes.ts';
+import { NO_CONTROLLER } from './table-lease.ts';
+import { TemporaryConsumer } from './temporary-consumer.ts';
+import type { TemporaryQueue } from './temporary-queue.ts';
+
+const CLOSED = routingError('stale', 'the session is closed');
+
+export class OwnerSession implements api.Session {
+  readonly #parts: OwnerParts;
+  readonly #onClosed: () => void;
+  readonly #publishes: SessionPublishes;
+  readonly #consumers = new Set<api.QueueConsumer>();
+  /** The last settlement of each queue. Those of one queue commit in order. */
+  readonly #settling = new Map<string, Promise<unknown>>();
+  #reply: TemporaryQueue | null = null;
+  #closed = false;
+
+  constructor(parts: OwnerParts, onClosed: () => void) {
+    this.#parts = parts;
+    this.#onClosed = onClosed;
+    this.#publishes = new SessionPublishes(parts);
+  }
+
+  get replyAddress(): string | null {
+    return this.#reply === null || this.#reply.ended ? null : this.#reply.name;
+  }
+
+  declareExchange(exchange: api.ExchangeDeclaration): Promise<RoutingResult> {
+    return this.#ordered(() => declareExchange(this.#parts, exchange));
+  }
+
+  checkExchange(name: string): RoutingResult {
+    return checkExchange(this.#parts, name);
+  }
+
+  deleteExchange(name: string, { ifUnused = false } = {}): Promise<RoutingResult> {
+    return this.#ordered(() => deleteExchange(this.#parts, name, ifUnused));
+  }
+
+  declareQueue(queue: api.QueueDeclaration): Promise<RoutingResult<api.QueueStatus>> {
+    return this.#ordered(() => declareQueue(this.#parts, queue));
+  }
+
+  checkQueue(name: string): Promise<RoutingResult<api.QueueStatus>> {
+    return this.#ordered(() => checkQueue(this.#parts, name));
+  }
+
+  deleteQueue(name: string, options: api.DeleteQueueOptions = {}): Promise<RoutingResult<number>> {
+    return this.#ordered(() => deleteQueue(this.#parts, name, options));
+  }
+
+  purge(queue: string): Promise<RoutingResult<number>> {
+    return this.#ordered(() => purgeQueue(this.#parts, queue));
+  }
+
+  bind(binding: api.BindingDeclaration): Promise<RoutingResult> {
+    return this.#ordered(() => changeBinding(this.#parts, 'bind', binding));
+  }
+
+  unbind(binding: api.BindingDeclaration): Promise<RoutingResult> {
+    return this.#ordered(() => changeBinding(this.#parts, 'unbind', binding));
+  }
+
+  publish(message: api.RoutedMessage): Promise<RoutingResult<'routed' | 'unroutable'>> {
+    return this.#publishes.publish(message);
+  }
+
+  checkPublish(exchange: string, routingKey: string): RoutingError | null {
+    return this.#publishes.check(exchange, routingKey);
+  }
+
+  backpressure(): Promise<void> | null {
+    return this.#parts.publisher.backpressure();
+  }
+
+  async flush(): Promise<void> {
+    const settling = [...this.#settling];
+    await Promise.all([this.#publishes.flush(), ...settling.map(([, settled]) => settled)]);
+    for (const [topic, settled] of settling) if (this.#settling.get(topic) === settled) this.#settling.delete(topic);
+  }
+
+  consume(queue: string, options: api.ConsumeOptions): Promise<RoutingResult<api.QueueConsumer>> {
+    return this.#ordered(() => this.#consume(queue, options));
+  }
+
+  get(queue: string, options: Pick<api.ConsumeOptions, 'lockMs'> = {}): Promise<RoutingResult<api.Fetched | null>> {
+    return this.#ordered(() => this.#get(queue, options));
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.#onClosed();
+    await Promise.all([...this.#consumers].map((consumer) => consumer.close()));
+  }
+
+  async #ordered<Value>(call: () => Promise<RoutingResult<Value>>): Promise<RoutingResult<Value>> {
+    await this.flush();
+    if (!(await this.#parts.lease.whenCurrent())) return NO_CONTROLLER;
+    return this.#closed ? CLOSED : call();
+  }
+
+  #inExclusiveUse(name: string): RoutingError {
+    return routingError('exclusive', `queue '${name}' in vhost '${this.#parts.vhost}' in exclusive use`);
+  }
+
+  async #consume(name: string, options: api.ConsumeOptions): Promise<RoutingResult<api.QueueConsumer>> {
+    const filter = selectorOf(options.selector);
+    if (filter.kind === 'error') return filter;
+    if (name === DIRECT_REPLY) {
+      if (this.replyAddress !== null) return routingError('conflict', 'reply consumer already set');
+      this.#reply = this.#parts.temporaries.createReply(this.#parts.vhost);
+      return this.#attach(this.#reply, options);
+    }
+    const found = findQueue(this.#parts, name, 'read');
+    if (found.kind !== 'replicated') return found.kind === 'error' ? found : this.#attach(found.owned.queue, options);
+    const presence = new Presence(this.#parts.context.queues.leaders, found.topic.id, options.exclusive === true);
+    const joined = await presence.joined;
+    const started =
+      joined.kind === 'error' ? this.#explain(name, joined) : this.#start(name, found.topic.name, presence, options);
+    if (started.kind === 'error') void presence.leave();
+    return started;
+  }
+
+  #explain(name: string, error: QueueError): RoutingError {
+    return error.code === 'conflict' ? this.#inExclusiveUse(name) : explain(this.#parts, name, error);
+  }
+
+  #start(
+    name: string,
+    topic: string,
+    presence: Presence | null,
+    options: api.ConsumeOptions,
+  ): RoutingResult<ReplicatedConsumer> {
+    if (this.#closed) return CLOSED;
+    const consumer: ReplicatedConsumer = new ReplicatedConsumer({
+      presence,
+      explain: (error) => this.#explain(name, error),
+      onSettling: (settled) => this.#settling.set(topic, settled),
+      onDone: () => this.#consumers.delete(consumer),
+    });
+    const started = consumer.start(this.#parts.queues, topic, options);
+    if (started.kind === 'error') return explain(this.#parts, name, started);
+    this.#consumers.add(consumer);
+    return started;
+  }
+
+  #temporaryConsumer(queue: TemporaryQueue, options: api.ConsumeOptions): TemporaryConsumer {
+    const filter = selectorOf(options.selector);
+    const onDone = (): void => void this.#consumers.delete(consumer);
+    const consumer = new TemporaryConsumer(queue, options, filter.kind === 'ok' ? filter.value : null, onDone);
+    this.#consumers.add(consumer);
+    return consumer;
+  }
+
+  #attach(queue: TemporaryQueue, options: api.ConsumeOptions): RoutingResult<api.QueueConsumer> {
+    const consumer = this.#temporaryConsumer(queue, options);
+    if (queue.attach(consumer)) return ok(consumer);
+    this.#consumers.delete(consumer);
+    return this.#inExclusiveUse(queue.name);
+  }
+
+  async #get(name: string, lock: Pick<api.ConsumeOptions, 'lockMs'>): Promise<RoutingResult<api.Fetched | null>> {
+    const found = findQueue(this.#parts, name, 'read');
+    if (found.kind === 'error') return found;
+    const status = await statusOf(this.#parts, name, found);
+    if (status.kind === 'error') return status;
+    if (status.value.messages === 0 || this.#closed) return OK;
+    const deliveries: Delivery[] = [];
+    const onDeliveries = (taken: readonly Delivery[]): void => void deliveries.push(...taken);
+    const options = { ...lock, prefetch: 1, credit: 1, onDeliveries, onEnd: () => undefined };
+    const started =
+      found.kind === 'temporary'
+        ? ok(this.#takeOne(found.owned.queue, options))
+        : this.#start(name, found.topic.name, null, options);
+    if (started.kind === 'error') return started;
+    const consumer = started.value;
+    if (consumer instanceof ReplicatedConsumer) await consumer.drain();
+    void consumer.cancel();
+    const [delivery] = deliveries;
+    if (delivery === undefined) return OK;
+    return ok({
+      delivery,
+      remaining: status.value.messages - 1,
+      settle: (receipt, settlement) => consumer.settle(receipt, settlement),
+    });
+  }
+
+  #takeOne(queue: TemporaryQueue, options: api.ConsumeOptions): TemporaryConsumer {
+    const consumer = this.#temporaryConsumer(queue, options);
+    queue.offer(consumer);
+    consumer.deliver();
+    return consumer;
+  }
+}

@@ -1,0 +1,50 @@
+/** The node-wide parts of routing, and the same together with one caller's permissions. */
+import type { Operation, RequestAccess } from '../../security/index.ts';
+import type { Queues } from '../service/index.ts';
+import type { RoutingContext } from './context.ts';
+import type { QueueKeepers } from './queue-keepers.ts';
+import { routingError } from './result.ts';
+import type { RoutingError } from './result.ts';
+import type { RoutedPublisher } from './routed-publisher.ts';
+import type { Routes } from './routes.ts';
+import type { TableLease } from './table-lease.ts';
+import type { TableWriter } from './table-writer.ts';
+import type { OwnedQueue, TemporaryQueues } from './temporary-queues.ts';
+
+export interface NodeParts {
+  readonly context: RoutingContext;
+  readonly routes: Routes;
+  readonly lease: TableLease;
+  readonly writer: TableWriter;
+  readonly publisher: RoutedPublisher;
+  readonly temporaries: TemporaryQueues;
+  readonly keepers: QueueKeepers;
+}
+
+export interface CallerParts extends NodeParts {
+  readonly access: RequestAccess;
+  readonly queues: Queues;
+  readonly audit: (change: string) => void;
+}
+
+export interface OwnerParts extends CallerParts {
+  readonly vhost: string;
+  /** The owner's exclusive queues, by name. */
+  readonly owned: Map<string, OwnedQueue>;
+}
+
+export function denied(
+  { access }: Pick<CallerParts, 'access'>,
+  operation: Operation,
+  resource: string,
+): RoutingError | null {
+  return access.denies(operation, 'topic', resource)
+    ? routingError('denied', `not authorized to ${operation} topic ${resource}`)
+    : null;
+}
+
+export function deniedCreation({ access }: Pick<CallerParts, 'access'>, resource: string): RoutingError | null {
+  return access.deniesTopicCreation(resource)
+    ? routingError('denied', `not authorized to create topic ${resource}`)
+    : null;
+}

@@ -1,0 +1,101 @@
+/** The keepers of the queues that this node leads, and the calls that reach a queue's keeper from any node. */
+import type { Topic } from '../../cluster/metadata/index.ts';
+import { queueSettings } from '../../cluster/metadata/routing/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import { QUEUE_GROUP } from '../index.ts';
+import type { Subscription } from '../index.ts';
+import { OK, ok, queueError } from '../service/index.ts';
+import type { PartitionRef, QueueError, Result } from '../service/index.ts';
+import { withSubscription } from '../service/leader-calls.ts';
+import type { LeaderListener, LeaderStream } from '../service/relay/relay.ts';
+import type { QueueCounts } from './api.ts';
+import type { RoutingContext } from './context.ts';
+import { QueueKeeper } from './queue-keeper.ts';
+import type { TableWriter } from './table-writer.ts';
+
+/** A stream that stays open while a consumer exists. The keeper confirms it with a message, and the consumer leaves with one. */
+export const PRESENCE = 'routing-presence';
+const IN_EXCLUSIVE_USE = queueError('conflict', 'in exclusive use');
+/** The retry finds out whether the queue is gone. */
+const BEING_DELETED = queueError('unavailable', 'the queue is being deleted');
+
+export class QueueKeepers {
+  readonly #context: RoutingContext;
+  readonly #writer: TableWriter;
+  readonly #keepers = new WeakMap<Subscription, QueueKeeper>();
+  readonly #status: (target: PartitionRef, isUse: boolean) => Promise<Result<QueueCounts>>;
+
+  constructor(context: RoutingContext, writer: TableWriter) {
+    this.#context = context;
+    this.#writer = writer;
+    const { relay, leaders } = context.queues;
+    relay.serve(PRESENCE, (partition, exclusive: boolean, stream) => this.#servePresence(partition, exclusive, stream));
+    this.#status = leaders.define('routing-status', (partition, isUse: boolean) => this.#serveStatus(partition, isUse));
+    context.engine.onSubscription((subscription) => this.#review(subscription));
+  }
+
+  /** `isUse` restarts `x-expires`. */
+  async counts(topic: Topic, isUse: boolean): Promise<Result<QueueCounts>> {
+    const results = await Promise.all(
+      topic.partitions.map(({ topicId, index }) => this.#status({ topicId, partition: index }, isUse)),
+    );
+    const total = { messages: 0, unacknowledged: 0, consumers: 0 };
+    for (const result of results) {
+      if (result.kind === 'error') return result;
+      for (const field of ['messages', 'unacknowledged', 'consumers'] as const) total[field] += result.value[field];
+    }
+    return ok(total);
+  }
+
+  onPolicies(): void {
+    for (const subscription of this.#context.engine.subscriptions()) this.#review(subscription);
+  }
+
+  #review(subscription: Subscription): void {
+    const { routing } = this.#context.image();
+    const entry = routing.queues.get(subscription.partition.id.topic);
+    if (entry === undefined || (!entry.autoDelete && queueSettings(routing, entry).expiresMs === null)) return;
+    this.#keeperOf(subscription).review();
+  }
+
+  #keeperOf(subscription: Subscription): QueueKeeper {
+    const keeper = this.#keepers.get(subscription) ?? new QueueKeeper(this.#context, this.#writer, subscription);
+    this.#keepers.set(subscription, keeper);
+    return keeper;
+  }
+
+  #withKeeper(partition: Partition, use: (keeper: QueueKeeper | QueueError) => void): void {
+    withSubscription(this.#context.engine, partition, { group: QUEUE_GROUP }, (found) => {
+      if ('kind' in found) return use(found);
+      const keeper = this.#keeperOf(found);
+      use(keeper.deletion === null ? keeper : BEING_DELETED);
+    });
+  }
+
+  #serveStatus(partition: Partition, isUse: boolean): Promise<Result<QueueCounts>> {
+    return new Promise((resolve) =>
+      this.#withKeeper(partition, (keeper) => {
+        if ('kind' in keeper) return resolve(keeper);
+        if (isUse) keeper.touch();
+        resolve(ok(keeper.counts()));
+      }),
+    );
+  }
+
+  #servePresence(partition: Partition, exclusive: boolean, stream: LeaderStream): LeaderListener {
+    let joined: QueueKeeper | null = null;
+    let ended: { readonly mayReturn: boolean } | null = null;
+    const leave = (mayReturn: boolean): void => {
+      ended = { mayReturn };
+      void joined?.leave(stream, mayReturn).then(() => stream.end(OK));
+    };
+    this.#withKeeper(partition, (keeper) => {
+      if ('kind' in keeper) return stream.end(keeper);
+      if (!keeper.join(stream, exclusive)) return stream.end(IN_EXCLUSIVE_USE);
+      joined = keeper;
+      stream.send(null);
+      if (ended !== null) leave(ended.mayReturn);
+    });
+    return { onMessage: () => leave(false), onAbort: () => leave(true) };
+  }
+}

@@ -1,0 +1,213 @@
+/** Declares, finds, purges and deletes the queues of one owner's virtual host, with the permissions that each needs. */
+import { homeInstance, isReachable, lockedQueue, notFound } from '../../cluster/controller/index.ts';
+import { queueMode } from '../../cluster/metadata/index.ts';
+import type { Topic } from '../../cluster/metadata/index.ts';
+import type { DeclaredQueue } from '../../cluster/metadata/routing/index.ts';
+import { compileSqlFilter } from '../../message/index.ts';
+import type { Filter } from '../../message/index.ts';
+import { deniedForwarding } from '../../security/index.ts';
+import type { Operation } from '../../security/index.ts';
+import { ok } from '../service/index.ts';
+import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } from './api.ts';
+import { DIRECT_REPLY, exchangeResource, queueResource, replyNode, topicOfQueue } from './names.ts';
+import { denied, deniedCreation } from './parts.ts';
+import type { OwnerParts } from './parts.ts';
+import { routingError } from './result.ts';
+import type { RoutingError, RoutingResult } from './result.ts';
+import type { OwnedQueue } from './temporary-queues.ts';
+
+export type FoundQueue =
+  | { readonly kind: 'temporary'; readonly owned: OwnedQueue }
+  | { readonly kind: 'replicated'; readonly topic: Topic };
+
+/** An auto-delete queue can vanish while it is being declared again. */
+const DECLARE_ATTEMPTS = 3;
+const NO_COUNTS: QueueCounts = { messages: 0, unacknowledged: 0, consumers: 0 };
+
+export const topicOf = ({ context, vhost }: OwnerParts, name: string): string =>
+  topicOfQueue(context.ports.crypto, vhost, name);
+
+export function selectorOf(text: string | undefined): RoutingResult<Filter | null> {
+  const filter = text === undefined ? null : compileSqlFilter(text);
+  return filter?.kind === 'invalid' ? routingError('invalid', `selector: ${filter.reason}`) : ok(filter);
+}
+
+/** A queue whose declaration is under way is not the owner's yet: the name may be another queue's. */
+function ownedQueue({ owned, context }: OwnerParts, name: string): OwnedQueue | undefined {
+  const queue = owned.get(name);
+  const home = queue && context.image().routing.queues.get(queue.entry.topic)?.home;
+  return queue && home && homeInstance(home) === homeInstance(queue.entry.home) ? queue : undefined;
+}
+
+/** Checks the permission, and that the queue is not another connection's. */
+export function refuseAccess(parts: OwnerParts, name: string, operation: Operation): RoutingError | null {
+  const owned = ownedQueue(parts, name);
+  const topic = topicOf(parts, name);
+  if (owned !== undefined) return owned.serverNamed ? null : denied(parts, operation, topic);
+  const image = parts.context.image();
+  const home = image.routing.queues.get(topic)?.home;
+  return denied(parts, operation, topic) ?? (home && isReachable(image, home) ? lockedQueue(parts.vhost, name) : null);
+}
+
+export function findQueue(parts: OwnerParts, name: string, operation: Operation): FoundQueue | RoutingError {
+  const refusal = refuseAccess(parts, name, operation);
+  if (refusal !== null) return refusal;
+  const owned = ownedQueue(parts, name);
+  if (owned !== undefined) return { kind: 'temporary', owned };
+  const topic = parts.context.image().topicsByName.get(topicOf(parts, name));
+  return topic !== undefined && queueMode(topic) === 'queue'
+    ? { kind: 'replicated', topic }
+    : notFound('queue', parts.vhost, name);
+}
+
+export function explain({ vhost }: OwnerParts, name: string, error: RoutingError): RoutingError {
+  return error.code === 'not-found' ? notFound('queue', vhost, name) : error;
+}
+
+/** Counts as a use of the queue. */
+export async function statusOf(
+  parts: OwnerParts,
+  name: string,
+  found: FoundQueue | RoutingError,
+): Promise<RoutingResult<QueueStatus>> {
+  if (found.kind === 'error') return found;
+  if (found.kind === 'temporary') found.owned.queue.touch();
+  const counts =
+    found.kind === 'temporary' ? ok(found.owned.queue.counts()) : await parts.keepers.counts(found.topic, true);
+  return counts.kind === 'ok' ? ok({ name, ...counts.value }) : explain(parts, name, counts);
+}
+
+export function checkQueue(parts: OwnerParts, name: string): Promise<RoutingResult<QueueStatus>> {
+  const isReply = name === DIRECT_REPLY || replyNode(name) !== null;
+  return isReply
+    ? Promise.resolve(ok({ ...NO_COUNTS, name, consumers: 1 }))
+    : statusOf(parts, name, findQueue(parts, name, 'describe'));
+}
+
+/** The broker dead-letters with its own authority, so whoever sets it up must be allowed to do the same by hand. */
+function deniedDeadLettering(parts: OwnerParts, entry: DeclaredQueue, mayRead: boolean): RoutingError | null {
+  const { access, context, vhost } = parts;
+  const configs = new Map(Object.entries({ 'queue.dead.letter': 'drop', ...entry.configs, 'queue.mode': 'queue' }));
+  const denial = deniedForwarding(access, context.image(), { type: 'topic', name: entry.topic, configs });
+  if (denial !== null) return routingError('denied', denial);
+  const { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': key } = entry.arguments;
+  if (typeof exchange !== 'string') return null;
+  const { crypto } = context.ports;
+  const target =
+    exchange === '' && typeof key === 'string'
+      ? queueResource(crypto, vhost, key)
+      : exchangeResource(crypto, vhost, exchange);
+  return denied(parts, 'write', target) ?? (mayRead ? null : denied(parts, 'read', entry.topic));
+}
+
+function refuseDeclaration(
+  parts: OwnerParts,
+  entry: DeclaredQueue,
+  { name: given, exclusive }: QueueDeclaration,
+): RoutingError | null {
+  const { name, topic } = entry;
+  const image = parts.context.image();
+  const home = image.routing.queues.get(topic)?.home;
+  if (home ? isReachable(image, home) : image.topicsByName.has(topic)) return refuseAccess(parts, name, 'describe');
+  if (given.startsWith('amq.')) return routingError('denied', `queue name '${name}' contains reserved prefix 'amq.*'`);
+  const isPrivate = given === '' && exclusive === true;
+  return (isPrivate ? null : deniedCreation(parts, topic)) ?? deniedDeadLettering(parts, entry, isPrivate);
+}
+
+async function declareTemporary(
+  parts: OwnerParts,
+  entry: DeclaredQueue,
+  declaration: QueueDeclaration,
+): Promise<RoutingResult<unknown>> {
+  const filter = selectorOf(declaration.selector);
+  if (filter.kind === 'error') return filter;
+  const existing = parts.owned.get(entry.name);
+  const owned =
+    existing ??
+    parts.temporaries.create(entry, filter.value, { serverNamed: declaration.name === '', siblings: parts.owned });
+  const queue = { ...entry, home: owned.entry.home };
+  const result = await parts.writer.apply(
+    { kind: 'declare-queue', queue },
+    { ifMissing: declaration.ifMissing === true },
+  );
+  if (result.kind === 'error' && existing === undefined) void parts.temporaries.delete(owned);
+  return result;
+}
+
+async function declareOnce(
+  parts: OwnerParts,
+  entry: DeclaredQueue,
+  declaration: QueueDeclaration,
+): Promise<RoutingResult<QueueStatus>> {
+  const { name, topic } = entry;
+  const ifMissing = declaration.ifMissing === true;
+  const refusal = refuseDeclaration(parts, entry, declaration);
+  if (refusal !== null) return refusal;
+  if (declaration.exclusive === true || (ifMissing && parts.owned.has(name))) {
+    const declared = await declareTemporary(parts, entry, declaration);
+    return declared.kind === 'error' ? declared : statusOf(parts, name, findQueue(parts, name, 'describe'));
+  }
+  const created = await parts.writer.apply({ kind: 'declare-queue', queue: entry }, { ifMissing });
+  if (created.kind === 'error') return created;
+  if (created.value) parts.audit(`create queue ${topic}`);
+  if (ifMissing || created.value) return ok({ ...NO_COUNTS, name });
+  const found = parts.context.image().topicsByName.get(topic);
+  return statusOf(parts, name, found ? { kind: 'replicated', topic: found } : notFound('queue', parts.vhost, name));
+}
+
+export async function declareQueue(
+  parts: OwnerParts,
+  declaration: QueueDeclaration,
+): Promise<RoutingResult<QueueStatus>> {
+  const { durable = true, autoDelete = false, arguments: given = {}, configs = {} } = declaration;
+  const name = declaration.name || `amq.gen-${parts.context.ports.crypto.randomBytes(16).toString('base64url')}`;
+  const entry = {
+    vhost: parts.vhost,
+    name,
+    topic: topicOf(parts, name),
+    durable,
+    autoDelete,
+    arguments: given,
+    configs,
+    home: null,
+  };
+  for (let attempt = 1; ; attempt += 1) {
+    const result = await declareOnce(parts, entry, declaration);
+    if (
+      result.kind === 'ok' ||
+      result.code !== 'not-found' ||
+      declaration.exclusive === true ||
+      attempt === DECLARE_ATTEMPTS
+    )
+      return result;
+  }
+}
+
+export async function deleteQueue(
+  parts: OwnerParts,
+  name: string,
+  options: DeleteQueueOptions,
+): Promise<RoutingResult<number>> {
+  const found = findQueue(parts, name, 'delete');
+  const status = await statusOf(parts, name, found);
+  if (status.kind === 'error') return status.code === 'not-found' ? ok(0) : status;
+  const { messages, consumers } = status.value;
+  const obstacle = options.ifUnused && consumers > 0 ? 'in use' : options.ifEmpty && messages > 0 ? 'not empty' : null;
+  if (obstacle !== null) return routingError('conflict', `queue '${name}' in vhost '${parts.vhost}' ${obstacle}`);
+  if (found.kind === 'error') return found;
+  const [topic, instance] =
+    found.kind === 'replicated'
+      ? [found.topic.name, found.topic.id]
+      : [found.owned.entry.topic, homeInstance(found.owned.entry.home)];
+  const deleted = await parts.writer.apply({ kind: 'delete-queue', topic }, { instance });
+  if (deleted.kind === 'error') return deleted;
+  if (deleted.value && found.kind === 'replicated') parts.audit(`delete queue ${topic}`);
+  return ok(messages);
+}
+
+export async function purgeQueue(parts: OwnerParts, name: string): Promise<RoutingResult<number>> {
+  const found = findQueue(parts, name, 'delete');
+  if (found.kind !== 'replicated') return found.kind === 'error' ? found : ok(found.owned.queue.purge());
+  const purged = await parts.queues.purge({ topic: found.topic.name });
+  return purged.kind === 'ok' ? purged : explain(parts, name, purged);
+}

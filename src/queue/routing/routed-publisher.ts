@@ -1,0 +1,112 @@
+/** Sends a routed message to its targets. While the node's table may be out of date, messages wait here in order, unrouted. */
+import type { NodeId } from '../../../raft/index.ts';
+import type { RecordHeader } from '../../../storage/batch/index.ts';
+import { HEADERS, textHeader } from '../../message/index.ts';
+import { OK, queueError } from '../service/index.ts';
+import type { NewMessage, Result } from '../service/index.ts';
+import type { RoutedMessage } from './api.ts';
+import { ByteBudget, memoryOf } from './byte-budget.ts';
+import type { RoutingContext } from './context.ts';
+import { NONE, publishedHeaders, withPriority, withTtl } from './copy-headers.ts';
+import { DELAYED_TOPIC } from './names.ts';
+import { heldHeader } from './rerouting.ts';
+import type { Rerouted } from './rerouting.ts';
+import type { RoutingError } from './result.ts';
+import type { Route } from './routes.ts';
+import { NO_CONTROLLER } from './table-lease.ts';
+import type { TableLease } from './table-lease.ts';
+import { BUFFER_FULL, TemporarySender } from './temporary-sender.ts';
+import type { Enqueue } from './temporary-sender.ts';
+
+type Sent = Promise<Result<unknown>>;
+type Payload = Pick<NewMessage, 'key' | 'value'>;
+
+/** A queue that was deleted meanwhile refuses nothing. */
+export const isRefusal = (result: Result<unknown>): boolean => result.kind === 'error' && result.code !== 'not-found';
+
+function all(sent: readonly Sent[]): Sent {
+  return (
+    (sent.length === 1 ? sent[0] : undefined) ?? Promise.all(sent).then((results) => results.find(isRefusal) ?? OK)
+  );
+}
+
+export class RoutedPublisher {
+  readonly #context: RoutingContext;
+  readonly #lease: TableLease;
+  readonly #budget = new ByteBudget();
+  readonly #sender: TemporarySender;
+  #waiting: ((isCurrent: boolean) => void)[] = [];
+
+  constructor(context: RoutingContext, lease: TableLease, enqueue: Enqueue) {
+    this.#context = context;
+    this.#lease = lease;
+    this.#sender = new TemporarySender(context, this.#budget, enqueue);
+  }
+
+  get mayRoute(): boolean {
+    return this.#waiting.length === 0 && this.#lease.isCurrent();
+  }
+
+  /** Calls `publish` once the table is current, after those that waited longer. */
+  later<Value>(message: RoutedMessage, publish: () => Promise<Value>): Promise<Value | RoutingError> {
+    const bytes = memoryOf(message);
+    if (!this.#budget.take(bytes)) return Promise.resolve(BUFFER_FULL);
+    if (this.#waiting.length === 0)
+      void this.#lease.whenCurrent().then((isCurrent) => {
+        for (const resume of this.#waiting.splice(0)) resume(isCurrent);
+      });
+    return new Promise((resolve) => {
+      this.#waiting.push((isCurrent) => {
+        this.#budget.free(bytes);
+        resolve(isCurrent ? publish() : NO_CONTROLLER);
+      });
+    });
+  }
+
+  backpressure(): Promise<void> | null {
+    return this.#context.queues.internal.backpressure() ?? this.#budget.backpressure();
+  }
+
+  publish(vhost: string, route: Route, message: RoutedMessage): Sent {
+    const { targets, holders } = route;
+    const { key = null, value, priority, ttlMs } = message;
+    const published = publishedHeaders(message, route);
+    const headers = withTtl(published, ttlMs);
+    const [only] = targets;
+    if (targets.length === 1 && holders.length === 0 && only?.temporary === null)
+      return this.#context.queues.internal.publish(only.topic, {
+        key,
+        value,
+        headers: withPriority(headers, priority, only),
+      });
+    const held = holders.map((exchange) =>
+      this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)]),
+    );
+    return all([...held, this.send({ targets, headers, priority }, message)]);
+  }
+
+  send({ targets, headers: shared, priority }: Rerouted, { key = null, value }: Payload): Sent {
+    const sent: Sent[] = [];
+    const plain = { key, value, headers: shared };
+    const byNode = new Map<NodeId, string[]>();
+    for (const target of targets) {
+      const headers = withPriority(shared, priority, target);
+      const message = headers === shared ? plain : { key, value, headers };
+      const { temporary } = target;
+      if (temporary === null) sent.push(this.#context.queues.internal.publish(target.topic, message));
+      else if (message !== plain) sent.push(this.#sender.send(temporary.node, [temporary.address], message));
+      else if (byNode.get(temporary.node)?.push(temporary.address) === undefined)
+        byNode.set(temporary.node, [temporary.address]);
+    }
+    for (const [node, addresses] of byNode) sent.push(this.#sender.send(node, addresses, plain));
+    return all(sent);
+  }
+
+  async #hold({ key = null, value, delayMs = 0 }: RoutedMessage, headers: readonly RecordHeader[]): Sent {
+    const delayed = [...headers, textHeader(HEADERS.delay, Math.ceil(delayMs))];
+    const result = await this.#context.queues.internal.publish(DELAYED_TOPIC, { key, value, headers: delayed });
+    return result.kind === 'ok' || isRefusal(result)
+      ? result
+      : queueError('unavailable', `topic ${DELAYED_TOPIC} is missing: declare the delayed exchange again`);
+  }
+}

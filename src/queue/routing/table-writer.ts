@@ -1,0 +1,89 @@
+/** Changes the routing table through the controller, and waits until every unfenced node has applied the change. */
+import { millis } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import { judgeRouting } from '../../cluster/controller/index.ts';
+import type { ChangeRouting, RoutingAnswer } from '../../cluster/controller/index.ts';
+import type { RoutingChange } from '../../cluster/metadata/routing/index.ts';
+import { sleep } from '../forwarding/context.ts';
+import { ok, queueError } from '../service/index.ts';
+import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
+import { defineNodeCall, isServing, RETRY_MS } from './context.ts';
+import type { NodeCall, RoutingContext } from './context.ts';
+import type { RoutingError, RoutingResult } from './result.ts';
+import { NO_CONTROLLER } from './table-lease.ts';
+import type { TableLease } from './table-lease.ts';
+
+export type ChangeConditions = Omit<ChangeRouting, 'kind' | 'change'>;
+
+/** How often a wait for a node checks whether the node has been fenced. */
+const POLL_MS = 250;
+const NOT_APPLIED = queueError('unavailable', 'the change is committed, but has not reached every node');
+
+export class TableWriter {
+  readonly #context: RoutingContext;
+  readonly #lease: TableLease;
+  readonly #hasApplied: NodeCall<number, boolean>;
+  /** A version that every unfenced node has applied. */
+  #confirmed = 0;
+
+  constructor(context: RoutingContext, lease: TableLease) {
+    this.#context = context;
+    this.#lease = lease;
+    this.#hasApplied = defineNodeCall(context, 'routing-applied', async (version: number) =>
+      ok(await this.#applied(version, POLL_MS)),
+    );
+  }
+
+  /** Resolves to whether this call changed the table. */
+  async apply(change: RoutingChange, conditions: ChangeConditions = {}): Promise<RoutingResult<boolean>> {
+    const deadline = this.#context.ports.clock.now() + REQUEST_TIMEOUT_MS;
+    if (!(await this.#lease.whenCurrent())) return NO_CONTROLLER;
+    const answer = await this.#decide({ kind: 'change-routing', change, ...conditions }, deadline);
+    if (answer.kind === 'error') return answer;
+    return (await this.#confirm(answer.version, deadline)) ? ok(answer.changed) : NOT_APPLIED;
+  }
+
+  async #decide(command: ChangeRouting, deadline: number): Promise<RoutingAnswer | RoutingError> {
+    const { image, commands, ports } = this.#context;
+    const verdict = judgeRouting(image(), command);
+    if (verdict === 'unchanged') return { kind: 'done', version: image().routing.version, changed: false };
+    if (verdict !== 'apply' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
+    while (this.#hasTime(deadline)) {
+      const outcome = await commands.submit(command, millis(deadline - ports.clock.now()));
+      if (outcome.kind === 'answer') return outcome.answer;
+      await sleep(ports.clock, RETRY_MS);
+    }
+    return NO_CONTROLLER;
+  }
+
+  async #confirm(version: number, deadline: number): Promise<boolean> {
+    const { image, self } = this.#context;
+    if (version <= this.#confirmed) return true;
+    if (!(await this.#applied(version, REQUEST_TIMEOUT_MS))) return false;
+    const others = [...image().brokers.keys()].filter((node) => node !== self);
+    const applied = await Promise.all(others.map((node) => this.#waitFor(node, version, deadline)));
+    if (applied.includes(false)) return false;
+    this.#confirmed = Math.max(this.#confirmed, version);
+    return true;
+  }
+
+  async #waitFor(node: NodeId, version: number, deadline: number): Promise<boolean> {
+    const { image, ports } = this.#context;
+    // The timeout grows, because the call queues behind replication traffic.
+    for (let timeoutMs = POLL_MS; isServing(image(), node); timeoutMs += POLL_MS) {
+      if (!this.#hasTime(deadline)) return false;
+      const result = await this.#hasApplied(node, version, timeoutMs);
+      if (result.kind === 'error') await sleep(ports.clock, RETRY_MS);
+      else if (result.value) break;
+    }
+    return true;
+  }
+
+  #applied(version: number, timeoutMs: number): Promise<boolean> {
+    return this.#context.untilApplied(({ routing }) => routing.version >= version, timeoutMs);
+  }
+
+  #hasTime(deadline: number): boolean {
+    return this.#context.ports.clock.now() < deadline && !this.#context.queues.leaders.closed;
+  }
+}

@@ -1,0 +1,307 @@
+/**
+ * A queue in the memory of its owner's node. It has no locks, because its consumers are on the same connection.
+ * As in RabbitMQ, a message expires only once it is next in line.
+ */
+import { millis } from '../../../raft/index.ts';
+import type { QueueSettings } from '../../cluster/metadata/routing/index.ts';
+import { invalidHeaders } from '../../message/index.ts';
+import type { Filter } from '../../message/index.ts';
+import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { readAttributes } from '../message/index.ts';
+import { OK, queueError } from '../service/index.ts';
+import type { Delivery, NewMessage, Result, Settlement, Source } from '../service/index.ts';
+import type { QueueCounts } from './api.ts';
+import { memoryOf } from './byte-budget.ts';
+import { TIMER_MAX_MS } from './context.ts';
+import type { Death } from './envelope.ts';
+import type { RoutingError } from './result.ts';
+
+export const TEMPORARY_LIMITS = { queueBytes: 32 << 20, nodeBytes: 96 << 20 } as const;
+
+export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'value' | 'headers' | 'priority'> {
+  readonly bytes: number;
+  readonly expiresAt: number;
+  dueAt: number;
+  attempts: number;
+}
+
+export interface Recipient {
+  readonly exclusive: boolean;
+  /** How many more messages it takes now. */
+  readonly room: number;
+  accepts(message: Kept): boolean;
+  take(message: Kept): void;
+  /** Hands out what it has taken. */
+  deliver(): void;
+  end(error: RoutingError): void;
+}
+
+export interface QueueHost {
+  readonly clock: Clock;
+  /** Bytes in all temporary queues of the node. */
+  readonly memory: { used: number };
+  onDead(message: Kept, reason: Death['reason']): void;
+  /** It has expired, or is auto-delete and has lost its last consumer. */
+  onUnused(): Promise<unknown>;
+}
+
+export interface TemporaryOptions {
+  readonly name: string;
+  readonly topic: string;
+  readonly autoDelete: boolean;
+  readonly filter: Filter | null;
+}
+
+const comesBefore = (left: Kept, right: Kept): boolean =>
+  (left.priority - right.priority || left.offset - right.offset) < 0;
+const isDueBefore = (left: Kept, right: Kept): boolean => left.dueAt < right.dueAt;
+/** A view would keep the whole network buffer in memory. */
+const copy = (bytes: Uint8Array | null | undefined): Uint8Array | null => (bytes ? Buffer.from(bytes) : null);
+
+function insert(list: Kept[], message: Kept, isBefore: (left: Kept, right: Kept) => boolean): void {
+  let [low, high] = [0, list.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(message, list[middle] ?? message)) high = middle;
+    else low = middle + 1;
+  }
+  if (low === list.length) list.push(message);
+  else list.splice(low, 0, message);
+}
+
+export class TemporaryQueue {
+  readonly name: string;
+  readonly source: Source;
+  readonly #options: TemporaryOptions;
+  readonly #host: QueueHost;
+  #settings: QueueSettings | null = null;
+  #ready: Kept[] = [];
+  #delayed: Kept[] = [];
+  /** In the order of attachment, and least recently served first. */
+  readonly #consumers = new Set<Recipient>();
+  readonly #rotation = new Set<Recipient>();
+  #unacknowledged = 0;
+  #bytes = 0;
+  /** Of the bodies of ready messages. */
+  #readyBytes = 0;
+  #nextOffset = 0;
+  #usedAt: number;
+  #timer: Timer | null = null;
+  #timerAt = Infinity;
+  #scheduled = false;
+  #ended = false;
+
+  constructor(options: TemporaryOptions, host: QueueHost) {
+    this.name = options.name;
+    this.source = { topic: options.topic };
+    this.#options = options;
+    this.#host = host;
+    this.#usedAt = host.clock.wallNow();
+  }
+
+  get ended(): boolean {
+    return this.#ended;
+  }
+
+  configure(settings: QueueSettings): void {
+    this.#settings = settings;
+    this.schedule();
+  }
+
+  counts(): QueueCounts {
+    return { messages: this.#ready.length, unacknowledged: this.#unacknowledged, consumers: this.#consumers.size };
+  }
+
+  /** Restarts `x-expires`. */
+  touch(): void {
+    this.#usedAt = this.#host.clock.wallNow();
+  }
+
+  enqueue(message: NewMessage): Result {
+    const given = message.headers ?? [];
+    if (this.#ended || this.#options.filter?.matches(given) === false) return OK;
+    const timestamp = Math.floor(this.#host.clock.wallNow());
+    const invalid = invalidHeaders(given, timestamp);
+    if (invalid !== null) return queueError('invalid', invalid);
+    const bytes = memoryOf(message);
+    const refusal = this.#refuse(bytes, message.value?.length ?? 0);
+    if (refusal !== null) return refusal;
+    const { dueAt, priority, expiresAt } = readAttributes(given, timestamp);
+    this.#account(bytes);
+    this.#add({
+      offset: (this.#nextOffset += 1) - 1,
+      timestamp,
+      key: copy(message.key),
+      value: copy(message.value),
+      headers: given.map(({ key, value }) => ({ key, value: copy(value) })),
+      priority,
+      bytes,
+      expiresAt: Math.min(expiresAt ?? Infinity, timestamp + (this.#settings?.ttlMs ?? Infinity)),
+      dueAt: dueAt ?? 0,
+      attempts: 0,
+    });
+    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0)) this.#makeRoom();
+    return OK;
+  }
+
+  purge(): number {
+    const purged = [...this.#ready.splice(0), ...this.#delayed.splice(0)];
+    for (const { bytes } of purged) this.#account(-bytes);
+    this.#readyBytes = 0;
+    return purged.length;
+  }
+
+  /** False if exclusive use forbids it. */
+  attach(consumer: Recipient): boolean {
+    const [first] = this.#consumers;
+    if (first !== undefined && (first.exclusive || consumer.exclusive)) return false;
+    this.#consumers.add(consumer);
+    this.#rotation.add(consumer);
+    this.schedule();
+    return true;
+  }
+
+  async detach(consumer: Recipient): Promise<void> {
+    if (!this.#consumers.delete(consumer)) return;
+    this.#rotation.delete(consumer);
+    this.touch();
+    this.schedule();
+    if (this.#consumers.size === 0 && this.#options.autoDelete) await this.#host.onUnused();
+  }
+
+  /** Gives ready messages to one recipient that is not attached. */
+  offer(recipient: Recipient): void {
+    this.touch();
+    this.#share([recipient]);
+  }
+
+  settle(message: Kept, settlement: Settlement): void {
+    if (this.#ended) return;
+    this.#unacknowledged -= 1;
+    this.schedule();
+    if (settlement.kind === 'ack') return this.#account(-message.bytes);
+    if (settlement.kind !== 'release') return this.#kill(message, 'rejected');
+    if (settlement.uncounted === true) message.attempts -= 1;
+    if (message.attempts > (this.#settings?.deliveryLimit ?? Infinity)) return this.#kill(message, 'delivery_limit');
+    message.dueAt = settlement.delayMs ? this.#host.clock.wallNow() + settlement.delayMs : 0;
+    this.#add(message);
+  }
+
+  end(error: RoutingError): void {
+    if (this.#ended) return;
+    this.purge();
+    this.#account(-this.#bytes);
+    this.#ended = true;
+    this.#timer?.cancel();
+    const consumers = [...this.#consumers];
+    this.#consumers.clear();
+    for (const consumer of consumers) consumer.end(error);
+  }
+
+  schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#host.clock.defer(() => this.#dispatch());
+  }
+
+  #refuse(bytes: number, bodyBytes: number): Result | null {
+    if (this.#settings?.overflow === 'reject' && this.#exceedsLimit(1, bodyBytes))
+      return queueError('full', `queue '${this.name}' is at its length limit`);
+    const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
+    if (this.#bytes + bytes > queueBytes)
+      return queueError('full', `temporary queue '${this.name}' has reached its limit of ${queueBytes} bytes`);
+    return this.#host.memory.used + bytes > nodeBytes
+      ? queueError('full', `the temporary queues of a node have reached their limit of ${nodeBytes} bytes`)
+      : null;
+  }
+
+  #exceedsLimit(count: number, bytes: number): boolean {
+    const { lengthMax, bytesMax } = this.#settings ?? {};
+    return this.#ready.length + count > (lengthMax ?? Infinity) || this.#readyBytes + bytes > (bytesMax ?? Infinity);
+  }
+
+  /** A message that a consumer can take does not count against the limit. */
+  #makeRoom(): void {
+    this.#share(this.#able());
+    for (let head = this.#ready[0]; head !== undefined && this.#exceedsLimit(0, 0); head = this.#ready[0]) {
+      this.#ready.shift();
+      this.#readyBytes -= head.value?.length ?? 0;
+      this.#kill(head, 'maxlen');
+    }
+  }
+
+  #account(bytes: number): void {
+    this.#bytes += bytes;
+    this.#host.memory.used += bytes;
+  }
+
+  #add(message: Kept): void {
+    this.schedule();
+    if (message.dueAt !== 0) return insert(this.#delayed, message, isDueBefore);
+    insert(this.#ready, message, comesBefore);
+    this.#readyBytes += message.value?.length ?? 0;
+  }
+
+  #kill(message: Kept, reason: Death['reason']): void {
+    this.#account(-message.bytes);
+    this.#host.onDead(message, reason);
+  }
+
+  #able(): Recipient[] {
+    const consumers =
+      this.#settings?.singleActiveConsumer === true ? [...this.#consumers].slice(0, 1) : [...this.#rotation];
+    return consumers.filter(({ room }) => room > 0);
+  }
+
+  #share(able: Recipient[]): void {
+    const now = this.#host.clock.wallNow();
+    const skipped: Kept[] = [];
+    let seen = 0;
+    for (const message of this.#ready) {
+      const isExpired = message.expiresAt <= now;
+      if (!isExpired && able.length === 0) break;
+      seen += 1;
+      if (!isExpired && !this.#give(message, able)) skipped.push(message);
+      else this.#readyBytes -= message.value?.length ?? 0;
+      if (isExpired) this.#kill(message, 'expired');
+    }
+    if (skipped.length === 0) this.#ready.splice(0, seen);
+    else this.#ready = skipped.concat(this.#ready.slice(seen));
+  }
+
+  #give(message: Kept, able: Recipient[]): boolean {
+    const index = able.findIndex((consumer) => consumer.accepts(message));
+    const [consumer] = index < 0 ? [] : able.splice(index, 1);
+    if (consumer === undefined) return false;
+    message.attempts += 1;
+    this.#unacknowledged += 1;
+    consumer.take(message);
+    if (consumer.room > 0) able.push(consumer);
+    if (this.#rotation.size > 1 && this.#rotation.delete(consumer)) this.#rotation.add(consumer);
+    return true;
+  }
+
+  #dispatch(): void {
+    if (this.#ended) return;
+    const now = this.#host.clock.wallNow();
+    const waiting = this.#delayed.findIndex(({ dueAt }) => dueAt > now);
+    for (const due of this.#delayed.splice(0, waiting < 0 ? Infinity : waiting))
+      this.#add(Object.assign(due, { dueAt: 0 }));
+    this.#scheduled = false;
+    this.#share(this.#able());
+    const unusedAt = this.#consumers.size > 0 ? Infinity : this.#usedAt + (this.#settings?.expiresMs ?? Infinity);
+    if (unusedAt <= now) return void this.#host.onUnused();
+    this.#wakeAt(Math.min(unusedAt, this.#ready[0]?.expiresAt ?? Infinity, this.#delayed[0]?.dueAt ?? Infinity), now);
+    for (const consumer of this.#consumers) consumer.deliver();
+  }
+
+  #wakeAt(time: number, now: number): void {
+    if (time >= this.#timerAt) return;
+    this.#timer?.cancel();
+    this.#timerAt = time;
+    this.#timer = this.#host.clock.setTimer(millis(Math.min(TIMER_MAX_MS, Math.max(1, time - now))), () => {
+      this.#timerAt = Infinity;
+      this.schedule();
+    });
+  }
+}

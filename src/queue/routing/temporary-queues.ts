@@ -1,0 +1,154 @@
+/**
+ * The temporary queues and direct reply addresses of this node. A queue exists here before its entry enters the routing table and
+ * ends before the entry leaves it. Whichever of the two is left without the other is removed.
+ */
+import type { NodeId } from '../../../raft/index.ts';
+import { homeInstance, notFound } from '../../cluster/controller/index.ts';
+import { PersistentMap } from '../../cluster/metadata/index.ts';
+import { queueSettings } from '../../cluster/metadata/routing/index.ts';
+import type { DeclaredQueue, QueueHome, RoutingTable } from '../../cluster/metadata/routing/index.ts';
+import type { Filter } from '../../message/index.ts';
+import { sleep } from '../forwarding/context.ts';
+import { OK, ok } from '../service/index.ts';
+import type { NewMessage, Result } from '../service/index.ts';
+import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
+import type { QueueCounts } from './api.ts';
+import { defineNodeCall, RETRY_MS } from './context.ts';
+import type { NodeCall, RoutingContext } from './context.ts';
+import { DIRECT_REPLY } from './names.ts';
+import type { Dying } from './rerouting.ts';
+import { replyKey } from './routes.ts';
+import type { TableWriter } from './table-writer.ts';
+import { TemporaryQueue } from './temporary-queue.ts';
+import type { Kept } from './temporary-queue.ts';
+
+export interface OwnedQueue {
+  readonly entry: DeclaredQueue & { readonly home: QueueHome };
+  readonly queue: TemporaryQueue;
+  /** The server chose its name, so its owner needs no ACL for it. */
+  readonly serverNamed: boolean;
+  /** Its owner's queues, by name. */
+  readonly siblings: Map<string, OwnedQueue>;
+}
+
+const NO_COUNTS: QueueCounts = { messages: 0, unacknowledged: 0, consumers: 0 };
+
+export class TemporaryQueues {
+  readonly memory = { used: 0 };
+  readonly #context: RoutingContext;
+  readonly #writer: TableWriter;
+  readonly #onDead: (dying: Dying, message: Kept) => void;
+  /** Both by address. */
+  readonly #owned = new Map<string, OwnedQueue>();
+  readonly #replies = new Map<string, TemporaryQueue>();
+  readonly #counts: NodeCall<string, QueueCounts>;
+  #nextId = 0;
+
+  constructor(context: RoutingContext, writer: TableWriter, onDead: (dying: Dying, message: Kept) => void) {
+    this.#context = context;
+    this.#writer = writer;
+    this.#onDead = onDead;
+    this.#counts = defineNodeCall(context, 'routing-counts', (address: string) =>
+      ok(this.#owned.get(address)?.queue.counts() ?? NO_COUNTS),
+    );
+  }
+
+  get size(): number {
+    return this.#owned.size + this.#replies.size;
+  }
+
+  /** The caller then declares its entry. */
+  create(
+    declared: DeclaredQueue,
+    filter: Filter | null,
+    owner: Pick<OwnedQueue, 'serverNamed' | 'siblings'>,
+  ): OwnedQueue {
+    const { self: node, incarnation, image, ports } = this.#context;
+    const entry = { ...declared, home: { node, incarnation, id: (this.#nextId += 1) } };
+    const queue = new TemporaryQueue(
+      { ...entry, filter },
+      {
+        clock: ports.clock,
+        memory: this.memory,
+        onUnused: () => this.delete(owned),
+        onDead: (message, reason) => {
+          const settings = queueSettings(image().routing, entry);
+          this.#onDead(
+            { queue: entry, settings, reason, time: ports.clock.wallNow(), headers: message.headers },
+            message,
+          );
+        },
+      },
+    );
+    const owned: OwnedQueue = { entry, queue, ...owner };
+    this.#owned.set(homeInstance(entry.home), owned);
+    owner.siblings.set(entry.name, owned);
+    return owned;
+  }
+
+  /** A queue with no entry in the table: its name says which node holds it. It ends with its consumer. */
+  createReply(vhost: string): TemporaryQueue {
+    const { self, ports } = this.#context;
+    const name = `${DIRECT_REPLY}.${self}.${ports.crypto.randomBytes(18).toString('base64url')}`;
+    const onUnused = (): Promise<void> => {
+      this.#replies.delete(replyKey(vhost, name));
+      return Promise.resolve(queue.end(notFound('queue', vhost, name)));
+    };
+    const host = { clock: ports.clock, memory: this.memory, onUnused, onDead: () => undefined };
+    const queue = new TemporaryQueue({ name, topic: name, autoDelete: true, filter: null }, host);
+    this.#replies.set(replyKey(vhost, name), queue);
+    return queue;
+  }
+
+  delete(owned: OwnedQueue): Promise<void> {
+    this.#end(owned);
+    return this.#deleteEntry(owned.entry.topic, owned.entry.home);
+  }
+
+  /** A queue that no longer exists drops the message. */
+  readonly enqueue = (addresses: readonly string[], message: NewMessage): Result => {
+    let result = OK;
+    for (const address of addresses) {
+      const enqueued = (this.#owned.get(address)?.queue ?? this.#replies.get(address))?.enqueue(message);
+      if (enqueued?.kind === 'error') result = enqueued;
+    }
+    return result;
+  };
+
+  counts(home: QueueHome): Promise<Result<QueueCounts>> {
+    return this.#counts(home.node as NodeId, homeInstance(home), REQUEST_TIMEOUT_MS / 6);
+  }
+
+  onTable(before: RoutingTable, table: RoutingTable): void {
+    const { self, incarnation } = this.#context;
+    const isHere = (home: QueueHome | null | undefined): home is QueueHome =>
+      home?.node === self && home.incarnation === incarnation;
+    for (const { before: old, after } of PersistentMap.changes(before.queues, table.queues)) {
+      const [was, is] = [old?.home, after?.home].map((home) =>
+        isHere(home) ? this.#owned.get(homeInstance(home)) : undefined,
+      );
+      if (was !== undefined && was !== is) this.#end(was);
+      if (is !== undefined) is.queue.configure(queueSettings(table, is.entry));
+      else if (isHere(after?.home)) void this.#deleteEntry(after.topic, after.home);
+    }
+    if (before.vhosts !== table.vhosts)
+      for (const { entry, queue } of this.#owned.values())
+        if (table.queues.has(entry.topic)) queue.configure(queueSettings(table, entry));
+  }
+
+  #end(owned: OwnedQueue): void {
+    const { entry, queue, siblings } = owned;
+    this.#owned.delete(homeInstance(entry.home));
+    if (siblings.get(entry.name) === owned) siblings.delete(entry.name);
+    queue.end(notFound('queue', entry.vhost, entry.name));
+  }
+
+  async #deleteEntry(topic: string, home: QueueHome): Promise<void> {
+    const { queues, ports } = this.#context;
+    while (!queues.leaders.closed) {
+      const result = await this.#writer.apply({ kind: 'delete-queue', topic }, { instance: homeInstance(home) });
+      if (result.kind === 'ok' || result.code !== 'unavailable') return;
+      await sleep(ports.clock, RETRY_MS);
+    }
+  }
+}

@@ -1,0 +1,125 @@
+/** Routing across the nodes of a simulated cluster, while leaders, controllers and links fail. */
+import { expect, it } from 'vitest';
+import { textHeader } from '../../src/message/index.ts';
+import { DIRECT_REPLY } from '../../src/queue/routing/index.ts';
+import { bodies, routingStory } from './routing-rig.ts';
+
+const numbers = (count, from = 0) => Array.from({ length: count }, (_, index) => String(from + index));
+const others = (node) => [1, 2, 3].filter((each) => each !== node);
+const SEEDS = numbers(Number(process.env['ROUTING_SEEDS'] ?? 2), 1).map(Number);
+
+it('temporary queues and direct replies are reachable from every node, and end with their owner or its node', () =>
+  routingStory({}, async ({ cluster, connect, ok, routing, rig, table }) => {
+    const [owner, sender] = [connect(2), connect(3)];
+    const name = await owner.queue('', {}, { exclusive: true, selector: "kind <> 'noise'" });
+    await owner.bind('amq.topic', name, '#');
+    const kind = (value) => ({ headers: [textHeader('kind', value)] });
+    const sent = [sender.publish('amq.topic', 'a', 'skipped', kind('noise'))];
+    for (const [index, body] of numbers(6).entries()) {
+      sent.push(sender.publish('amq.topic', 'a', body, kind('news')));
+      await cluster.run(index % 2);
+      if (index % 2 === 1) cluster.world.network.cut(cluster.machine(2), cluster.machine(3), 'reset', 0, null);
+      await cluster.run(5);
+      cluster.world.network.heal();
+    }
+    for (const each of sent) await ok(each);
+    expect(await ok(routing(1).counts('/', name))).toMatchObject({ messages: 6 });
+    expect(bodies(await owner.take(name))).toEqual(numbers(6));
+    const replies = await owner.consume(DIRECT_REPLY);
+    await ok(sender.publish('', owner.session.replyAddress, 'reply'));
+    await cluster.run(10);
+    expect(bodies(replies.got)).toEqual(['reply']);
+    await cluster.wait(owner.owner.close());
+    expect([table(3).bytes, rig.node(2).routing.usage]).toEqual([
+      0,
+      { owners: 0, temporaryQueues: 0, temporaryBytes: 0 },
+    ]);
+
+    const doomed = connect(2);
+    for (const each of ['taken', 'left'])
+      await doomed.bind('amq.fanout', await doomed.queue(each, {}, { exclusive: true }));
+    cluster.kill(2);
+    await ok(sender.publish('amq.fanout', ''));
+    await cluster.until(() => rig.node(3).image().brokers.get(2).fenced, 5000, 'fencing');
+    await sender.queue('taken', {}, { exclusive: true });
+    expect(await ok(sender.publish('amq.fanout', ''))).toBe('unroutable');
+    cluster.startDead();
+    await cluster.untilReady();
+    expect([[...table(2).queues.keys()], table(2).bindings.size]).toEqual([['taken'], 0]);
+  }));
+
+it('publishing resumes within a second of a controller kill, and a node that is cut off never routes by an old table', () =>
+  routingStory({}, async ({ cluster, connect, ok }) => {
+    const [edge] = others(cluster.controller());
+    const client = connect(edge);
+    await client.bind('amq.direct', await client.queue('q'), 'q');
+    cluster.kill(cluster.controller());
+    let confirmed = false;
+    void client.publish('amq.direct', 'q').then(({ value }) => (confirmed = value === 'routed'));
+    await cluster.until(() => confirmed, 1000, 'a confirm');
+    cluster.startDead();
+    await cluster.untilReady();
+
+    const [lonely, binder] = others(cluster.controller());
+    const publisher = connect(lonely);
+    expect(await ok(publisher.publish('amq.direct', 'new'))).toBe('unroutable');
+    cluster.world.network.isolate(cluster.machine(lonely));
+    await connect(binder).bind('amq.direct', 'q', 'new');
+    const held = numbers(3).map((body) => publisher.publish('amq.direct', 'new', body));
+    await cluster.run(1000);
+    cluster.world.network.heal();
+    for (const each of held) expect(await ok(each)).toBe('routed');
+    expect(bodies(await publisher.take('q'))).toEqual(['q', ...numbers(3)]);
+  }));
+
+it('exclusive use and auto-delete follow the consumers on all nodes through leader changes', () =>
+  routingStory({}, async ({ cluster, connect, refused, table }) => {
+    await connect(1).queue('q', {}, { autoDelete: true });
+    const leader = cluster.leader('q', 0);
+    const [home, rival] = others(leader);
+    const { ended } = await connect(home).consume('q', { exclusive: true });
+    cluster.kill(leader);
+    await cluster.run(6000);
+    expect(await refused(connect(rival).session.consume('q', { prefetch: 1 }))).toMatch(/^exclusive/);
+    expect(ended).toEqual([]);
+    cluster.startDead();
+    await cluster.untilReady();
+    await cluster.run(500);
+    cluster.kill(home);
+    await cluster.until(() => !table(rival).queues.has('q'), 8000, 'the auto-delete');
+  }));
+
+it.each(SEEDS)('a dead letter reaches each of several queues exactly once through crashes (seed %s)', (seed) =>
+  routingStory({ seed }, async ({ cluster, connect, ok, rig }) => {
+    const random = cluster.world.random.fork('faults');
+    const targets = ['a', 'b', 'c'];
+    const setup = connect(1);
+    await setup.queue('source', { 'x-dead-letter-exchange': 'amq.fanout' });
+    for (const name of targets) await setup.bind('amq.fanout', await setup.queue(name));
+    for (let round = 0; round < 3; round += 1) {
+      const client = connect(1);
+      const sent = numbers(20, round * 20).map((body) =>
+        client.publish('', 'source', body, { ttlMs: 200 + 5 * random.below(200) }),
+      );
+      for (const each of sent) await ok(each);
+      await cluster.run(200 + random.below(100));
+      // While one target is unreachable the others get their copies, and then the source fails.
+      const source = cluster.leader('source', 0);
+      const stalled =
+        targets.map((name) => cluster.leader(name, 0)).find((node) => node !== source) ?? others(source)[0];
+      cluster.world.network.cut(cluster.machine(source), cluster.machine(stalled), 'reset', 0, null);
+      await cluster.run(random.below(1500));
+      cluster.kill(source);
+      cluster.world.network.heal();
+      await cluster.run(random.below(500));
+      cluster.startDead();
+      await cluster.untilReady();
+    }
+    await cluster.run(1200);
+    await rig.drained('source');
+    for (const name of targets)
+      expect((await rig.values(name)).sort((left, right) => left - right)).toEqual(numbers(60));
+    const subscriptions = cluster.nodes().flatMap(({ node }) => node.queueEngine.subscriptions());
+    expect(subscriptions.flatMap(({ notes }) => [...notes.keys()])).toEqual([]);
+  }),
+);
