@@ -12,7 +12,8 @@
  * taken under a new identity while something is in flight under the former one, or for a new leader while the former one may still
  * answer: a broker keeps the order within one identity only, and takes any number from one that it has never heard of.
  */
-import { buildBatch } from '../../storage/batch/index.ts';
+import { assert } from '../../raft/index.ts';
+import { buildBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import type { NewRecord } from '../../storage/batch/index.ts';
 import { ClientError } from './client-error.ts';
 
@@ -57,6 +58,7 @@ export interface ProducerBatch {
 /** About what a record takes beside key, value and headers. */
 const RECORD_OVERHEAD = 24;
 const BATCH_OVERHEAD = 61;
+const SPLIT_BYTES_MIN = 16_384;
 const SEQUENCES = 0x8000_0000;
 
 /** About how many bytes a record takes in a batch. */
@@ -73,6 +75,10 @@ export class PartitionQueue {
   recovering = false;
   /** Failures in a row. */
   failures = 0;
+  /** A batch was acknowledged under the current identity. */
+  isAcknowledged = false;
+  /** Lowered when a batch is split. */
+  #bytesMax = Infinity;
   #open: OpenRecord[] = [];
   #openSize = BATCH_OVERHEAD;
   #openDeadline = 0;
@@ -102,7 +108,7 @@ export class PartitionQueue {
 
   /** True when a batch became full. `size` as {@link recordSize}. */
   push(record: NewRecord, size: number, deadline: number, bytesMax: number, delivered: Delivered): boolean {
-    const full = this.#open.length > 0 && this.#openSize + size > bytesMax;
+    const full = this.#open.length > 0 && this.#openSize + size > Math.min(bytesMax, this.#bytesMax);
     if (full) this.#seal();
     if (this.#open.length === 0) this.#openDeadline = deadline;
     this.#open.push({ record, delivered });
@@ -142,7 +148,7 @@ export class PartitionQueue {
   /** The batch got its answer. */
   settle(batch: ProducerBatch, result: { readonly baseOffset: number | null } | ClientError): void {
     this.#forget(batch);
-    if (!(result instanceof ClientError)) this.failures = 0;
+    if (!(result instanceof ClientError)) [this.failures, this.isAcknowledged] = [0, true];
     const { topic, index: partition } = this;
     for (const [index, { delivered }] of batch.records.entries()) {
       if (result instanceof ClientError) delivered(result);
@@ -158,6 +164,23 @@ export class PartitionQueue {
     this.#waiting.push(batch);
     this.#waiting.sort((left, right) => left.number - right.number);
     return this.#inflight.length === 0;
+  }
+
+  /** Replaces a failed batch by its halves, which keep the sequence numbers of their records. */
+  split(batch: ProducerBatch): void {
+    const { identity, bytes, records } = batch;
+    assert(identity !== null && bytes !== null, 'a batch that is split was sent by an idempotent producer');
+    const { baseSequence } = readBatchHeader(bytes);
+    const half = (from: number, to: number): ProducerBatch => {
+      const part = records.slice(from, to);
+      const producer = { ...identity, baseSequence: (baseSequence + from) % SEQUENCES };
+      const built = buildBatch({ records: part.map(({ record }) => record), producer });
+      return { ...batch, number: batch.number + from, records: part, size: built.length, bytes: built };
+    };
+    const middle = records.length >>> 1;
+    this.#waiting.splice(this.#waiting.indexOf(batch), 1, half(0, middle), half(middle, records.length));
+    this.#bytesMax = Math.min(this.#bytesMax, Math.max(batch.size / 2, SPLIT_BYTES_MIN));
+    this.failures = 0;
   }
 
   /** A failure waits for the rest in flight; true when that is over. */
@@ -191,6 +214,7 @@ export class PartitionQueue {
   /** The next batch begins a new row of sequence numbers, under a new identity. */
   restartSequences(): void {
     this.#nextSequence = 0;
+    this.isAcknowledged = false;
   }
 
   #forget(batch: ProducerBatch): void {
@@ -210,7 +234,7 @@ export class PartitionQueue {
       attempts: 0,
       lastError: null,
     });
-    this.#nextNumber += 1;
+    this.#nextNumber += this.#open.length;
     this.#open = [];
     this.#openSize = BATCH_OVERHEAD;
   }

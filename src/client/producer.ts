@@ -31,6 +31,8 @@ export interface ProducerOptions {
   /** Wait for more records before sending; default 0: what comes in one turn goes together. */
   readonly lingerMs?: number;
   readonly batchBytesMax?: number;
+  /** Split a batch that the topic refuses as too large, instead of failing its records. Needs `idempotent`. */
+  readonly splitsBatches?: boolean;
   /** Batches per partition on the way; at most 5 when idempotent. */
   readonly inflightMax?: number;
   /** A record fails when it is not acknowledged after this; default 120,000. */
@@ -57,6 +59,7 @@ export interface OutgoingRecord {
 const WINDOW = 5;
 const NO_HEADERS: NonNullable<OutgoingRecord['headers']> = [];
 const DUPLICATE = errorCode('DUPLICATE_SEQUENCE_NUMBER');
+const TOO_LARGE: readonly number[] = [errorCode('MESSAGE_TOO_LARGE'), errorCode('RECORD_LIST_TOO_LARGE')];
 const SEQUENCE_FAULTS: readonly number[] = [
   errorCode('OUT_OF_ORDER_SEQUENCE_NUMBER'),
   errorCode('UNKNOWN_PRODUCER_ID'),
@@ -92,6 +95,7 @@ export class Producer {
       idempotent,
       lingerMs: options.lingerMs ?? 0,
       batchBytesMax: options.batchBytesMax ?? 1 << 18,
+      splitsBatches: idempotent && options.splitsBatches === true,
       inflightMax: Math.min(options.inflightMax ?? WINDOW, idempotent ? WINDOW : 1000),
       deliveryTimeoutMs: options.deliveryTimeoutMs ?? 120_000,
       requestTimeoutMs: options.requestTimeoutMs ?? client.requestTimeoutMs,
@@ -243,7 +247,9 @@ export class Producer {
           if (queue.inflight === 0) this.#recover(queue);
           continue;
         }
-        const batch = queue.take(known.leader, this.#options.inflightMax, this.#identity);
+        // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake the halves.
+        const inflightMax = this.#options.splitsBatches && !queue.isAcknowledged ? 1 : this.#options.inflightMax;
+        const batch = queue.take(known.leader, inflightMax, this.#identity);
         if (batch === null) continue;
         const sent = byLeader.get(known.leader);
         if (sent === undefined) byLeader.set(known.leader, [{ queue, batch }]);
@@ -323,8 +329,10 @@ export class Producer {
   #onError(queue: PartitionQueue, batch: ProducerBatch, error: ClientError, code = 0): void {
     if (this.#closed !== null || !queue.isInFlight(batch)) return;
     const followsAnother = SEQUENCE_FAULTS.includes(code) && !queue.isOldest(batch);
-    if (error.retriable || followsAnother) {
+    const splits = this.#options.splitsBatches && TOO_LARGE.includes(code) && batch.records.length > 1;
+    if (error.retriable || followsAnother || splits) {
       queue.fail(batch, error);
+      if (splits) queue.split(batch);
       if (queue.drained) this.#recover(queue);
       return;
     }

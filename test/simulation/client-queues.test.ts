@@ -207,3 +207,12 @@ it('keeps the messages of a crashed worker for a moment, then gives them to anot
   expect(await run(queue.receive({ wait: '2s' }))).toEqual([]);
   expect(await run(queue.receive({ wait: '2s' }))).toMatchObject([{ attempts: 2 }]);
 });
+
+it('sends a burst in order to a queue whose size limit is below the batch size, and refuses only what is too large', async () => {
+  const { queue, run, sendAll } = await start({ config: { 'max.message.bytes': 50_000 } });
+  const sent = await sendAll(upTo(530).map((number) => String(number).padEnd(1000)));
+  expect(sent.map(({ offset }) => offset)).toEqual(upTo(530));
+  const [fits, tooLarge] = await run(Promise.allSettled([queue.send('small'), queue.send('x'.repeat(60_000))]));
+  expect([fits.status, tooLarge]).toMatchObject(['fulfilled', { reason: { code: 'MESSAGE_TOO_LARGE' } }]);
+  expect(await run(queue.counts())).toEqual({ ...EMPTY, ready: 531 });
+});

@@ -58,7 +58,7 @@ class ClusterClient implements Client {
   constructor(kafka: KafkaClient, onError: ErrorListener) {
     this.#kafka = kafka;
     this.#onError = onError;
-    const sending = { deliveryTimeoutMs: kafka.callTimeoutMs, batchBytesMax: BATCH_BYTES_MAX };
+    const sending = { deliveryTimeoutMs: kafka.callTimeoutMs, batchBytesMax: BATCH_BYTES_MAX, splitsBatches: true };
     this.#producer = new Producer(kafka.fork(), { ...sending, createTopics: true });
     this.#queues = {
       kafka,
