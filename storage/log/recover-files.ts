@@ -74,6 +74,8 @@ export async function recoverFiles(
     if (last !== undefined && fileBytes > last.bytes) await cutFile(set, last);
     // The old file may be why they had to be rescued.
     if (record.rescued && plan.batches !== null) await set.close();
+    // Batches below the log start are not replayed. Appending after an older end would mark the log as having gaps.
+    if (last === undefined && set.end < facts.logStart) await set.reset(facts.logStart);
     await plan.batches?.(async (batches) => {
       await set.append(batches);
     });

@@ -52,6 +52,28 @@ describe('large batches', () => {
     await expectAfterRestart(rig, [...batches.slice(0, 7), ...later]);
   });
 
+  it.each([
+    ['small batches, some retained', 100, 12],
+    ['small batches, none retained', 100, 15],
+    ['large batches, some retained', 2000, 12],
+    ['large batches, none retained', 2000, 15],
+  ])('are still written once after recovering a log start beyond the checkpoint: %s', async (name, bytes, logStart) => {
+    const { rig, log, disk } = await opened(name);
+    const written = Array.from({ length: 15 }, (_, index) => makeBatch(index, 1, { bytes }));
+    for (const batch of written) await rig.persist(log, { append: [batch] });
+    await rig.persist(log, { logStart });
+    rig.powerLoss('lose-all');
+    const recovered = await rig.openLog(await rig.open(), SMALL);
+    const later = [15, 16].map((base) => makeBatch(base, 1, { bytes: 2000 }));
+    for (const batch of later) await rig.persist(recovered, { append: [batch] });
+    const journals = disk.paths().filter((path) => path.endsWith('.journal'));
+    const journal = Buffer.concat(journals.map((path) => disk.cachedBytes(path)));
+    expect(journal.length).toBeGreaterThan(0);
+    expect(later.map((batch) => journal.includes(batch.bytes))).toEqual([false, false]);
+    rig.powerLoss('lose-all');
+    await expectAfterRestart(rig, [...written.slice(logStart), ...later]);
+  });
+
   it.each(['write', 'datasync'])('are journaled whole when the segment refuses a %s', async (operation) => {
     const { rig, store, log, disk } = await opened(operation);
     const other = await rig.openLog(store, SMALL, OTHER);
