@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- NAMES… --flush always|os|interval --secure --quick --json]`: the built product under load, as it ships.
  *
- * The endurance workloads run only when they are named. `--bootstrap HOST:PORT [--pids 1,2,3]` measures a running Kafka-compatible
+ * The endurance and scale workloads run only when they are named. `--bootstrap HOST:PORT [--pids 1,2,3]` measures a running Kafka-compatible
  * cluster of at least three brokers instead.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
@@ -31,10 +31,12 @@ import { move } from './workloads/move.ts';
 import { QUEUE_WORKLOADS } from './workloads/queues.ts';
 import { quota } from './workloads/quota.ts';
 import { revocation } from './workloads/revocation.ts';
+import { logSize, scale } from './workloads/scale.ts';
 import { IS_SECURE } from './secure.ts';
 
 /** These use only Kafka's protocol. */
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, stream100, streamWide, endToEnd, manyPartitions];
+const ON_REQUEST: readonly Workload[] = [...ENDURANCE, scale, logSize];
 const ALL_WORKLOADS: readonly Workload[] = [
   start,
   idle,
@@ -49,7 +51,7 @@ const ALL_WORKLOADS: readonly Workload[] = [
   transactions,
   timers,
   ...QUEUE_WORKLOADS,
-  ...ENDURANCE,
+  ...ON_REQUEST,
 ];
 const WORKLOADS = IS_SECURE ? [idle, ...KAFKA_WORKLOADS] : ALL_WORKLOADS;
 const FLUSHES = ['always', 'os'] as const;
@@ -89,7 +91,7 @@ function readArguments(args: readonly string[]): Arguments | string {
   if (unknown !== undefined)
     return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(14)}${about}`).join('\n')}`;
   const workloads = offered.filter((workload) =>
-    names.length === 0 ? !ENDURANCE.includes(workload) : names.includes(workload.name),
+    names.length === 0 ? !ON_REQUEST.includes(workload) : names.includes(workload.name),
   );
   const flushes = running === null ? FLUSHES : ['unknown'];
   return { workloads, flushes: flush === undefined ? flushes : [flush], running, quick, json };

@@ -1,5 +1,5 @@
 /** What processes have used, as /proc says: CPU seconds (10 ms steps) and resident memory. Linux only. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 const TICKS_PER_SECOND = 100;
 const PAGE_BYTES = 4096;
@@ -27,6 +27,14 @@ function cpuOf(pid: number): number {
 export function writtenBytes(pids: readonly number[]): number {
   const of = (pid: number): number => Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
   return pids.reduce((sum, pid) => sum + of(pid), 0);
+}
+
+/** CPU seconds to the nanosecond and voluntary context switches of the live threads of `pids`, V8's helper threads included. */
+export function threadTotals(pids: readonly number[]): { readonly cpu: number; readonly wakeUps: number } {
+  const tasks = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((task) => `/proc/${pid}/task/${task}`));
+  const total = (file: string, pattern: RegExp): number =>
+    tasks.reduce((sum, task) => sum + Number(pattern.exec(readFileSync(`${task}/${file}`, 'utf8'))?.[1]), 0);
+  return { cpu: total('schedstat', /^(\d+)/) / 1e9, wakeUps: total('status', /^voluntary_ctxt_switches:\s*(\d+)/m) };
 }
 
 /** Resident bytes. */

@@ -1,9 +1,21 @@
 /** Three nodes that nobody talks to: memory and CPU of each, and the time of a cold CLI command. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { runCommand } from '../../test/e2e/command.ts';
 import { startBenchCluster } from '../bench-cluster.ts';
 import { percentile } from '../figure.ts';
-import { residentBytes, Stretch } from '../node-processes.ts';
+import type { Figures } from '../figure.ts';
+import { residentBytes, threadTotals } from '../node-processes.ts';
 import type { Workload } from './workload.ts';
+
+const IDLE_SECONDS = 10;
+
+export async function measureIdle(pids: readonly number[], figures: Figures, prefix: string): Promise<void> {
+  const before = threadTotals(pids);
+  await sleep(IDLE_SECONDS * 1000);
+  const after = threadTotals(pids);
+  figures.add(`${prefix}CPU, all nodes`, ((after.cpu - before.cpu) / IDLE_SECONDS) * 100, '% of a core');
+  figures.add(`${prefix}wake-ups, all nodes`, (after.wakeUps - before.wakeUps) / IDLE_SECONDS, '/s');
+}
 
 export const idle: Workload = {
   name: 'idle',
@@ -11,13 +23,8 @@ export const idle: Workload = {
   run: async (flush, figures, { quick }) => {
     const bench = await startBenchCluster(flush);
     try {
-      const wait = (milliseconds: number): Promise<unknown> =>
-        new Promise((resolve) => setTimeout(resolve, milliseconds));
-      await wait(quick ? 5000 : 50_000);
-      const stretch = new Stretch(bench.pids());
-      await wait(10_000);
-      const { seconds, nodesCpu } = stretch.end();
-      figures.add('CPU, all nodes', (nodesCpu / seconds) * 100, '% of a core');
+      await sleep(quick ? 5000 : 50_000);
+      await measureIdle(bench.pids(), figures, '');
       for (const { id, pid } of bench.cluster.line.nodes)
         figures.add(`RSS of node ${id}`, residentBytes(pid) / 2 ** 20, 'MiB');
       const times: number[] = [];
