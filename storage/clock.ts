@@ -16,8 +16,11 @@ export interface Clock {
   now(): Millis;
   /** Wall clock in milliseconds since 1970, for record timestamps and for people; may jump either way. */
   wallNow(): number;
-  /** Calls `callback` once, at least `delay` from now, in a fresh turn. A timer alone keeps no process alive. */
-  setTimer(delay: Millis, callback: () => void): Timer;
+  /**
+   * Calls `callback` once, at least `delay` from now, in a fresh turn. A timer alone keeps no process alive.
+   * An `aligned` timer may fire sooner, at the next multiple of `delay`, so that periodic work shares one wake-up.
+   */
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned'): Timer;
   /** Calls `callback` once at the end of this turn of the event loop (after I/O callbacks): the place to coalesce work. */
   defer(callback: () => void): void;
 }

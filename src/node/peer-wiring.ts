@@ -35,7 +35,8 @@ export function transportOptions(
       dataQueueBytesMax: byteCount(config.thresholds?.peerQueue ?? DEFAULT_PEER_LIMITS.dataQueueBytesMax),
     },
     timings: {
-      keepAlive: timing.heartbeat,
+      // An idle lane can be silent for two keep-alive intervals.
+      keepAlive: millis(Math.min(timing.heartbeat, timing.brokerSession / 4)),
       silence: timing.brokerSession,
       dataKeepAlive: timing.brokerSession,
       dataSilence: millis(4 * timing.brokerSession),

@@ -212,7 +212,7 @@ export class BrokerLifecycle {
     this.#idleRounds = Math.min(this.#idleRounds + 1, IDLE_ROUNDS_MAX);
     this.#nextAt = clock.now() + delay;
     await new Promise<void>((resolve) => {
-      this.#wake = { timer: clock.setTimer(millis(delay), resolve), resolve };
+      this.#wake = { timer: clock.setTimer(millis(delay), resolve, eager ? undefined : 'aligned'), resolve };
     });
     this.#wake = null;
   }

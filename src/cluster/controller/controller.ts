@@ -289,7 +289,8 @@ export class Controller {
     if (partitions.length > 0) void this.submit({ kind: 'elect-lossy', partitions });
     if (countReassignments(active.image) > 0) void this.submit({ kind: 'advance-reassignments' });
     if (now >= active.nextBalanceAt) this.#balance(active, now);
-    if (active === this.#active) active.timer = this.#ports.clock.setTimer(interval, () => this.#tick(active));
+    if (active === this.#active)
+      active.timer = this.#ports.clock.setTimer(interval, () => this.#tick(active), 'aligned');
   }
 
   #fenceSilent(active: Active, now: Millis): void {

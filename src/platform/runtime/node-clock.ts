@@ -9,6 +9,8 @@ import type { Millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../ports/index.ts';
 
 const TIMEOUT_MAX = 0x7fff_ffff;
+/** From this delay on, one more millisecond is cheaper than waking up early and sleeping again. */
+const PADDED_FROM_MS = 50;
 
 class NodeTimer implements Timer {
   readonly #deadline: number;
@@ -27,7 +29,8 @@ class NodeTimer implements Timer {
   }
 
   #set(delay: number): void {
-    this.#timeout = setTimeout(() => this.#fire(), Math.min(Math.ceil(delay), TIMEOUT_MAX));
+    const padding = delay >= PADDED_FROM_MS ? 1 : 0;
+    this.#timeout = setTimeout(() => this.#fire(), Math.min(Math.ceil(delay) + padding, TIMEOUT_MAX));
     this.#timeout.unref();
   }
 
@@ -45,6 +48,10 @@ const GENERATIONS = 2;
 export class NodeClock implements Clock {
   #deferred: (() => void)[] = [];
   #isScheduled = false;
+  /** The aligned timers that are due at each instant. */
+  readonly #aligned = new Map<number, Set<() => void>>();
+  /** The machine's monotonic time when `now` was 0. Processes on one machine align to the same instants. */
+  readonly #origin = Number(process.hrtime.bigint()) / 1e6 - performance.now();
 
   now(): Millis {
     return millis(performance.now());
@@ -54,13 +61,32 @@ export class NodeClock implements Clock {
     return Date.now();
   }
 
-  setTimer(delay: Millis, callback: () => void): Timer {
-    return new NodeTimer(delay, callback);
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned'): Timer {
+    return timing === 'aligned' && delay >= 1 ? this.#setAligned(delay, callback) : new NodeTimer(delay, callback);
   }
 
   defer(callback: () => void): void {
     this.#deferred.push(callback);
     this.#schedule();
+  }
+
+  #setAligned(period: number, callback: () => void): Timer {
+    const now = this.#origin + performance.now();
+    const at = (Math.floor(now / period) + 1) * period;
+    const due = this.#aligned.get(at) ?? this.#wakeAt(at, at - now);
+    const call = (): void => callback();
+    due.add(call);
+    return { cancel: () => void due.delete(call) };
+  }
+
+  #wakeAt(at: number, delay: number): Set<() => void> {
+    const due = new Set<() => void>();
+    this.#aligned.set(at, due);
+    this.setTimer(millis(delay), () => {
+      this.#aligned.delete(at);
+      for (const call of due) call();
+    });
+    return due;
   }
 
   #schedule(): void {

@@ -53,13 +53,14 @@ export class Reclaimer {
     this.#timer?.cancel();
   }
 
-  #checkAfter(delayMs: number): void {
+  #checkAfter(delayMs: number, timing?: 'aligned'): void {
     this.#timer?.cancel();
-    this.#timer = this.#leader.clock.setTimer(millis(delayMs), () => {
+    const check = (): void => {
       this.#soon = false;
-      this.#checkAfter(this.#idleCheckMs);
+      this.#checkAfter(this.#idleCheckMs, 'aligned');
       if (!this.#running) void this.#run();
-    });
+    };
+    this.#timer = this.#leader.clock.setTimer(millis(delayMs), check, timing);
   }
 
   async #run(): Promise<void> {

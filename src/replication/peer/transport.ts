@@ -248,7 +248,7 @@ class Transport implements PeerTransport {
   };
 
   #tickLater(): void {
-    this.#context.clock.setTimer(this.#context.timings.keepAlive, () => this.#tick());
+    this.#context.clock.setTimer(this.#context.timings.keepAlive, () => this.#tick(), 'aligned');
   }
 
   #tick(): void {

@@ -1,6 +1,6 @@
 /** The real clock: never early, cancellable, and a timer keeps no process alive. */
 import { spawnSync } from 'node:child_process';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { millis } from '../../../raft/index.ts';
 import { NodeClock } from '../../../src/platform/runtime/node-clock.ts';
 
@@ -78,4 +78,28 @@ test('what deferred work defers is done in the same turn, but not without end', 
     });
   });
   expect(order).toEqual(['first', 'second', 'loop', 'third']);
+});
+
+test('aligned timers with one period fire in one turn, unless cancelled', async () => {
+  vi.useFakeTimers();
+  try {
+    const clock = new NodeClock();
+    const times: number[] = [];
+    const set = () => clock.setTimer(millis(200), () => times.push(clock.now()), 'aligned');
+    const start = clock.now();
+    set();
+    await vi.advanceTimersToNextTimerAsync();
+    set();
+    await vi.advanceTimersByTimeAsync(70);
+    set();
+    set().cancel();
+    expect(vi.getTimerCount()).toBe(1);
+    await vi.advanceTimersByTimeAsync(1000);
+    const [first, second] = times;
+    expect(times).toEqual([first, second, second]);
+    expect(first - start).toBeLessThanOrEqual(202);
+    expect(Math.abs(second - first - 200)).toBeLessThanOrEqual(2);
+  } finally {
+    vi.useRealTimers();
+  }
 });

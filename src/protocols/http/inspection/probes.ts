@@ -79,9 +79,10 @@ export class EventLoopProbe {
 
   #schedule(slot: number): void {
     const due = this.#clock.now() + SAMPLE_INTERVAL;
-    this.#clock.setTimer(SAMPLE_INTERVAL, () => {
-      this.#delays[slot] = this.#clock.now() - due;
+    const sample = (): void => {
+      this.#delays[slot] = Math.max(0, this.#clock.now() - due);
       this.#schedule((slot + 1) % SAMPLES);
-    });
+    };
+    this.#clock.setTimer(SAMPLE_INTERVAL, sample, 'aligned');
   }
 }
