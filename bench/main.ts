@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- NAMES… --flush always|os|interval --secure --quick --json]`: the built product under load, as it ships.
  *
- * The endurance and scale workloads run only when they are named. `--bootstrap HOST:PORT [--pids 1,2,3]` measures a running Kafka-compatible
+ * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3]` measures a running Kafka-compatible
  * cluster of at least three brokers instead.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
