@@ -18,6 +18,7 @@ export interface Change<V> {
 }
 
 const BUCKETS = 2 ** 15;
+const SPARE_RANKS = 1000;
 
 export class PersistentMap<V> implements ReadonlyMap<string, V> {
   readonly size: number;
@@ -76,6 +77,8 @@ export class PersistentMap<V> implements ReadonlyMap<string, V> {
   }
 
   with(key: string, value: V): PersistentMap<V> {
+    // Renumbering keeps the ranks small when keys come and go. Its cost is spread over the insertions since the last time.
+    if (this.#nextRank > 4 * this.size + SPARE_RANKS) return PersistentMap.from(this.entries()).with(key, value);
     const old = this.#find(key);
     const entry = { key, value, rank: old?.rank ?? this.#nextRank };
     const added = old === undefined ? 1 : 0;

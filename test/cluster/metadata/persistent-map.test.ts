@@ -51,6 +51,24 @@ it('keeps keys that share a bucket, and compares large versions without looking 
   expect(lookups).toBe(1);
 });
 
+it('keeps order and differences while keys come and go', () => {
+  let map = PersistentMap.from([['gone', -2]])
+    .with('kept', -1)
+    .without('gone')
+    .with('0', 0);
+  for (let key = 1; key < 2500; key += 1) {
+    const next = map.with(String(key), key).without(String(key - 1));
+    const seen = [[...next.values()], PersistentMap.changes(map, next)];
+    expect(JSON.stringify(seen)).toBe(
+      JSON.stringify([
+        [-1, key],
+        [{ before: key - 1 }, { after: key }],
+      ]),
+    );
+    map = next;
+  }
+});
+
 it('is deeply equal to another only if the contents are', () => {
   const map = PersistentMap.from([['a', 1]]);
   expect(isDeepStrictEqual(map, map.without('a').with('a', 1))).toBe(true);
