@@ -84,7 +84,8 @@ export class NodeConsumer implements Consumer {
     return OK;
   }
 
-  onImage(): void {
+  onImage(isAffected: (topic: string) => boolean): void {
+    if (!this.#sources.some(({ topic }) => isAffected(topic))) return;
     const result = this.setSources(this.#sources);
     if (result.kind === 'error') this.#context.turn.add(Phase.Consumers, () => this.#end(result));
   }

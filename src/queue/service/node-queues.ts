@@ -1,5 +1,6 @@
 /** Assembles the queue service of a node. It holds no timer and sends nothing until it is used. */
 import type { NodeId } from '../../../raft/index.ts';
+import { topicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Hosting } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
@@ -88,7 +89,9 @@ export class NodeQueues implements QueueService {
     this.#parts.publisher.onImage(image);
     if (seen?.topicsById === image.topicsById && seen.security === image.security) return;
     this.leaders.onImage();
-    for (const consumer of this.#parts.consumers) consumer.onImage();
+    const changed = new Set(topicChanges(seen, image).map(({ before, after }) => (after ?? before)?.name));
+    const isAffected = (topic: string): boolean => seen?.security !== image.security || changed.has(topic);
+    for (const consumer of this.#parts.consumers) consumer.onImage(isAffected);
   }
 
   /** Call after the listeners have stopped: what their connections released is still sent. */
