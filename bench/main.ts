@@ -14,6 +14,7 @@ import { VERSION } from '../src/version.ts';
 import type { RunningCluster } from './bench-target.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
+import { amqpScale } from './workloads/amqp-scale.ts';
 import { compaction, compactionOfAll } from './workloads/compaction.ts';
 import { endToEnd } from './workloads/end-to-end.ts';
 import { ENDURANCE } from './workloads/endurance.ts';
@@ -51,6 +52,7 @@ const ALL_WORKLOADS: readonly Workload[] = [
   transactions,
   timers,
   ...QUEUE_WORKLOADS,
+  amqpScale,
   ...ON_REQUEST,
 ];
 const WORKLOADS = IS_SECURE ? [idle, ...KAFKA_WORKLOADS] : ALL_WORKLOADS;

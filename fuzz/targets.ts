@@ -1,4 +1,5 @@
 /** All targets of the fuzzer, by name: a new one is a line here, and is then part of every run, the short one of `npm test` too. */
+import { amqp } from './amqp.ts';
 import { batches } from './batches.ts';
 import { beanstalk } from './beanstalk.ts';
 import { coordinatorLogs } from './coordinator-logs.ts';
@@ -18,6 +19,7 @@ export const TARGETS: readonly Target[] = [
   coordinatorLogs,
   logins,
   filters,
+  amqp,
   beanstalk,
   sessions,
 ];

@@ -16,6 +16,29 @@ interface ProtocolDefinition {
 }
 
 export const PROTOCOLS = {
+  amqp: {
+    title: 'AMQP 0-9-1',
+    defaultPort: 5672,
+    basePortDistance: 300,
+    hasLogin: true,
+    settings: {
+      'amqp.guest.loopback.only': {
+        kind: { kind: 'flag' },
+        default: 'true',
+        doc: 'Refuse the AMQP user guest unless it connects from a loopback address.',
+      },
+      'amqp.heartbeat.seconds': {
+        kind: { kind: 'whole', least: 0, most: 65_535, unit: 'count' },
+        default: '60',
+        doc: 'Heartbeat interval proposed to AMQP clients. 0 proposes none.',
+      },
+      'amqp.max.message.bytes': {
+        kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },
+        default: '16777216',
+        doc: 'Largest AMQP message body. `max.message.bytes` of the queue applies too.',
+      },
+    },
+  },
   beanstalk: {
     title: 'beanstalkd',
     defaultPort: 11_300,

@@ -8,6 +8,7 @@ interface ProtocolModule {
 
 // oxlint-disable flotilla/no-dynamic-import -- simulated nodes enable no protocol; their tests call createServer
 const MODULES: Readonly<Record<ProtocolName, () => Promise<ProtocolModule>>> = {
+  amqp: () => import('../protocols/amqp/index.ts'),
   beanstalk: () => import('../protocols/beanstalk/index.ts'),
   rocketmq: () => import('../protocols/rocketmq/index.ts'),
 };

@@ -1,0 +1,139 @@
+/**
+ * Many AMQP clients: 5,000 connections consume 1,000 queues while 200 temporary queues a second are declared, bound, used and dropped.
+ * Afterwards everything is closed and deleted, and what is left is counted.
+ */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from 'amqplib';
+import type { ChannelModel, ConfirmChannel } from 'amqplib';
+import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import type { Figures } from '../figure.ts';
+import { residentBytes, Stretch } from '../node-processes.ts';
+import type { Workload } from './workload.ts';
+
+const CONNECTIONS = 5000;
+const QUEUES = 1000;
+const TEMPORARY_PER_SECOND = 200;
+const AT_ONCE = 50;
+const BODY = Buffer.alloc(1024);
+const SETTLE_MS = 60_000;
+
+interface Client {
+  readonly connection: ChannelModel;
+  readonly channel: ConfirmChannel;
+}
+
+async function open(cluster: RealCluster, index: number): Promise<Client> {
+  const connection = await connect(`amqp://${cluster.node((index % 3) + 1).amqp}`);
+  return { connection, channel: await connection.createConfirmChannel() };
+}
+
+async function inBatches<Value>(count: number, work: (index: number) => Promise<Value>): Promise<Value[]> {
+  const results: Value[] = [];
+  for (let from = 0; from < count; from += AT_ONCE)
+    results.push(
+      ...(await Promise.all(Array.from({ length: Math.min(AT_ONCE, count - from) }, (_, at) => work(from + at)))),
+    );
+  return results;
+}
+
+/** As an RPC client without direct reply-to. Closing the connection deletes the queue and its binding. */
+async function useTemporaryQueue(cluster: RealCluster, index: number, publisher: ConfirmChannel): Promise<number> {
+  const started = performance.now();
+  const { connection, channel } = await open(cluster, index);
+  const { queue } = await channel.assertQueue('', { exclusive: true });
+  await channel.bindQueue(queue, 'replies', queue);
+  const received = new Promise(
+    (resolve, reject) => void channel.consume(queue, resolve, { noAck: true }).catch(reject),
+  );
+  publisher.publish('replies', queue, BODY);
+  await received;
+  await connection.close();
+  return performance.now() - started;
+}
+
+async function churn(cluster: RealCluster, seconds: number, figures: Figures): Promise<void> {
+  const { connection, channel } = await open(cluster, 0);
+  await channel.assertExchange('replies', 'direct');
+  const stretch = new Stretch(cluster.line.nodes.map(({ pid }) => pid));
+  const start = performance.now();
+  const uses: Promise<number>[] = [];
+  for (let index = 0; index < seconds * TEMPORARY_PER_SECOND; index += 1) {
+    const early = start + (index * 1000) / TEMPORARY_PER_SECOND - performance.now();
+    if (early > 0) await sleep(early);
+    await uses[index - TEMPORARY_PER_SECOND];
+    uses.push(useTemporaryQueue(cluster, index, channel));
+    channel.sendToQueue(`queue-${index % QUEUES}`, BODY, { persistent: true });
+  }
+  figures.latencies('life of a temporary queue', await Promise.all(uses));
+  const used = stretch.end();
+  figures.add('temporary queues', uses.length / used.seconds, '/s');
+  figures.add('server CPU', (used.nodesCpu / used.seconds) * 100, '% of a core');
+  figures.add('other work on the machine', used.otherCores * 100, '% of a core');
+  await channel.waitForConfirms();
+  await connection.close();
+}
+
+async function leftBehind(cluster: RealCluster): Promise<Record<string, number>> {
+  const { nodes } = cluster.line;
+  const get = async (url: string): Promise<string> => {
+    const response = await fetch(url);
+    if (!response.ok) throw new Error(`${url}: status ${response.status}`);
+    return response.text();
+  };
+  const pages = await Promise.all(nodes.map(({ admin }) => get(`${admin}/metrics`)));
+  const total = (name: string): number =>
+    pages.reduce((sum, page) => sum + Number(new RegExp(`^flotilla_${name}\\S* (\\d+)$`, 'm').exec(page)?.[1]), 0);
+  return {
+    connections: total('protocol_connections'),
+    replicas: total('replicas'),
+    files: nodes.reduce((sum, { dataDir }) => sum + readdirSync(join(dataDir), { recursive: true }).length, 0),
+  };
+}
+
+export const amqpScale: Workload = {
+  name: 'amqp-scale',
+  about: '5,000 AMQP connections, 1,000 queues and 200 temporary queues a second: memory, and what is left behind',
+  run: async (flush, figures, { quick }) => {
+    const cluster = await RealCluster.create({ config: [`flush=${flush}`], args: ['--protocols', 'amqp'] });
+    let peak = 0;
+    let sampler: NodeJS.Timeout | undefined;
+    try {
+      const { nodes } = await cluster.up();
+      const largest = (): number => Math.max(...nodes.map(({ pid }) => residentBytes(pid))) / 2 ** 20;
+      sampler = setInterval(() => (peak = Math.max(peak, largest())), 200);
+      const before = await leftBehind(cluster);
+      const started = performance.now();
+      let received = 0;
+      const clients = await inBatches(CONNECTIONS, async (index) => {
+        const client = await open(cluster, index);
+        const { queue } = await client.channel.assertQueue(`queue-${index % QUEUES}`);
+        await client.channel.prefetch(10);
+        await client.channel.consume(queue, (message) => {
+          if (message === null) return;
+          received += 1;
+          client.channel.ack(message);
+        });
+        return client;
+      });
+      figures.add('connecting and declaring', (performance.now() - started) / 1000, 's');
+      figures.add('memory of the largest node, connected', largest(), 'MiB');
+      const seconds = quick ? 10 : 60;
+      await churn(cluster, seconds, figures);
+      await sleep(1000);
+      figures.add('messages not received', seconds * TEMPORARY_PER_SECOND - received, 'messages');
+      await inBatches(QUEUES, async (index) => clients[index]?.channel.deleteQueue(`queue-${index}`));
+      await inBatches(CONNECTIONS, async (index) => clients[index]?.connection.close());
+      figures.add('memory of the largest node, peak', peak, 'MiB');
+      const deadline = performance.now() + SETTLE_MS;
+      const grown = async (): Promise<[string, number][]> =>
+        Object.entries(await leftBehind(cluster)).map(([what, count]) => [what, count - (before[what] ?? 0)]);
+      while ((await grown()).some(([, count]) => count > 0) && performance.now() < deadline) await sleep(2000);
+      for (const [what, count] of await grown()) figures.add(`left behind: ${what}`, count, what);
+    } finally {
+      clearInterval(sampler);
+      await cluster.close();
+    }
+  },
+};

@@ -1,0 +1,35 @@
+/** `npm run failover:amqp`: the crash test of `../failover.ts` with amqplib. */
+import { connect } from 'amqplib';
+import { runFailover } from '../failover.ts';
+
+await runFailover({
+  protocol: 'amqp',
+  connect: async (address, queue) => {
+    const connection = await connect(`amqp://${address}`);
+    const channel = await connection.createConfirmChannel();
+    let isOpen = true;
+    const onEnd = (): void => {
+      isOpen = false;
+    };
+    connection.on('error', onEnd).on('close', onEnd);
+    channel.on('error', onEnd).on('close', onEnd);
+    await channel.assertQueue(queue, { arguments: { 'x-queue-type': 'quorum' } });
+    await channel.prefetch(100);
+    return {
+      publish: (body) =>
+        new Promise<void>((resolve, reject) => {
+          channel.sendToQueue(queue, Buffer.from(body), { persistent: true }, (error: Error | null) =>
+            error ? reject(error) : resolve(),
+          );
+        }),
+      consume: (onBody) =>
+        channel.consume(queue, (message) => {
+          if (message === null) return onEnd();
+          onBody(message.content.toString());
+          if (isOpen) channel.ack(message);
+        }),
+      isOpen: () => isOpen,
+      close: () => (isOpen ? Promise.allSettled([connection.close()]) : undefined),
+    };
+  },
+});

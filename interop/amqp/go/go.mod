@@ -1,0 +1,5 @@
+module interop-amqp
+
+go 1.26.0
+
+require github.com/rabbitmq/amqp091-go v1.16.0

@@ -1,0 +1,64 @@
+/** `npm run interop:amqp`: stock AMQP clients against Flotilla, compared with their recorded outcomes on RabbitMQ. See `../suite.ts`. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { cache, once, pythonWith, succeed } from '../client.ts';
+import { runSuite } from '../suite.ts';
+
+const source = (name: string): string => join(process.cwd(), 'interop', 'amqp', name);
+
+/** Copies a driver's folder to where it is built. */
+function installed(folder: string): string {
+  const home = join(cache, `amqp-${folder}`);
+  cpSync(source(folder), home, { recursive: true });
+  return home;
+}
+
+function classPath(): string {
+  const home = installed('java');
+  const copy = ['org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies', '-DincludeScope=runtime'];
+  once('spring-rabbit-4.1.3-perf-test-2.22.1', () =>
+    succeed(
+      'the jars cannot be fetched (apt-get install openjdk-17-jdk-headless maven)',
+      'mvn',
+      '-B',
+      '-q',
+      '-f',
+      join(home, 'pom.xml'),
+      ...copy,
+    ),
+  );
+  return join(home, 'target', 'dependency', '*');
+}
+
+await runSuite({
+  server: 'RabbitMQ 4.3.6',
+  outcomesFile: source('rabbitmq-outcomes.json'),
+  drivers: {
+    raw: () => [process.execPath, source('raw.mjs')],
+    amqplib: () => [process.execPath, source('amqplib.mjs')],
+    pika: () => [pythonWith('pika==1.4.4'), source('pika_driver.py')],
+    'aio-pika': () => [pythonWith('aio-pika==10.2.1'), source('aio_pika_driver.py')],
+    celery: () => [pythonWith('celery==5.7.0'), source('celery_driver.py')],
+    'amqp091-go': () => {
+      const home = installed('go');
+      succeed('the Go driver cannot be built (Go ≥ 1.26 from go.dev)', 'go', '-C', home, 'build', '-o', 'driver');
+      return [join(home, 'driver')];
+    },
+    nestjs: () => {
+      const home = installed('nest');
+      once('nestjs-12.1.1', () =>
+        succeed('NestJS cannot be installed', 'npm', 'install', '--prefix', home, '--no-audit'),
+      );
+      return [process.execPath, join(home, 'driver.cjs')];
+    },
+    spring: () => ['java', '-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', classPath(), source('java/SpringDriver.java')],
+    'perf-test': () => [process.execPath, source('perf-test.mjs'), classPath()],
+  },
+  differences: {},
+  start: async (nodes) => {
+    const cluster = await RealCluster.create({ nodes, args: ['--protocols', 'amqp'] });
+    const line = await cluster.up();
+    return { addresses: line.nodes.map(({ amqp = '' }) => amqp), close: () => cluster.close() };
+  },
+});

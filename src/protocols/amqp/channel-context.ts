@@ -1,0 +1,61 @@
+/** What the parts of a channel share, and the AMQP error for each routing error. */
+import type { Clock, LogSink } from '../../platform/ports/index.ts';
+import type { RoutingError, RoutingErrorCode, Session } from '../../queue/routing/index.ts';
+import type { Admission, ProtocolStats } from '../index.ts';
+import { AmqpError } from './codec/amqp-error.ts';
+import type { ReplyName } from './codec/amqp-error.ts';
+import type { MethodName } from './codec/methods.ts';
+import type { Output } from './output.ts';
+
+/** The pseudo-queue of direct reply-to. */
+export const REPLY_QUEUE = 'amq.rabbitmq.reply-to';
+
+/** What a client said of itself in `connection.start-ok`. */
+export interface ClientTraits {
+  readonly acceptsCancel: boolean;
+  readonly acceptsLoginError: boolean;
+  /** Celery changes the prefetch while it consumes, and expects any server but RabbitMQ 3 to apply that at once. */
+  readonly changesRunningPrefetch: boolean;
+}
+
+export interface ConnectionContext {
+  readonly output: Output;
+  readonly clock: Clock;
+  readonly log: Pick<LogSink, 'log'>;
+  readonly stats: ProtocolStats;
+  readonly admission: Admission;
+  readonly user: string;
+  readonly traits: ClientTraits;
+  readonly bodyBytesMax: number;
+  readonly newConsumerTag: () => string;
+}
+
+export interface ChannelContext extends ConnectionContext {
+  readonly id: number;
+  readonly session: Session;
+  /** Closes the channel, or the connection if the error's code demands it. */
+  readonly fail: (error: AmqpError, cause: MethodName | null) => void;
+  /** False once nothing more may be sent on the channel. */
+  readonly isOpen: () => boolean;
+}
+
+/** How a method ends. An error closes the channel. */
+export type Outcome = AmqpError | undefined;
+
+const REPLY_OF: Readonly<Record<RoutingErrorCode, ReplyName>> = {
+  'not-found': 'NOT_FOUND',
+  denied: 'ACCESS_REFUSED',
+  exclusive: 'ACCESS_REFUSED',
+  locked: 'RESOURCE_LOCKED',
+  conflict: 'PRECONDITION_FAILED',
+  invalid: 'PRECONDITION_FAILED',
+  'too-large': 'PRECONDITION_FAILED',
+  stale: 'PRECONDITION_FAILED',
+  full: 'PRECONDITION_FAILED',
+  unsupported: 'NOT_IMPLEMENTED',
+  unavailable: 'INTERNAL_ERROR',
+};
+
+export function amqpErrorOf({ code, message }: RoutingError): AmqpError {
+  return new AmqpError(REPLY_OF[code], message);
+}

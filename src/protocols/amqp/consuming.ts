@@ -1,0 +1,225 @@
+/**
+ * The consuming side of a channel: consumers, `basic.get`, prefetch and acknowledgements.
+ * Routing enforces each consumer's prefetch. The channel's shared prefetch, congestion and quotas act through the consumers' credit.
+ */
+import { readEnvelope } from '../../queue/routing/index.ts';
+import type { QueueConsumer, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
+import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
+import { amqpErrorOf, REPLY_QUEUE } from './channel-context.ts';
+import type { ChannelContext, Outcome } from './channel-context.ts';
+import { AmqpError } from './codec/amqp-error.ts';
+import { COPY_BYTES_MAX } from './codec/frame-writer.ts';
+import type { Fields } from './codec/methods.ts';
+import { propertiesOf } from './record-mapping.ts';
+import { Unacked } from './unacked.ts';
+import type { Held } from './unacked.ts';
+
+/** No client waits for its result, so it may share a later commit. */
+export const ACK: Settlement = { kind: 'ack', mayLinger: true };
+export const COMMITTED_ACK: Settlement = { kind: 'ack' };
+export const REQUEUE: Settlement = { kind: 'release', delayMs: 0 };
+export const REJECT: Settlement = { kind: 'reject' };
+
+const CONSUMERS_MAX = 10_000;
+/** Estimate of the three frames around a body. */
+const DELIVERY_OVERHEAD = 160;
+const EMPTY = Buffer.alloc(0);
+
+interface ChannelConsumer {
+  readonly tag: string;
+  readonly queue: string;
+  readonly noAck: boolean;
+  readonly handle: QueueConsumer;
+}
+
+export class Consuming {
+  readonly #channel: ChannelContext;
+  readonly #consumers = new Map<string, ChannelConsumer>();
+  readonly #unacked = new Unacked();
+  #uncommitted: { readonly taken: readonly Held[]; readonly settlement: Settlement }[] = [];
+  #prefetch = Infinity;
+  #sharedPrefetch = Infinity;
+  /** Deliveries that count against `#sharedPrefetch`. */
+  #outstanding = 0;
+  #isLimited = false;
+
+  constructor(channel: ChannelContext) {
+    this.#channel = channel;
+  }
+
+  qos({ prefetchSize, prefetchCount, global }: Fields<'basic.qos'>): Outcome {
+    if (prefetchSize !== 0) return new AmqpError('NOT_IMPLEMENTED', `prefetch_size!=0 (${prefetchSize})`);
+    const prefetch = prefetchCount || Infinity;
+    if (global) this.#sharedPrefetch = prefetch;
+    else this.#prefetch = prefetch;
+    if (!global && this.#channel.traits.changesRunningPrefetch)
+      for (const { handle, noAck } of this.#consumers.values()) if (!noAck) handle.setPrefetch(prefetch);
+    this.updateCredit();
+    this.#channel.output.method(this.#channel.id, 'basic.qos-ok', {});
+    return undefined;
+  }
+
+  async consume(queue: string, method: Fields<'basic.consume'>): Promise<Outcome> {
+    const { session, output, id, isOpen, newConsumerTag } = this.#channel;
+    const { noAck, exclusive } = method;
+    const tag = method.consumerTag || newConsumerTag();
+    const refusal = this.#refuseConsumer(tag, queue, method);
+    if (refusal !== undefined) return refusal;
+    let consumer: ChannelConsumer | null = null;
+    const started = await session.consume(queue, {
+      prefetch: noAck ? Infinity : this.#prefetch,
+      credit: 0,
+      exclusive,
+      onDeliveries: (deliveries) => consumer && this.#deliver(consumer, deliveries),
+      onRevoked: (receipts) => this.#onRevoked(receipts),
+      onEnd: (error) => consumer && this.#onEnd(consumer, error),
+    });
+    if (started.kind === 'error') return amqpErrorOf(started);
+    if (!isOpen()) return undefined;
+    consumer = { tag, queue, noAck, handle: started.value };
+    this.#consumers.set(tag, consumer);
+    if (!method.noWait) output.method(id, 'basic.consume-ok', { consumerTag: tag });
+    this.#isLimited = true;
+    this.updateCredit();
+    return undefined;
+  }
+
+  async cancel({ consumerTag, noWait }: Fields<'basic.cancel'>): Promise<Outcome> {
+    const { output, id, isOpen } = this.#channel;
+    const consumer = this.#consumers.get(consumerTag);
+    this.#consumers.delete(consumerTag);
+    await consumer?.handle.cancel();
+    if (!noWait && isOpen()) output.method(id, 'basic.cancel-ok', { consumerTag });
+    return undefined;
+  }
+
+  async get(queue: string, noAck: boolean): Promise<Outcome> {
+    const { session, output, id, clock, isOpen } = this.#channel;
+    const result = await session.get(queue);
+    if (result.kind === 'error') return amqpErrorOf(result);
+    if (!isOpen()) return undefined;
+    const fetched = result.value;
+    if (fetched === null) {
+      output.method(id, 'basic.get-empty', {});
+      return undefined;
+    }
+    const { delivery, remaining: messageCount } = fetched;
+    const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
+    const deliveryTag = noAck ? this.#unacked.nextTag() : this.#unacked.add(delivery, fetched, true, clock.now());
+    const redelivered = delivery.attempts > 1;
+    output.method(id, 'basic.get-ok', { deliveryTag, redelivered, exchange, routingKey, messageCount });
+    output.content(id, propertiesOf(delivery, deaths), delivery.value ?? EMPTY);
+    if (noAck) void fetched.settle(delivery, ACK);
+    this.#count(1, delivery.value?.length ?? 0);
+    return undefined;
+  }
+
+  /** AMQP has no response to an acknowledgement. If one fails, the message is delivered again. */
+  settle(tag: number, multiple: boolean, settlement: Settlement, isTransactional: boolean): Outcome {
+    const taken = this.#unacked.take(tag, multiple);
+    if (taken === null) return new AmqpError('PRECONDITION_FAILED', `unknown delivery tag ${tag}`);
+    if (!isTransactional) this.#settleAll(taken, settlement, null);
+    else if (taken.length > 0) this.#uncommitted.push({ taken, settlement });
+    return undefined;
+  }
+
+  /** Starts the settlements at once. */
+  commit(): Promise<RoutingResult>[] {
+    const results: Promise<RoutingResult>[] = [];
+    for (const { taken, settlement } of this.#uncommitted.splice(0)) this.#settleAll(taken, settlement, results);
+    return results;
+  }
+
+  rollback(): void {
+    this.#unacked.restore(this.#uncommitted.flatMap(({ taken }) => taken));
+    this.#uncommitted = [];
+  }
+
+  /** Stops deliveries for good, ahead of closing the session. */
+  stop(): void {
+    for (const { handle } of this.#consumers.values()) handle.setCredit(0);
+    this.#consumers.clear();
+  }
+
+  updateCredit(): void {
+    if (this.#consumers.size === 0) return;
+    const { output, admission } = this.#channel;
+    const unshared = output.congestion === 'none' && admission.mayDeliver() ? Infinity : 0;
+    const shared = Math.min(unshared, Math.max(0, this.#sharedPrefetch - this.#outstanding));
+    if (shared === Infinity && !this.#isLimited) return;
+    this.#isLimited = shared !== Infinity;
+    for (const { handle, noAck } of this.#consumers.values()) handle.setCredit(noAck ? unshared : shared);
+  }
+
+  #refuseConsumer(tag: string, queue: string, method: Fields<'basic.consume'>): Outcome {
+    if (this.#consumers.has(tag)) return new AmqpError('NOT_ALLOWED', `attempt to reuse consumer tag '${tag}'`);
+    if (this.#consumers.size >= CONSUMERS_MAX)
+      return new AmqpError('NOT_ALLOWED', `reached maximum (${CONSUMERS_MAX}) of consumers per channel`);
+    if (queue === REPLY_QUEUE && !method.noAck)
+      return new AmqpError('PRECONDITION_FAILED', 'reply consumer cannot acknowledge');
+    if (method.arguments.has('x-stream-offset'))
+      return new AmqpError('PRECONDITION_FAILED', "invalid arg 'x-stream-offset': stream queues are not supported");
+    return undefined;
+  }
+
+  #deliver({ tag: consumerTag, queue, noAck, handle }: ChannelConsumer, deliveries: readonly Delivery[]): void {
+    const { output, id, clock, isOpen } = this.#channel;
+    if (!isOpen()) return;
+    const now = clock.now();
+    let bytes = 0;
+    let copied = 0;
+    for (const { value } of deliveries) {
+      const length = value?.length ?? 0;
+      bytes += length;
+      copied += DELIVERY_OVERHEAD + (length > COPY_BYTES_MAX ? 0 : length);
+    }
+    output.reserve(copied);
+    for (const delivery of deliveries) {
+      const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
+      const deliveryTag = noAck ? this.#unacked.nextTag() : this.#unacked.add(delivery, handle, false, now);
+      const redelivered = delivery.attempts > 1;
+      output.method(id, 'basic.deliver', { consumerTag, deliveryTag, redelivered, exchange, routingKey });
+      output.content(id, propertiesOf(delivery, deaths), delivery.value ?? EMPTY);
+      if (noAck) void handle.settle(delivery, ACK);
+    }
+    if (!noAck) this.#outstanding += deliveries.length;
+    this.#count(deliveries.length, bytes);
+  }
+
+  #count(messages: number, bytes: number): void {
+    this.#channel.stats.delivered += messages;
+    this.#channel.admission.chargeDelivery(bytes);
+    this.updateCredit();
+  }
+
+  #settleAll(taken: readonly Held[], settlement: Settlement, results: Promise<RoutingResult>[] | null): void {
+    for (const held of taken) {
+      const result = held.holder.settle(held, settlement);
+      results?.push(result);
+      if (!held.isFetched) this.#outstanding -= 1;
+    }
+    if (this.#isLimited) this.updateCredit();
+  }
+
+  /** An expired lock is RabbitMQ's consumer timeout. A lock that was lost in a failover ends early, and only causes a redelivery. */
+  #onRevoked(receipts: readonly SourcedReceipt[]): void {
+    const { clock, id, fail } = this.#channel;
+    const now = clock.now();
+    const revoked = new Set(receipts.map(({ source, offset }) => `${source.topic} ${offset}`));
+    const expired = this.#unacked.find(
+      ({ source, offset, deliveredAt, lockMs }) =>
+        now - deliveredAt >= lockMs * 0.9 && revoked.has(`${source.topic} ${offset}`),
+    );
+    if (expired === undefined) return;
+    const text = `delivery acknowledgement on channel ${id} timed out. Timeout value used: ${expired.lockMs} ms`;
+    fail(new AmqpError('PRECONDITION_FAILED', text), null);
+  }
+
+  #onEnd(consumer: ChannelConsumer, error: RoutingError): void {
+    const { output, id, traits, isOpen, fail } = this.#channel;
+    if (this.#consumers.get(consumer.tag) !== consumer || !isOpen()) return;
+    this.#consumers.delete(consumer.tag);
+    if (error.code === 'denied') fail(amqpErrorOf(error), null);
+    else if (traits.acceptsCancel) output.method(id, 'basic.cancel', { consumerTag: consumer.tag, noWait: true });
+  }
+}

@@ -1,0 +1,102 @@
+/** What the server announces in `connection.start`, and the login that the client's `start-ok` asks for. */
+import type { Connection } from '../../platform/ports/index.ts';
+import { ANONYMOUS, callerOf } from '../../security/index.ts';
+import { VERSION } from '../../version.ts';
+import { requiresLogin } from '../index.ts';
+import type { ClientLogin, Credentials, LoginOutcome, NodeServices } from '../index.ts';
+import type { ClientTraits } from './channel-context.ts';
+import { AmqpError } from './codec/amqp-error.ts';
+import { readFields, tableOf, textField, textOf } from './codec/field-table.ts';
+import type { Field, Table } from './codec/field-table.ts';
+import type { Fields } from './codec/methods.ts';
+import { WireReader } from './codec/wire-reader.ts';
+
+const CAPABILITIES = [
+  'publisher_confirms',
+  'exchange_exchange_bindings',
+  'basic.nack',
+  'consumer_cancel_notify',
+  'authentication_failure_close',
+  'per_consumer_qos',
+  'direct_reply_to',
+];
+const TRUE: Field = { type: 't', value: true };
+
+const SERVER_PROPERTIES = tableOf({
+  capabilities: { type: 'F', value: new Map(CAPABILITIES.map((name) => [name, TRUE])) },
+  product: textField('Flotilla'),
+  // Clients choose features by comparing this with RabbitMQ's versions.
+  version: textField('4.3.0'),
+  flotilla_version: textField(VERSION),
+  platform: textField('Node.js'),
+});
+
+/** Some clients take the first that they know. */
+function mechanismsOf(socket: Connection): readonly string[] {
+  return ['PLAIN', 'AMQPLAIN', ...(socket.certificateSubject == null ? [] : ['EXTERNAL'])];
+}
+
+export function startFields(socket: Connection): Fields<'connection.start'> {
+  return {
+    versionMajor: 0,
+    versionMinor: 9,
+    serverProperties: SERVER_PROPERTIES,
+    mechanisms: Buffer.from(mechanismsOf(socket).join(' ')),
+    locales: Buffer.from('en_US'),
+  };
+}
+
+export function traitsOf(properties: Table): ClientTraits {
+  const capabilities = properties.get('capabilities');
+  const has = (name: string): boolean => capabilities?.type === 'F' && capabilities.value.get(name)?.value === true;
+  return {
+    acceptsCancel: has('consumer_cancel_notify'),
+    acceptsLoginError: has('authentication_failure_close'),
+    changesRunningPrefetch: textOf(properties.get('product')) === 'py-amqp',
+  };
+}
+
+/** Null: the client certificate. Throws `AmqpError`. */
+export function credentialsOf(
+  socket: Connection,
+  { mechanism, response }: Fields<'connection.start-ok'>,
+): Credentials | null {
+  const offered = mechanismsOf(socket);
+  if (!offered.includes(mechanism))
+    throw new AmqpError(
+      'COMMAND_INVALID',
+      `unknown authentication mechanism '${mechanism}'; use ${offered.join(' or ')}`,
+    );
+  if (mechanism === 'EXTERNAL') return null;
+  const table = mechanism === 'AMQPLAIN' ? readFields(new WireReader(response)) : null;
+  const [, user, password] =
+    table === null ? response.toString().split('\0') : ['', textOf(table.get('LOGIN')), textOf(table.get('PASSWORD'))];
+  if (user == null || password == null) throw new AmqpError('SYNTAX_ERROR', `malformed ${mechanism} response`);
+  return { user, password };
+}
+
+export interface LoginRequest {
+  readonly node: NodeServices;
+  readonly remote: string;
+  readonly mechanism: string;
+  readonly credentials: Credentials | null;
+  readonly isGuestLocal: boolean;
+}
+
+/** Where no login is required, guest/guest is the anonymous principal. Elsewhere `guest` must be a user like any other. */
+export function logIn(login: ClientLogin, request: LoginRequest): Promise<LoginOutcome> {
+  const { node, credentials, mechanism } = request;
+  if (credentials?.user !== 'guest') return login.authenticate(credentials);
+  const refuse = (reason: string, message: string): Promise<LoginOutcome> => {
+    node.security.audit.authenticationFailed(host, mechanism, { kind: 'failed', reason, user: 'guest' });
+    return Promise.resolve({ kind: 'failed', message });
+  };
+  const { host } = callerOf(ANONYMOUS, request.remote);
+  if (request.isGuestLocal && host !== '::1' && !host.startsWith('127.'))
+    return refuse('amqp.guest.loopback.only is set', "user 'guest' can only connect via localhost");
+  if (requiresLogin(node)) return login.authenticate(credentials);
+  if (credentials.password === 'guest') return login.authenticate(null);
+  return node.security.authorizer.enabled
+    ? login.authenticate(credentials)
+    : refuse('wrong password', 'invalid password');
+}

@@ -1,0 +1,144 @@
+/** The publishing side of a channel: checks messages, hands them to routing, and sends returns and confirms. */
+import type { RoutedMessage, RoutingResult } from '../../queue/routing/index.ts';
+import { amqpErrorOf, REPLY_QUEUE } from './channel-context.ts';
+import type { ChannelContext, Outcome } from './channel-context.ts';
+import { AmqpError } from './codec/amqp-error.ts';
+import type { Publish } from './codec/command-reader.ts';
+import type { Properties } from './codec/properties.ts';
+import { REPLIES } from './codec/spec.ts';
+import { Confirms } from './confirms.ts';
+import type { SendConfirm } from './confirms.ts';
+import { mapProperties } from './record-mapping.ts';
+import type { MappedProperties } from './record-mapping.ts';
+
+/** Of the uncommitted messages of one channel, each counted with its overhead. */
+const TRANSACTION_BYTES_MAX = 64 << 20;
+const MESSAGE_OVERHEAD = 256;
+const REPLY_QUEUE_BYTES = Buffer.from(REPLY_QUEUE);
+
+type PublishResult = RoutingResult<'routed' | 'unroutable'>;
+
+export class Publishing {
+  readonly #channel: ChannelContext;
+  #confirms: Confirms | null = null;
+  #uncommitted: { readonly publish: Publish; readonly message: RoutedMessage }[] = [];
+  #uncommittedBytes = 0;
+  #last: { readonly properties: Properties; readonly mapped: MappedProperties } | null = null;
+
+  constructor(channel: ChannelContext) {
+    this.#channel = channel;
+  }
+
+  get isConfirming(): boolean {
+    return this.#confirms !== null;
+  }
+
+  selectConfirms(): void {
+    this.#confirms ??= new Confirms();
+  }
+
+  publish(publish: Publish): Outcome {
+    const message = this.#prepare(publish);
+    if (message instanceof AmqpError) return message;
+    const tag = this.#confirms?.nextTag() ?? 0;
+    const returnable = publish.method.mandatory ? publish : null;
+    void this.#channel.session.publish(message).then((result) => this.#onResult(result, tag, returnable));
+    return undefined;
+  }
+
+  addToTransaction(publish: Publish): Outcome {
+    const message = this.#prepare(publish);
+    if (message instanceof AmqpError) return message;
+    this.#uncommittedBytes += publish.bytes + MESSAGE_OVERHEAD;
+    if (this.#uncommittedBytes > TRANSACTION_BYTES_MAX)
+      return new AmqpError(
+        'PRECONDITION_FAILED',
+        `the transaction exceeds ${TRANSACTION_BYTES_MAX} bytes; commit more often`,
+      );
+    // A view would keep its whole network chunk, which the limit does not count.
+    const body = Buffer.from(publish.body);
+    this.#uncommitted.push({ publish: { ...publish, body }, message: { ...message, value: body } });
+    return undefined;
+  }
+
+  /** Starts the publishes at once. */
+  commit(): Promise<PublishResult>[] {
+    const uncommitted = this.#uncommitted;
+    this.rollback();
+    return uncommitted.map(async ({ publish, message }) => {
+      const result = await this.#channel.session.publish(message);
+      if (result.kind === 'ok' && result.value === 'unroutable' && publish.method.mandatory) this.#return(publish);
+      return result;
+    });
+  }
+
+  rollback(): void {
+    this.#uncommitted = [];
+    this.#uncommittedBytes = 0;
+  }
+
+  readonly flushConfirms = (): void => {
+    if (this.#channel.isOpen()) this.#confirms?.flush(this.#sendConfirm);
+  };
+
+  readonly #sendConfirm: SendConfirm = (isAck, deliveryTag, multiple) => {
+    const { output, id } = this.#channel;
+    if (isAck) output.method(id, 'basic.ack', { deliveryTag, multiple });
+    else output.method(id, 'basic.nack', { deliveryTag, multiple, requeue: false });
+  };
+
+  #prepare({ method: { exchange, routingKey, immediate }, properties, body }: Publish): RoutedMessage | AmqpError {
+    if (immediate) return new AmqpError('NOT_IMPLEMENTED', 'immediate=true');
+    const refusal = this.#channel.session.checkPublish(exchange, routingKey);
+    if (refusal !== null) return amqpErrorOf(refusal);
+    const mapped = this.#last?.properties === properties ? this.#last.mapped : this.#map(properties);
+    if (mapped instanceof AmqpError) return mapped;
+    this.#channel.stats.published += 1;
+    const { key, headers, cc, bcc, priority, ttlMs, delayMs } = mapped;
+    return { exchange, routingKey, value: body, key, headers, cc, bcc, priority, ttlMs, delayMs };
+  }
+
+  #map(properties: Properties): MappedProperties | AmqpError {
+    const { user, session } = this.#channel;
+    const claimed = properties.userId?.toString() ?? user;
+    if (claimed !== user)
+      return new AmqpError(
+        'PRECONDITION_FAILED',
+        `user_id property set to '${claimed}' but authenticated user was '${user}'`,
+      );
+    if (properties.replyTo?.equals(REPLY_QUEUE_BYTES) === true)
+      return session.replyAddress === null
+        ? new AmqpError('PRECONDITION_FAILED', 'fast reply consumer does not exist')
+        : mapProperties({ ...properties, replyTo: Buffer.from(session.replyAddress) });
+    const mapped = mapProperties(properties);
+    if (!(mapped instanceof AmqpError)) this.#last = { properties, mapped };
+    return mapped;
+  }
+
+  /** A queue that is full, unreachable or was just deleted gives a nack. The sender's own mistakes close the channel. */
+  #onResult(result: PublishResult, tag: number, returnable: Publish | null): void {
+    if (result.kind === 'ok') {
+      if (returnable !== null && result.value === 'unroutable') this.#return(returnable);
+    } else if (result.code !== 'full' && result.code !== 'unavailable' && result.code !== 'not-found')
+      return this.#channel.fail(amqpErrorOf(result), 'basic.publish');
+    else if (tag === 0)
+      this.#channel.log.log('warn', 'AMQP message dropped: the publisher does not use confirms', {
+        reason: result.message,
+      });
+    if (tag === 0 || this.#confirms === null) return;
+    if (!this.#confirms.hasUnsent) this.#channel.output.beforeFlush(this.flushConfirms);
+    this.#confirms.resolve(tag, result.kind === 'ok');
+  }
+
+  #return({ method: { exchange, routingKey }, properties, body }: Publish): void {
+    const { output, id, isOpen } = this.#channel;
+    if (!isOpen()) return;
+    output.method(id, 'basic.return', {
+      replyCode: REPLIES.NO_ROUTE.code,
+      replyText: 'NO_ROUTE',
+      exchange,
+      routingKey,
+    });
+    output.content(id, properties, body);
+  }
+}

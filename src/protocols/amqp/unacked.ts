@@ -1,0 +1,54 @@
+/** The deliveries of a channel that wait for an acknowledgement, by delivery tag. Their bodies are not kept. */
+import type { Settling } from '../../queue/routing/index.ts';
+import type { Delivery, SourcedReceipt } from '../../queue/service/index.ts';
+
+export interface Held extends SourcedReceipt {
+  readonly tag: number;
+  readonly holder: Settling;
+  /** It came by `basic.get`, so no prefetch counts it. */
+  readonly isFetched: boolean;
+  readonly lockMs: number;
+  readonly deliveredAt: number;
+}
+
+export class Unacked {
+  #lastTag = 0;
+  /** In tag order. */
+  #held = new Map<number, Held>();
+
+  nextTag(): number {
+    return ++this.#lastTag;
+  }
+
+  add(delivery: Delivery, holder: Settling, isFetched: boolean, deliveredAt: number): number {
+    const { source, partition, offset, token, lockMs } = delivery;
+    const tag = this.nextTag();
+    this.#held.set(tag, { source, partition, offset, token, tag, holder, isFetched, lockMs, deliveredAt });
+    return tag;
+  }
+
+  /** Null: the tag is unknown. Tag 0 with `multiple` takes all. */
+  take(tag: number, multiple: boolean): Held[] | null {
+    const last = this.#held.get(tag);
+    if (!multiple) return last !== undefined && this.#held.delete(tag) ? [last] : null;
+    if (last === undefined && tag !== 0) return null;
+    const taken: Held[] = [];
+    for (const held of this.#held.values()) {
+      taken.push(held);
+      this.#held.delete(held.tag);
+      if (held === last) break;
+    }
+    return taken;
+  }
+
+  restore(taken: readonly Held[]): void {
+    if (taken.length === 0) return;
+    const all = [...this.#held.values(), ...taken].sort((left, right) => left.tag - right.tag);
+    this.#held = new Map(all.map((held) => [held.tag, held]));
+  }
+
+  find(matches: (held: Held) => boolean): Held | undefined {
+    for (const held of this.#held.values()) if (matches(held)) return held;
+    return undefined;
+  }
+}
