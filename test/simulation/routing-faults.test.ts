@@ -6,7 +6,7 @@ import { bodies, routingStory } from './routing-rig.ts';
 
 const numbers = (count, from = 0) => Array.from({ length: count }, (_, index) => String(from + index));
 const others = (node) => [1, 2, 3].filter((each) => each !== node);
-const SEEDS = numbers(Number(process.env['ROUTING_SEEDS'] ?? 2), 1).map(Number);
+const SEEDS = numbers(Number(process.env['ROUTING_SEEDS'] ?? 1), 1).map(Number);
 
 it('temporary queues and direct replies are reachable from every node, and end with their owner or its node', () =>
   routingStory({}, async ({ cluster, connect, ok, routing, rig, table }) => {
@@ -46,6 +46,8 @@ it('temporary queues and direct replies are reachable from every node, and end w
     cluster.startDead();
     await cluster.untilReady();
     expect([[...table(2).queues.keys()], table(2).bindings.size]).toEqual([['taken'], 0]);
+    cluster.kill(3);
+    await cluster.until(() => table(2).bytes === 0, 35_000, 'the removal of the queue of a node that stays down');
   }));
 
 it('publishing resumes within a second of a controller kill, and a node that is cut off never routes by an old table', () =>

@@ -10,6 +10,6 @@ export type {
 export type * from './api.ts';
 export { readEnvelope, ROUTING_HEADER_PREFIX } from './envelope.ts';
 export type { Death, Envelope } from './envelope.ts';
-export { DIRECT_REPLY } from './names.ts';
+export { DIRECT_REPLY, exchangeResource, topicOfQueue } from './names.ts';
 export { NodeRouting } from './node-routing.ts';
 export type { RoutingError, RoutingErrorCode, RoutingResult } from './result.ts';

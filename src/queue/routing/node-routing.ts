@@ -6,6 +6,7 @@ import { RequestAccess } from '../../security/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type { ExchangeRouter } from '../forwarding/index.ts';
 import { ok } from '../service/index.ts';
+import { AbandonedQueues } from './abandoned-queues.ts';
 import type { Owner, Routing, RoutingService } from './api.ts';
 import { CallerRouting } from './caller-routing.ts';
 import { ConnectionOwner } from './connection-owner.ts';
@@ -27,6 +28,7 @@ export class NodeRouting implements RoutingService {
   readonly router: ExchangeRouter;
   readonly #parts: NodeParts;
   readonly #owners = new Set<ConnectionOwner>();
+  readonly #abandoned: AbandonedQueues;
   #table: RoutingTable;
 
   constructor(context: RoutingContext) {
@@ -48,6 +50,7 @@ export class NodeRouting implements RoutingService {
       publisher,
       keepers: new QueueKeepers(context, writer),
     };
+    this.#abandoned = new AbandonedQueues(context, writer);
     this.#table = context.image().routing;
     this.router = exchangeRouter(this.#parts);
   }
@@ -69,8 +72,9 @@ export class NodeRouting implements RoutingService {
     return new CallerRouting(parts, (vhost, onEnd) => this.#connect(parts, vhost, onEnd));
   }
 
-  onImage({ routing: table }: MetadataImage): void {
-    const before = this.#table;
+  onImage(image: MetadataImage): void {
+    const [before, table] = [this.#table, image.routing];
+    this.#abandoned.onImage(image);
     this.#parts.lease.onImage();
     if (table === before) return;
     this.#table = table;
@@ -82,6 +86,7 @@ export class NodeRouting implements RoutingService {
   }
 
   close(): void {
+    this.#abandoned.close();
     this.#parts.lease.keepAlive(false);
   }
 

@@ -54,7 +54,8 @@ export class ReplicatedConsumer implements QueueConsumer {
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<RoutingResult> {
     if (this.#consumer === null) return Promise.resolve(OK);
     const settled = this.#consumer.settle(delivery, settlement);
-    this.#parts.onSettling(settled);
+    // A lingering ack makes no message ready, so later calls need not wait for it.
+    if (settlement.kind !== 'ack' || settlement.mayLinger !== true) this.#parts.onSettling(settled);
     if (settlement.kind !== 'renew') this.#unsettled -= 1;
     if (this.#cancelled && this.#unsettled <= 0) this.#release();
     return settled;
