@@ -1,12 +1,22 @@
 /** Routing across the nodes of a simulated cluster, while leaders, controllers and links fail. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { textHeader } from '../../src/message/index.ts';
 import { DIRECT_REPLY } from '../../src/queue/routing/index.ts';
+import { newTopic } from '../cluster/controller/scene.ts';
 import { bodies, routingStory } from './routing-rig.ts';
 
 const numbers = (count, from = 0) => Array.from({ length: count }, (_, index) => String(from + index));
 const others = (node) => [1, 2, 3].filter((each) => each !== node);
 const SEEDS = numbers(Number(process.env['ROUTING_SEEDS'] ?? 1), 1).map(Number);
+
+/** The node opens no new partition until the returned function is called, as if its metadata were behind. */
+function holdImages(node) {
+  const held = vi.spyOn(node.hosting, 'apply').mockReturnValue(undefined);
+  return () => {
+    held.mockRestore();
+    node.hosting.apply(node.image());
+  };
+}
 
 it('temporary queues and direct replies are reachable from every node, and end with their owner or its node', () =>
   routingStory({}, async ({ cluster, connect, ok, routing, rig, table }) => {
@@ -15,13 +25,13 @@ it('temporary queues and direct replies are reachable from every node, and end w
     await owner.bind('amq.topic', name, '#');
     const kind = (value) => ({ headers: [textHeader('kind', value)] });
     const sent = [sender.publish('amq.topic', 'a', 'skipped', kind('noise'))];
-    for (const [index, body] of numbers(6).entries()) {
+    for (const body of numbers(6)) {
+      // The batch arrives, and its response is lost.
+      if (body === '3') cluster.world.network.swallow(cluster.machine(2), cluster.machine(3), null);
       sent.push(sender.publish('amq.topic', 'a', body, kind('news')));
-      await cluster.run(index % 2);
-      if (index % 2 === 1) cluster.world.network.cut(cluster.machine(2), cluster.machine(3), 'reset', 0, null);
-      await cluster.run(5);
-      cluster.world.network.heal();
+      await cluster.run(20);
     }
+    cluster.world.network.cut(cluster.machine(2), cluster.machine(3), 'reset', 0, null);
     for (const each of sent) await ok(each);
     expect(await ok(routing(1).counts('/', name))).toMatchObject({ messages: 6 });
     expect(bodies(await owner.take(name))).toEqual(numbers(6));
@@ -91,33 +101,61 @@ it('exclusive use and auto-delete follow the consumers on all nodes through lead
     await cluster.until(() => !table(rival).queues.has('q'), 8000, 'the auto-delete');
   }));
 
+it('a publish to a leader that does not know its queue yet is confirmed only once it is stored', () =>
+  routingStory({}, async ({ cluster, connect, ok, rig }) => {
+    const controller = cluster.controller();
+    const [behind] = others(controller);
+    const client = connect(controller);
+    expect(await ok(client.publish('', 'q'))).toBe('unroutable');
+    const release = holdImages(rig.node(behind));
+    const topic = newTopic('q', {
+      partitions: null,
+      replicationFactor: null,
+      assignments: [[behind]],
+      configs: [{ key: 'queue.mode', value: 'queue' }],
+    });
+    await cluster.wait(
+      rig
+        .node(controller)
+        .commands()
+        .submit({ kind: 'create-topics', topics: [topic], validateOnly: false }, 5000),
+    );
+    let outcome = null;
+    void client.publish('', 'q').then((result) => (outcome = result));
+    await cluster.run(500);
+    expect(outcome).toBeNull();
+    release();
+    await cluster.until(() => outcome?.value === 'routed', 1000, 'the confirm');
+    expect(await rig.values('q')).toEqual(['q']);
+  }));
+
 it.each(SEEDS)('a dead letter reaches each of several queues exactly once through crashes (seed %s)', (seed) =>
-  routingStory({ seed }, async ({ cluster, connect, ok, rig }) => {
+  routingStory({ seed }, async ({ cluster, connect, ok, rig, routing }) => {
     const random = cluster.world.random.fork('faults');
     const targets = ['a', 'b', 'c'];
     const setup = connect(1);
     await setup.queue('source', { 'x-dead-letter-exchange': 'amq.fanout' });
     for (const name of targets) await setup.bind('amq.fanout', await setup.queue(name));
-    for (let round = 0; round < 3; round += 1) {
+    // While `c` is full the others get their copies, and then the source fails.
+    const full = { 'max-length': 0, overflow: 'reject-publish' };
+    await ok(
+      routing(1).setPolicy('/', { name: 'full', pattern: '^c$', applyTo: 'queues', priority: 0, definition: full }),
+    );
+    for (let round = 0; round < 2; round += 1) {
       const client = connect(1);
-      const sent = numbers(20, round * 20).map((body) =>
-        client.publish('', 'source', body, { ttlMs: 200 + 5 * random.below(200) }),
+      const sent = numbers(30, round * 30).map((body) =>
+        client.publish('', 'source', body, { ttlMs: 100 + 50 * random.below(10) }),
       );
       for (const each of sent) await ok(each);
-      await cluster.run(200 + random.below(100));
-      // While one target is unreachable the others get their copies, and then the source fails.
-      const source = cluster.leader('source', 0);
-      const stalled =
-        targets.map((name) => cluster.leader(name, 0)).find((node) => node !== source) ?? others(source)[0];
-      cluster.world.network.cut(cluster.machine(source), cluster.machine(stalled), 'reset', 0, null);
-      await cluster.run(random.below(1500));
-      cluster.kill(source);
-      cluster.world.network.heal();
+      await cluster.run(300 + random.below(1200));
+      if (round === 1) await ok(routing(1).deletePolicy('/', 'full'));
+      await cluster.run(random.below(120));
+      cluster.kill(cluster.leader('source', 0));
       await cluster.run(random.below(500));
       cluster.startDead();
       await cluster.untilReady();
     }
-    await cluster.run(1200);
+    await cluster.run(300);
     await rig.drained('source');
     for (const name of targets)
       expect((await rig.values(name)).sort((left, right) => left - right)).toEqual(numbers(60));

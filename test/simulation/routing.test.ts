@@ -200,11 +200,12 @@ it.each(KINDS)(
 );
 
 it('a delayed exchange routes when the delay is over, by the bindings of that time', () =>
-  story(async ({ cluster, connect, ok }) => {
+  story(async ({ cluster, connect, ok, rig }) => {
     const client = connect();
     await client.exchange('later', 'x-delayed-message', { arguments: { 'x-delayed-type': 'direct' } });
     await client.queue('q');
     await ok(client.publish('later', 'k', 'held', { delayMs: 1000, ttlMs: 800 }));
+    await ok(client.publish('later', 'unbound', 'lost', { delayMs: 1000 }));
     await client.bind('later', 'q', 'k');
     await ok(client.publish('later', 'k', 'now'));
     expect(bodies(await client.take('q'))).toEqual(['now']);
@@ -212,6 +213,7 @@ it('a delayed exchange routes when the delay is over, by the bindings of that ti
     const taken = await client.take('q');
     expect(bodies(taken)).toEqual(['held']);
     expect(readEnvelope(taken[0].headers, 'q')).toEqual({ exchange: 'later', routingKey: 'k', deaths: [] });
+    expect((await rig.stats('__delayed')).finished).toMatchObject({ forwarded: 1, dropped: 1 });
   }));
 
 it('policies change existing queues, and a virtual host is a namespace that ends with all it holds', () =>
