@@ -87,7 +87,7 @@ it('a message reaches the queues that the model names, each once', () =>
             delayed: false,
           });
           expect(route.targets.map(({ name }) => name).sort()).toEqual(
-            [...new Set(reached(bindings, from, key, headers))].sort(),
+            [...new Set<string>(reached(bindings, from, key, headers))].sort(),
           );
         }
       }
