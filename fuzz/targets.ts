@@ -7,6 +7,7 @@ import { files } from './files.ts';
 import { filters } from './filters.ts';
 import { data, requests, responses } from './messages.ts';
 import { sessions } from './sessions.ts';
+import { stomp } from './stomp.ts';
 import type { Target } from './target.ts';
 import { logins } from './logins.ts';
 
@@ -21,6 +22,7 @@ export const TARGETS: readonly Target[] = [
   filters,
   amqp,
   beanstalk,
+  stomp,
   sessions,
 ];
 

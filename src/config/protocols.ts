@@ -75,6 +75,24 @@ export const PROTOCOLS = {
       },
     },
   },
+  stomp: {
+    title: 'STOMP',
+    defaultPort: 61_613,
+    basePortDistance: 250,
+    hasLogin: true,
+    settings: {
+      'stomp.max.message.bytes': {
+        kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },
+        default: '16777216',
+        doc: 'Largest frame body. `max.message.bytes` of the queue applies too.',
+      },
+      'stomp.websocket.origins': {
+        kind: { kind: 'list', allowed: 'a list of origins, such as https://app.example, or *' },
+        default: null,
+        doc: 'Web pages that may open a WebSocket to the STOMP port. Default: none.',
+      },
+    },
+  },
 } as const satisfies Readonly<Record<string, ProtocolDefinition>>;
 
 export type ProtocolName = keyof typeof PROTOCOLS;

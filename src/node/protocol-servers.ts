@@ -11,6 +11,7 @@ const MODULES: Readonly<Record<ProtocolName, () => Promise<ProtocolModule>>> = {
   amqp: () => import('../protocols/amqp/index.ts'),
   beanstalk: () => import('../protocols/beanstalk/index.ts'),
   rocketmq: () => import('../protocols/rocketmq/index.ts'),
+  stomp: () => import('../protocols/stomp/index.ts'),
 };
 
 export async function loadProtocol(node: NodeServices, config: ProtocolConfig): Promise<ProtocolServer> {

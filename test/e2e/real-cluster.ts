@@ -21,6 +21,7 @@ export interface RealNode {
   readonly admin: string;
   /** host:port, with `--protocols beanstalk` */
   readonly beanstalk?: string;
+  readonly stomp?: string;
   readonly amqp?: string;
   readonly dataDir: string;
 }

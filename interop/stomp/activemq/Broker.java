@@ -1,0 +1,16 @@
+import java.io.File;
+import org.apache.activemq.broker.BrokerService;
+
+/** ActiveMQ with STOMP on loopback. Arguments: data directory, port. */
+public class Broker {
+  public static void main(String[] args) throws Exception {
+    BrokerService broker = new BrokerService();
+    broker.setDataDirectoryFile(new File(args[0]));
+    broker.setUseJmx(false);
+    broker.setSchedulerSupport(true);
+    broker.addConnector("stomp://127.0.0.1:" + args[1] + "?transport.hbGracePeriodMultiplier=2");
+    broker.start();
+    System.out.println("ready");
+    broker.waitUntilStopped();
+  }
+}

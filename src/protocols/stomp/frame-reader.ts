@@ -1,0 +1,121 @@
+/**
+ * Parses the frames of a client incrementally, scanning each byte once. A limit is checked before its bytes are awaited.
+ *
+ * ```
+ *  { EOL } COMMAND EOL { name ":" value EOL } EOL body NUL
+ * ```
+ */
+import { isUtf8 } from 'node:buffer';
+import { ByteQueue } from './byte-queue.ts';
+import { CLIENT_COMMANDS, quoted, refusal, unescape, wholeNumber } from './frame.ts';
+import type { ClientCommand, Frame, Refusal, Version } from './frame.ts';
+
+export const HEAD_BYTES_MAX = 64 << 10;
+export const HEADERS_MAX = 1000;
+const COMMAND_BYTES_MAX = 'UNSUBSCRIBE\r\n'.length;
+const [LF, CR] = [10, 13];
+
+interface Head extends Pick<Frame, 'command' | 'headers'> {
+  readonly bytes: number;
+  /** Null: the body ends at the first NUL. */
+  readonly contentLength: number | null;
+}
+
+export class FrameReader {
+  version: Version = '1.0';
+  bodyBytesMax: number;
+  readonly #input = new ByteQueue();
+  #command: ClientCommand | null = null;
+  #head: Head | null = null;
+  /** Of the current head or body. */
+  #scanned = 0;
+
+  constructor(bodyBytesMax: number) {
+    this.bodyBytesMax = bodyBytesMax;
+  }
+
+  get bufferedBytes(): number {
+    return this.#input.length;
+  }
+
+  push(chunk: Buffer): void {
+    this.#input.push(chunk);
+  }
+
+  /** Null: more bytes are needed. Do not call it again after a refusal. */
+  next(): Frame | Refusal | null {
+    const command = this.#command ?? this.#readCommand();
+    if (typeof command !== 'string') return command;
+    this.#command = command;
+    const head = this.#head ?? this.#readHead(command);
+    if (head === null || 'kind' in head) return head;
+    this.#head = head;
+    return this.#readBody(head);
+  }
+
+  /** Leaves the command's LF in the input, so that every head ends with two line ends. */
+  #readCommand(): ClientCommand | Refusal | null {
+    const input = this.#input.view();
+    let start = 0;
+    while (input[start] === LF || input[start] === CR) start += 1;
+    const text = input.toString('latin1', start, start + COMMAND_BYTES_MAX);
+    const end = text.indexOf('\n');
+    this.#input.skip(start + Math.max(end, 0));
+    if (end < 0 && text.length < COMMAND_BYTES_MAX) return null;
+    const line = end < 0 ? text : text.slice(0, text[end - 1] === '\r' ? end - 1 : end);
+    return CLIENT_COMMANDS.find((command) => command === line) ?? refusal(`unknown command ${quoted(line)}`);
+  }
+
+  #readHead(command: ClientCommand): Head | Refusal | null {
+    const input = this.#input.view().subarray(0, HEAD_BYTES_MAX);
+    let end = this.#scanned;
+    for (; end < input.length; end += 1) {
+      const byte = input[end];
+      if (byte === 0) return refusal('the frame ends before the empty line that follows its headers');
+      if (byte === LF && (input[end - 1] === LF || (input[end - 1] === CR && input[end - 2] === LF))) break;
+    }
+    this.#scanned = end;
+    if (end === HEAD_BYTES_MAX) return refusal(`the headers exceed ${HEAD_BYTES_MAX} bytes`);
+    if (end === input.length) return null;
+    this.#scanned = 0;
+    this.#input.skip(end + 1);
+    const headers = this.#parseHeaders(command, input.subarray(0, end + 1));
+    if ('kind' in headers) return headers;
+    const given = headers.get('content-length');
+    const contentLength = given === undefined ? null : wholeNumber(given, this.bodyBytesMax);
+    if (given !== undefined && contentLength === null)
+      return refusal(`content-length: ${quoted(given)} is not a number from 0 to ${this.bodyBytesMax}`);
+    return { command, headers, bytes: command.length + end + 1, contentLength };
+  }
+
+  #parseHeaders(command: ClientCommand, bytes: Buffer): Map<string, string> | Refusal {
+    if (!isUtf8(bytes)) return refusal('the headers are not valid UTF-8');
+    const lines = bytes.toString().split(/\r?\n/).slice(1, -2);
+    if (lines.length > HEADERS_MAX) return refusal(`the frame has more than ${HEADERS_MAX} headers`);
+    // Clients escape the STOMP frame, which 1.0 does not have, before a version is agreed.
+    const hasEscapes = command === 'STOMP' || (command !== 'CONNECT' && this.version !== '1.0');
+    const headers = new Map<string, string>();
+    for (const line of lines) {
+      const colon = line.indexOf(':');
+      if (colon < 1) return refusal(`the header line ${quoted(line)} is not name:value`);
+      const name = hasEscapes ? unescape(line.slice(0, colon)) : line.slice(0, colon);
+      const value = line.slice(colon + 1);
+      if (headers.has(name)) continue;
+      headers.set(name, hasEscapes ? unescape(value) : name === 'passcode' ? value : value.trim());
+    }
+    return headers;
+  }
+
+  #readBody({ command, headers, bytes, contentLength }: Head): Frame | Refusal | null {
+    const input = this.#input.view();
+    const found = contentLength ?? input.indexOf(0, this.#scanned);
+    const end = found < 0 ? input.length : found;
+    if (end > this.bodyBytesMax) return refusal(`the body exceeds ${this.bodyBytesMax} bytes`);
+    this.#scanned = end;
+    if (end >= input.length) return null;
+    if (input[end] !== 0) return refusal(`content-length: no NUL follows the ${end} bytes of the body`);
+    [this.#command, this.#head, this.#scanned] = [null, null, 0];
+    this.#input.skip(end + 1);
+    return { command, headers, body: input.subarray(0, end), bytes: bytes + end + 1 };
+  }
+}

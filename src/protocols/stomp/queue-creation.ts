@@ -1,0 +1,49 @@
+/** Creates queues on first use, with ActiveMQ's behaviour as their policy. A queue that exists keeps its own. */
+import type { RoutingResult, Session } from '../../queue/routing/index.ts';
+import { ok } from '../../queue/service/index.ts';
+import { DEAD_LETTER_QUEUE, formatDestination } from './destination.ts';
+import type { Destination } from './destination.ts';
+import { refusal } from './frame.ts';
+import type { Refusal } from './frame.ts';
+
+const TEMPORARY_MAX = 1000;
+
+export class QueueCreation {
+  readonly #session: Session;
+  readonly #vhost: string;
+  /** Queue names by `temp-` destination. */
+  readonly #temporary = new Map<string, string>();
+
+  constructor(session: Session, vhost: string) {
+    this.#session = session;
+    this.#vhost = vhost;
+  }
+
+  replicated(name: string, configs: Readonly<Record<string, string>> = {}): Promise<RoutingResult<unknown>> {
+    const deadLetters =
+      name === DEAD_LETTER_QUEUE || this.#vhost !== '/'
+        ? { 'queue.dead.letter': 'bury' }
+        : { 'queue.dead.letter': 'topic', 'queue.dead.letter.topic': DEAD_LETTER_QUEUE };
+    return this.#session.declareQueue({
+      name,
+      ifMissing: true,
+      configs: { ...deadLetters, 'queue.delivery.limit': '-1', 'queue.order': 'key', ...configs },
+    });
+  }
+
+  /** The queue behind a `temp-` destination, if it has been created. */
+  knownTemporary(destination: Destination): string | undefined {
+    return this.#temporary.get(formatDestination(destination));
+  }
+
+  async temporary(destination: Destination): Promise<{ readonly kind: 'ok'; readonly value: string } | Refusal> {
+    const known = this.knownTemporary(destination);
+    if (known !== undefined) return ok(known);
+    if (this.#temporary.size >= TEMPORARY_MAX)
+      return refusal(`a connection can have at most ${TEMPORARY_MAX} temporary destinations`);
+    const declared = await this.#session.declareQueue({ name: '', durable: false, exclusive: true });
+    if (declared.kind === 'error') return declared;
+    this.#temporary.set(formatDestination(destination), declared.value.name);
+    return ok(declared.value.name);
+  }
+}

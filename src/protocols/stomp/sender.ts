@@ -1,0 +1,94 @@
+/** SEND: finds the target of a frame, creates it if it is missing, and publishes. */
+import type { Clock } from '../../platform/ports/index.ts';
+import type { RoutedMessage, Session } from '../../queue/routing/index.ts';
+import type { ProtocolStats } from '../index.ts';
+import { hasWildcard, isTemporary, parseDestination, storedReplyTo, TOPIC_EXCHANGE } from './destination.ts';
+import type { Destination } from './destination.ts';
+import { missingHeader, quoted, refusal } from './frame.ts';
+import type { Frame, Refusal } from './frame.ts';
+import { recordOf } from './message-mapping.ts';
+import type { QueueCreation } from './queue-creation.ts';
+import { outcomeOf, overlapping } from './step.ts';
+import type { Outcome, Step } from './step.ts';
+
+const KNOWN_QUEUES_MAX = 1000;
+
+export interface Outgoing {
+  readonly message: RoutedMessage;
+  readonly destination: Destination;
+}
+
+export class Sender {
+  readonly #session: Session;
+  readonly #creation: QueueCreation;
+  readonly #clock: Clock;
+  readonly #stats: ProtocolStats;
+  /** Sends to other queues run alone, because creating the queue must not reorder them. */
+  readonly #knownQueues = new Set<string>();
+
+  constructor(session: Session, creation: QueueCreation, clock: Clock, stats: ProtocolStats) {
+    this.#session = session;
+    this.#creation = creation;
+    this.#clock = clock;
+    this.#stats = stats;
+  }
+
+  /** Checks the frame and passes its message to `then`. */
+  prepare(frame: Frame, then: (outgoing: Outgoing) => Step): Step {
+    const [target, reply] = [frame.headers.get('destination'), frame.headers.get('reply-to')];
+    if (target === undefined) return missingHeader(frame, 'destination');
+    const named = parseDestination('destination', target);
+    if (named.kind === 'error') return named;
+    if (hasWildcard(named.name))
+      return refusal(`destination: ${quoted(target)} has a wildcard, which SEND does not support`);
+    // A reply-to that is no destination is the application's own text.
+    const parsedReply = reply === undefined ? null : parseDestination('reply-to', reply);
+    const replyTo = parsedReply?.kind === 'error' ? null : parsedReply;
+    const missing = [named, replyTo].find(
+      (each) => each !== null && isTemporary(each) && this.#creation.knownTemporary(each) === undefined,
+    );
+    if (missing != null)
+      return this.#creation
+        .temporary(missing)
+        .then((created) => (created.kind === 'error' ? created : outcomeOf(this.prepare(frame, then))));
+    const record = recordOf(frame, replyTo && storedReplyTo(this.#resolve(replyTo)), this.#clock.wallNow());
+    if ('kind' in record) return record;
+    const destination = this.#resolve(named);
+    const exchange = destination.kind === 'topic' ? TOPIC_EXCHANGE : '';
+    return then({ message: { ...record, exchange, routingKey: destination.name }, destination });
+  }
+
+  /** For a transaction: what would refuse the message now. */
+  check({ message }: Outgoing): Refusal | null {
+    return this.#session.checkPublish(message.exchange, message.routingKey);
+  }
+
+  send(outgoing: Outgoing): Step {
+    const { kind, name } = outgoing.destination;
+    const outcome = this.#publish(outgoing);
+    return kind === 'queue' && !this.#knownQueues.has(name) ? outcome : overlapping(outcome);
+  }
+
+  #resolve(destination: Destination): Destination {
+    const name = isTemporary(destination) ? this.#creation.knownTemporary(destination) : undefined;
+    if (name === undefined) return destination;
+    return { kind: destination.kind === 'temp-queue' ? 'remote-temp-queue' : 'remote-temp-topic', name };
+  }
+
+  async #publish({ message, destination: { kind, name } }: Outgoing): Promise<Outcome> {
+    let result = await this.#session.publish(message);
+    if (kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
+      this.#knownQueues.delete(name);
+      const created = await this.#creation.replicated(name);
+      if (created.kind === 'error') return created;
+      result = await this.#session.publish(message);
+    }
+    if (result.kind === 'error') return result;
+    if (kind !== 'topic' && result.value === 'unroutable')
+      return refusal(`destination: the queue ${quoted(name)} was deleted`);
+    if (this.#knownQueues.size >= KNOWN_QUEUES_MAX) this.#knownQueues.clear();
+    if (kind === 'queue') this.#knownQueues.add(name);
+    this.#stats.published += 1;
+    return result;
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Finds or creates the queue that a subscription consumes.
+ *
+ * | subscription | queue |
+ * |---|---|
+ * | `/queue/` | the replicated queue of that name; bound to the topic if it is a virtual topic's |
+ * | `/topic/` | a temporary queue of its own, bound to the topic |
+ * | durable | a replicated queue, bound to the topic with the selector as the binding's filter |
+ */
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { BindingDeclaration, Routing, Session } from '../../queue/routing/index.ts';
+import { bindingKey, durableQueueName, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
+import { quoted, refusal } from './frame.ts';
+import type { Refusal } from './frame.ts';
+import type { QueueCreation } from './queue-creation.ts';
+import type { Outcome } from './step.ts';
+import { DURABLE_NAME } from './subscription-request.ts';
+import type { SubscriptionRequest } from './subscription-request.ts';
+
+const FILTER = 'x-filter-sql';
+const SINGLE_ACTIVE = 'queue.single.active.consumer';
+/** A slow topic subscriber loses its oldest messages, as in ActiveMQ's default configuration. It must not stop the publishers. */
+const BACKLOG_LIMITS = { 'x-max-length': 20_000, 'x-max-length-bytes': 8 << 20 };
+const NO_CLIENT_ID = refusal(`${DURABLE_NAME} needs the header client-id in CONNECT`);
+
+export interface QueueContext {
+  readonly routing: Routing;
+  readonly session: Session;
+  readonly creation: QueueCreation;
+  readonly vhost: string;
+  readonly clientId: string | null;
+  readonly image: () => MetadataImage;
+}
+
+type Found = { readonly kind: 'ok'; readonly value: string } | Refusal;
+
+function topicBinding(queue: string, pattern: string, selector: string | null = null): BindingDeclaration {
+  return {
+    source: TOPIC_EXCHANGE,
+    destinationType: 'queue',
+    destination: queue,
+    routingKey: bindingKey(pattern),
+    arguments: selector === null ? {} : { [FILTER]: selector },
+  };
+}
+
+async function bound({ session }: QueueContext, binding: BindingDeclaration): Promise<Found> {
+  const result = await session.bind(binding);
+  return result.kind === 'error' ? result : { kind: 'ok', value: binding.destination };
+}
+
+function hasSingleActiveConsumer({ routing, vhost, image }: QueueContext, queue: string): boolean {
+  const topic = routing.queues(vhost).find(({ name }) => name === queue)?.topic ?? '';
+  return image().topicsByName.get(topic)?.configs.get(SINGLE_ACTIVE) === 'true';
+}
+
+async function namedQueue(context: QueueContext, { destination, isExclusive }: SubscriptionRequest): Promise<Found> {
+  const { name } = destination;
+  const created = await context.creation.replicated(name, isExclusive ? { [SINGLE_ACTIVE]: 'true' } : {});
+  if (created.kind === 'error') return created;
+  if (isExclusive && !hasSingleActiveConsumer(context, name))
+    return refusal(
+      `activemq.exclusive: the queue ${quoted(name)} exists already; set its config ${SINGLE_ACTIVE}=true`,
+    );
+  const topic = virtualTopicOf(name);
+  return topic === null ? { kind: 'ok', value: name } : bound(context, topicBinding(name, topic));
+}
+
+async function privateQueue(context: QueueContext, { destination, selector }: SubscriptionRequest): Promise<Found> {
+  const declaration = {
+    name: '',
+    durable: false,
+    exclusive: true,
+    arguments: BACKLOG_LIMITS,
+    ...(selector !== null && { selector }),
+  };
+  const created = await context.session.declareQueue(declaration);
+  return created.kind === 'error' ? created : bound(context, topicBinding(created.value.name, destination.name));
+}
+
+/** As in JMS, subscribing with another topic or selector discards the old subscription. */
+async function durableQueue(context: QueueContext, name: string, request: SubscriptionRequest): Promise<Found> {
+  const binding = topicBinding(name, request.destination.name, request.selector);
+  const existing = context.routing
+    .bindings(context.vhost)
+    .filter((each) => each.source === TOPIC_EXCHANGE && each.destinationType === 'queue' && each.destination === name);
+  const isSame = existing.some(
+    (each) => each.routingKey === binding.routingKey && (each.arguments[FILTER] ?? null) === request.selector,
+  );
+  const deleted = isSame || existing.length === 0 ? null : await context.session.deleteQueue(name, { ifUnused: true });
+  if (deleted?.kind === 'error') return deleted;
+  const created = await context.creation.replicated(name);
+  return created.kind === 'error' ? created : bound(context, binding);
+}
+
+export async function queueOf(context: QueueContext, request: SubscriptionRequest): Promise<Found> {
+  const { destination, durableName } = request;
+  if (destination.kind === 'queue') return namedQueue(context, request);
+  if (destination.kind !== 'topic') return context.creation.temporary(destination);
+  if (durableName === null) return privateQueue(context, request);
+  if (context.clientId === null) return NO_CLIENT_ID;
+  return durableQueue(context, durableQueueName(context.clientId, durableName), request);
+}
+
+export async function deleteDurable({ session, clientId }: QueueContext, durableName: string): Promise<Outcome> {
+  if (clientId === null) return NO_CLIENT_ID;
+  return session.deleteQueue(durableQueueName(clientId, durableName), { ifUnused: true });
+}

@@ -1,0 +1,151 @@
+/** SUBSCRIBE and UNSUBSCRIBE, and the MESSAGE frames of a connection's subscriptions. */
+import { readOrigin } from '../../message/index.ts';
+import type { Clock } from '../../platform/ports/index.ts';
+import { readEnvelope } from '../../queue/routing/index.ts';
+import { queueNameOfTopic } from '../../queue/service/index.ts';
+import type { Delivery } from '../../queue/service/index.ts';
+import { formatDestination, TOPIC_EXCHANGE } from './destination.ts';
+import { missingHeader, quoted, refusal } from './frame.ts';
+import type { Frame, Header, Refusal, ServerFrame, Version } from './frame.ts';
+import { addMessageHeaders, expiryOf } from './message-mapping.ts';
+import { DONE } from './step.ts';
+import type { Outcome } from './step.ts';
+import { deleteDurable, queueOf } from './subscription-queues.ts';
+import type { QueueContext } from './subscription-queues.ts';
+import { DURABLE_NAME, readSubscription } from './subscription-request.ts';
+import { messageIdOf, REQUEUE, UNAWAITED_ACK } from './unacknowledged.ts';
+import type { Subscription, Unacknowledged } from './unacknowledged.ts';
+
+const SUBSCRIPTIONS_MAX = 1000;
+/** ActiveMQ has no acknowledgement timeout. This is the longest lock, about 24 days. */
+const LOCK_MS = 2 ** 31 - 1;
+
+export interface Client {
+  readonly version: Version;
+  /** `onSent` follows once the socket has taken the frames. */
+  deliver(frames: readonly ServerFrame[], onSent: (() => void) | null): void;
+  fail(reason: Refusal): void;
+}
+
+/** `destination`, and `original-destination` for a dead letter or a message from a virtual topic. */
+function destinationHeaders({ destination, queue }: Subscription, { headers }: Delivery): Header[] {
+  const { exchange, routingKey } = readEnvelope(headers, queue);
+  const topic = exchange === TOPIC_EXCHANGE ? `/topic/${routingKey}` : null;
+  const own: Header = ['destination', formatDestination(destination)];
+  if (destination.kind === 'topic') return [topic === null ? own : ['destination', topic]];
+  const origin = readOrigin(headers)?.topic;
+  const original = topic ?? (origin === undefined ? null : `/queue/${queueNameOfTopic(origin) ?? origin}`);
+  return original === null ? [own] : [own, ['original-destination', original]];
+}
+
+export class Subscriptions {
+  readonly #context: QueueContext;
+  readonly #client: Client;
+  readonly #unacknowledged: Unacknowledged;
+  readonly #clock: Clock;
+  readonly #byId = new Map<string, Subscription>();
+  #credit = Infinity;
+
+  constructor(context: QueueContext, client: Client, unacknowledged: Unacknowledged, clock: Clock) {
+    this.#context = context;
+    this.#client = client;
+    this.#unacknowledged = unacknowledged;
+    this.#clock = clock;
+  }
+
+  setFlowing(isFlowing: boolean): void {
+    if (isFlowing === this.#credit > 0) return;
+    this.#credit = isFlowing ? Infinity : 0;
+    for (const { consumer } of this.#byId.values()) consumer.setCredit(this.#credit);
+  }
+
+  async subscribe(frame: Frame): Promise<Outcome> {
+    const request = readSubscription(frame, this.#client.version);
+    if ('kind' in request) return request;
+    const { id, destination, prefetch, selector, durableName } = request;
+    if (this.#byId.has(id)) return refusal(`id: the subscription ${quoted(id)} exists already`);
+    if (this.#byId.size >= SUBSCRIPTIONS_MAX)
+      return refusal(`a connection can have at most ${SUBSCRIPTIONS_MAX} subscriptions`);
+    const queue = await queueOf(this.#context, request);
+    if (queue.kind === 'error') return queue;
+    const consumer = await this.#context.session.consume(queue.value, {
+      prefetch,
+      credit: 0,
+      lockMs: LOCK_MS,
+      exclusive: durableName !== null,
+      // A topic's selector has been applied before its messages were queued.
+      ...(selector !== null && destination.kind !== 'topic' && { selector }),
+      onDeliveries: (deliveries) => this.#deliver(subscription, deliveries),
+      onEnd: ({ message }) => this.#client.fail(refusal(`the subscription ${quoted(id)} has ended: ${message}`)),
+    });
+    if (consumer.kind === 'error') return consumer;
+    const state = { queue: queue.value, consumer: consumer.value, inTransactions: 0, isClosed: false };
+    const subscription: Subscription = { ...request, ...state, pending: new Set() };
+    this.#byId.set(id, subscription);
+    consumer.value.setCredit(this.#credit);
+    return DONE;
+  }
+
+  /** With the name of a durable subscription, that is deleted. */
+  async unsubscribe(frame: Frame): Promise<Outcome> {
+    const [id, destination] = [frame.headers.get('id'), frame.headers.get('destination')];
+    const durableName = frame.headers.get(DURABLE_NAME);
+    const matching = [...this.#byId.values()].filter(
+      (each) =>
+        each.durableName === durableName ||
+        (id === undefined
+          ? [each.id, formatDestination(each.destination)].includes(destination ?? '')
+          : each.id === id),
+    );
+    if (matching.length === 0 && durableName === undefined) {
+      const named = id ?? destination;
+      return named === undefined ? missingHeader(frame, 'id') : refusal(`there is no subscription ${quoted(named)}`);
+    }
+    for (const subscription of matching) {
+      const ended = await this.#end(subscription);
+      if (ended.kind === 'error') return ended;
+    }
+    return durableName === undefined ? DONE : deleteDurable(this.#context, durableName);
+  }
+
+  /** What an open transaction has acknowledged stays held, so that it can still commit. */
+  async #end(subscription: Subscription): Promise<Outcome> {
+    const { id, consumer, destination, durableName, queue, pending } = subscription;
+    this.#byId.delete(id);
+    subscription.isClosed = true;
+    const cancelled = consumer.cancel();
+    const held = [...pending];
+    pending.clear();
+    // A message that cannot be released now is released when the connection closes.
+    await Promise.all([cancelled, this.#unacknowledged.settle(held, REQUEUE)]);
+    return destination.kind === 'topic' && durableName === null ? this.#context.session.deleteQueue(queue) : DONE;
+  }
+
+  #deliver(subscription: Subscription, deliveries: readonly Delivery[]): void {
+    const { consumer, ack } = subscription;
+    const now = this.#clock.wallNow();
+    const live: Delivery[] = [];
+    for (const delivery of deliveries) {
+      // A message that had expired when it was sent has the shortest TTL, which a waiting consumer beats.
+      if ((expiryOf(delivery) || Infinity) <= now) void consumer.settle(delivery, { kind: 'reject' });
+      else live.push(delivery);
+    }
+    const acknowledge = (): void => {
+      for (const delivery of live) void consumer.settle(delivery, UNAWAITED_ACK);
+    };
+    const frames = live.map((delivery) => this.#frameOf(subscription, delivery));
+    this.#client.deliver(frames, ack === 'auto' ? acknowledge : null);
+  }
+
+  #frameOf(subscription: Subscription, delivery: Delivery): ServerFrame {
+    const { version } = this.#client;
+    const needsAck = subscription.ack !== 'auto';
+    const id = needsAck ? this.#unacknowledged.add(subscription, delivery) : messageIdOf(delivery);
+    const headers = destinationHeaders(subscription, delivery);
+    headers.push(['message-id', id]);
+    if (subscription.hasId) headers.push(['subscription', subscription.id]);
+    if (needsAck && version === '1.2') headers.push(['ack', id]);
+    addMessageHeaders(headers, delivery, id, version);
+    return { command: 'MESSAGE', headers, ...(delivery.value !== null && { body: delivery.value }) };
+  }
+}

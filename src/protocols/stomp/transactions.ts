@@ -1,0 +1,122 @@
+/**
+ * BEGIN, COMMIT and ABORT. A transaction collects its frames in memory, and COMMIT applies them.
+ *
+ * The sends are committed before the acknowledgements start, so a failure in between can repeat work but cannot lose it.
+ */
+import type { Settlement } from '../../queue/service/index.ts';
+import { missingHeader, quoted, refusal } from './frame.ts';
+import type { Frame, Refusal } from './frame.ts';
+import type { Outgoing, Sender } from './sender.ts';
+import { DONE, firstRefusal, outcomeOf } from './step.ts';
+import type { Outcome } from './step.ts';
+import type { Pending, Unacknowledged } from './unacknowledged.ts';
+
+/** For all open transactions of a connection together. */
+const LIMITS = { transactions: 100, messages: 100_000, bytes: 32 << 20 };
+
+export interface Transaction {
+  readonly sends: Outgoing[];
+  readonly settlements: { readonly taken: readonly Pending[]; readonly settlement: Settlement }[];
+  messages: number;
+  bytes: number;
+}
+
+export class Transactions {
+  readonly #sender: Sender;
+  readonly #unacknowledged: Unacknowledged;
+  readonly #backpressure: () => Promise<void> | null;
+  readonly #open = new Map<string, Transaction>();
+  #messages = 0;
+  #bytes = 0;
+
+  constructor(sender: Sender, unacknowledged: Unacknowledged, backpressure: () => Promise<void> | null) {
+    this.#sender = sender;
+    this.#unacknowledged = unacknowledged;
+    this.#backpressure = backpressure;
+  }
+
+  begin(frame: Frame): Outcome {
+    const name = frame.headers.get('transaction');
+    if (name === undefined) return missingHeader(frame, 'transaction');
+    if (this.#open.has(name)) return refusal(`transaction: ${quoted(name)} has begun already`);
+    if (this.#open.size >= LIMITS.transactions)
+      return refusal(`a connection can have at most ${LIMITS.transactions} open transactions`);
+    this.#open.set(name, { sends: [], settlements: [], messages: 0, bytes: 0 });
+    return DONE;
+  }
+
+  /** The transaction that the frame names. */
+  find(frame: Frame): Transaction | Refusal {
+    const name = frame.headers.get('transaction');
+    if (name === undefined) return missingHeader(frame, 'transaction');
+    return this.#open.get(name) ?? refusal(`transaction: ${quoted(name)} has not begun`);
+  }
+
+  addSend(transaction: Transaction, outgoing: Outgoing, bytes: number): Outcome {
+    const refused = this.#sender.check(outgoing) ?? this.#grow(transaction, 1, bytes);
+    if (refused !== null) return refused;
+    // The body is a view, which would keep its whole receive buffer.
+    const { value } = outgoing.message;
+    transaction.sends.push({ ...outgoing, message: { ...outgoing.message, value: value && Buffer.from(value) } });
+    return DONE;
+  }
+
+  addSettlement(transaction: Transaction, taken: readonly Pending[], settlement: Settlement): Outcome {
+    this.#unacknowledged.hold(taken, 1);
+    transaction.settlements.push({ taken, settlement });
+    return this.#grow(transaction, taken.length, 0) ?? DONE;
+  }
+
+  abort(frame: Frame): Outcome {
+    const transaction = this.#end(frame);
+    if ('kind' in transaction) return transaction;
+    for (const { taken } of transaction.settlements) this.#unacknowledged.hold(taken, -1);
+    this.#unacknowledged.restore(transaction.settlements.flatMap(({ taken }) => taken));
+    return DONE;
+  }
+
+  async commit(frame: Frame): Promise<Outcome> {
+    const transaction = this.#end(frame);
+    if ('kind' in transaction) return transaction;
+    const sent = await this.#sendAll(transaction.sends);
+    if (sent.kind === 'error') return sent;
+    return firstRefusal(
+      transaction.settlements.map(({ taken, settlement }) => {
+        this.#unacknowledged.hold(taken, -1);
+        return this.#unacknowledged.settle(taken, settlement);
+      }),
+    );
+  }
+
+  async #sendAll(sends: readonly Outgoing[]): Promise<Outcome> {
+    const outcomes: (Outcome | Promise<Outcome>)[] = [];
+    for (const outgoing of sends) {
+      const room = this.#backpressure();
+      if (room !== null) await room;
+      const step = this.#sender.send(outgoing);
+      outcomes.push(outcomeOf(step));
+      if (step instanceof Promise && (await step).kind === 'error') break;
+    }
+    return firstRefusal(outcomes);
+  }
+
+  #grow(transaction: Transaction, messages: number, bytes: number): Refusal | null {
+    transaction.messages += messages;
+    transaction.bytes += bytes;
+    this.#messages += messages;
+    this.#bytes += bytes;
+    if (this.#messages <= LIMITS.messages && this.#bytes <= LIMITS.bytes) return null;
+    return refusal(
+      `the open transactions exceed ${LIMITS.messages} messages or ${LIMITS.bytes} bytes; commit more often`,
+    );
+  }
+
+  #end(frame: Frame): Transaction | Refusal {
+    const transaction = this.find(frame);
+    if ('kind' in transaction) return transaction;
+    this.#open.delete(frame.headers.get('transaction') ?? '');
+    this.#messages -= transaction.messages;
+    this.#bytes -= transaction.bytes;
+    return transaction;
+  }
+}

@@ -1,0 +1,180 @@
+/** STOMP on simulated clusters: what the comparison with ActiveMQ cannot show, such as failover, ACLs, quotas and foreign records. */
+import { expect, it } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import { textHeader } from '../../src/message/index.ts';
+import { createServer } from '../../src/protocols/stomp/index.ts';
+import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
+
+function frameOf(command, headers = {}, body = '') {
+  return `${[command, ...Object.entries(headers).map((pair) => pair.join(':'))].join('\n')}\n\n${body}\0`;
+}
+
+function parse(text) {
+  const [head, body] = text.replace(/^\n+/, '').split(/\n\n(.*)/s);
+  const [command, ...lines] = head.split('\n');
+  return { command, body, ...Object.fromEntries(lines.map((line) => line.split(/:(.*)/s, 2)).reverse()) };
+}
+
+/** Returns the function that connects to a node. */
+async function serve(cluster) {
+  for (const { node } of cluster.nodes()) {
+    const [config] = cluster.config(node.options.config.node, ['protocols=stomp']).protocols;
+    await cluster.wait(createServer(node, config).start());
+  }
+  const { network } = cluster.clientPorts('stomp');
+  return async (node = 1, headers = {}) => {
+    let input = '';
+    const client = {
+      closed: false,
+      onData: (chunk) => (input += chunk),
+      onDrain() {},
+      onClose: () => (client.closed = true),
+      /** Resolves to the frames that arrive in that time. */
+      async send(frames, milliseconds = 500) {
+        if (frames.length > 0) client.connection.write([Buffer.from(frames.join(''))]);
+        await cluster.run(milliseconds);
+        const texts = input.split('\0');
+        input = texts.pop();
+        return texts.map(parse);
+      },
+    };
+    network.connect(`node${node}`, 61_613, (connection) => Object.assign(client, { connection }), client.onClose);
+    await cluster.run(50);
+    [client.greeting] = await client.send([frameOf('CONNECT', { 'accept-version': '1.2', ...headers })]);
+    return client;
+  };
+}
+
+async function start(nodes) {
+  const cluster = new SimCluster({ seed: 1, nodes });
+  await cluster.startAll();
+  return { cluster, connect: await serve(cluster) };
+}
+
+const send = (destination, body, headers = {}) => frameOf('SEND', { destination, ...headers }, body);
+const subscribe = (destination, headers = {}) => frameOf('SUBSCRIBE', { id: destination, destination, ...headers });
+const bodies = (frames) => frames.filter(({ command }) => command === 'MESSAGE').map(({ body }) => body);
+const responses = (frames) =>
+  frames.flatMap((frame) => (frame['receipt-id'] ? `${frame.command} ${frame['receipt-id']}` : []));
+
+it('keeps connections, selectors and held messages through the loss of the leader', async () => {
+  const { cluster, connect } = await start(3);
+  const first = await connect(1);
+  await first.send(['a', 'b', 'c'].map((body) => send('/queue/q', body, { pick: body !== 'b' })));
+  const leader = cluster.leader('q', 0);
+  const [producer, consumer] = [await connect((leader % 3) + 1), await connect(((leader + 1) % 3) + 1)];
+  const held = await consumer.send([
+    subscribe('/queue/q', { ack: 'client', selector: 'pick = TRUE' }),
+    subscribe('/topic/t.>'),
+  ]);
+  expect(bodies(held)).toEqual(['a', 'c']);
+
+  cluster.kill(leader);
+  const sends = [send('/queue/q', 'd', { pick: true, receipt: 1 }), send('/topic/t.x', 'news', { receipt: 2 })];
+  expect(responses(await producer.send(sends, 3000))).toEqual(['RECEIPT 1', 'RECEIPT 2']);
+  const later = await consumer.send([frameOf('ACK', { id: held[1].ack, receipt: 3 })], 6000);
+  expect([bodies(later).sort(), responses(later)]).toEqual([['d', 'news'], ['RECEIPT 3']]);
+  consumer.connection.destroy();
+  await cluster.run(500);
+  expect(await producer.send([subscribe('/queue/q')])).toMatchObject([
+    { body: 'b' },
+    { body: 'd', redelivered: 'true' },
+  ]);
+  expect(cluster.image().routing.bindings.size).toBe(0);
+});
+
+it('executes what a client sent before it hung up, and nothing after a refused frame', async () => {
+  const { connect } = await start(1);
+  const hasty = await connect();
+  hasty.connection.write(['a', 'b'].map((body) => Buffer.from(send('/queue/q', body))));
+  hasty.connection.end();
+  const faulty = await connect();
+  const frames = [send('/queue/q', 'c', { receipt: 1 }), send('/queue/q', 'x', { priority: 10, receipt: 2 })];
+  const refused = await faulty.send([...frames, send('/queue/q', 'y', { receipt: 3 })]);
+  expect([responses(refused), faulty.closed]).toEqual([['RECEIPT 1', 'ERROR 2'], true]);
+  expect(refused[1].body).toBe('priority: "10" is not a number from 0 to 9');
+  expect(bodies(await (await connect()).send([subscribe('/queue/q')]))).toEqual(['a', 'b', 'c']);
+});
+
+it('lets a transaction span the prefetch, and acknowledges nothing if one of its sends fails', async () => {
+  const { cluster, connect } = await start(1);
+  const client = await connect();
+  await cluster.wait(
+    cluster.node(1).node.queues.internal.declare('small', { configs: { 'max.message.bytes': '500' } }),
+  );
+  const options = { ack: 'client-individual', 'activemq.prefetchSize': 1 };
+  const inTransaction = { transaction: 't' };
+  const [a] = await client.send([send('/queue/q', 'a'), send('/queue/q', 'b'), subscribe('/queue/q', options)]);
+  const next = await client.send([frameOf('BEGIN', inTransaction), frameOf('ACK', { id: a.ack, ...inTransaction })]);
+  expect(bodies(next)).toEqual(['b']);
+  const commit = [
+    send('/queue/small', 'x'.repeat(600), inTransaction),
+    frameOf('COMMIT', { ...inTransaction, receipt: 1 }),
+  ];
+  expect(responses(await client.send(commit))).toEqual(['ERROR 1']);
+  expect(bodies(await (await connect()).send([subscribe('/queue/q')]))).toEqual(['a', 'b']);
+});
+
+it('delivers any record in any version, and tells equal message ids apart', async () => {
+  const { cluster, connect } = await start(1);
+  const queues = cluster.node(1).node.queues.internal;
+  await cluster.wait(queues.declare('q'));
+  const texts = [
+    ['message-id', 'same'],
+    ['destination', 'mine'],
+    ['a:\nb', 'two\nlines'],
+    ['n', 'first'],
+    ['n', 'last'],
+  ];
+  const headers = [
+    ...texts.map((pair) => textHeader(...pair)),
+    { key: 'bin', value: Buffer.from([255, 0]) },
+    { key: 'nil', value: null },
+  ];
+  for (const value of [null, Buffer.from('second')])
+    await cluster.wait(queues.publish('q', { key: Buffer.from('k'), value, headers }));
+  const old = await connect(1, { 'accept-version': '1.0' });
+  const [first, second] = await old.send([subscribe('/queue/q', { ack: 'client-individual' })]);
+  expect(first).toMatchObject({
+    ...{ body: '', destination: '/queue/q', 'record-destination': 'mine', 'message-id': 'same', 'flotilla-key': 'k' },
+    ...{ 'a%3A%0Ab.base64': btoa('two\nlines'), 'bin.base64': '/wA=', nil: '', n: 'last' },
+  });
+  expect(second['original-message-id']).toBe('same');
+  await old.send([frameOf('ACK', { 'message-id': second['message-id'] }), frameOf('DISCONNECT')]);
+  expect(await (await connect()).send([subscribe('/queue/q')])).toMatchObject([
+    { body: '', 'a\\c\\nb': 'two\\nlines' },
+  ]);
+});
+
+it('requires a login on a secured cluster, applies ACLs and quotas, and ends with the password', async () => {
+  const cluster = await SaslCluster.start();
+  const connect = await serve(cluster);
+  const alice = { login: 'alice', passcode: passwordOf('alice') };
+  for (const headers of [{}, { ...alice, passcode: 'wrong' }])
+    expect(await connect(1, headers)).toMatchObject({ closed: true, greeting: { command: 'ERROR' } });
+  expect(cluster.takeAudit('authentication')).toMatchObject([{ mechanism: 'STOMP' }, { user: 'alice' }]);
+  for (const frame of [send('/queue/q', 'x'), subscribe('/queue/q'), send('/topic/t', 'x'), subscribe('/topic/t')])
+    expect(await (await connect(1, alice)).send([frame])).toMatchObject([
+      { body: expect.stringContaining('not authorized') },
+    ]);
+
+  await cluster.setAcls([
+    acl('all', 'topic', 'q'),
+    acl('create', 'topic', 'ActiveMQ.DLQ'),
+    acl('write', 'topic', 'ActiveMQ.DLQ'),
+  ]);
+  const entries = [
+    { entity: [{ type: 'user', name: 'alice' }], changes: [{ key: 'consumer_byte_rate', value: 2000 }] },
+  ];
+  await cluster.wait(
+    cluster.node(1).node.commands().submit({ kind: 'alter-quotas', entries, validateOnly: false }, 5000),
+  );
+  const client = await connect(1, alice);
+  const messages = Array.from({ length: 10 }, () => send('/queue/q', 'x'.repeat(1000)));
+  const early = bodies(await client.send([...messages, subscribe('/queue/q', { 'activemq.prefetchSize': 1 })], 1500));
+  expect(early.length).toBeLessThan(8);
+  expect([...early, ...bodies(await client.send([], 8000))]).toHaveLength(10);
+
+  await cluster.addUser('alice', 'another password');
+  expect([await client.send([]), client.closed]).toMatchObject([[{ command: 'ERROR' }], true]);
+});
