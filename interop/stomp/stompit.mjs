@@ -19,7 +19,7 @@ const send = (headers, body, through = producer) =>
 function subscribe(headers) {
   const received = [];
   consumer.subscribe(headers, (error, message) => {
-    if (error) throw error;
+    if (error) throw new Error('the subscription failed', { cause: error });
     void buffer(message).then((body) => received.push({ message, body }));
   });
   return async (count) => {

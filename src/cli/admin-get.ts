@@ -1,5 +1,5 @@
 /** Asks admin servers with node:http, loaded when it is first needed. */
-import type { AdminGet, AdminPost } from './admin-servers.ts';
+import type { AdminApi, AdminGet, AdminPost } from './admin-servers.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import { describeTlsError } from '../platform/runtime/index.ts';
 import type { AdminSecurity } from './connection-security.ts';
@@ -13,7 +13,8 @@ const EXIT_BY_STATUS: Readonly<Record<number, number>> = {
 };
 
 interface AdminRequest {
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly json?: string | undefined;
   /** What an operator confirms by it; null: nothing need be confirmed. */
   readonly confirm: string | null;
 }
@@ -28,10 +29,15 @@ export function adminPost(timeoutMs: number, security: AdminSecurity = {}): Admi
   return (address, path, confirm) => ask(address, path, { method: 'POST', confirm }, timeoutMs, security);
 }
 
+/** @param timeoutMs for one response */
+export function adminApi(timeoutMs: number, security: AdminSecurity = {}): AdminApi {
+  return (address, method, path, json) => ask(address, path, { method, json, confirm: null }, timeoutMs, security);
+}
+
 async function ask(
   address: string,
   path: string,
-  { method, confirm }: AdminRequest,
+  { method, json, confirm }: AdminRequest,
   timeoutMs: number,
   security: AdminSecurity,
   // Over plain HTTP, credentials are sent only to a server that has asked for them.
@@ -52,6 +58,7 @@ async function ask(
     };
     const headers = {
       ...(confirm !== null && { 'flotilla-confirm': confirm }),
+      ...(json !== undefined && { 'content-type': 'application/json' }),
       ...(authorization !== undefined && { authorization }),
     };
     const request = open(
@@ -71,15 +78,14 @@ async function ask(
           const text = Buffer.concat(chunks).toString();
           const status = response.statusCode ?? 0;
           if (status === 200) {
-            const value = parse(text);
+            const value = parseJson(text);
             if (value === undefined)
               return reject(new CliError(EXIT.unreachable, `${address} is not a Flotilla admin server`));
             return resolve(value);
           }
           if (status === 401 && !logsIn && security.authorization !== undefined)
-            return resolve(ask(address, path, { method, confirm }, timeoutMs, security, true));
-          const exitCode = EXIT_BY_STATUS[status] ?? EXIT.temporary;
-          reject(new CliError(exitCode, refusalText(text) ?? `${address}${path}: ${status} ${text.trim()}`));
+            return resolve(ask(address, path, { method, json, confirm }, timeoutMs, security, true));
+          reject(refusalOf(address, path, status, text));
         });
       },
     );
@@ -89,8 +95,15 @@ async function ask(
     request.on('error', (error) =>
       isTlsFailure(error) ? reject(tlsFailure(address, error)) : unreachable(error.message),
     );
-    request.end();
+    request.end(json);
   });
+}
+
+function refusalOf(address: string, path: string, status: number, text: string): CliError {
+  const isInvalidInput = path.startsWith('/api/') && (status === 400 || status === 413);
+  const exitCode = isInvalidInput ? EXIT.data : (EXIT_BY_STATUS[status] ?? EXIT.temporary);
+  const message = refusalText(text) ?? `${address}${path}: ${status} ${text.trim()}`;
+  return new CliError(exitCode, message, '', { cause: parseJson(text) });
 }
 
 const isTlsFailure = ({ code = '' }: NodeJS.ErrnoException): boolean => /^(EPROTO|ERR_SSL_|UNABLE_TO_)|CERT/.test(code);
@@ -105,7 +118,7 @@ function tlsFailure(address: string, error: Error): CliError {
 }
 
 /** Undefined: no JSON. */
-function parse(text: string): unknown {
+export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
@@ -116,7 +129,7 @@ function parse(text: string): unknown {
 
 /** The reason of a refusal in our own form. */
 function refusalText(text: string): string | null {
-  const value = parse(text);
+  const value = parseJson(text);
   const isRefusal = typeof value === 'object' && value !== null && 'error' in value && typeof value.error === 'string';
   return isRefusal ? String(value.error) : null;
 }

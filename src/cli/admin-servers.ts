@@ -18,6 +18,23 @@ export type AdminGet = (address: string, path: string) => Promise<unknown>;
 /** As {@link AdminGet}, for what changes something: `confirm` says what is meant. */
 export type AdminPost = (address: string, path: string, confirm: string) => Promise<unknown>;
 
+/** A request to the HTTP API. A refusal is a {@link CliError} whose cause is the response. */
+export type AdminApi = (
+  address: string,
+  method: 'GET' | 'POST' | 'DELETE',
+  path: string,
+  json?: string,
+) => Promise<unknown>;
+
+export type ApiQuery = Readonly<Record<string, string | number | boolean | undefined>>;
+
+export function apiPath(segments: readonly string[], query: ApiQuery = {}): string {
+  const given = Object.entries(query).flatMap(([key, value]) =>
+    value === undefined ? [] : [`${key}=${encodeURIComponent(value)}`],
+  );
+  return `/api/v1/${segments.map(encodeURIComponent).join('/')}${given.length === 0 ? '' : `?${given.join('&')}`}`;
+}
+
 /** A node that lives answers within this even from another continent, and a command still ends within a second. */
 const ANSWER_MS = millis(700);
 

@@ -11,7 +11,7 @@ import type { Address, ClientPorts, SaslLogin } from '../client/index.ts';
 import type { ClusterStatusView, QuorumView } from '../protocols/http/index.ts';
 import { nearest } from '../config/index.ts';
 import { AdminServers } from './admin-servers.ts';
-import type { AdminGet, AdminPost } from './admin-servers.ts';
+import type { AdminApi, AdminGet, AdminPost } from './admin-servers.ts';
 import { CliError, cliErrorOf, EXIT } from './exit-code.ts';
 import { invalidTopicName } from '../cluster/metadata/index.ts';
 
@@ -37,6 +37,7 @@ export interface AccessOptions {
   readonly adminAddresses: readonly string[];
   readonly get: AdminGet;
   readonly post: AdminPost;
+  readonly api: AdminApi;
   readonly timeoutMs: number;
 }
 
@@ -68,6 +69,7 @@ export class ClusterAccess {
   readonly leaderTimeoutMs: number;
   readonly #servers: AdminServers;
   readonly #options: AccessOptions;
+  #apiAddress: string | null = null;
 
   constructor(options: AccessOptions) {
     const bootstrap = options.bootstrap.map(parseAddress).filter((address): address is Address => address !== null);
@@ -120,6 +122,12 @@ export class ClusterAccess {
     return this.#options.post(address, path, confirm);
   }
 
+  /** Sends a request to the HTTP API of the first node that responds. */
+  async api(method: Parameters<AdminApi>[1], path: string, json?: string): Promise<unknown> {
+    this.#apiAddress ??= await this.#liveAdminAddress();
+    return this.#options.api(this.#apiAddress, method, path, json);
+  }
+
   /** As {@link get}; null when the node cannot be asked or is silent, which is waited for less than a second, once. */
   getOrNull(address: string, path: string): Promise<unknown> {
     return this.#servers.getOrNull(address, path);
@@ -147,15 +155,19 @@ export class ClusterAccess {
 
   async #anyStatus(): Promise<ClusterStatusView> {
     const seen = (await this.#servers.first(await this.#adminAddresses(), '/v1/status')) as ClusterStatusView | null;
-    if (seen === null)
-      throw new CliError(
-        EXIT.unreachable,
-        'no node reported an admin address',
-        'check that --bootstrap points to a Flotilla cluster',
-      );
+    if (seen === null) throw noAdminAddress();
     const controller = seen.brokers.find(({ node }) => node === seen.controller);
     if (controller === undefined || controller.node === seen.node) return seen;
     return ((await this.getOrNull(controller.admin, '/v1/status')) as ClusterStatusView | null) ?? seen;
+  }
+
+  /** If none responds, the request itself reports why. */
+  async #liveAdminAddress(): Promise<string> {
+    const [first, ...others] = await this.#adminAddresses();
+    if (first === undefined) throw noAdminAddress();
+    for (const address of others.length === 0 ? [] : [first, ...others])
+      if ((await this.getOrNull(address, '/v1/clock')) !== null) return address;
+    return first;
   }
 
   async #adminAddresses(): Promise<readonly string[]> {
@@ -179,6 +191,14 @@ export class ClusterAccess {
     if (address === null) throw new ClientError('protocol', `node ${node} did not report an admin address`);
     return address;
   }
+}
+
+function noAdminAddress(): CliError {
+  return new CliError(
+    EXIT.unreachable,
+    'no node reported an admin address',
+    'check that --bootstrap points to a Flotilla cluster',
+  );
 }
 
 /** Exit 65 with the nearest known name. */

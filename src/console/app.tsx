@@ -6,6 +6,7 @@ import { ChaosPage } from './pages/chaos.tsx';
 import { ClusterPage, clusterRates, VERDICT_TONES } from './pages/cluster.tsx';
 import { DefinitionsPage } from './pages/definitions.tsx';
 import { DoctorPage } from './pages/doctor.tsx';
+import { ExchangesPage } from './pages/exchanges.tsx';
 import { GroupPage } from './pages/group.tsx';
 import { GroupsPage } from './pages/groups.tsx';
 import { QueuePage } from './pages/queue.tsx';
@@ -38,6 +39,7 @@ const PAGES: Readonly<Record<string, string>> = {
   Topics: 'M3 5h14M3 10h10M3 15h12',
   Groups: 'M7 4a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5M2 16c0-5 10-5 10 0M13 4c3 0 3 5 0 5M15 12c2 1 3 2 3 4',
   Queues: 'M3 11h4l1 3h4l1-3h4M3 11l2-7h10l2 7v6H3z',
+  Exchanges: 'M2 10h6M8 10l5-6h5M8 10h10M8 10l5 6h5',
   Doctor: 'M2 10h4l2-6 4 12 2-6h4',
   Chaos: 'M11 2 4 11h5l-1 7 8-10h-5z',
   Definitions: 'M5 2h7l4 4v12H5zM8 10h5M8 14h5',
@@ -52,6 +54,7 @@ function Page({ me, cluster }: Shared): VNode {
   if (section === 'topics') return name === undefined ? <TopicsPage /> : <TopicPage name={name} tab={tab} />;
   if (section === 'groups') return name === undefined ? <GroupsPage /> : <GroupPage name={name} tab={tab} />;
   if (section === 'queues') return name === undefined ? <QueuesPage /> : <QueuePage name={name} tab={tab} />;
+  if (section === 'exchanges') return <ExchangesPage name={name} />;
   if (section === 'doctor') return <DoctorPage />;
   if (section === 'definitions') return <DefinitionsPage />;
   if (section === 'api') return <ApiPage />;

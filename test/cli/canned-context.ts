@@ -43,6 +43,7 @@ export function cannedContext(options: CannedOptions): Canned {
     adminAddresses: options.adminAddresses ?? Object.keys(options.views),
     timeoutMs: options.timeoutMs ?? 1000,
     post: () => Promise.reject(new CliError(EXIT.unreachable, 'nobody is there')),
+    api: () => Promise.reject(new CliError(EXIT.unreachable, 'nobody is there')),
     get: async (address, path) => {
       asked.push(address);
       if (options.silent?.includes(address) === true) return new Promise(() => undefined);

@@ -12,18 +12,20 @@ import { useLive } from '../state/live.ts';
 
 type Results = Api<'Imported'>['results'];
 
+const urgency = ({ action, error }: Results[number]): number => (error !== null ? 2 : Number(action === 'skip'));
+
 function Changes({ results }: { results: Results }): VNode {
   const changed = results.filter(({ action, error }) => action !== 'unchanged' || error !== null);
   return (
     <Table
-      rows={changed.sort((left, right) => Number(right.error !== null) - Number(left.error !== null)).slice(0, 500)}
-      keyOf={({ kind, name }) => `${kind} ${name}`}
+      rows={changed.sort((left, right) => urgency(right) - urgency(left)).slice(0, 500)}
+      keyOf={(row) => results.indexOf(row)}
       empty="The cluster already has all of these definitions."
       columns={[
         {
           title: 'Action',
           cell: ({ action, kind, error }) => (
-            <Badge tone={error === null ? 'info' : 'bad'}>
+            <Badge tone={error !== null ? 'bad' : action === 'skip' ? 'warn' : 'info'}>
               {error === null ? action : 'refused:'} {kind}
             </Badge>
           ),
@@ -60,7 +62,7 @@ function Import(): VNode {
     setPreview(imported.results);
     return imported.dryRun
       ? null
-      : `Applied ${counted(imported.results.filter(({ action }) => action !== 'unchanged').length, 'change')}`;
+      : `Applied ${counted(imported.results.filter(({ action }) => action === 'create' || action === 'update').length, 'change')}`;
   };
   return (
     <Action
@@ -70,7 +72,7 @@ function Import(): VNode {
       onSubmit={send}
       onEdit={() => setPreview(null)}
     >
-      <p>An import creates and updates. It deletes nothing.</p>
+      <p>An import creates and updates. It deletes nothing. The file is an export of Flotilla or RabbitMQ.</p>
       <input
         type="file"
         aria-label="Definitions file"
@@ -102,7 +104,8 @@ export function DefinitionsPage(): VNode {
         </button>
       </Heading>
       <p class="muted">
-        An export holds the topics, queues, configs and ACLs as one JSON file, without records or passwords.
+        An export holds the topics, queues, exchanges, bindings, policies, configs and ACLs as one JSON file, without
+        records or passwords.
       </p>
       <Card
         title="ACLs"

@@ -10,15 +10,15 @@ export type TextFile = { readonly text: string } | { readonly problem: string; r
 export const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** @param what the kind of file, for messages */
-export async function readTextFile(name: string, what: string): Promise<TextFile> {
+export async function readTextFile(name: string, what: string, bytesMax = FILE_BYTES_MAX): Promise<TextFile> {
   let bytes: Buffer;
   try {
     // A stream, because the size of a pipe is not known in advance.
-    bytes = Buffer.concat((await createReadStream(expandHome(name), { end: FILE_BYTES_MAX }).toArray()) as Buffer[]);
+    bytes = Buffer.concat((await createReadStream(expandHome(name), { end: bytesMax }).toArray()) as Buffer[]);
   } catch (error) {
     return { problem: `cannot read the ${what} ${name}: ${reasonOf(error)}` };
   }
-  if (bytes.length > FILE_BYTES_MAX) return { problem: `${name} exceeds the 1 MiB limit for ${what}s` };
+  if (bytes.length > bytesMax) return { problem: `${name} exceeds the ${bytesMax >> 20} MiB limit for ${what}s` };
   // UTF-16 without a byte order mark is valid UTF-8 with NUL characters.
   if (!isUtf8(bytes) || bytes.includes(0))
     return { problem: `${name} is not UTF-8; save it with UTF-8 encoding`, isBinary: true };

@@ -1,4 +1,4 @@
-/** Executes the frames of a client that has logged in. */
+/** Executes the frames of a client that has logged in, on one session of the routing service. */
 import type { Owner, Routing } from '../../queue/routing/index.ts';
 import type { Settlement } from '../../queue/service/index.ts';
 import type { Caller } from '../../security/index.ts';

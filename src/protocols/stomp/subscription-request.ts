@@ -1,4 +1,4 @@
-/** Reads and checks the headers of a SUBSCRIBE frame. */
+/** Reads and checks the headers of a SUBSCRIBE frame. Unsupported options are refused by name. */
 import { compileSqlFilter } from '../../message/index.ts';
 import { hasWildcard, parseDestination, virtualTopicOf } from './destination.ts';
 import type { Destination } from './destination.ts';

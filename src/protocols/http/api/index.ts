@@ -18,6 +18,7 @@ import { GROUP_ENDPOINTS } from './endpoints/groups.ts';
 import { MESSAGE_ENDPOINTS } from './endpoints/messages.ts';
 import { QUEUE_ENDPOINTS } from './endpoints/queues.ts';
 import { RECORD_ENDPOINTS } from './endpoints/records.ts';
+import { ROUTING_ENDPOINTS } from './endpoints/routing.ts';
 import { SESSION_ENDPOINTS } from './endpoints/session.ts';
 import { TOPIC_ENDPOINTS } from './endpoints/topics.ts';
 import { NodeCalls } from './node-calls.ts';
@@ -39,6 +40,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...GROUP_ENDPOINTS,
   ...QUEUE_ENDPOINTS,
   ...MESSAGE_ENDPOINTS,
+  ...ROUTING_ENDPOINTS,
   ...DEFINITION_ENDPOINTS,
   ...SESSION_ENDPOINTS,
   endpoint({

@@ -1,4 +1,4 @@
-/** Endpoints that export and import definitions: topics and queues, configs and ACLs. An import only adds and updates. */
+/** Endpoints that export and import definitions: topics, queues, routing, configs and ACLs. An import only adds and updates. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { AdminClient, refuseUnlessOk } from '../../../../client/index.ts';
@@ -13,7 +13,7 @@ import {
 import type { Acl } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
-import type { Operation, ResourceType } from '../../../../security/index.ts';
+import type { ResourceType } from '../../../../security/index.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
@@ -21,25 +21,18 @@ import type { ApiCall } from '../endpoint.ts';
 import { AclEntry, Definitions, Imported, input } from '../schemas/index.ts';
 import type { NewTopic } from '../schemas/index.ts';
 import { mapFew } from './groups.ts';
+import { demand } from './import-step.ts';
+import type { ImportResult, Step } from './import-step.ts';
+import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-definitions.ts';
 import { withUnits } from './topics.ts';
+import { unsupportedSteps } from './unsupported-definitions.ts';
 
-type Result = Static<typeof Imported>['results'][number];
-
-/** One item of an import. A dry run stops before `apply`. */
-interface Step extends Result {
-  readonly apply?: () => Promise<unknown>;
-  /** Has the cluster check what it can without changing anything. */
-  readonly validate?: () => Promise<unknown>;
+function failureOf(work: Promise<unknown>): Promise<string | null> {
+  return orClientError(work.then(() => null)).then((error) => error?.message ?? null);
 }
 
 function sorted<Value>(entries: Iterable<readonly [string, Value]>): readonly (readonly [string, Value])[] {
   return [...entries].sort(([left], [right]) => (left < right ? -1 : 1));
-}
-
-/** A partial export would pass for a whole one, so a missing permission fails the request. */
-function demand({ node, caller }: ApiCall, operation: Operation, type: ResourceType, name: string): void {
-  if (!node.security.authorizer.authorize(caller, operation, type, name, 'definitions'))
-    throw new ApiError(403, `access denied: ${caller.principal} needs ${operation} on ${type} ${JSON.stringify(name)}`);
 }
 
 function aclsOf({ node }: ApiCall): readonly Acl[] {
@@ -58,12 +51,12 @@ const acls = endpoint({
 const exportAll = endpoint({
   method: 'GET',
   path: '/definitions',
-  summary: 'Export topics, queues, configs and ACLs',
+  summary: 'Export topics, queues, exchanges, bindings, policies, configs and ACLs',
   requires: onCluster('describe'),
   needs: 'describe on the cluster, and describe-configs on it and on every topic and group',
   returns: Definitions,
   handle(call) {
-    const { topicsByName, groupConfigs, clusterConfigs } = call.node.image();
+    const { topicsByName, groupConfigs, clusterConfigs, routing } = call.node.image();
     const configsOf = (
       type: ResourceType,
       name: string,
@@ -76,14 +69,17 @@ const exportAll = endpoint({
     return {
       version: 1 as const,
       clusterConfigs: configsOf('cluster', CLUSTER_RESOURCE, clusterConfigs),
-      topics: topics.map(([name, topic]) => ({
-        name,
-        partitions: topic.partitions.length,
-        replicationFactor: topicReplicationFactor(topic),
-        configs: configsOf('topic', name, topic.configs),
-      })),
+      topics: topics
+        .map(([name, topic]) => ({
+          name,
+          partitions: topic.partitions.length,
+          replicationFactor: topicReplicationFactor(topic),
+          configs: configsOf('topic', name, topic.configs),
+        }))
+        .filter(({ name }) => !routing.queues.has(name)),
       groups: sorted(groupConfigs).map(([name, configs]) => ({ name, configs: configsOf('group', name, configs) })),
       acls: aclsOf(call),
+      ...exportRouting(call),
     };
   },
 });
@@ -107,7 +103,7 @@ function configStep(
     action: 'update',
     changes: texts,
     error: null,
-    apply: () => new AdminClient(call.kafka()).alterConfigs(resource, changes),
+    apply: () => failureOf(new AdminClient(call.kafka()).alterConfigs(resource, changes)),
   };
 }
 
@@ -122,7 +118,7 @@ function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs
       replicationFactor: replicationFactor ?? null,
       configs: withUnits(configs),
     };
-    const create = (validateOnly: boolean) => () => admin.createTopic(wanted, { validateOnly });
+    const create = (validateOnly: boolean) => () => failureOf(admin.createTopic(wanted, { validateOnly }));
     return {
       kind: 'topic',
       name,
@@ -143,17 +139,15 @@ function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs
   if (partitions === undefined || partitions === count) return step;
   if (partitions < count)
     return { ...step, error: `it has ${count} partitions, not ${partitions}; the count can only increase` };
-  const apply = async (): Promise<void> => {
-    await step.apply?.();
-    await admin.createPartitions(name, partitions);
-  };
+  const apply = async (): Promise<string | null> =>
+    (await step.apply?.()) ?? failureOf(admin.createPartitions(name, partitions));
   return { ...step, action: 'update', changes: [...step.changes, `partitions: ${count} -> ${partitions}`], apply };
 }
 
 function aclStep(call: ApiCall, acl: Acl): Step {
   const step = { kind: 'acl', name: describeAcl(acl), changes: [], error: null } satisfies Partial<Step>;
   if (call.node.image().security.acls.has(aclKey(acl))) return { ...step, action: 'unchanged' };
-  const apply = async (): Promise<void> => {
+  const create = async (): Promise<void> => {
     const coded = encodeAcl(acl);
     const { results } = await call
       .kafka()
@@ -161,51 +155,72 @@ function aclStep(call: ApiCall, acl: Acl): Step {
     for (const { errorCode, errorMessage } of results) refuseUnlessOk(errorCode, 'add ACL', errorMessage);
   };
   const error = call.node.security.authorizer.enabled ? invalidAcl(acl) : 'this cluster runs without authorizer=true';
-  return { ...step, action: 'create', error, apply };
+  return { ...step, action: 'create', error, apply: () => failureOf(create()) };
+}
+
+function plan(call: ApiCall<{ readonly vhost?: string }, Static<typeof Definitions>>): readonly (readonly Step[])[] {
+  const { clusterConfigs, topics = [], groups = [], acls: entries = [] } = call.body;
+  const image = call.node.image();
+  // Cluster configs are the defaults of topics, and deny rules must be in force before the rules that they limit.
+  return [
+    clusterConfigs === undefined
+      ? []
+      : [configStep(call, ['cluster', CLUSTER_RESOURCE], image.clusterConfigs, clusterConfigs)],
+    topics.map((topic) => topicStep(call, topic)),
+    ...new RoutingImport(call, call.body, call.query.vhost).stages(),
+    groups.map(({ name, configs }) => configStep(call, ['group', name], image.groupConfigs.get(name), configs)),
+    ...['deny', 'allow'].map((kind) =>
+      entries.filter(({ permission }) => permission === kind).map((acl) => aclStep(call, acl)),
+    ),
+    unsupportedSteps(call.body),
+  ];
+}
+
+async function run(stages: readonly (readonly Step[])[], dryRun: boolean): Promise<ImportResult[]> {
+  const results: ImportResult[] = [];
+  for (const steps of stages) {
+    const blocked = results.some(({ kind, error }) => kind === 'acl' && error !== null)
+      ? 'skipped, because a deny rule failed'
+      : null;
+    const done = await mapFew(steps, async ({ apply, validate, ...result }) => {
+      const work = dryRun ? validate : apply;
+      return result.error !== null || work === undefined ? result : { ...result, error: blocked ?? (await work()) };
+    });
+    for (const result of done) results.push(result);
+  }
+  return results;
+}
+
+function refuseFailures(results: readonly ImportResult[], dryRun: boolean, consequence: string): void {
+  const failed = results.filter(({ error }) => error !== null).length;
+  if (failed > 0) throw new ApiError(409, `${failed} of ${results.length} items ${consequence}`, { dryRun, results });
 }
 
 const importAll = endpoint({
   method: 'POST',
   path: '/definitions',
-  summary: 'Import definitions; nothing is deleted',
+  summary: "Import definitions, also RabbitMQ's; nothing is deleted",
   requires: onCluster('describe'),
   needs: 'describe on the cluster, describe-configs on each item, and what each change needs',
-  query: input({ dryRun: Type.Boolean({ default: false, description: 'Only report what would change.' }) }),
+  query: input({
+    dryRun: Type.Boolean({ default: false, description: 'Only report what would change.' }),
+    vhost: Type.Optional(Type.String({ description: 'The virtual host of items that name none.' })),
+  }),
   body: Definitions,
   returns: Imported,
   async handle(call) {
-    const { clusterConfigs, topics = [], groups = [], acls: entries = [] } = call.body;
-    const { dryRun } = call.query;
-    const image = call.node.image();
-    // Cluster configs are the defaults of topics, and deny rules must be in force before the rules that they limit.
-    const stages = [
-      clusterConfigs === undefined
-        ? []
-        : [configStep(call, ['cluster', CLUSTER_RESOURCE], image.clusterConfigs, clusterConfigs)],
-      topics.map((topic) => topicStep(call, topic)),
-      groups.map(({ name, configs }) => configStep(call, ['group', name], image.groupConfigs.get(name), configs)),
-      ...['deny', 'allow'].map((kind) =>
-        entries.filter(({ permission }) => permission === kind).map((acl) => aclStep(call, acl)),
-      ),
-    ];
-    const results: Result[] = [];
-    for (const steps of stages) {
-      const blocked = results.some(({ kind, error }) => kind === 'acl' && error !== null)
-        ? 'skipped, because a deny rule failed'
-        : null;
-      const done = await mapFew(steps, async ({ apply, validate, ...result }) => {
-        const work = dryRun ? validate : apply;
-        if (result.error !== null || work === undefined) return result;
-        return { ...result, error: blocked ?? (await orClientError(work().then(() => null)))?.message ?? null };
-      });
-      results.push(...done);
-    }
-    const failed = results.filter(({ error }) => error !== null).length;
-    if (failed > 0 && !dryRun)
-      throw new ApiError(409, `${failed} of ${results.length} items failed; the others were applied`, {
-        dryRun,
-        results,
-      });
+    const {
+      body,
+      query: { dryRun },
+    } = call;
+    const hasRouting = ROUTING_SECTIONS.some((section) => body[section] !== undefined);
+    if (body.version === undefined && !hasRouting && body.users === undefined)
+      throw new ApiError(400, 'version is required, unless the body is a RabbitMQ definitions file');
+    const stages = plan(call);
+    // Half a topology would route messages to the wrong place, or nowhere.
+    if (hasRouting && !dryRun) refuseFailures(await run(stages, true), true, 'cannot be imported; nothing was changed');
+    const results = await run(stages, dryRun);
+    if (!dryRun) refuseFailures(results, false, 'failed; the others were applied');
     return { dryRun, results };
   },
 });

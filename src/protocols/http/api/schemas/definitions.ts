@@ -1,7 +1,9 @@
 /** Schemas of the document that export writes and import reads, and of an import's result. */
 import { Type } from '@sinclair/typebox';
 import { ACL_OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../../cluster/metadata/index.ts';
+import { POLICY_TARGETS } from '../../../../cluster/metadata/routing/index.ts';
 import { Configs, input, Name, nullable, oneOf } from './parts.ts';
+import { Table } from './routing.ts';
 import { NewTopic } from './topics.ts';
 
 const ITEMS = { maxItems: 20_000 };
@@ -16,23 +18,111 @@ export const AclEntry = input({
   permission: oneOf(PERMISSIONS),
 });
 
+const Flag = Type.Optional(Type.Boolean());
+const Text = Type.String({ maxLength: 1024 });
+const Arguments = Type.Optional(
+  Type.Union([Table, Type.Array(Type.Unknown(), { maxItems: 0 }), Type.Null()], { 'x-expected': 'an object' }),
+);
+const vhost = Type.Optional(Name);
+
+/** RabbitMQ's form. Its versions add fields, so an unknown one is reported and not refused. */
+export const ROUTING_ITEMS = {
+  vhosts: Type.Object({ name: Name }),
+  policies: Type.Object({
+    vhost,
+    name: Name,
+    pattern: Text,
+    'apply-to': Type.Optional(oneOf(POLICY_TARGETS)),
+    priority: Type.Optional(Type.Integer()),
+    definition: Table,
+  }),
+  exchanges: Type.Object({
+    vhost,
+    name: Text,
+    type: Name,
+    durable: Flag,
+    auto_delete: Flag,
+    internal: Flag,
+    arguments: Arguments,
+  }),
+  queues: Type.Object({
+    vhost,
+    name: Name,
+    type: Type.Optional(Name),
+    durable: Flag,
+    auto_delete: Flag,
+    arguments: Arguments,
+    configs: Type.Optional(Configs),
+  }),
+  bindings: Type.Object({
+    vhost,
+    source: Text,
+    destination: Name,
+    destination_type: Type.Optional(oneOf(['queue', 'exchange'])),
+    routing_key: Type.Optional(Text),
+    arguments: Arguments,
+  }),
+};
+
+const Skipped = Type.Optional(
+  Type.Array(Type.Record(Type.String(), Type.Unknown()), {
+    ...ITEMS,
+    description: 'Each item is reported as skipped.',
+  }),
+);
+const About = Type.Optional(Type.Unknown({ description: "Part of RabbitMQ's export." }));
+
 export const Definitions = input({
-  version: Type.Literal(1),
+  version: Type.Optional(Type.Literal(1, { description: 'Required, except in a RabbitMQ definitions file.' })),
   clusterConfigs: Type.Optional(Configs),
   topics: Type.Optional(
     Type.Array(NewTopic, { ...ITEMS, description: 'A queue is a topic with the config queue.mode.' }),
   ),
   groups: Type.Optional(Type.Array(input({ name: Name, configs: Configs }), ITEMS)),
   acls: Type.Optional(Type.Array(AclEntry, ITEMS)),
+  vhosts: Type.Optional(Type.Array(ROUTING_ITEMS.vhosts, ITEMS)),
+  policies: Type.Optional(Type.Array(ROUTING_ITEMS.policies, ITEMS)),
+  exchanges: Type.Optional(Type.Array(ROUTING_ITEMS.exchanges, ITEMS)),
+  queues: Type.Optional(Type.Array(ROUTING_ITEMS.queues, ITEMS)),
+  bindings: Type.Optional(Type.Array(ROUTING_ITEMS.bindings, ITEMS)),
+  users: Skipped,
+  permissions: Skipped,
+  topic_permissions: Skipped,
+  parameters: Skipped,
+  global_parameters: Skipped,
+  original_vhost_name: Type.Optional(Name),
+  rabbit_version: About,
+  rabbitmq_version: About,
+  product_name: About,
+  product_version: About,
+  rabbitmq_definition_format: About,
+  original_cluster_name: About,
+  explanation: About,
+  description: About,
+  metadata: About,
+  limits: About,
 });
 
 export const Imported = Type.Object({
   dryRun: Type.Boolean(),
   results: Type.Array(
     Type.Object({
-      kind: oneOf(['cluster', 'topic', 'group', 'acl']),
+      kind: oneOf([
+        'cluster',
+        'topic',
+        'group',
+        'acl',
+        'vhost',
+        'policy',
+        'exchange',
+        'queue',
+        'binding',
+        'user',
+        'permission',
+        'parameter',
+      ]),
       name: Type.String(),
-      action: oneOf(['create', 'update', 'unchanged']),
+      action: oneOf(['create', 'update', 'unchanged', 'skip']),
       changes: Type.Array(Type.String()),
       error: nullable(Type.String()),
     }),

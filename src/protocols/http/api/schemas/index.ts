@@ -5,3 +5,4 @@ export * from './groups.ts';
 export * from './parts.ts';
 export * from './queues.ts';
 export * from './topics.ts';
+export * from './routing.ts';

@@ -1,0 +1,70 @@
+/** `flotilla definitions export` and `import`, through the HTTP API. */
+import { readTextFile } from '../../platform/runtime/index.ts';
+import { apiPath } from '../admin-servers.ts';
+import { show } from '../context.ts';
+import type { CliContext } from '../context.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+import { asTyped, table } from '../output.ts';
+
+/** The largest body that the API takes. */
+const FILE_BYTES_MAX = 4 << 20;
+
+interface Imported {
+  readonly dryRun: boolean;
+  readonly results: readonly {
+    readonly kind: string;
+    readonly name: string;
+    readonly action: 'create' | 'update' | 'unchanged' | 'skip';
+    readonly changes: readonly string[];
+    readonly error: string | null;
+  }[];
+}
+
+export async function exportDefinitions(context: CliContext): Promise<void> {
+  const value = await context.access.api('GET', apiPath(['definitions']));
+  await show(context, { value, table: () => JSON.stringify(value, null, 2) });
+}
+
+function importTable({ dryRun, results }: Imported): string {
+  const outcomes = results.map(({ action, error }) => (error === null ? action : 'error'));
+  const rows = results.map(({ kind, name, changes, error }, index) => [
+    outcomes[index] ?? '',
+    kind,
+    name,
+    asTyped(error ?? changes.join('; ')),
+  ]);
+  const count = (outcome: string): number => outcomes.filter((each) => each === outcome).length;
+  const [create, update] = dryRun ? ['to create', 'to update'] : ['created', 'updated'];
+  const words = { create, update, unchanged: 'unchanged', skip: 'skipped', error: 'failed' };
+  const summary = Object.entries(words)
+    .map(([outcome, word]) => `${count(outcome)} ${word}`)
+    .join(', ');
+  const shown = rows.filter(([outcome]) => outcome !== 'unchanged');
+  return shown.length === 0 ? summary : `${table(['action', 'kind', 'name', 'details'], shown)}\n\n${summary}`;
+}
+
+const showImport = (context: CliContext, imported: Imported): Promise<void> =>
+  show(context, { value: imported, items: imported.results, table: () => importTable(imported) });
+
+export async function importDefinitions(
+  context: CliContext,
+  name: string,
+  { dryRun, vhost }: { readonly dryRun?: boolean; readonly vhost?: string },
+): Promise<number> {
+  const file = await readTextFile(name, 'definitions file', FILE_BYTES_MAX);
+  if ('problem' in file) throw new CliError(EXIT.data, file.problem);
+  try {
+    const imported = (await context.access.api(
+      'POST',
+      apiPath(['definitions'], { dryRun, vhost }),
+      file.text,
+    )) as Imported;
+    await showImport(context, imported);
+    return imported.results.some(({ error }) => error !== null) ? EXIT.data : EXIT.ok;
+  } catch (error) {
+    if (!(error instanceof CliError) || error.exitCode !== EXIT.data) throw error;
+    const response = error.cause as Partial<Imported> | undefined;
+    if (response?.results !== undefined) await showImport(context, response as Imported);
+    throw new CliError(EXIT.data, `${name}: ${error.message.replace(/^the body /, 'the file ')}`);
+  }
+}

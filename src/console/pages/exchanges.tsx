@@ -1,0 +1,296 @@
+/** Exchanges, bindings, policies and virtual hosts, one tab each. */
+import type { ComponentChildren, VNode } from 'preact';
+import { Badge, Card, Heading, Loaded, Tabs } from '../parts/basics.tsx';
+import { Action, Field, numberOf } from '../parts/dialog.tsx';
+import type { Fields } from '../parts/dialog.tsx';
+import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
+import type { Column } from '../parts/table.tsx';
+import { apiUrl, request } from '../state/api.ts';
+import type { Api, Query } from '../state/api.ts';
+import { clipped, count, visible } from '../state/format.ts';
+import { useLive } from '../state/live.ts';
+import { link, usePlace } from '../state/router.ts';
+
+interface Rows {
+  readonly exchanges: Api<'Exchanges'>['exchanges'][number];
+  readonly bindings: Api<'Bindings'>['bindings'][number];
+  readonly policies: Api<'Policies'>['policies'][number];
+  readonly vhosts: Api<'Vhosts'>['vhosts'][number];
+}
+
+const TABS = ['exchanges', 'bindings', 'policies', 'vhosts'] as const;
+
+const Text = ({ of }: { of: string }): VNode => <bdi class="mono">{visible(of)}</bdi>;
+
+function Pairs({ of }: { of: Readonly<Record<string, unknown>> }): VNode {
+  const pairs = Object.entries(of).map(([key, value]) => `${key}=${JSON.stringify(value)}`);
+  return <bdi class="mono wrap">{clipped(pairs.join(' '), 300)}</bdi>;
+}
+
+function Link({ tab, query, text }: { tab: string; query: Query; text: string }): VNode {
+  return (
+    <a class="name" href={link(['exchanges', tab], query)}>
+      <bdi>{visible(text)}</bdi>
+    </a>
+  );
+}
+
+function Delete({ what, warning, send }: { what: string; warning: string; send: () => Promise<unknown> }): VNode {
+  return (
+    <Action
+      label="Delete"
+      title={`Delete ${what}`}
+      submit="Delete"
+      danger
+      onSubmit={() => send().then(() => `Deleted ${what}`)}
+    >
+      <p>{warning}</p>
+    </Action>
+  );
+}
+
+const remove = (kind: string, name: string, vhost?: string) => () =>
+  request(apiUrl([kind, name], { vhost }), { method: 'DELETE' });
+const VHOST: Column<{ readonly vhost: string }> = { title: 'Virtual host', cell: ({ vhost }) => <Text of={vhost} /> };
+
+function Destination({ vhost, destination, destinationType, topic }: Rows['bindings']): VNode {
+  if (destinationType === 'exchange')
+    return <Link tab="bindings" query={{ vhost, source: destination }} text={destination} />;
+  if (topic === null) return <Text of={destination} />;
+  return (
+    <a class="name" href={link(['queues', topic])}>
+      <bdi>{visible(destination)}</bdi>
+    </a>
+  );
+}
+
+const COLUMNS: { readonly [Tab in keyof Rows]: readonly Column<Rows[Tab]>[] } = {
+  exchanges: [
+    VHOST,
+    {
+      title: 'Exchange',
+      cell: ({ vhost, name, internal, autoDelete }) => (
+        <>
+          {name === '' ? (
+            <span class="muted">(default)</span>
+          ) : (
+            <Link tab="bindings" query={{ vhost, source: name }} text={name} />
+          )}{' '}
+          {internal && <Badge>internal</Badge>} {autoDelete && <Badge>auto-delete</Badge>}
+        </>
+      ),
+    },
+    { title: 'Type', cell: ({ type }) => type },
+    { title: 'Bindings', kind: 'number', cell: ({ bindings }) => count(bindings) },
+    { title: 'Policy', cell: ({ policy }) => <Text of={policy ?? ''} /> },
+    { title: 'Arguments', kind: 'wide', cell: (row) => <Pairs of={row.arguments} /> },
+    {
+      title: 'Actions',
+      cell: ({ vhost, name }) =>
+        !/^(amq\.|$)/.test(name) && (
+          <Delete
+            what={`exchange ${name}`}
+            warning="Its bindings are deleted too."
+            send={remove('exchanges', name, vhost)}
+          />
+        ),
+    },
+  ],
+  bindings: [
+    VHOST,
+    { title: 'Exchange', cell: ({ source }) => <Text of={source} /> },
+    { title: 'Routing key', cell: ({ routingKey }) => <Text of={routingKey} /> },
+    { title: 'To', cell: ({ destinationType }) => destinationType },
+    { title: 'Destination', cell: (row) => <Destination {...row} /> },
+    { title: 'Arguments', kind: 'wide', cell: (row) => <Pairs of={row.arguments} /> },
+    {
+      title: 'Actions',
+      cell: ({ vhost, topic: _topic, ...body }) => (
+        <Delete
+          what={`the binding from ${body.source} to ${body.destination}`}
+          warning="Messages that are already queued stay."
+          send={() => request(apiUrl(['bindings', 'delete'], { vhost }), { method: 'POST', body })}
+        />
+      ),
+    },
+  ],
+  policies: [
+    VHOST,
+    { title: 'Policy', cell: ({ name }) => <Text of={name} /> },
+    { title: 'Pattern', cell: ({ pattern }) => <Text of={pattern} /> },
+    { title: 'Applies to', cell: ({ applyTo }) => applyTo },
+    { title: 'Priority', kind: 'number', cell: ({ priority }) => count(priority) },
+    { title: 'Definition', kind: 'wide', cell: ({ definition }) => <Pairs of={definition} /> },
+    {
+      title: 'Actions',
+      cell: ({ vhost, name }) => (
+        <Delete
+          what={`policy ${name}`}
+          warning="The queues that it matches change at once."
+          send={remove('policies', name, vhost)}
+        />
+      ),
+    },
+  ],
+  vhosts: [
+    {
+      title: 'Virtual host',
+      kind: 'wide',
+      cell: ({ name }) => <Link tab="exchanges" query={{ vhost: name }} text={name} />,
+    },
+    ...(['exchanges', 'queues', 'bindings', 'policies'] as const).map((field): Column<Rows['vhosts']> => ({
+      title: field.replace(/^./, (first) => first.toUpperCase()),
+      kind: 'number',
+      cell: (row) => count(row[field]),
+    })),
+    {
+      title: 'Actions',
+      cell: ({ name }) =>
+        name !== '/' && (
+          <Delete
+            what={`virtual host ${name}`}
+            warning="Its queues and their messages are deleted for good."
+            send={remove('vhosts', name)}
+          />
+        ),
+    },
+  ],
+};
+
+function jsonOf(label: string, text: string): unknown {
+  try {
+    return JSON.parse(text.trim() || '{}');
+  } catch (error) {
+    throw new Error(`${label} must be a JSON object: ${String(error)}`, { cause: error });
+  }
+}
+
+interface Creation {
+  readonly noun: string;
+  readonly fields: (source: string) => ComponentChildren;
+  readonly body: (fields: Fields) => object;
+}
+
+const CREATIONS: Readonly<Record<keyof Rows, Creation>> = {
+  exchanges: {
+    noun: 'exchange',
+    fields: () => (
+      <>
+        <Field label="Name" name="name" required />
+        <Field label="Type" name="type" hint="direct (default), topic, fanout or headers" />
+        <Field label="Arguments" name="arguments" type="lines" hint='{"alternate-exchange": "unrouted"}' />
+      </>
+    ),
+    body: (fields) => ({
+      name: fields('name'),
+      type: fields('type') || 'direct',
+      arguments: jsonOf('Arguments', fields('arguments')),
+    }),
+  },
+  bindings: {
+    noun: 'binding',
+    fields: (source) => (
+      <>
+        <Field label="From exchange" name="source" initial={source} required />
+        <Field label="Destination" name="destination" required />
+        <Field label="Kind of destination" name="type" hint="queue (default) or exchange" />
+        <Field label="Routing key" name="key" />
+        <Field label="Arguments" name="arguments" type="lines" hint='{"x-match": "all", "region": "eu"}' />
+      </>
+    ),
+    body: (fields) => ({
+      source: fields('source'),
+      destination: fields('destination'),
+      destinationType: fields('type') || 'queue',
+      routingKey: fields('key'),
+      arguments: jsonOf('Arguments', fields('arguments')),
+    }),
+  },
+  policies: {
+    noun: 'policy',
+    fields: () => (
+      <>
+        <Field label="Name" name="name" hint="replaces a policy of this name" required />
+        <Field label="Pattern" name="pattern" hint="^jobs" required />
+        <Field label="Applies to" name="target" hint="all (default), queues or exchanges" />
+        <Field label="Priority" name="priority" type="number" hint="0" />
+        <Field label="Definition" name="definition" type="lines" hint='{"message-ttl": 60000}' required />
+      </>
+    ),
+    body: (fields) => ({
+      name: fields('name'),
+      pattern: fields('pattern'),
+      applyTo: fields('target') || 'all',
+      priority: numberOf(fields('priority')),
+      definition: jsonOf('Definition', fields('definition')),
+    }),
+  },
+  vhosts: {
+    noun: 'virtual host',
+    fields: () => <Field label="Name" name="name" required />,
+    body: (fields) => ({ name: fields('name') }),
+  },
+};
+
+function Create({ tab }: { tab: keyof Rows }): VNode {
+  const { vhost = '/', source = '' } = usePlace().query;
+  const { noun, fields, body } = CREATIONS[tab];
+  const send = async (given: Fields): Promise<string> => {
+    await request(apiUrl([tab], { vhost: given('vhost') }), { method: 'POST', body: body(given) });
+    return `Created the ${noun}`;
+  };
+  return (
+    <Action label={`Create ${noun}`} primary submit="Create" onSubmit={send}>
+      {fields(source)}
+      {tab !== 'vhosts' && <Field label="Virtual host" name="vhost" initial={vhost} required />}
+    </Action>
+  );
+}
+
+function List<Tab extends keyof Rows>({ tab }: { tab: Tab }): VNode {
+  const { search, vhost, source } = usePlace().query;
+  const filter = tab === 'vhosts' ? {} : { search, vhost, source: tab === 'bindings' ? source : null };
+  const live = useLive<Record<Tab, Rows[Tab][]> & { total: number }>(
+    apiUrl([tab], { ...filter, offset: useOffset() }),
+    5000,
+  );
+  return (
+    <Card actions={tab === 'vhosts' ? undefined : <SearchBox label={`Filter ${tab}`} />}>
+      <Loaded live={live}>
+        {(data) => (
+          <>
+            <Table<Rows[Tab]>
+              rows={data[tab]}
+              columns={COLUMNS[tab]}
+              keyOf={(row) => JSON.stringify(row)}
+              empty={`No ${tab}.`}
+            />
+            <Pager total={data.total} />
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+export function ExchangesPage({ name }: { name: string | undefined }): VNode {
+  const tab = TABS.find((each) => each === name) ?? 'exchanges';
+  const { vhost, source } = usePlace().query;
+  const filters = [vhost !== undefined && `in ${vhost}`, source !== undefined && `from ${source}`]
+    .filter(Boolean)
+    .join(' ');
+  const badge = filters !== '' && (
+    <Badge>
+      <bdi>{visible(filters)}</bdi> <a href={link(['exchanges', tab])}>show all</a>
+    </Badge>
+  );
+  return (
+    <>
+      <Heading title="Exchanges" badges={badge}>
+        <Create tab={tab} />
+      </Heading>
+      <Tabs base={['exchanges']} query={{ vhost }} tabs={TABS} current={tab} />
+      <List tab={tab} />
+    </>
+  );
+}

@@ -1,0 +1,95 @@
+/** Names what an import leaves out of a RabbitMQ definitions file. It never repeats a value, which may be a password. */
+import type { Static } from '@sinclair/typebox';
+import { COMPARED_QUEUE_ARGUMENTS } from '../../../../cluster/metadata/routing/index.ts';
+import { ROUTING_ITEMS } from '../schemas/index.ts';
+import type { Definitions } from '../schemas/index.ts';
+import { skipped } from './import-step.ts';
+import type { ImportResult, Step } from './import-step.ts';
+
+type File = Static<typeof Definitions>;
+type Item = Readonly<Record<string, unknown>>;
+
+const QUEUE_ARGUMENTS = [...COMPARED_QUEUE_ARGUMENTS, 'x-queue-type', 'x-consumer-timeout'];
+const POLICY_KEYS = [...QUEUE_ARGUMENTS.map((name) => name.slice('x-'.length)), 'alternate-exchange'];
+const EXCHANGE_ARGUMENTS = ['alternate-exchange', 'x-delayed-type'];
+const USE_ACLS = 'permissions are not converted; grant access with `flotilla acl add`';
+
+export function inVhost(name: string, vhost: string): string {
+  return vhost === '/' ? name : `${name} in ${vhost}`;
+}
+
+function nameOf(item: Item, ...fields: readonly string[]): string {
+  const parts = fields.map((field) => item[field]).filter((part) => typeof part === 'string');
+  return inVhost(parts.join(' '), typeof item['vhost'] === 'string' ? item['vhost'] : '/');
+}
+
+/** Exports are full of empty lists and of defaults that mean "not set". */
+function isBlank(value: unknown): boolean {
+  if (typeof value === 'object' && value !== null) return Object.keys(value).length === 0;
+  return [undefined, null, '', false, 'undefined', 'classic'].some((blank) => blank === value);
+}
+
+function unknownKeys(table: unknown, known: readonly string[]): string[] {
+  const entries = typeof table === 'object' && table !== null ? Object.entries(table) : [];
+  return entries.flatMap(([key, value]) => (known.includes(key) || isBlank(value) ? [] : [key]));
+}
+
+function leftOut(kind: ImportResult['kind'], name: string, keys: readonly string[]): Step[] {
+  return keys.length === 0 ? [] : [skipped(kind, name, `no effect: ${[...new Set(keys)].join(', ')}`)];
+}
+
+function unusedFields(file: File): Step[] {
+  const fields = (item: Item, section: keyof typeof ROUTING_ITEMS, ...more: string[]): string[] =>
+    unknownKeys(item, [...Object.keys(ROUTING_ITEMS[section].properties), ...more]);
+  const { vhosts = [], policies = [], exchanges = [], queues = [], bindings = [] } = file;
+  return [
+    ...leftOut('vhost', file.original_vhost_name ?? '/', unknownKeys({ limits: file.limits }, [])),
+    ...leftOut('vhost', file.original_vhost_name ?? '/', unknownKeys(file.metadata, ['description'])),
+    ...vhosts.flatMap((each: Item) =>
+      leftOut('vhost', nameOf(each, 'name'), [
+        ...fields(each, 'vhosts', 'metadata', 'description'),
+        ...unknownKeys(each['metadata'], ['description']),
+      ]),
+    ),
+    ...policies.flatMap((each) =>
+      leftOut('policy', nameOf(each, 'name'), [
+        ...fields(each, 'policies'),
+        ...unknownKeys(each.definition, POLICY_KEYS),
+      ]),
+    ),
+    ...exchanges.flatMap((each) =>
+      leftOut('exchange', nameOf(each, 'name'), [
+        ...fields(each, 'exchanges'),
+        ...unknownKeys(each.arguments, EXCHANGE_ARGUMENTS),
+      ]),
+    ),
+    ...queues.flatMap((each) =>
+      leftOut('queue', nameOf(each, 'name'), [
+        ...fields(each, 'queues'),
+        ...unknownKeys(each.arguments, QUEUE_ARGUMENTS),
+      ]),
+    ),
+    ...bindings.flatMap((each) => leftOut('binding', nameOf(each, 'source', 'destination'), fields(each, 'bindings'))),
+  ];
+}
+
+export function unsupportedSteps(file: File): Step[] {
+  const { users = [], permissions = [], topic_permissions: topicPermissions = [] } = file;
+  const { parameters = [], global_parameters: globals = [] } = file;
+  return [
+    ...unusedFields(file),
+    ...users.map((user) =>
+      skipped('user', nameOf(user, 'name'), 'passwords and their hashes are not imported; use `flotilla user create`'),
+    ),
+    ...[...permissions, ...topicPermissions].map((each) =>
+      skipped('permission', nameOf(each, 'user', 'exchange'), USE_ACLS),
+    ),
+    ...[...parameters, ...globals].map((each) =>
+      skipped(
+        'parameter',
+        nameOf(each, 'component', 'name'),
+        'shovels, federation, operator policies and other parameters are not supported',
+      ),
+    ),
+  ];
+}

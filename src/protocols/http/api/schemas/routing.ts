@@ -1,0 +1,87 @@
+/** Schemas of virtual hosts, exchanges, bindings and policies. */
+import { Type } from '@sinclair/typebox';
+import { EXCHANGE_TYPES, POLICY_TARGETS } from '../../../../cluster/metadata/routing/index.ts';
+import { Count, input, Name, nullable, oneOf } from './parts.ts';
+
+export const Table = Type.Record(Type.String(), Type.Unknown(), {
+  description: "RabbitMQ's arguments or policy keys.",
+});
+export const Vhost = Type.String({ minLength: 1, maxLength: 255, default: '/', description: 'The virtual host.' });
+
+export const NewExchange = input({
+  name: Name,
+  type: oneOf(EXCHANGE_TYPES),
+  durable: Type.Optional(Type.Boolean()),
+  autoDelete: Type.Optional(Type.Boolean()),
+  internal: Type.Optional(Type.Boolean()),
+  arguments: Type.Optional(Table),
+});
+
+export const NewBinding = input({
+  source: Name,
+  destination: Name,
+  destinationType: Type.Optional(oneOf(['queue', 'exchange'], { description: 'Default: queue.' })),
+  routingKey: Type.Optional(Type.String()),
+  arguments: Type.Optional(Table),
+});
+
+export const NewPolicy = input({
+  name: Name,
+  pattern: Type.String({ description: 'A regular expression for the names of queues or exchanges.' }),
+  applyTo: Type.Optional(oneOf(POLICY_TARGETS)),
+  priority: Type.Optional(Type.Integer()),
+  definition: Table,
+});
+
+export const Vhosts = Type.Object({
+  total: Count,
+  vhosts: Type.Array(
+    Type.Object({ name: Type.String(), exchanges: Count, queues: Count, bindings: Count, policies: Count }),
+  ),
+});
+
+export const Exchanges = Type.Object({
+  total: Count,
+  exchanges: Type.Array(
+    Type.Object({
+      vhost: Type.String(),
+      name: Type.String({ description: 'Empty for the default exchange.' }),
+      type: oneOf(EXCHANGE_TYPES),
+      durable: Type.Boolean(),
+      autoDelete: Type.Boolean(),
+      internal: Type.Boolean(),
+      arguments: Table,
+      policy: nullable(Type.String()),
+      bindings: Count,
+    }),
+  ),
+});
+
+export const Bindings = Type.Object({
+  total: Count,
+  bindings: Type.Array(
+    Type.Object({
+      vhost: Type.String(),
+      source: Type.String(),
+      destinationType: oneOf(['queue', 'exchange']),
+      destination: Type.String(),
+      topic: nullable(Type.String(), 'The topic behind a replicated queue.'),
+      routingKey: Type.String(),
+      arguments: Table,
+    }),
+  ),
+});
+
+export const Policies = Type.Object({
+  total: Count,
+  policies: Type.Array(
+    Type.Object({
+      vhost: Type.String(),
+      name: Type.String(),
+      pattern: Type.String(),
+      applyTo: oneOf(POLICY_TARGETS),
+      priority: Type.Integer(),
+      definition: Table,
+    }),
+  ),
+});
