@@ -6,6 +6,7 @@ import { coordinatorLogs } from './coordinator-logs.ts';
 import { files } from './files.ts';
 import { filters } from './filters.ts';
 import { data, requests, responses } from './messages.ts';
+import { rocketmq } from './rocketmq.ts';
 import { sessions } from './sessions.ts';
 import { stomp } from './stomp.ts';
 import type { Target } from './target.ts';
@@ -23,6 +24,7 @@ export const TARGETS: readonly Target[] = [
   amqp,
   beanstalk,
   stomp,
+  rocketmq,
   sessions,
 ];
 

@@ -15,12 +15,14 @@ export const FLAG = { response: 1, oneWay: 2 } as const;
 
 /** 5.0.0 in RocketMQ's numbering. Clients send SQL filters only to a broker that reports at least 4.1. */
 const VERSION = 413;
+const LANGUAGE_GO = 9;
 const PREFIX_BYTES = 8;
 const BINARY_FIXED_BYTES = 21;
 const EMPTY = Buffer.alloc(0);
 
 export interface Header {
   readonly isBinary: boolean;
+  readonly isFromGo: boolean;
   readonly code: number;
   readonly version: number;
   readonly opaque: number;
@@ -54,7 +56,8 @@ function jsonHeader(bytes: Buffer): Header | string {
     else if (typeof value !== 'string') return 'the values of extFields must be strings';
   }
   const remark = textOf(parsed['remark']);
-  return { isBinary: false, code, version, opaque, flag, remark, fields: fields as Header['fields'] };
+  const isFromGo = parsed['language'] === 'GO';
+  return { isBinary: false, isFromGo, code, version, opaque, flag, remark, fields: fields as Header['fields'] };
 }
 
 function binaryHeader(bytes: Buffer): Header | string {
@@ -75,7 +78,8 @@ function binaryHeader(bytes: Buffer): Header | string {
     fields[key] = value;
   }
   const [code, version] = [bytes.readInt16BE(0), bytes.readInt16BE(3)];
-  return { isBinary: true, code, version, opaque: bytes.readInt32BE(5), flag: bytes.readInt32BE(9), remark, fields };
+  const [opaque, flag] = [bytes.readInt32BE(5), bytes.readInt32BE(9)];
+  return { isBinary: true, isFromGo: bytes[2] === LANGUAGE_GO, code, version, opaque, flag, remark, fields };
 }
 
 export class FrameReader {

@@ -54,9 +54,8 @@ export class Replies {
   }
 
   /** Pushes the reply to the client if one arrives within the request's timeout. */
-  async expect(client: Client, key: string, properties: RocketMessage['properties']): Promise<void> {
-    const given = Math.floor(Number(properties.get(PROPERTY.replyTimeout)));
-    const timeoutMs = given > 0 ? Math.min(given, TIMEOUT_MAX_MS) : TIMEOUT_DEFAULT_MS;
+  async expect(client: Client, key: string, givenMs: number): Promise<void> {
+    const timeoutMs = givenMs > 0 ? Math.min(Math.ceil(givenMs), TIMEOUT_MAX_MS) : TIMEOUT_DEFAULT_MS;
     client.awaitedReplies += 1;
     const reply = await this.#await(key, { key, principal: client.caller.principal, timeoutMs }, timeoutMs);
     client.awaitedReplies -= 1;

@@ -11,11 +11,13 @@ const JSON_BYTES_MAX = 1 << 20;
 
 export class Request {
   readonly code: number;
+  readonly isFromGo: boolean;
   readonly body: Buffer;
   fault: QueueError | null = null;
   readonly #fields: Header['fields'];
 
-  constructor({ code, fields }: Pick<Header, 'code' | 'fields'>, body: Buffer) {
+  constructor({ code, isFromGo, fields }: Header, body: Buffer) {
+    this.isFromGo = isFromGo;
     this.code = code;
     this.#fields = fields;
     this.body = body;

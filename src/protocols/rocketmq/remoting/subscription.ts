@@ -1,5 +1,5 @@
 /** Tag and SQL filters. They see a message's properties under RocketMQ's names, such as `TAGS`. */
-import { compileSqlFilter, FILTER_LIMITS, textHeader } from '../../../message/index.ts';
+import { compileSqlFilter, FILTER_LIMITS, HEADERS, textHeader } from '../../../message/index.ts';
 import { PROPERTY } from '../message.ts';
 import type { RocketMessage } from '../message.ts';
 
@@ -33,7 +33,11 @@ function tagFilter(text: string): MessageFilter | string {
 function sqlFilter(text: string): MessageFilter | string {
   const filter = compileSqlFilter(text);
   if (filter.kind === 'invalid') return `invalid SQL filter: ${filter.reason}`;
-  return ({ properties }) => filter.matches([...properties].map(([name, value]) => textHeader(name, value)));
+  // The compiler has replaced TAGS by the tag's header.
+  return ({ properties }) =>
+    filter.matches(
+      [...properties].map(([name, value]) => textHeader(name === PROPERTY.tags ? HEADERS.tag : name, value)),
+    );
 }
 
 /** Every pull names its filter, so compiled ones are kept. */

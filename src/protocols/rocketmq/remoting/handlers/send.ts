@@ -68,6 +68,8 @@ interface Send {
   readonly reconsumeTimes: number;
   readonly reconsumeTimesMax: number;
   readonly isBatch: boolean;
+  /** Of a request's timeout, which the Go client gives in seconds. */
+  readonly timeoutUnitMs: number;
 }
 
 function readSend(request: Request): Send {
@@ -83,6 +85,7 @@ function readSend(request: Request): Send {
     properties: request.text(names.properties, ''),
     reconsumeTimes: Math.max(0, request.integer(names.reconsumeTimes, 0) | 0),
     reconsumeTimesMax: request.integer(names.reconsumeTimesMax, RECONSUME_TIMES_DEFAULT),
+    timeoutUnitMs: request.isFromGo ? 1000 : 1,
     isBatch: request.code === REQUEST.sendBatch || request.text(names.batch, '') === 'true',
   };
 }
@@ -209,7 +212,8 @@ function sendTo(
     if (replyKey !== null) {
       if (client.awaitedReplies >= AWAITED_MAX)
         return errorResponse(queueError('full', `the connection already waits for ${AWAITED_MAX} replies`));
-      void broker.replies.expect(client, replyKey, message.properties);
+      const timeout = Number(message.properties.get(PROPERTY.replyTimeout));
+      void broker.replies.expect(client, replyKey, (timeout + 1) * send.timeoutUnitMs);
     }
     if (delay.value > 0) return store(broker, client, topic, partition, messages, delay.value);
   }

@@ -1,0 +1,41 @@
+/**
+ * `npm run interop:rocketmq`: RocketMQ's Java and Go clients on Flotilla, compared with their recorded outcomes on RocketMQ.
+ * All requests are signed. interop/README.md describes the server for `--record`.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { cache } from '../client.ts';
+import { runSuite } from '../suite.ts';
+import { goProgram, javaProgram, source } from './programs.ts';
+
+const JAVA_DRIVERS = {
+  'java-4.9': () => javaProgram('4.9.8', 'Driver'),
+  'java-5.5': () => javaProgram('5.5.0', 'Driver'),
+  'java-5.5-binary': () => javaProgram('5.5.0', 'Driver', ['-Drocketmq.serialize.type=ROCKETMQ']),
+};
+
+const JAVA_DIFFERENCES = {
+  'timer of 30 days': { outcome: 'SEND_OK', reason: 'timers are not limited to 3 days' },
+  'wrong secret key': { outcome: ['client error 10005', 0], reason: 'the name server checks signatures too' },
+};
+
+await runSuite({
+  server: 'RocketMQ 5.5.0',
+  outcomesFile: source('rocketmq-outcomes.json'),
+  drivers: { ...JAVA_DRIVERS, go: goProgram },
+  differences: Object.fromEntries(
+    Object.keys(JAVA_DRIVERS).flatMap((driver) =>
+      Object.entries(JAVA_DIFFERENCES).map(([step, difference]) => [`${driver}/${step}`, difference]),
+    ),
+  ),
+  async start(nodes) {
+    const credentials = join(cache, 'rocketmq-credentials');
+    mkdirSync(cache, { recursive: true });
+    writeFileSync(credentials, 'interop=interop-secret\n');
+    const config = [`rocketmq.credentials.file=${credentials}`];
+    const cluster = await RealCluster.create({ nodes, config, args: ['--protocols', 'rocketmq'] });
+    const line = await cluster.up();
+    return { addresses: line.nodes.map((node) => String(Reflect.get(node, 'rocketmq'))), close: () => cluster.close() };
+  },
+});
