@@ -99,13 +99,14 @@ const apart = {
 };
 
 /** Each optional protocol is a bundle that only the nodes which serve it load. */
-const PROTOCOL_IMPORT = /\/protocols\/(\w+)\/index\.ts$/;
+const PROTOCOL_IMPORT = /\/protocols\/(\w+(?:\/grpc)?)\/index\.ts$/;
+const protocolBundle = (folder) => `protocol-${folder.replaceAll('/', '-')}`;
 const protocolsApart = {
   name: 'protocols-apart',
   setup(bundler) {
     bundler.onResolve({ filter: PROTOCOL_IMPORT }, ({ kind, path }) =>
       kind === 'dynamic-import'
-        ? { path: `./protocol-${PROTOCOL_IMPORT.exec(path)[1]}.js`, external: true }
+        ? { path: `./${protocolBundle(PROTOCOL_IMPORT.exec(path)[1])}.js`, external: true }
         : undefined,
     );
   },
@@ -124,8 +125,8 @@ const onlyUsedFiles = {
 
 function protocolEntries() {
   const table = readFileSync(join(root, 'src/node/protocol-servers.ts'), 'utf8');
-  const names = [...table.matchAll(/import\('\.\.\/protocols\/(\w+)\//g)].map(([, name]) => name);
-  return Object.fromEntries(names.map((name) => [`protocol-${name}`, `src/protocols/${name}/index.ts`]));
+  const names = [...table.matchAll(/import\('\.\.\/protocols\/([\w/]+)\/index/g)].map(([, name]) => name);
+  return Object.fromEntries(names.map((name) => [protocolBundle(name), `src/protocols/${name}/index.ts`]));
 }
 
 async function buildBundles() {
@@ -142,7 +143,7 @@ async function buildBundles() {
     plugins,
     entryPoints: {
       tools: 'src/cli/commands/tools.ts',
-      issue: 'src/cli/certificates/issue.ts',
+      issue: 'src/platform/runtime/issue.ts',
       'http-api': 'src/protocols/http/api/index.ts',
       faults: 'chaos/live/controller/index.ts',
     },

@@ -19,7 +19,19 @@ import { join, resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '..');
 const target = join(root, 'src/generated');
-const options = ['-t', 'static-module', '-w', 'esm', '--force-number', '-r', 'flotilla', '--no-create', '--no-verify'];
+const options = [
+  '-p',
+  'proto',
+  '-t',
+  'static-module',
+  '-w',
+  'esm',
+  '--force-number',
+  '-r',
+  'flotilla',
+  '--no-create',
+  '--no-verify',
+];
 const leanness = ['--no-delimited', '--no-convert', '--no-typeurl', '--no-service', '--dts'];
 const note = (name) => `// Generated from proto/${name}.proto by \`npm run proto\`. Do not edit.\n`;
 

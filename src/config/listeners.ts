@@ -2,7 +2,7 @@
 import { SECURITY_PROTOCOLS } from '../platform/ports/index.ts';
 import type { ClientAuth, Endpoint, SecurityProtocol, TlsFiles, TlsPolicy } from '../platform/ports/index.ts';
 import { CLIENT_AUTH_MODES } from './listener-settings.ts';
-import { enabledProtocols, PROTOCOLS } from './protocols.ts';
+import { enabledProtocols, parentProtocol, PROTOCOLS } from './protocols.ts';
 import type { ProtocolName } from './protocols.ts';
 import type { SettingKey } from './settings.ts';
 
@@ -184,9 +184,10 @@ function adminTls(text: SettingText, problems: string[]): TlsPolicy | null {
 }
 
 function protocolConfig(text: SettingText, name: ProtocolName, problems: string[]): ProtocolConfig {
-  const host = text(`${name}.host`) ?? text('host') ?? '';
+  const parent = parentProtocol(name) ?? name;
+  const host = text(`${name}.host`) ?? text(`${parent}.host`) ?? text('host') ?? '';
   const port = Number(text(`${name}.port`));
-  const mode = text(`${name}.tls`) ?? 'false';
+  const mode = text(`${name}.tls`) ?? text(`${parent}.tls`) ?? 'false';
   const tls = mode === 'false' ? null : tlsPolicy(text, name, mode === 'mutual' ? 'required' : 'none', problems);
   const keys = Object.keys(PROTOCOLS[name].settings) as SettingKey[];
   const settings = Object.fromEntries(keys.map((key) => [key, text(key)]));

@@ -75,6 +75,13 @@ export const PROTOCOLS = {
       },
     },
   },
+  'rocketmq.grpc': {
+    title: 'RocketMQ gRPC',
+    defaultPort: 8081,
+    basePortDistance: 400,
+    hasLogin: true,
+    settings: {},
+  },
   stomp: {
     title: 'STOMP',
     defaultPort: 61_613,
@@ -104,13 +111,20 @@ export type ProtocolSettingKey = {
 
 const CHOICES = `a list of ${PROTOCOL_NAMES.join(', ')}, or all or none`;
 
+/** `PARENT.PART` is a second port of a protocol. It opens with the parent, and takes its host and TLS mode by default. */
+export function parentProtocol(name: ProtocolName): ProtocolName | null {
+  return PROTOCOL_NAMES.find((other) => name.startsWith(`${other}.`)) ?? null;
+}
+
 function settingsOf(name: ProtocolName): readonly (readonly [string, Setting])[] {
   const { title, defaultPort, settings } = PROTOCOLS[name];
+  const parent = parentProtocol(name);
+  const inherited = parent === null ? '' : ` Default: the value of \`${parent}.tls\`.`;
   return Object.entries<Setting>({
     [`${name}.host`]: {
       kind: { kind: 'text', allowed: 'a host name or address' },
       default: null,
-      doc: `Address that the ${title} port listens on. Default: the value of \`host\`.`,
+      doc: `Address that the ${title} port listens on. Default: the value of \`${parent === null ? '' : `${parent}.`}host\`.`,
     },
     [`${name}.port`]: {
       kind: { kind: 'whole', least: 1, most: 65535, unit: 'port' },
@@ -119,8 +133,8 @@ function settingsOf(name: ProtocolName): readonly (readonly [string, Setting])[]
     },
     [`${name}.tls`]: {
       kind: { kind: 'choice', choices: ['false', 'true', 'mutual'] },
-      default: 'false',
-      doc: `Use TLS on the ${title} port. mutual also requires a client certificate.`,
+      default: parent === null ? 'false' : null,
+      doc: `Use TLS on the ${title} port. mutual also requires a client certificate.${inherited}`,
     },
     ...settings,
   });
@@ -139,5 +153,5 @@ export const PROTOCOL_SETTINGS = {
 export function enabledProtocols(items: readonly string[], problems: string[]): readonly ProtocolName[] {
   const known: readonly string[] = ['all', 'none', ...PROTOCOL_NAMES];
   for (const item of items) if (!known.includes(item)) problems.push(`protocols: "${item}" is unknown; use ${CHOICES}`);
-  return PROTOCOL_NAMES.filter((name) => items.includes(name) || items.includes('all'));
+  return PROTOCOL_NAMES.filter((name) => items.some((item) => [name, parentProtocol(name), 'all'].includes(item)));
 }

@@ -26,6 +26,7 @@ import {
   NodeHttp,
   openFileLimit,
   optimizeEarly,
+  loadHttp2,
   loadTls,
   readPackageFile,
   readPropertiesFile,
@@ -283,7 +284,9 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   logAdjustments(configured, real.ports.log);
   const tls = await openTls(configured, real);
   const ports = hooks.ports?.(real.ports, config) ?? real.ports;
-  const started = await startNode(config, tls === null ? ports : { ...ports, tls });
+  const servesGrpc = config.protocols.some(({ name }) => name === 'rocketmq.grpc');
+  const http2 = servesGrpc ? new (await loadHttp2()).NodeHttp2() : null;
+  const started = await startNode(config, { ...ports, ...(tls && { tls }), ...(http2 && { http2 }) });
   if (started.kind === 'refused') return refuse(started.exitCode, started.message, started.next, real);
   const { running } = started;
   hooks.onStarted?.(running);

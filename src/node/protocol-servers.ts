@@ -11,6 +11,7 @@ const MODULES: Readonly<Record<ProtocolName, () => Promise<ProtocolModule>>> = {
   amqp: () => import('../protocols/amqp/index.ts'),
   beanstalk: () => import('../protocols/beanstalk/index.ts'),
   rocketmq: () => import('../protocols/rocketmq/index.ts'),
+  'rocketmq.grpc': () => import('../protocols/rocketmq/grpc/index.ts'),
   stomp: () => import('../protocols/stomp/index.ts'),
 };
 

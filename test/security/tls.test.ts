@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { createAuthority, issueCertificate } from '../../src/cli/certificates/issue.ts';
+import { createAuthority, issueCertificate } from '../../src/platform/runtime/issue.ts';
 import { replaceFile } from '../../src/cli/certificates/security-directory.ts';
 import { NodeNetwork } from '../../src/platform/runtime/index.ts';
 import { clientSecurity, NodeTls } from '../../src/platform/runtime/node-tls.ts';

@@ -3,9 +3,10 @@ import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { NODE_CERTIFICATE_NAME } from '../../config/index.ts';
+import { loadIssuer } from '../../platform/runtime/index.ts';
+import type { CertificateRequest, KeyedCertificate } from '../../platform/runtime/index.ts';
 import { readSecret, withTlsFiles } from '../connection-security.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import type { CertificateRequest, KeyedCertificate } from './issue.ts';
 import { clientAccess, javaProperties, librdkafkaProperties } from './secure-settings.ts';
 
 const LOOPBACK_NAMES = ['localhost', '127.0.0.1', '::1'];
@@ -29,7 +30,7 @@ export async function openAuthority(directory: string, ifMissing: 'create' | 'fa
         `there is no CA in ${directory}`,
         'pass its directory with --dir, or create one with `flotilla cert node`',
       );
-    const created = await (await import('./issue.ts')).createAuthority();
+    const created = await (await loadIssuer()).createAuthority();
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     writeFileSync(key, created.key, { mode: OWNER_ONLY, flag: 'wx', flush: true });
     replaceFile(certificate, created.cert, WORLD_READABLE);
@@ -53,7 +54,7 @@ export async function writeCertificate(
   authority: KeyedCertificate,
   request: CertificateRequest,
 ): Promise<string> {
-  const { cert, key } = await (await import('./issue.ts')).issueCertificate(authority, request);
+  const { cert, key } = await (await loadIssuer()).issueCertificate(authority, request);
   replaceFile(path, key + cert);
   return new Date(new X509Certificate(cert).validTo).toISOString();
 }

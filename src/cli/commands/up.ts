@@ -51,7 +51,16 @@ export interface UpLine {
     readonly kafka: string;
     readonly admin: string;
     readonly dataDir: string;
-  } & Readonly<Partial<Record<ProtocolName, string>>>)[];
+  } & Readonly<Partial<Record<FieldOf<ProtocolName>, string>>>)[];
+}
+
+type FieldOf<Name extends string> = Name extends `${infer Parent}.${infer Part}`
+  ? `${Parent}${Capitalize<Part>}`
+  : Name;
+
+/** `rocketmq.grpc` is listed as `rocketmqGrpc`. */
+function fieldOf<Name extends string>(protocol: Name): FieldOf<Name> {
+  return protocol.replace(/\.(\w)/, (_, letter: string) => letter.toUpperCase()) as FieldOf<Name>;
 }
 
 export function upLine(
@@ -66,7 +75,7 @@ export function upLine(
     kafka: kafkaAddress(cluster, node),
     admin: adminUrl(cluster, node),
     ...Object.fromEntries(
-      Object.entries(node.protocolPorts ?? {}).map(([name, port]) => [name, addressOf(cluster, port)]),
+      Object.entries(node.protocolPorts ?? {}).map(([name, port]) => [fieldOf(name), addressOf(cluster, port)]),
     ),
     dataDir: node.dataDir,
   }));
@@ -74,13 +83,13 @@ export function upLine(
 }
 
 export function upTable(line: UpLine, controller: number | null, dataDir: string, detached: boolean): string {
-  const protocols = PROTOCOL_NAMES.filter((name) => line.nodes[0]?.[name] !== undefined);
+  const protocols = PROTOCOL_NAMES.filter((name) => line.nodes[0]?.[fieldOf(name)] !== undefined);
   const rows = line.nodes.map(({ id, kafka, admin, pid, ...addresses }) => [
     id,
     id === controller ? 'controller' : '',
     kafka,
     admin,
-    ...protocols.map((name) => addresses[name] ?? ''),
+    ...protocols.map((name) => addresses[fieldOf(name)] ?? ''),
     pid,
   ]);
   const shown = relative(process.cwd(), dataDir);

@@ -9,6 +9,7 @@ export type { CryptoPort, HashName, TokenResult, TokenRules, TokenVerifier } fro
 export type { Endpoint } from './endpoint.ts';
 export type { Host } from './host.ts';
 export type { HttpAnswer, HttpAnswerer, HttpListener, HttpPort, HttpRequest, HttpWrite } from './http-port.ts';
+export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-port.ts';
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, ListenError } from './network.ts';
 export { isTlsHandshake, networkFor, SECURITY_PROTOCOLS } from './tls.ts';
@@ -19,6 +20,7 @@ export type { CloseReason, Connection, ConnectionHandler, Listener, ListenErrorK
 import type { Random } from '../../../raft/index.ts';
 import type { Clock, Disk, KeyValueOpener } from '../../../storage/index.ts';
 import type { Host } from './host.ts';
+import type { Http2 } from './http2-port.ts';
 import type { LogSink } from './log-sink.ts';
 import type { Network } from './network.ts';
 import type { TopicPatterns } from './topic-patterns.ts';
@@ -34,6 +36,8 @@ export interface Ports {
   readonly network: Network;
   /** Absent when no port uses TLS. */
   readonly tls?: Tls;
+  /** Absent when no protocol needs it. */
+  readonly http2?: Http2;
   readonly host: Host;
   readonly log: LogSink;
   readonly patterns: TopicPatterns;

@@ -23,6 +23,8 @@ export interface TlsPolicy {
   readonly minVersion: 'TLSv1.2' | 'TLSv1.3';
   readonly handshakeTimeoutMs: number;
   readonly reloadIntervalMs: number;
+  /** The application protocols that a listener offers. */
+  readonly alpn?: readonly string[];
   readonly acceptsPlaintext?: boolean;
   readonly dialsPlaintext?: boolean;
   /** In both directions, the other side's certificate must have one of these DNS names. Replaces host name verification. */

@@ -21,11 +21,16 @@ export { describeTlsError } from './socket-security.ts';
 export type { SocketSecurity } from './socket-security.ts';
 export { readTextFile } from './text-file.ts';
 export type { NodeTls } from './node-tls.ts';
+export type { CertificateRequest, KeyedCertificate } from './issue.ts';
 
+import type * as IssueModule from './issue.ts';
+import type * as Http2Module from './node-http2.ts';
 import type * as TlsModule from './node-tls.ts';
 
 /** node:tls and node:crypto take time to load, which a process without TLS does not spend. */
 export const loadTls = (): Promise<typeof TlsModule> => import('./node-tls.ts');
+export const loadHttp2 = (): Promise<typeof Http2Module> => import('./node-http2.ts');
+export const loadIssuer = (): Promise<typeof IssueModule> => import('./issue.ts');
 export { NodeCrypto } from './node-crypto.ts';
 export { readPassword } from './password-file.ts';
 export { readPackageFile } from './package-file.ts';

@@ -63,6 +63,7 @@ export class TlsAcceptor implements SocketAcceptor {
     this.#inUse = credentials.current;
     this.#server = createServer({
       ...contextOptions(this.#inUse, policy),
+      ALPNProtocols: policy.alpn?.slice(),
       requestCert: policy.clientAuth !== 'none',
       rejectUnauthorized: policy.clientAuth === 'required',
       // The timer in `take` comes first: it also covers the wait for the first bytes.

@@ -1,0 +1,172 @@
+/**
+ * Serves the ReceiveMessage calls of one connection for one group, topic and invisible duration, from one consumer of the queue service.
+ *
+ * The consumer has credit only while a call waits. It stays attached between calls, so its locks survive a leader change.
+ */
+import { millis } from '../../../../raft/index.ts';
+import type { Filter } from '../../../message/index.ts';
+import type { Clock, Timer } from '../../../platform/ports/index.ts';
+import { ok } from '../../../queue/service/index.ts';
+import type {
+  Consumer,
+  Delivery,
+  QueueError,
+  Queues,
+  Receipt,
+  Result,
+  Settlement,
+  Source,
+  StartPosition,
+} from '../../../queue/service/index.ts';
+
+/** Most unsettled messages. */
+export const HELD_MAX = 20_000;
+/** How long the first messages of a response wait for those of other partitions. */
+const GATHER = millis(50);
+
+export interface InboxOptions {
+  readonly source: Source;
+  readonly start: StartPosition;
+  readonly lockMs: number;
+  /** For a push consumer: its messages are released when it goes away. Otherwise they stay locked. */
+  readonly releasesOnClose: boolean;
+}
+
+export interface Receive {
+  readonly max: number;
+  readonly waitMs: number;
+  /** Messages that do not match are finished for the whole group. The latest filter applies. */
+  readonly filter: Filter;
+  /** Called once, unless the receive is cancelled. */
+  readonly respond: (result: Result<readonly Delivery[]>) => void;
+}
+
+const keyOf = ({ partition, offset, token }: Receipt): string => `${partition}:${offset}:${token}`;
+
+export class Inbox {
+  readonly #clock: Clock;
+  readonly #options: InboxOptions;
+  readonly #consumer: Consumer | null;
+  /** Oldest first. */
+  readonly #waiting = new Map<Receive, Timer>();
+  readonly #held = new Set<string>();
+  #gathered: Delivery[] = [];
+  #gathering: Timer | null = null;
+  #filter: Filter | null = null;
+  #failure: QueueError | null = null;
+  #closed = false;
+
+  constructor(queues: Queues, clock: Clock, options: InboxOptions) {
+    this.#clock = clock;
+    this.#options = options;
+    const { source, start, lockMs } = options;
+    const consumer = queues.consume({
+      sources: [source],
+      start,
+      lockMs,
+      prefetch: HELD_MAX,
+      credit: 0,
+      onDeliveries: (deliveries) => this.#onDeliveries(deliveries),
+      onRevoked: (receipts) => {
+        for (const receipt of receipts) this.#consumer?.forget(receipt);
+        const revoked = new Set(receipts.map(keyOf));
+        for (const key of revoked) this.#held.delete(key);
+        this.#gathered = this.#gathered.filter((each) => !revoked.has(keyOf(each)));
+      },
+      onEnd: (error) => {
+        this.#failure = error;
+        this.close();
+      },
+    });
+    this.#consumer = consumer.kind === 'ok' ? consumer.value : null;
+    if (consumer.kind === 'error') this.#failure = consumer;
+  }
+
+  /** It can deliver no more, and a new one could. Messages that were settled over other connections still count as held. */
+  get isSpent(): boolean {
+    return this.#closed || this.#failure !== null || (!this.#options.releasesOnClose && this.#held.size >= HELD_MAX);
+  }
+
+  get isIdle(): boolean {
+    return this.#waiting.size === 0 && this.#held.size === 0;
+  }
+
+  /** Returns a function that cancels it. */
+  receive(receive: Receive): () => void {
+    if (this.#failure !== null) {
+      receive.respond(this.#failure);
+      return () => undefined;
+    }
+    this.#filter = receive.filter;
+    const timer = this.#clock.setTimer(millis(receive.waitMs), () => {
+      this.#distribute();
+      if (this.#remove(receive)) receive.respond(ok([]));
+    });
+    this.#waiting.set(receive, timer);
+    this.#updateCredit();
+    return () => void this.#remove(receive);
+  }
+
+  /** Null if it does not hold the message. */
+  settle(receipt: Receipt, settlement: Settlement): Promise<Result> | null {
+    if (this.#consumer === null || this.#closed || !this.#held.has(keyOf(receipt))) return null;
+    if (settlement.kind !== 'renew') this.#held.delete(keyOf(receipt));
+    return this.#consumer.settle({ ...receipt, source: this.#options.source }, settlement);
+  }
+
+  close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    for (const receive of this.#waiting.keys()) if (this.#remove(receive)) receive.respond(this.#failure ?? ok([]));
+    this.#distribute();
+    this.#consumer?.close(this.#options.releasesOnClose ? 'release' : 'keep');
+  }
+
+  #remove(receive: Receive): boolean {
+    this.#waiting.get(receive)?.cancel();
+    const wasWaiting = this.#waiting.delete(receive);
+    if (wasWaiting) this.#updateCredit();
+    return wasWaiting;
+  }
+
+  #missing(): number {
+    let wanted = 0;
+    for (const { max } of this.#waiting.keys()) wanted += max;
+    return Math.max(0, wanted - this.#gathered.length);
+  }
+
+  #updateCredit(): void {
+    if (!this.#closed) this.#consumer?.setCredit(this.#missing());
+  }
+
+  #onDeliveries(deliveries: readonly Delivery[]): void {
+    for (const delivery of deliveries) {
+      if (this.#filter?.matches(delivery.headers) !== false) this.#gathered.push(delivery);
+      // If this fails, the message comes again and is skipped then.
+      else void this.#consumer?.settle(delivery, { kind: 'ack', mayLinger: true });
+    }
+    if (this.#missing() === 0) return this.#distribute();
+    this.#updateCredit();
+    if (this.#gathered.length === 0 || this.#gathering !== null) return;
+    const gathering = this.#clock.setTimer(GATHER, () => this.#distribute());
+    this.#gathering = gathering;
+    void this.#consumer?.drain().then(() => {
+      if (this.#gathering === gathering) this.#distribute();
+      this.#updateCredit();
+    });
+  }
+
+  #distribute(): void {
+    this.#gathering?.cancel();
+    this.#gathering = null;
+    for (const receive of this.#waiting.keys()) {
+      if (this.#gathered.length === 0) return;
+      const deliveries = this.#gathered.splice(0, receive.max);
+      for (const delivery of deliveries) this.#held.add(keyOf(delivery));
+      this.#remove(receive);
+      receive.respond(ok(deliveries));
+    }
+    for (const unsent of this.#gathered.splice(0))
+      void this.#consumer?.settle(unsent, { kind: 'release', uncounted: true });
+  }
+}

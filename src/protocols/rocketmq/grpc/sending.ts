@@ -1,0 +1,148 @@
+/**
+ * SendMessage, EndTransaction and RecallMessage.
+ *
+ * The API has no producer groups. As in RocketMQ's proxy, the topic's name is the group of its half messages.
+ */
+import type { Topic } from '../../../cluster/metadata/index.ts';
+import { murmur2 } from '../../../kafka-wire/index.ts';
+import { DEFAULT_PRIORITY, HEADERS, textHeader } from '../../../message/index.ts';
+import { fromRecord, PROPERTY, toRecord } from '../message.ts';
+import type { RocketMessage } from '../message.ts';
+import { delayOf } from '../sender.ts';
+import { delayQueueOf } from '../topics.ts';
+import { Code, commonStatus, isRefusal, refusal, refusalOf, SUCCESS, v2 } from './api.ts';
+import type { apache, Refusal, Status } from './api.ts';
+import type { Client } from './client.ts';
+import { PRIORITY_PROPERTY, readMessage } from './message.ts';
+
+interface Outgoing {
+  readonly message: RocketMessage;
+  readonly delayMs: number;
+  readonly isHalf: boolean;
+}
+
+type Entry = apache.rocketmq.v2.SendResultEntry.$Properties & { readonly status: Status };
+
+/** The place in the delay queue, and the message id. */
+const RECALL_HANDLE = /^(\d{1,4}):(\d{1,15}):(.+)$/;
+const NOT_WAITING = refusal(Code.BAD_REQUEST, 'the message is not waiting: it is due, or was recalled before');
+
+function outgoingOf(
+  client: Client,
+  given: apache.rocketmq.v2.Message.$Properties,
+  bodyBytesMax: number,
+): Outgoing | Refusal {
+  const now = client.node.options.ports.clock.wallNow();
+  const message = readMessage(given, { remote: client.remote, now, bodyBytesMax });
+  if (isRefusal(message)) return message;
+  const delay = delayOf(message, now);
+  if (delay.kind === 'error') return refusalOf(delay, { invalid: Code.ILLEGAL_DELIVERY_TIME });
+  const isHalf = given.systemProperties?.messageType === v2.MessageType.TRANSACTION;
+  if (isHalf && delay.value > 0)
+    return refusal(
+      Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+      'a transactional message cannot have a delivery_timestamp',
+    );
+  return { message, delayMs: delay.value, isHalf };
+}
+
+/** A message group keeps to one partition, which keeps its order. */
+function partitionOf({ partitions }: Topic, { properties }: RocketMessage): number | null {
+  const group = properties.get(PROPERTY.shardingKey);
+  return group === undefined ? null : (murmur2(Buffer.from(group)) & 0x7fff_ffff) % partitions.length;
+}
+
+async function store(
+  client: Client,
+  name: string,
+  topic: Topic,
+  { message, delayMs, isHalf }: Outgoing,
+): Promise<Entry> {
+  const messageId = message.properties.get(PROPERTY.id) ?? '';
+  const partition = partitionOf(topic, message);
+  if (isHalf) {
+    const prepared = await client.sender.prepare(name, topic, partition, message);
+    if (prepared.kind === 'error') return { status: refusalOf(prepared), messageId };
+    return { status: SUCCESS, messageId, transactionId: prepared.value };
+  }
+  const record = toRecord(message);
+  const priority = message.properties.get(PRIORITY_PROPERTY);
+  // In RocketMQ a higher number is more urgent.
+  const urgency =
+    priority === undefined ? [] : [textHeader(HEADERS.priority, Math.max(0, DEFAULT_PRIORITY - Number(priority)))];
+  const stored = await client.sender.store(
+    topic,
+    partition,
+    { ...record, headers: [...record.headers, ...urgency] },
+    delayMs,
+  );
+  if (stored.kind === 'error') return { status: refusalOf(stored), messageId };
+  const { offset } = stored.value;
+  const recallHandle = delayMs > 0 ? `${stored.value.partition}:${offset}:${messageId}` : '';
+  return { status: SUCCESS, messageId, offset, recallHandle };
+}
+
+/** Stores nothing if any message is invalid. `onHalf` is told the topic of a transactional message. */
+export async function sendMessage(
+  client: Client,
+  { messages }: apache.rocketmq.v2.SendMessageRequest,
+  onHalf: (topic: string) => void,
+): Promise<apache.rocketmq.v2.SendMessageResponse.$Properties | Refusal> {
+  const name = messages[0]?.topic?.name ?? '';
+  if (messages.length === 0 || messages.some(({ topic }) => (topic?.name ?? '') !== name))
+    return refusal(Code.MESSAGE_CORRUPTED, 'messages must have at least one entry, and all the same topic');
+  const topic = client.topic({ name }, 'write');
+  if (isRefusal(topic)) return topic;
+  const batch: Outgoing[] = [];
+  let bytesLeft = client.bodyBytesMax;
+  for (const given of messages) {
+    const outgoing = outgoingOf(client, given, bytesLeft);
+    if (isRefusal(outgoing)) return outgoing;
+    bytesLeft -= outgoing.message.body.length;
+    batch.push(outgoing);
+  }
+  if (batch.some(({ isHalf }) => isHalf)) onHalf(name);
+  const entries = await Promise.all(batch.map((outgoing) => store(client, name, topic, outgoing)));
+  client.stats.published += entries.filter(({ status }) => status === SUCCESS).length;
+  return { status: commonStatus(entries), entries };
+}
+
+export async function endTransaction(
+  client: Client,
+  request: apache.rocketmq.v2.EndTransactionRequest,
+): Promise<Status> {
+  const topic = client.topic(request.topic, 'write');
+  if (isRefusal(topic)) return topic;
+  const { COMMIT, ROLLBACK } = v2.TransactionResolution;
+  // The producer does not know yet. It will be asked again.
+  if (request.resolution !== COMMIT && request.resolution !== ROLLBACK) return SUCCESS;
+  const decision = request.resolution === COMMIT ? 'commit' : 'rollback';
+  const winner = await client.sender.messages.decide(request.topic?.name ?? '', request.transactionId, decision);
+  const unknown = Code.INVALID_TRANSACTION_ID;
+  if (winner.kind === 'error') return refusalOf(winner, { invalid: unknown, 'not-found': unknown });
+  if (winner.value === null) return refusal(unknown, 'the transaction is unknown, or ended long ago');
+  return winner.value === decision
+    ? SUCCESS
+    : refusal(Code.BAD_REQUEST, `the transaction has already ended with a ${winner.value}`);
+}
+
+export async function recallMessage(
+  client: Client,
+  request: apache.rocketmq.v2.RecallMessageRequest,
+): Promise<apache.rocketmq.v2.RecallMessageResponse.$Properties | Refusal> {
+  const topic = client.topic(request.topic, 'write');
+  if (isRefusal(topic)) return topic;
+  const [, partition, offset, messageId] = RECALL_HANDLE.exec(request.recallHandle) ?? [];
+  if (messageId === undefined) return refusal(Code.BAD_REQUEST, 'recall_handle must be one that SendMessage returned');
+  const source = { topic: delayQueueOf(topic.name) };
+  if (client.node.image().topicsByName.get(source.topic)?.internal !== true) return NOT_WAITING;
+  const id = { partition: Number(partition), offset: Number(offset) };
+  const { internal } = client.node.queues;
+  const peeked = await internal.peek(source, id);
+  if (peeked.kind === 'error') return peeked.code === 'not-found' ? NOT_WAITING : refusalOf(peeked);
+  // Offsets can be guessed, so the id proves that the caller sent the message.
+  if (!peeked.value.some((each) => fromRecord(each).properties.get(PROPERTY.id) === messageId)) return NOT_WAITING;
+  const cancelled = await internal.cancel(source, id, ['delayed']);
+  if (cancelled.kind === 'error') return cancelled.code === 'not-found' ? NOT_WAITING : refusalOf(cancelled);
+  return { status: SUCCESS, messageId };
+}

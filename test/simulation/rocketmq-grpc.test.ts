@@ -1,0 +1,268 @@
+/** RocketMQ's gRPC calls on simulated clusters, with HTTP/2 replaced by function calls. Stock clients run in interop/rocketmq/grpc. */
+import { gzipSync } from 'node:zlib';
+import { expect, it } from 'vitest';
+import { accessKeysOf } from '../../src/protocols/rocketmq/credentials.ts';
+import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
+import { GrpcConnection } from '../../src/protocols/rocketmq/grpc/connection.ts';
+import { frame } from '../../src/protocols/rocketmq/grpc/framing.ts';
+import { tell } from './story.ts';
+
+const [topic, group] = [{ name: 't' }, { name: 'g' }];
+const endpoints = { addresses: [{ host: 'node1', port: 8081 }] };
+const shown = (messages) => messages.map(({ body, systemProperties }) => `${body}#${systemProperties.deliveryAttempt}`);
+
+function connectTo(cluster, node, keys, headers) {
+  const client = { headers, isEnded: false };
+  let onStream;
+  const handler = { onClose() {} };
+  const http2 = { serve: (_, options) => (({ onStream } = options), handler) };
+  const socket = { remote: '10.0.0.1:5', end: () => (client.isEnded = true) };
+  const connection = new GrpcConnection({ node, keys, http2, log: node.options.ports.log }, socket, {});
+  client.close = () => connection.onClose('reset');
+  /** Starts a call. */
+  client.open = (method, request) => {
+    const isStream = method === 'Telemetry';
+    const [encoder, decoder] = ['Request', 'Response'].map((kind) => v2[method + (isStream ? 'Command' : kind)]);
+    const call = { responses: [] };
+    call.ended = new Promise((end) =>
+      onStream({
+        headers: {
+          ':path': `/apache.rocketmq.v2.MessagingService/${method}`,
+          'content-type': 'application/grpc',
+          ...client.headers,
+        },
+        read: (onData) => onData(frame(encoder, request)),
+        respond() {},
+        write: (chunk, written) => (call.responses.push(decoder.decode(chunk.subarray(5))), written()),
+        end,
+        onClose: (listener) => (call.cancel = listener),
+      }),
+    );
+    return call;
+  };
+  client.finish = async ({ ended, responses }) => {
+    await cluster.wait(ended);
+    return {
+      ...responses.at(-1),
+      code: v2.Code[responses.at(-1).status.code],
+      messages: responses.flatMap(({ message }) => message ?? []),
+    };
+  };
+  client.call = (method, request) => client.finish(client.open(method, request));
+  client.route = () => client.call('QueryRoute', { topic, endpoints });
+  client.send = (body, system = {}, fields = {}) =>
+    client.call('SendMessage', {
+      messages: [{ topic, body: Buffer.from(body), systemProperties: { messageId: 'id', ...system }, ...fields }],
+    });
+  client.poll = (fields) =>
+    client.open('ReceiveMessage', {
+      group,
+      messageQueue: { topic },
+      batchSize: 32,
+      invisibleDuration: timeOf(30_000),
+      longPollingTimeout: timeOf(1000),
+      ...fields,
+    });
+  client.receive = async (fields) => (await client.finish(client.poll(fields))).messages;
+  client.settle = async (method, { systemProperties: { receiptHandle } }, fields) =>
+    (await client.call(method, { group, topic, receiptHandle, entries: [{ receiptHandle }], ...fields })).code;
+  return client;
+}
+
+function story({ nodes = 1, settings = [] }, plot) {
+  return tell({ nodes, settings }, async (stage) => {
+    const { cluster } = stage;
+    const connect = (number = 1, keys = null, headers = {}) =>
+      connectTo(cluster, cluster.node(number).node, keys, headers);
+    const configure = async (configs) => {
+      const changes = Object.entries(configs).map(([key, value]) => ({ key, value }));
+      await cluster.wait(stage.admin.alterConfigs({ kind: 'group', name: 'g' }, changes));
+      await cluster.run(100);
+    };
+    await plot({ stage, cluster, connect, configure, node: cluster.node(1).node });
+  });
+}
+
+it('a lease survives its leader, and its handle works on any node', () =>
+  story({ nodes: 3 }, async ({ stage, cluster, connect }) => {
+    await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
+    const leader = cluster.leader('t', 0);
+    const [one, two] = [connect((leader % 3) + 1), connect(((leader + 1) % 3) + 1)];
+    for (const body of ['a', 'b', 'c']) await one.send(body);
+    const [a, b] = await one.receive({ longPollingTimeout: timeOf(5000) });
+    cluster.kill(leader);
+    expect(await one.settle('ChangeInvisibleDuration', b, { invisibleDuration: timeOf(100_000) })).toBe('OK');
+    expect(await two.receive({ longPollingTimeout: timeOf(15_000) })).toEqual([]);
+    expect(await two.settle('AckMessage', a)).toBe('OK');
+    one.close();
+    expect(shown(await two.receive({ longPollingTimeout: timeOf(20_000) }))).toEqual(['c#2']);
+    expect(await two.settle('AckMessage', b)).toBe('OK');
+  }));
+
+it("a push consumer's messages are retried, dead-lettered, and released when it goes silent", () =>
+  story({}, async ({ cluster, connect, configure }) => {
+    await configure({ 'queue.order': 'key', 'queue.delivery.limit': '2', 'queue.retry.schedule': '3s' });
+    const client = connect();
+    await client.route();
+    const stream = client.open('Telemetry', { settings: { subscription: { group, subscriptions: [{ topic }] } } });
+    for (const body of ['bad', 'rejected', 'held']) await client.send(body, { messageGroup: 'x' });
+    expect(stream.responses).toMatchObject([
+      { settings: { subscription: { fifo: true }, backoffPolicy: { maxAttempts: 2 } } },
+    ]);
+    const push = { autoRenew: true, longPollingTimeout: timeOf(2000) };
+    const seen = [];
+    for (const method of [
+      'ChangeInvisibleDuration',
+      null,
+      'ChangeInvisibleDuration',
+      'ForwardMessageToDeadLetterQueue',
+      null,
+    ]) {
+      const messages = await client.receive(push);
+      seen.push(shown(messages));
+      if (method !== null) expect(await client.settle(method, messages[0])).toBe('OK');
+    }
+    expect(seen).toEqual([['bad#1'], [], ['bad#2'], ['rejected#1'], ['held#1']]);
+    await cluster.run(100_000);
+    const other = connect();
+    const letters = await other.receive({ group: { name: 'operator' }, messageQueue: { topic: { name: '%DLQ%g' } } });
+    expect([shown(letters), letters[0].systemProperties.deadLetterQueue.topic]).toEqual([['bad#1', 'rejected#1'], 't']);
+    expect(await other.receive(push)).toEqual([]);
+    await cluster.run(40_000);
+    expect([client.isEnded, shown(await other.receive(push))]).toEqual([true, ['held#2']]);
+  }));
+
+it('filters finish what they skip, priorities go first, and a cancelled poll takes nothing', () =>
+  story({}, async ({ stage, cluster, connect, node }) => {
+    await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
+    const client = connect();
+    const cancelled = client.poll({ longPollingTimeout: timeOf(20_000) });
+    await cluster.run(1000);
+    cancelled.cancel();
+    for (let count = 0; count < 40; count += 1) await client.send('skipped', { tag: 'b' });
+    await client.send(gzipSync('zipped'), { tag: 'a', bodyEncoding: v2.Encoding.GZIP });
+    await client.send('urgent', { tag: 'a', priority: 3 });
+    const filterExpression = { type: v2.FilterType.TAG, expression: 'a || ' };
+    const taken = [
+      ...(await client.receive({ filterExpression, batchSize: 1 })),
+      ...(await client.receive({ filterExpression })),
+    ];
+    expect(shown(taken)).toEqual(['urgent#1', 'zipped#1']);
+    await cluster.wait(
+      node.queues.internal.publish('t', { value: null, headers: [{ key: 'bytes', value: Buffer.from([255]) }] }),
+    );
+    expect(await client.receive()).toMatchObject([
+      { userProperties: { bytes: '/w==' }, systemProperties: { queueId: 0 } },
+    ]);
+  }));
+
+it('delays, recalls and check-backs', () =>
+  story({}, async ({ cluster, connect, node }) => {
+    const [client, checker] = [connect(), connect()];
+    await client.route();
+    const deliveryTimestamp = timeOf(node.options.ports.clock.wallNow() + 5000);
+    await client.send('later', { deliveryTimestamp });
+    const [{ recallHandle }] = (await client.send('recalled', { deliveryTimestamp })).entries;
+    const recall = async (handle) => (await client.call('RecallMessage', { topic, recallHandle: handle })).code;
+    expect([await recall(`${recallHandle}x`), await recall(recallHandle), await recall(recallHandle)]).toEqual([
+      'BAD_REQUEST',
+      'OK',
+      'BAD_REQUEST',
+    ]);
+    await client.send('half', { messageType: v2.MessageType.TRANSACTION });
+    const stream = checker.open('Telemetry', { settings: { publishing: { topics: [topic] } } });
+    expect(await client.receive()).toEqual([]);
+    await cluster.run(8000);
+    const { message, transactionId } = stream.responses[1].recoverOrphanedTransactionCommand;
+    expect(shown([message, ...(await client.receive())])).toEqual(['half#1', 'later#1']);
+    const end = async (resolution) => (await checker.call('EndTransaction', { topic, transactionId, resolution })).code;
+    expect([await end(1), await end(1), await end(2)]).toEqual(['OK', 'OK', 'BAD_REQUEST']);
+    expect(shown(await client.receive())).toEqual(['half#1']);
+  }));
+
+it('refuses bad input by name', () =>
+  story({ settings: ['rocketmq.max.message.bytes=1024'] }, async ({ stage, connect }) => {
+    await stage.topic('plain');
+    const client = connect();
+    expect((await client.send('x')).code).toBe('TOPIC_NOT_FOUND');
+    await client.route();
+    await client.send('x', { deliveryTimestamp: timeOf(0) });
+    await client.send('x', { messageType: v2.MessageType.TRANSACTION });
+    const receive = (fields) => client.finish(client.poll(fields));
+    const refusals = [
+      [() => client.send('x'.repeat(1025)), 'MESSAGE_BODY_TOO_LARGE'],
+      [() => client.send(gzipSync('x'.repeat(1025)), { bodyEncoding: v2.Encoding.GZIP }), 'MESSAGE_CORRUPTED'],
+      [() => client.send('x', {}, { userProperties: { a: 'x'.repeat(40_000) } }), 'MESSAGE_PROPERTIES_TOO_LARGE'],
+      [() => client.send('x', {}, { userProperties: { DELAY: '3' } }), 'ILLEGAL_MESSAGE_PROPERTY_KEY'],
+      [() => client.send('x', { deliveryTimestamp: timeOf(2 ** 50) }), 'ILLEGAL_DELIVERY_TIME'],
+      [() => client.send('x', { liteTopic: 'x' }), 'UNSUPPORTED'],
+      [() => client.send('x', {}, { topic: { name: '__half.t' } }), 'TOPIC_NOT_FOUND'],
+      [() => receive({ messageQueue: { topic: { name: '__half.t' } } }), 'TOPIC_NOT_FOUND'],
+      [() => receive({ messageQueue: { topic: { name: 'plain' } } }), 'BAD_REQUEST'],
+      [() => receive({ group: { name: 'a b' } }), 'ILLEGAL_CONSUMER_GROUP'],
+      [() => receive({ invisibleDuration: null }), 'ILLEGAL_INVISIBLE_TIME'],
+      [() => client.call('EndTransaction', { topic, transactionId: 'x', resolution: 1 }), 'INVALID_TRANSACTION_ID'],
+      [() => client.call('PullMessage', {}), 'NOT_IMPLEMENTED'],
+    ];
+    for (const [request, code] of refusals) expect((await request()).code, String(request)).toBe(code);
+  }));
+
+it('signed calls have the ACLs and quotas of their access key', () =>
+  story({ settings: ['authorizer=true', 'rocketmq.credentials.file=/keys'] }, async ({ cluster, connect, node }) => {
+    const { crypto, clock, disk } = node.options.ports;
+    const file = await cluster.wait(disk.open('/keys', 'create'));
+    await cluster.wait(
+      Promise.resolve(file.write([Buffer.from('app=secret\nother=other')], 0)).then(() => file.close()),
+    );
+    const keys = accessKeysOf(node);
+    await cluster.wait(keys.start());
+    const sign = (secret) => crypto.hmac('sha1', secret, 'now').toString('hex');
+    const signed = (key, secret) => ({
+      'x-mq-date-time': 'now',
+      authorization: `MQv2-HMAC-SHA1 Credential=${key}, SignedHeaders=x-mq-date-time, Signature=${sign(secret)}`,
+    });
+    const submit = async (command) => {
+      expect(await cluster.wait(node.commands().submit(command, 5000))).toMatchObject({ answer: [{ kind: 'done' }] });
+      await cluster.run(50);
+    };
+    const allow = (resourceType, name) =>
+      submit({
+        kind: 'create-acls',
+        acls: [
+          {
+            resourceType,
+            name,
+            pattern: 'literal',
+            principal: 'User:app',
+            host: '*',
+            operation: 'all',
+            permission: 'allow',
+          },
+        ],
+      });
+    const client = connect(1, keys);
+    const routeAs = async (headers) => (await Object.assign(client, { headers }).route()).code;
+    expect([await routeAs({}), await routeAs(signed('app', 'wrong')), await routeAs(signed('app', 'secret'))]).toEqual([
+      'UNAUTHORIZED',
+      'UNAUTHORIZED',
+      'FORBIDDEN',
+    ]);
+    await allow('topic', 't');
+    expect([await routeAs(signed('other', 'other')), await routeAs(signed('app', 'secret'))]).toEqual([
+      'UNAUTHORIZED',
+      'OK',
+    ]);
+    expect((await client.send('x', { messageType: v2.MessageType.TRANSACTION })).code).toBe('FORBIDDEN');
+    await client.send('a');
+    expect((await client.finish(client.poll())).code).toBe('FORBIDDEN');
+    await allow('group', 'g');
+    expect(shown(await client.receive())).toEqual(['a#1']);
+
+    const entries = [
+      { entity: [{ type: 'user', name: 'app' }], changes: [{ key: 'producer_byte_rate', value: 1000 }] },
+    ];
+    await submit({ kind: 'alter-quotas', entries, validateOnly: false });
+    const startedAt = clock.now();
+    for (let count = 0; count < 8; count += 1) expect((await client.send('x'.repeat(1000))).code).toBe('OK');
+    expect(clock.now() - startedAt).toBeGreaterThan(4000);
+  }));
