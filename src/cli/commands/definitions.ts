@@ -53,6 +53,7 @@ export async function importDefinitions(
 ): Promise<number> {
   const file = await readTextFile(name, 'definitions file', FILE_BYTES_MAX);
   if ('problem' in file) throw new CliError(EXIT.data, file.problem);
+  if (file.text.trim() === '') throw new CliError(EXIT.data, `${name} is empty`);
   try {
     const imported = (await context.access.api(
       'POST',

@@ -152,6 +152,35 @@ describe('a local cluster', () => {
     }
   });
 
+  it("imports RabbitMQ's definitions, and edits exchanges and bindings", async () => {
+    await visit('definitions');
+    await click('Import');
+    await page.getByLabel('Definitions file').setInputFiles('test/fixtures/rabbitmq-definitions.json');
+    await click('Preview');
+    await see('shovel to-archive in shop');
+    await click('Apply');
+    await see('Applied 9 changes');
+    await visit('exchanges');
+    await act('Create exchange', { Name: HOSTILE, Type: 'topic' }, 'Create');
+    await page.getByRole('link', { name: HOSTILE }).click();
+    await act('Create binding', { Destination: 'prüfung', 'Routing key': 'a.#' }, 'Create');
+    await see('prüfung', row('a.#'));
+    await act(row('a.#').getByRole('button'), {}, 'Delete');
+    await see('No bindings.');
+    for (const [tab, text] of Object.entries({
+      bindings: 'orders/eu',
+      policies: 'message-ttl=60000',
+      vhosts: 'shop',
+      exchanges: 'events',
+    })) {
+      await visit(`exchanges/${tab}`);
+      await see(text);
+    }
+    await visit('exchanges/vhosts');
+    await act(row('shop').getByRole('button'), {}, 'Delete');
+    await see('Deleted virtual host shop');
+  });
+
   it('marks a dead node and a leaderless partition in their own rows', async () => {
     await api('POST', 'topics', { name: 'single', partitions: 3, replicationFactor: 1 });
     await visit('topics/single');
