@@ -146,6 +146,20 @@ it('delivers any record in any version, and tells equal message ids apart', asyn
   ]);
 });
 
+it('a topic subscriber that stalls loses messages, and stops neither the publisher nor other subscribers', async () => {
+  const { cluster, connect } = await start(1);
+  const [producer, stalled, healthy] = [await connect(), await connect(), await connect()];
+  await stalled.send([subscribe('/topic/t', { ack: 'client' })]);
+  await healthy.send([subscribe('/topic/t', { selector: 'last = TRUE' })]);
+  for (const last of [false, false, false, false, true]) {
+    const message = send('/topic/t', 'x'.repeat(last ? 5 << 20 : 7 << 20), { last, receipt: 1 });
+    expect(responses(await producer.send([message], 1000))).toEqual(['RECEIPT 1']);
+  }
+  expect([(await stalled.send([])).length, (await healthy.send([])).length]).toEqual([4, 1]);
+  await stalled.send([frameOf('UNSUBSCRIBE', { id: '/topic/t' })]);
+  expect([stalled.closed, cluster.image().routing.queues.size]).toEqual([false, 1]);
+});
+
 it('requires a login on a secured cluster, applies ACLs and quotas, and ends with the password', async () => {
   const cluster = await SaslCluster.start();
   const connect = await serve(cluster);

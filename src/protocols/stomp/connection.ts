@@ -179,6 +179,9 @@ export class StompConnection implements ProtocolConnection {
     if ('kind' in frame) return true;
     if (this.#slots.length >= (frame.command === 'DISCONNECT' ? 1 : PIPELINE_MAX)) return false;
     if (frame.headers.has('receipt') && this.#unsentBytes >= 2 * OUTPUT_BYTES_MAX) return false;
+    const room =
+      frame.command === 'SEND' && this.#admission?.isWaiting === false ? this.#session?.backpressure() : null;
+    if (room != null) this.#admission?.waitFor(room);
     return this.#admission?.admit(frame.command === 'SEND' ? frame.bytes : null) ?? true;
   }
 

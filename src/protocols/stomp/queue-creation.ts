@@ -27,7 +27,13 @@ export class QueueCreation {
     return this.#session.declareQueue({
       name,
       ifMissing: true,
-      configs: { ...deadLetters, 'queue.delivery.limit': '-1', 'queue.order': 'key', ...configs },
+      configs: {
+        ...deadLetters,
+        'queue.delivery.limit': '-1',
+        'queue.order': 'key',
+        'queue.overflow': 'reject',
+        ...configs,
+      },
     });
   }
 

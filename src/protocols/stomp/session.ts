@@ -1,5 +1,5 @@
 /** Executes the frames of a client that has logged in, on one session of the routing service. */
-import type { Owner, Routing } from '../../queue/routing/index.ts';
+import type { Owner } from '../../queue/routing/index.ts';
 import type { Settlement } from '../../queue/service/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type { ProtocolStats } from '../index.ts';
@@ -17,7 +17,6 @@ import { REQUEUE, UNAWAITED_ACK, Unacknowledged } from './unacknowledged.ts';
 
 interface Login {
   readonly caller: Caller;
-  readonly routing: Routing;
   readonly owner: Owner;
   readonly clientId: string | null;
   /** Its entry in `ServerState.clientIds`. */
@@ -26,6 +25,8 @@ interface Login {
 
 export class StompSession {
   readonly subscriptions: Subscriptions;
+  /** Null while a SEND may start. */
+  readonly backpressure: () => Promise<void> | null;
   readonly #server: ServerState;
   readonly #login: Login;
   readonly #sender: Sender;
@@ -51,18 +52,19 @@ export class StompSession {
       void owner.value.close();
       return refusal(`client-id: ${quoted(clientId ?? '')} is already connected`);
     }
-    return new StompSession(server, { caller, routing, owner: owner.value, clientId, claim }, client, stats);
+    return new StompSession(server, { caller, owner: owner.value, clientId, claim }, client, stats);
   }
 
   private constructor(server: ServerState, login: Login, client: Client, stats: ProtocolStats) {
-    const { routing, owner, clientId, claim } = login;
+    const { owner, clientId, claim } = login;
     const session = owner.session();
     const creation = new QueueCreation(session, owner.vhost);
-    const context = { routing, session, creation, vhost: owner.vhost, clientId, image: () => server.node.image() };
+    const context = { node: server.node, session, creation, vhost: owner.vhost, clientId };
     this.#server = server;
     this.#login = login;
     this.#sender = new Sender(session, creation, server.clock, stats);
-    this.#transactions = new Transactions(this.#sender, this.#unacknowledged, () => session.backpressure());
+    this.backpressure = () => session.backpressure();
+    this.#transactions = new Transactions(this.#sender, this.#unacknowledged, this.backpressure);
     this.subscriptions = new Subscriptions(context, client, this.#unacknowledged, server.clock);
     if (claim !== null) server.clientIds.add(claim);
   }

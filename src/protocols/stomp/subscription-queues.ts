@@ -7,8 +7,9 @@
  * | `/topic/` | a temporary queue of its own, bound to the topic |
  * | durable | a replicated queue, bound to the topic with the selector as the binding's filter |
  */
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import type { BindingDeclaration, Routing, Session } from '../../queue/routing/index.ts';
+import { topicOfQueue } from '../../queue/routing/index.ts';
+import type { BindingDeclaration, Session } from '../../queue/routing/index.ts';
+import type { NodeServices } from '../index.ts';
 import { bindingKey, durableQueueName, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
 import { quoted, refusal } from './frame.ts';
 import type { Refusal } from './frame.ts';
@@ -20,16 +21,15 @@ import type { SubscriptionRequest } from './subscription-request.ts';
 const FILTER = 'x-filter-sql';
 const SINGLE_ACTIVE = 'queue.single.active.consumer';
 /** A slow topic subscriber loses its oldest messages, as in ActiveMQ's default configuration. It must not stop the publishers. */
-const BACKLOG_LIMITS = { 'x-max-length': 20_000, 'x-max-length-bytes': 8 << 20 };
+const BACKLOG_LIMITS = { 'x-max-length': 20_000, 'x-max-length-bytes': 8 << 20, 'x-overflow': 'drop-head' };
 const NO_CLIENT_ID = refusal(`${DURABLE_NAME} needs the header client-id in CONNECT`);
 
 export interface QueueContext {
-  readonly routing: Routing;
+  readonly node: NodeServices;
   readonly session: Session;
   readonly creation: QueueCreation;
   readonly vhost: string;
   readonly clientId: string | null;
-  readonly image: () => MetadataImage;
 }
 
 type Found = { readonly kind: 'ok'; readonly value: string } | Refusal;
@@ -49,9 +49,11 @@ async function bound({ session }: QueueContext, binding: BindingDeclaration): Pr
   return result.kind === 'error' ? result : { kind: 'ok', value: binding.destination };
 }
 
-function hasSingleActiveConsumer({ routing, vhost, image }: QueueContext, queue: string): boolean {
-  const topic = routing.queues(vhost).find(({ name }) => name === queue)?.topic ?? '';
-  return image().topicsByName.get(topic)?.configs.get(SINGLE_ACTIVE) === 'true';
+const topicOf = ({ node, vhost }: QueueContext, queue: string): string =>
+  topicOfQueue(node.security.crypto, vhost, queue);
+
+function hasSingleActiveConsumer(context: QueueContext, queue: string): boolean {
+  return context.node.image().topicsByName.get(topicOf(context, queue))?.configs.get(SINGLE_ACTIVE) === 'true';
 }
 
 async function namedQueue(context: QueueContext, { destination, isExclusive }: SubscriptionRequest): Promise<Found> {
@@ -81,9 +83,8 @@ async function privateQueue(context: QueueContext, { destination, selector }: Su
 /** As in JMS, subscribing with another topic or selector discards the old subscription. */
 async function durableQueue(context: QueueContext, name: string, request: SubscriptionRequest): Promise<Found> {
   const binding = topicBinding(name, request.destination.name, request.selector);
-  const existing = context.routing
-    .bindings(context.vhost)
-    .filter((each) => each.source === TOPIC_EXCHANGE && each.destinationType === 'queue' && each.destination === name);
+  const bindings = context.node.image().routing.byDestination.get(topicOf(context, name))?.values() ?? [];
+  const existing = [...bindings].filter(({ source }) => source === TOPIC_EXCHANGE);
   const isSame = existing.some(
     (each) => each.routingKey === binding.routingKey && (each.arguments[FILTER] ?? null) === request.selector,
   );

@@ -124,6 +124,7 @@ export class TemporaryQueue {
     const invalid = invalidHeaders(given, timestamp);
     if (invalid !== null) return queueError('invalid', invalid);
     const bytes = memoryOf(message);
+    if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes)) return OK;
     const refusal = this.#refuse(bytes, message.value?.length ?? 0);
     if (refusal !== null) return refusal;
     const { dueAt, priority, expiresAt } = readAttributes(given, timestamp);
@@ -140,7 +141,8 @@ export class TemporaryQueue {
       dueAt: dueAt ?? 0,
       attempts: 0,
     });
-    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0)) this.#makeRoom();
+    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
+      this.#makeRoom(() => this.#exceedsLimit(0, 0));
     return OK;
   }
 
@@ -220,10 +222,21 @@ export class TemporaryQueue {
     return this.#ready.length + count > (lengthMax ?? Infinity) || this.#readyBytes + bytes > (bytesMax ?? Infinity);
   }
 
+  /**
+   * A queue that asks for `drop-head` would rather lose messages than stop its publishers. Its backlog leaves half of the node's
+   * memory to queues that keep up. False: what its consumers hold leaves no room, so the new message is dropped.
+   */
+  #dropForMemory(bytes: number): boolean {
+    const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
+    const isShort = (): boolean => this.#bytes + bytes > queueBytes || this.#host.memory.used + bytes > nodeBytes / 2;
+    if (isShort()) this.#makeRoom(isShort);
+    return this.#bytes + bytes <= queueBytes;
+  }
+
   /** A message that a consumer can take does not count against the limit. */
-  #makeRoom(): void {
+  #makeRoom(isNeeded: () => boolean): void {
     this.#share(this.#able());
-    for (let head = this.#ready[0]; head !== undefined && this.#exceedsLimit(0, 0); head = this.#ready[0]) {
+    for (let head = this.#ready[0]; head !== undefined && isNeeded(); head = this.#ready[0]) {
       this.#ready.shift();
       this.#readyBytes -= head.value?.length ?? 0;
       this.#kill(head, 'maxlen');
