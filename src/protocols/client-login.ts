@@ -58,11 +58,14 @@ export class ClientLogin {
     this.#onEnded = onEnded;
   }
 
-  /** Call it once. Without credentials, the client certificate counts. A failure is audited and delayed. */
-  async authenticate(credentials: Credentials | null): Promise<LoginOutcome> {
+  /**
+   * Call it once. Without credentials, the client certificate counts. A failure is audited and delayed.
+   * @param alwaysCheck check credentials on a cluster without authentication too
+   */
+  async authenticate(credentials: Credentials | null, alwaysCheck = false): Promise<LoginOutcome> {
     const { security, options } = this.#node;
     await security.untilReady();
-    const result = await this.#check(credentials);
+    const result = await this.#check(credentials, alwaysCheck);
     if (result.kind === 'authenticated') {
       this.#watch(result.login);
       return { kind: 'authenticated', caller: callerOf(result.login.principal, this.#socket.remote) };
@@ -83,10 +86,10 @@ export class ClientLogin {
     this.#expiry?.cancel();
   }
 
-  #check(credentials: Credentials | null): AuthResult | Promise<AuthResult> {
+  #check(credentials: Credentials | null, alwaysCheck: boolean): AuthResult | Promise<AuthResult> {
     const { security } = this.#node;
     const isRequired = requiresLogin(this.#node);
-    if (credentials !== null && (isRequired || security.authorizer.enabled)) {
+    if (credentials !== null && (alwaysCheck || isRequired || security.authorizer.enabled)) {
       const { user, password } = credentials;
       return user === '' ? security.checkToken(password) : security.checkPassword(user, password);
     }

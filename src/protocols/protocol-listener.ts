@@ -14,7 +14,7 @@ export interface ProtocolConnection extends ConnectionHandler {
 const REFUSED: ConnectionHandler = { onData: () => undefined, onDrain: () => undefined, onClose: () => undefined };
 
 export class ProtocolListener implements ProtocolServer {
-  readonly stats: ProtocolStats = { connections: 0, refused: 0, published: 0, delivered: 0, errors: 0 };
+  readonly stats: ProtocolStats = { connections: 0, refused: 0, published: 0, delivered: 0, dropped: 0, errors: 0 };
   readonly #node: NodeServices;
   readonly #config: ProtocolConfig;
   readonly #open: (connection: Connection, stats: ProtocolStats) => ProtocolConnection;

@@ -56,6 +56,8 @@ export interface ProtocolStats {
   refused: number;
   published: number;
   delivered: number;
+  /** Messages that could not be stored, from clients that asked for no confirmation. */
+  dropped: number;
   /** Errors that closed a connection or a channel. */
   errors: number;
 }

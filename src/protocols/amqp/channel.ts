@@ -108,7 +108,9 @@ export class Channel {
   }
 
   #execute(command: ChannelCommand): Outcome | Promise<Outcome> {
-    const [consuming, topology] = [this.#consuming, this.#topology];
+    const consuming = this.#consuming;
+    const topology = this.#topology;
+    if (command.name !== 'basic.publish' && command.name !== 'basic.ack') consuming.flushAcks();
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the other methods are the server's, or the connection's
     switch (command.name) {
       case 'basic.publish':

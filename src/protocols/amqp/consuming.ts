@@ -2,6 +2,7 @@
  * The consuming side of a channel: consumers, `basic.get`, prefetch and acknowledgements.
  * Routing enforces each consumer's prefetch. The channel's shared prefetch, congestion and quotas act through the consumers' credit.
  */
+import { millis } from '../../../raft/index.ts';
 import { readEnvelope } from '../../queue/routing/index.ts';
 import type { QueueConsumer, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
@@ -23,6 +24,9 @@ export const REJECT: Settlement = { kind: 'reject' };
 const CONSUMERS_MAX = 10_000;
 /** Estimate of the three frames around a body. */
 const DELIVERY_OVERHEAD = 160;
+/** Acks are collected only while each consumer has at least so many deliveries left to work on, and at most so long. */
+const COLLECT_ABOVE = 32;
+const COLLECT_MS = millis(5);
 const EMPTY = Buffer.alloc(0);
 
 interface ChannelConsumer {
@@ -42,6 +46,8 @@ export class Consuming {
   /** Deliveries that count against `#sharedPrefetch`. */
   #outstanding = 0;
   #isLimited = false;
+  #collected: Held[] = [];
+  #isCollectTimerSet = false;
 
   constructor(channel: ChannelContext) {
     this.#channel = channel;
@@ -118,9 +124,18 @@ export class Consuming {
   settle(tag: number, multiple: boolean, settlement: Settlement, isTransactional: boolean): Outcome {
     const taken = this.#unacked.take(tag, multiple);
     if (taken === null) return new AmqpError('PRECONDITION_FAILED', `unknown delivery tag ${tag}`);
-    if (!isTransactional) this.#settleAll(taken, settlement, null);
+    if (settlement === ACK) this.#collect(taken);
+    else if (!isTransactional) this.#settleAll(taken, settlement, null);
     else if (taken.length > 0) this.#uncommitted.push({ taken, settlement });
     return undefined;
+  }
+
+  /** Call it before any method that could observe them. */
+  flushAcks(): void {
+    if (this.#collected.length === 0) return;
+    const collected = this.#collected;
+    this.#collected = [];
+    this.#settleAll(collected, ACK, null);
   }
 
   /** Starts the settlements at once. */
@@ -137,6 +152,7 @@ export class Consuming {
 
   /** Stops deliveries for good, ahead of closing the session. */
   stop(): void {
+    this.flushAcks();
     for (const { handle } of this.#consumers.values()) handle.setCredit(0);
     this.#consumers.clear();
   }
@@ -190,6 +206,19 @@ export class Consuming {
     this.#channel.stats.delivered += messages;
     this.#channel.admission.chargeDelivery(bytes);
     this.updateCredit();
+  }
+
+  /** Most clients ack each message alone. Refilling their prefetch one by one would cost a replication round per message. */
+  #collect(taken: readonly Held[]): void {
+    for (const held of taken) this.#collected.push(held);
+    const left = this.#outstanding - this.#collected.length;
+    if (left <= COLLECT_ABOVE * this.#consumers.size || left < 3 * this.#collected.length) return this.flushAcks();
+    if (this.#isCollectTimerSet) return;
+    this.#isCollectTimerSet = true;
+    this.#channel.clock.setTimer(COLLECT_MS, () => {
+      this.#isCollectTimerSet = false;
+      this.flushAcks();
+    });
   }
 
   #settleAll(taken: readonly Held[], settlement: Settlement, results: Promise<RoutingResult>[] | null): void {

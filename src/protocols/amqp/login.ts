@@ -83,20 +83,19 @@ export interface LoginRequest {
   readonly isGuestLocal: boolean;
 }
 
-/** Where no login is required, guest/guest is the anonymous principal. Elsewhere `guest` must be a user like any other. */
+/**
+ * Where no login is required, guest/guest is the anonymous principal. Any other pair is checked on every cluster, or the rule for
+ * guest would keep nobody out.
+ */
 export function logIn(login: ClientLogin, request: LoginRequest): Promise<LoginOutcome> {
   const { node, credentials, mechanism } = request;
-  if (credentials?.user !== 'guest') return login.authenticate(credentials);
-  const refuse = (reason: string, message: string): Promise<LoginOutcome> => {
-    node.security.audit.authenticationFailed(host, mechanism, { kind: 'failed', reason, user: 'guest' });
-    return Promise.resolve({ kind: 'failed', message });
-  };
+  if (credentials?.user !== 'guest') return login.authenticate(credentials, true);
   const { host } = callerOf(ANONYMOUS, request.remote);
-  if (request.isGuestLocal && host !== '::1' && !host.startsWith('127.'))
-    return refuse('amqp.guest.loopback.only is set', "user 'guest' can only connect via localhost");
-  if (requiresLogin(node)) return login.authenticate(credentials);
-  if (credentials.password === 'guest') return login.authenticate(null);
-  return node.security.authorizer.enabled
-    ? login.authenticate(credentials)
-    : refuse('wrong password', 'invalid password');
+  if (request.isGuestLocal && host !== '::1' && !host.startsWith('127.')) {
+    const reason = 'amqp.guest.loopback.only is set';
+    node.security.audit.authenticationFailed(host, mechanism, { kind: 'failed', reason, user: 'guest' });
+    return Promise.resolve({ kind: 'failed', message: "user 'guest' can only connect via localhost" });
+  }
+  const isAnonymous = credentials.password === 'guest' && !requiresLogin(node);
+  return login.authenticate(isAnonymous ? null : credentials, true);
 }

@@ -115,19 +115,19 @@ export class Publishing {
     return mapped;
   }
 
-  /** A queue that is full, unreachable or was just deleted gives a nack. The sender's own mistakes close the channel. */
+  /** A queue that is full or unreachable gives a nack. The sender's own mistakes close the channel. */
   #onResult(result: PublishResult, tag: number, returnable: Publish | null): void {
-    if (result.kind === 'ok') {
-      if (returnable !== null && result.value === 'unroutable') this.#return(returnable);
-    } else if (result.code !== 'full' && result.code !== 'unavailable' && result.code !== 'not-found')
-      return this.#channel.fail(amqpErrorOf(result), 'basic.publish');
-    else if (tag === 0)
-      this.#channel.log.log('warn', 'AMQP message dropped: the publisher does not use confirms', {
-        reason: result.message,
-      });
-    if (tag === 0 || this.#confirms === null) return;
-    if (!this.#confirms.hasUnsent) this.#channel.output.beforeFlush(this.flushConfirms);
-    this.#confirms.resolve(tag, result.kind === 'ok');
+    const { output, stats, log, fail } = this.#channel;
+    if (result.kind === 'error' && result.code !== 'full' && result.code !== 'unavailable')
+      return fail(amqpErrorOf(result), 'basic.publish');
+    if (result.kind === 'ok' && result.value === 'unroutable' && returnable !== null) this.#return(returnable);
+    if (tag > 0 && this.#confirms !== null) {
+      if (!this.#confirms.hasUnsent) output.beforeFlush(this.flushConfirms);
+      this.#confirms.resolve(tag, result.kind === 'ok');
+    } else if (result.kind === 'error') {
+      stats.dropped += 1;
+      log.log('warn', 'AMQP message dropped: the publisher does not use confirms', { reason: result.message });
+    }
   }
 
   #return({ method: { exchange, routingKey }, properties, body }: Publish): void {

@@ -13,6 +13,8 @@ export interface Held extends SourcedReceipt {
 
 export class Unacked {
   #lastTag = 0;
+  /** No tag up to this one is held. */
+  #takenUpTo = 0;
   /** In tag order. */
   #held = new Map<number, Held>();
 
@@ -32,23 +34,36 @@ export class Unacked {
     const last = this.#held.get(tag);
     if (!multiple) return last !== undefined && this.#held.delete(tag) ? [last] : null;
     if (last === undefined && tag !== 0) return null;
-    const taken: Held[] = [];
-    for (const held of this.#held.values()) {
-      taken.push(held);
-      this.#held.delete(held.tag);
-      if (held === last) break;
-    }
+    const end = tag || this.#lastTag;
+    // Iterating over a Map is slow after many deletions at its start, and counting is slow across a large gap.
+    const taken = end - this.#takenUpTo <= 2 * this.#held.size ? this.#byCounting(end) : this.#byIterating(end);
+    for (const held of taken) this.#held.delete(held.tag);
+    this.#takenUpTo = end;
     return taken;
   }
 
   restore(taken: readonly Held[]): void {
     if (taken.length === 0) return;
     const all = [...this.#held.values(), ...taken].sort((left, right) => left.tag - right.tag);
+    this.#takenUpTo = 0;
     this.#held = new Map(all.map((held) => [held.tag, held]));
   }
 
   find(matches: (held: Held) => boolean): Held | undefined {
     for (const held of this.#held.values()) if (matches(held)) return held;
     return undefined;
+  }
+
+  #byCounting(end: number): Held[] {
+    const found: Held[] = [];
+    for (let tag = this.#takenUpTo + 1; tag <= end; tag += 1) {
+      const held = this.#held.get(tag);
+      if (held !== undefined) found.push(held);
+    }
+    return found;
+  }
+
+  #byIterating(end: number): Held[] {
+    return [...this.#held.values()].filter(({ tag }) => tag <= end);
   }
 }

@@ -231,6 +231,12 @@ export function protocolMetrics(node: ObservedNode): readonly MetricSample[] {
             protocol,
           }),
           counter(
+            'protocol_dropped_total',
+            'Messages that could not be stored and whose sender was not told, by optional protocol.',
+            stats.dropped,
+            { protocol },
+          ),
+          counter(
             'protocol_errors_total',
             'Errors that closed a connection or a channel, by optional protocol.',
             stats.errors,

@@ -9,6 +9,7 @@ import { readMethod } from './methods.ts';
 import type { Method, MethodName } from './methods.ts';
 import { BASIC_CLASS, readProperties } from './properties.ts';
 import type { Properties } from './properties.ts';
+import { METHODS } from './spec.ts';
 import { WireReader } from './wire-reader.ts';
 
 export const PROTOCOL_HEADER = Buffer.from('AMQP\x00\x00\x09\x01', 'latin1');
@@ -48,6 +49,7 @@ interface Incomplete {
 
 /** Of the unfinished messages of all channels. */
 const HELD_BYTES_MAX = 128 << 20;
+const PUBLISH_ID = (BASIC_CLASS << 16) | METHODS['basic.publish'].methodId;
 const CONTENT_HEAD_BYTES = 12;
 const MEMO_BYTES_MAX = 512;
 const EMPTY = Buffer.alloc(0);
@@ -82,7 +84,7 @@ class LastDecoded<Value> {
 export class CommandReader {
   limits: ReaderLimits;
   readonly #frames = new FrameReader();
-  readonly #lastMethod = new LastDecoded(readMethod);
+  readonly #lastPublish = new LastDecoded(readMethod);
   readonly #lastProperties = new LastDecoded(readProperties);
   /** The unfinished message on the channel of the last frame. Those of other channels wait in `#parked`. */
   #current: Incomplete | null = null;
@@ -156,7 +158,10 @@ export class CommandReader {
 
   #onMethod(): Command | null {
     const { buffer, start, end } = this.#frames;
-    const method = this.#lastMethod.read(buffer, start, end);
+    const isPublish = end - start >= 4 && buffer.readUInt32BE(start) === PUBLISH_ID;
+    const method = isPublish
+      ? this.#lastPublish.read(buffer, start, end)
+      : readMethod(new WireReader(buffer, start, end));
     if (method.name !== 'basic.publish') return method;
     const publish: Publish = { name: method.name, method, properties: NO_PROPERTIES, body: EMPTY, bytes: 0 };
     this.#current = { publish, bodyBytes: -1, received: 0, held: 0 };
