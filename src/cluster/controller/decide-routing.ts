@@ -1,8 +1,11 @@
 /** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
+import type { NodeId } from '../../../raft/index.ts';
+import { isCordoned } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { applyRouting, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
 import { decideCreateTopics } from './decide-topic.ts';
+import { partitionCreated } from './topic-placement.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import type { ChangeRouting, RoutingAnswer, RoutingRefusal } from './routing-command.ts';
 import { judgeRouting } from './routing-rules.ts';
@@ -22,7 +25,8 @@ export function decideRouting(
     return { records: [], answer: { kind: 'done', version, changed: false } };
   const implied = impliedRecords(image, change, context);
   if ('code' in implied) return { records: [], answer: implied };
-  const records = [...implied, recordOf(change)];
+  const placed = implied.map((record) => withLeader(image, record, command.leader));
+  const records = [...placed, recordOf(change)];
   const added = records.filter(({ kind }) => kind === 'routing-changed').length;
   return { records, answer: { kind: 'done', version: version + added, changed: true } };
 }
@@ -72,6 +76,23 @@ function queueRecords(
   return result?.kind === 'refused'
     ? { kind: 'error', code: 'invalid', message: result.refusal.message }
     : [...replaced, ...records];
+}
+
+/** A node that is not among the replicas replaces one in its own rack, so the spread over racks stays. */
+function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId | undefined): MetadataRecord {
+  const broker = leader === undefined ? undefined : image.brokers.get(leader);
+  if (record.kind !== 'partition-created' || broker?.fenced !== false || broker.leaving) return record;
+  const { topicId, partition, replicas, replication } = record;
+  const { node, rack } = broker;
+  const replaced = replicas.includes(node) ? node : replicas.find((each) => image.brokers.get(each)?.rack === rack);
+  if (replaced === undefined || isCordoned(image, node)) return record;
+  return partitionCreated(
+    image,
+    topicId,
+    partition,
+    [node, ...replicas.filter((each) => each !== replaced)],
+    replication,
+  );
 }
 
 /** Touches only the configs that the policy change affects, so an operator's other changes stay. */

@@ -82,14 +82,18 @@ function createTopic(
   context: DecisionContext,
 ): CreatedTopic | Refusal {
   const configs = topic.configs.map(tidied);
+  const isQueue = configs.some(({ key, value }) => key === QUEUE_MODE && value === 'queue');
+  // Other brokers allow queues whose names differ only in '.' and '_'.
+  const similar = isQueue ? undefined : progress.totals.names.get(collisionKey(topic.name));
   const refused =
-    refuseName(topic.name, progress.totals.names) ?? refuseConfigs(configs) ?? refuseQueue(image, configs);
+    refuseName(topic.name, image.topicsByName.get(topic.name)?.name ?? similar) ??
+    refuseConfigs(configs) ??
+    refuseQueue(image, configs);
   if (refused !== null) return refused;
   const assignments = assign(image, topic, progress, context);
   if ('reason' in assignments) return assignments;
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
-  const isQueue = configs.some(({ key, value }) => key === QUEUE_MODE && value === 'queue');
   const topicId = isQueue ? queueId(progress, context.random) : randomId(context.random);
   progress.queueNumbers.add(queueNumber(topicId));
   const replication: Replication = configs.some(({ key, value }) => key === 'replication' && value === 'quorum')
@@ -118,10 +122,9 @@ function tidied({ key, value }: TopicConfig): TopicConfig {
   return { key, value: definition === null ? value : tidyConfigValue(definition, value) };
 }
 
-function refuseName(name: string, names: ReadonlyMap<string, string>): Refusal | null {
+function refuseName(name: string, taken: string | undefined): Refusal | null {
   const invalid = invalidTopicName(name);
   if (invalid !== null) return refusal('invalid-topic-name', invalid);
-  const taken = names.get(collisionKey(name));
   if (taken === name) return refusal('topic-already-exists', `Topic '${name}' already exists.`);
   if (taken === undefined) return null;
   return refusal(

@@ -1,4 +1,5 @@
 /** The command that changes the routing table, and its answer. Repeating it after an unknown outcome is safe. */
+import type { NodeId } from '../../../raft/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
 
 export interface ChangeRouting {
@@ -7,6 +8,8 @@ export interface ChangeRouting {
   readonly change: RoutingChange | null;
   /** Declaring a queue: accept any existing one. */
   readonly ifMissing?: boolean;
+  /** Declaring a queue: the node that should lead it. */
+  readonly leader?: NodeId;
   /** Deleting an exchange: refuse if it is the source of a binding. */
   readonly ifUnused?: boolean;
   /** Deleting a queue: only this one (see `queueInstance`), and not a later one of the same name. */

@@ -7,7 +7,7 @@ import type { Load } from './topic-placement.ts';
 export class TopicTotals {
   readonly #changes = new TopicChanges();
   readonly #load: Load = new Map();
-  /** Topic names by collision key. */
+  /** Topic names by collision key, without queues. */
   readonly names = new Map<string, string>();
   /** How many queues have each number. */
   readonly #queueNumbers = new Map<number, number>();
@@ -33,10 +33,10 @@ export class TopicTotals {
   #count(topic: Topic, sign: 1 | -1): void {
     const assignments = topic.partitions.map(({ replicas }) => replicas);
     addLoad(this.#load, assignments, sign);
-    if (sign > 0) this.names.set(collisionKey(topic.name), topic.name);
+    if (queueMode(topic) === 'queue') {
+      const number = queueNumber(topic.id);
+      this.#queueNumbers.set(number, (this.#queueNumbers.get(number) ?? 0) + sign);
+    } else if (sign > 0) this.names.set(collisionKey(topic.name), topic.name);
     else this.names.delete(collisionKey(topic.name));
-    if (queueMode(topic) !== 'queue') return;
-    const number = queueNumber(topic.id);
-    this.#queueNumbers.set(number, (this.#queueNumbers.get(number) ?? 0) + sign);
   }
 }

@@ -147,7 +147,9 @@ async function declareOnce(
     const declared = await declareTemporary(parts, entry, declaration);
     return declared.kind === 'error' ? declared : statusOf(parts, name, findQueue(parts, name, 'describe'));
   }
-  const created = await parts.writer.apply({ kind: 'declare-queue', queue: entry }, { ifMissing });
+  const locator = entry.arguments['x-queue-leader-locator'] ?? entry.arguments['x-queue-master-locator'];
+  const placement = locator === 'client-local' ? { leader: parts.context.self } : {};
+  const created = await parts.writer.apply({ kind: 'declare-queue', queue: entry }, { ifMissing, ...placement });
   if (created.kind === 'error') return created;
   if (created.value) parts.audit(`create queue ${topic}`);
   if (ifMissing || created.value) return ok({ ...NO_COUNTS, name });

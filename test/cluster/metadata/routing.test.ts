@@ -98,6 +98,20 @@ it('stored records and a stored snapshot give the same table', () => {
   expect(decodeImage(Buffer.from(stored.snapshot, 'hex')).image.routing).toEqual(image.routing);
 });
 
+it('a queue is led by the node that asks for it, and its name collides with no other', () => {
+  const scene = new Scene().start(1, 2, 3, 4, 5);
+  scene.topic('a.b.c', [1]);
+  for (const name of ['a_b.c', 'a.b_c', 'a_b_c']) {
+    scene.run({
+      kind: 'change-routing',
+      change: { kind: 'declare-queue', queue: { ...queue, vhost: '/', name, topic: name } },
+      leader: 4,
+    });
+    const [{ leader, replicas }] = scene.image.topicsByName.get(name).partitions;
+    expect([leader, new Set(replicas).size]).toEqual([4, 3]);
+  }
+});
+
 it('nothing is written below feature level 2, or beyond the limit of the table', () => {
   const declare = {
     kind: 'change-routing',
