@@ -14,6 +14,8 @@ export interface LedgerPolicy {
   readonly deadLetter: 'topic' | 'bury' | 'drop';
   /** Above it, the next ready messages are dead-lettered. */
   readonly lengthMax: number | null;
+  /** The topics that its dead-letter exchange routes every message to. */
+  readonly fansOutTo?: readonly string[];
 }
 
 export interface Acquisition {
@@ -45,8 +47,8 @@ export interface LedgerMessage {
   location: number;
   /** Why it is or was being forwarded; null if it is not. */
   forwardCause: Cause | null;
-  /** Where its forwarded copy is. */
-  copy: string | null;
+  /** Where its forwarded copies are: by topic if an exchange made them, otherwise under the empty key. */
+  readonly copies: Map<string, string>;
 }
 
 const DEFAULT_PRIORITY = 1024;
@@ -94,7 +96,7 @@ export class QueueLedger {
       attempts: 0,
       location,
       forwardCause: null,
-      copy: null,
+      copies: new Map(),
     };
     this.messages.set(offset, message);
     this.unfinished.add(message);

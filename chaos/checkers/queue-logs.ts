@@ -48,8 +48,8 @@ export class QueueLogs {
   readonly #policies = new Map<string, LedgerPolicy | null>();
   readonly #logs = new Map<string, FollowedLog>();
   /** Checks across partitions wait for the end of the event, which may commit on both sides. */
-  readonly #copies: (readonly [place: string, record: LogRecord])[] = [];
-  readonly #forwarded: LedgerMessage[] = [];
+  readonly #copies: (readonly [target: string, place: string, record: LogRecord])[] = [];
+  readonly #forwarded: (readonly [topic: string, message: LedgerMessage])[] = [];
   readonly reached = new Set<MarkerName>();
 
   /** Call it before the topic exists. A null policy is for a plain topic. */
@@ -103,28 +103,34 @@ export class QueueLogs {
 
   afterEvent(): void {
     if (this.#copies.length === 0 && this.#forwarded.length === 0) return;
-    for (const [place, record] of this.#copies.splice(0)) this.#checkCopy(place, record);
-    for (const { name, cause, copy } of this.#forwarded.splice(0))
-      if ((cause === 'forwarded') !== (copy !== null))
-        violated('Q5', `${name} was settled as ${cause}, but its committed copy is ${copy ?? 'missing'}`);
+    for (const [target, place, record] of this.#copies.splice(0)) this.#checkCopy(target, place, record);
+    for (const [topic, { name, cause, copies }] of this.#forwarded.splice(0)) {
+      const targets = this.#policies.get(topic)?.fansOutTo ?? [''];
+      if ((cause === 'forwarded') !== targets.every((target) => copies.has(target)))
+        violated(
+          'Q5',
+          `${name} was settled as ${cause}, but its committed copies are [${[...copies.values()].join(', ')}]`,
+        );
+    }
   }
 
   #replay(log: FollowedLog, batch: Buffer): void {
     const { control, lastOffsetDelta, maxTimestamp } = readBatchHeader(batch);
     const base = log.end;
     log.end += lastOffsetDelta + 1;
-    if (control) return log.ledger === null ? undefined : this.#replayControl(log.ledger, batch, base, maxTimestamp);
+    if (control)
+      return log.ledger === null ? undefined : this.#replayControl(log.topic, log.ledger, batch, base, maxTimestamp);
     const read = readRecords(batch, refuseCompressed, Infinity);
     assert(read.kind === 'records', 'a committed batch cannot be read');
     for (const record of read.records) {
       log.ids.set(record.offset, recordId(record));
       log.ledger?.publish(record, base);
       if (readOrigin(record.headers) !== null)
-        this.#copies.push([`${log.topic}-${log.partition}@${record.offset}`, record]);
+        this.#copies.push([log.topic, `${log.topic}-${log.partition}@${record.offset}`, record]);
     }
   }
 
-  #replayControl(ledger: QueueLedger, batch: Buffer, base: number, time: number): void {
+  #replayControl(topic: string, ledger: QueueLedger, batch: Buffer, base: number, time: number): void {
     for (const entry of readQueueControl(batch)) {
       for (const run of entry.kind === 'copy' ? entry.runs : []) {
         for (const message of ledger.compare(run, `the copy at ${base}`)) message.location = base;
@@ -133,7 +139,7 @@ export class QueueLogs {
       for (const change of entry.kind === 'changes' ? entry.changes : []) {
         for (let offset = change.first; offset <= change.last; offset += 1) {
           const message = ledger.change(offset, change, time);
-          if (change.cause === 'forwarded' || change.cause === 'refused') this.#forwarded.push(message);
+          if (change.cause === 'forwarded' || change.cause === 'refused') this.#forwarded.push([topic, message]);
           const marker = MARKED_CAUSES[change.cause];
           if (marker !== undefined) this.reached.add(marker);
         }
@@ -141,18 +147,20 @@ export class QueueLogs {
     }
   }
 
-  #checkCopy(place: string, record: LogRecord): void {
+  #checkCopy(target: string, place: string, record: LogRecord): void {
     const { topic, partition, offset } = present(readOrigin(record.headers), 'the origin');
     const source = this.ledger(topic, partition).messages.get(offset);
     const id = recordId(record);
     if (source?.id !== id) violated('Q5', `${place} (${id}) names ${topic}-${partition}@${offset} as its origin`);
-    if (source.copy !== null) violated('Q5', `${source.name} was forwarded to ${source.copy} and again to ${place}`);
+    const key = this.#policies.get(topic)?.fansOutTo === undefined ? '' : target;
+    if (source.copies.has(key))
+      violated('Q5', `${source.name} was forwarded to ${source.copies.get(key)} and again to ${place}`);
     if (source.forwardCause === null)
       violated(
         topic.startsWith(HALF_TOPIC_PREFIX) ? 'Q10' : 'Q5',
         `${source.name} appeared at ${place} while it was ${source.state} (${source.cause})`,
       );
-    source.copy = place;
+    source.copies.set(key, place);
     const letter = readDeadLetter(record.headers);
     if (letter !== null && (letter.attempts !== source.attempts || letter.reason !== source.forwardCause))
       violated(

@@ -219,8 +219,8 @@ function runsQueues(random: Random, { profile = 'default', shape }: ShapeOptions
 function withQueues(random: Random, workload: WorkloadShape, { workload: fixed, storms }: FixedShape): WorkloadShape {
   const isSmall = fixed?.segmentBytes === undefined && random.fork('segments').below(4) > 0;
   const segmentBytes = isSmall ? segmentFor(workload.padding) : workload.segmentBytes;
-  // A replay that names no share group members had none.
-  const replayed = storms === undefined ? {} : { sharers: 0, plainSharers: 0 };
+  // A replay that names no share group members or fan-out had none.
+  const replayed = storms === undefined ? {} : { sharers: 0, plainSharers: 0, fanOut: false };
   return { ...workload, segmentBytes, queues: { ...drawQueues(random), ...replayed, ...fixed?.queues } };
 }
 

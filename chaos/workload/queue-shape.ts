@@ -25,6 +25,8 @@ export interface QueueShape extends LedgerPolicy {
   readonly timers: boolean;
   /** Half messages go to `jobs` and `due`. */
   readonly halves: boolean;
+  /** The queue `mail` dead-letters every message through a fanout exchange to two plain topics. */
+  readonly fanOut: boolean;
   /** Share group members on `jobs`. */
   readonly sharers: number;
   /** Share group members on the plain topic `events`. */
@@ -54,6 +56,7 @@ export function drawQueues(random: Random): QueueShape {
     redrive: pick('redrive', false, true),
     timers: pick('timers', false, true),
     halves: pick('halves', false, true),
+    fanOut: pick('fan-out', false, true),
     sharers: pick('sharers', 0, 1, 2),
     plainSharers: pick('plain sharers', 0, 1, 2),
   };
@@ -66,6 +69,7 @@ export function lessQueueWork(shape: QueueShape): readonly Partial<QueueShape>[]
     redrive: false,
     timers: false,
     halves: false,
+    fanOut: false,
     sharers: 0,
     plainSharers: 0,
     backlog: 0,

@@ -5,6 +5,7 @@
  *  sender ─▶ jobs ─▶ consumers        jobs ─dead letters─▶ jobs.dlq ─redrive─▶ jobs
  *  timer  ─▶ timers ─▶ due            half messages ─commit─▶ jobs or due
  *  jobs ─▶ share group                writer ─▶ events ─▶ share group
+ *  mail ─dead letters─▶ amq.fanout ─▶ mail-a, mail-b
  * ```
  */
 import { present } from '../../raft/index.ts';
@@ -19,6 +20,7 @@ import {
 import type { LedgerMessage, LedgerPolicy, ShareLedger } from '../checkers/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import type { Worker } from './bare-stage.ts';
+import { MAIL, makeFanOut } from './fan-out.ts';
 import { HALF_TOPIC, HalfSender } from './half-sender.ts';
 import { violated } from './history.ts';
 import type { Pace } from './pace.ts';
@@ -76,6 +78,7 @@ export async function makeQueueTopics(stage: Stage, shape: QueueShape, make: Mak
   if (shape.deadLetterExists) await make(DEAD_LETTERS, 1, KEEPS_ALL_CONFIGS);
   if (shape.timers || shape.halves) await make(DUE, 2, {});
   if (shape.timers) await make(TIMERS, 1, { ...KEEPS_ALL_CONFIGS, 'queue.forward.topic': DUE });
+  if (shape.fanOut) await makeFanOut(stage, (name, partitions) => make(name, partitions, {}));
   if (shape.plainSharers === 0) return;
   queues.follow(EVENTS, null);
   await make(EVENTS, shape.partitions, {});
@@ -117,6 +120,9 @@ export function startQueues(stage: Stage, shape: QueueShape, pace: Pace): void {
   const users = [
     new QueueSender(stage, { ...user('sender', 80), ...jobs }),
     ...(shape.timers ? [new QueueSender(stage, { ...user('timer', 150), ...timers })] : []),
+    ...(shape.fanOut
+      ? [new QueueSender(stage, { ...user('mailer', 100), ...timers, topic: MAIL, delayedOneIn: 4 })]
+      : []),
     ...(shape.operator ? [new QueueOperator(stage, user('kicker', 300))] : []),
     ...(redrives ? [new QueueOperator(stage, { ...user('redriver', 400), redrives: DEAD_LETTERS })] : []),
   ];
