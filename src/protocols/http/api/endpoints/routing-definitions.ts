@@ -6,7 +6,7 @@
  */
 import type { Static } from '@sinclair/typebox';
 import { judgeRouting } from '../../../../cluster/controller/index.ts';
-import { collisionKey, invalidTopicConfig, invalidTopicName } from '../../../../cluster/metadata/index.ts';
+import { invalidTopicConfig, invalidTopicName } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import { applyRouting, findExchange, queueConfigs } from '../../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, Exchange, Policy, RoutingChange } from '../../../../cluster/metadata/routing/index.ts';
@@ -100,8 +100,8 @@ export class RoutingImport {
   readonly #defaultVhost: string;
   /** As it will be after the steps so far. */
   #image: MetadataImage;
-  /** Existing and planned topics, by collision key. */
-  readonly #topics: Map<string, string>;
+  /** Existing and planned topics. */
+  readonly #topics: Set<string>;
   readonly #policies = new Set<string>();
 
   constructor(call: ApiCall, file: File, vhost: string | undefined) {
@@ -110,7 +110,7 @@ export class RoutingImport {
     this.#defaultVhost = vhost ?? file.original_vhost_name ?? '/';
     this.#image = call.node.image();
     const names = [...this.#image.topicsByName.keys(), ...(file.topics ?? []).map(({ name }) => name)];
-    this.#topics = new Map(names.map((name) => [collisionKey(name), name]));
+    this.#topics = new Set(names);
   }
 
   /** The steps of one stage do not depend on each other. Policies come early, so that no queue exists without its policy. */
@@ -206,10 +206,8 @@ export class RoutingImport {
   }
 
   #invalidTopic({ topic, configs }: DeclaredQueue): string | null {
-    const taken = this.#topics.get(collisionKey(topic));
-    this.#topics.set(collisionKey(topic), topic);
-    if (taken === topic) return `the file also lists it under topics, as ${topic}`;
-    if (taken !== undefined) return `its topic ${topic} collides with ${taken}: '.' and '_' count as the same`;
+    if (this.#topics.has(topic)) return `the file also lists it under topics, as ${topic}`;
+    this.#topics.add(topic);
     const faults = Object.entries(configs).map(([key, value]) => invalidTopicConfig(key, value));
     return invalidTopicName(topic) ?? faults.find((fault) => fault !== null) ?? null;
   }
@@ -248,7 +246,7 @@ export class RoutingImport {
   /** A topic that an earlier stage of the same import creates can be bound like a queue. */
   #assumeCreated(vhost: string, name: string, topic: string): void {
     const { routing, topicsByName } = this.#image;
-    if (this.#topics.get(collisionKey(topic)) !== topic || topicsByName.has(topic) || routing.queues.has(topic)) return;
+    if (!this.#topics.has(topic) || topicsByName.has(topic) || routing.queues.has(topic)) return;
     const queue = { vhost, name, topic, durable: true, autoDelete: false, arguments: {}, configs: {}, home: null };
     this.#image = { ...this.#image, routing: applyRouting(routing, { kind: 'declare-queue', queue }) };
   }
