@@ -14,7 +14,7 @@ await runFailover({
   async connect(address, topic) {
     const child = spawn(java, [...args, address, topic], { stdio: ['pipe', 'pipe', 'inherit'] });
     const ended = once(child, 'close');
-    const events = new EventEmitter();
+    const events = new EventEmitter().setMaxListeners(0);
     createInterface(child.stdout).on('line', (line) => {
       const [word = '', ...rest] = line.split(' ');
       if (word === 'confirmed' || word === 'refused') events.emit(rest.join(' '), word);

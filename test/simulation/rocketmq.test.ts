@@ -121,6 +121,9 @@ it('members, locks, offsets, filters and replies span the nodes and outlive thei
     expect([await wait(a.lock('a', [0, 1])), await wait(b.lock('b', [1, 2]))]).toEqual([[0, 1], [2]]);
     await wait(a.send('t', 'one', { n: 1, TAGS: 'x' }, { e: queueId }));
     await wait(a.pull('t', 1, { queueId, commitOffset: 1 }));
+    // The Go client calls every filter TAG.
+    expect((await wait(b.pull('t', 0, { queueId, expressionType: 'TAG', subVersion: 0 }))).code).toBe(20);
+    expect((await wait(b.pull('t', 0, { queueId, consumerGroup: 'unknown', subVersion: 0 }))).code).toBe(24);
     await cluster.run(1200);
 
     const polled = b.pull('t', 0, { queueId, expressionType: 'SQL92', subVersion: 5, waitMs: 15_000 });

@@ -99,9 +99,9 @@ export class RemotingClient {
     );
   }
 
-  /** With a `subscription` it does not rely on a heartbeat, and with `waitMs` it is a long poll. */
+  /** With a `subVersion` it relies on a heartbeat for its filter, and with `waitMs` it is a long poll. */
   async pull(topic, queueOffset, { waitMs = 0, ...more } = {}) {
-    const sysFlag = 2 | ('subscription' in more ? 4 : 0) | ('commitOffset' in more ? 1 : 0);
+    const sysFlag = 2 | ('subVersion' in more ? 0 : 4) | ('commitOffset' in more ? 1 : 0);
     const fields = { consumerGroup: 'g', topic, queueId: 0, queueOffset, maxMsgNums: 32, suspendTimeoutMillis: waitMs };
     const response = await this.call(11, { ...fields, sysFlag, ...more });
     const messages = decodeMessages(response.body);

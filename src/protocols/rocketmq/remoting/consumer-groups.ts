@@ -10,7 +10,6 @@ import { defineCoordinatorCall } from './coordinator-calls.ts';
 import type { CoordinatorCall } from './coordinator-calls.ts';
 import { GroupDirectory, LOCK_MS } from './group-directory.ts';
 import type { GroupRequest, GroupView, NodeReport } from './group-directory.ts';
-import { SQL } from './subscription.ts';
 import type { Subscription } from './subscription.ts';
 
 /** As in RocketMQ. Clients send a heartbeat every 30 s. */
@@ -61,10 +60,9 @@ export class ConsumerGroups {
   /** For every heartbeat. */
   join(group: string, clientId: string, client: Client, subscriptions: readonly Subscription[]): void {
     const local = this.#local(group);
-    const isNew = !local.members.has(clientId);
     const expiresAt = this.#clock.now() + MEMBER_TIMEOUT_MS;
     local.members.set(clientId, { client, subscriptions: newest(subscriptions), expiresAt });
-    if (isNew) this.#report(group, local);
+    this.#report(group, local);
   }
 
   /** Removes the members of that connection. Their locks stay until they are released or expire, as in RocketMQ. */
@@ -129,7 +127,7 @@ export class ConsumerGroups {
       node: this.#self,
       sequence,
       members: [...members.keys()],
-      subscriptions: [...subscriptions.values()].filter(({ type }) => type === SQL),
+      subscriptions: [...subscriptions.values()],
       locks: [...locks].map(([queue, { clientId }]) => ({ queue, clientId })),
     };
   }

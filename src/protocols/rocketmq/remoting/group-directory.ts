@@ -31,7 +31,7 @@ export interface NodeReport {
   /** A report with a lower one is outdated. */
   readonly sequence: number;
   readonly members: readonly string[];
-  /** Only SQL filters, which clients cannot apply themselves. */
+  /** The newest for each topic. */
   readonly subscriptions: readonly Subscription[];
   readonly locks: readonly HeldLock[];
 }

@@ -17,7 +17,7 @@ export interface Subscription extends Expression {
 
 export type MessageFilter = (message: RocketMessage) => boolean;
 
-export const SQL = 'SQL92';
+const SQL = 'SQL92';
 export const EVERYTHING: Expression = { type: 'TAG', text: '*' };
 
 const CACHED_MAX = 1000;

@@ -11,7 +11,7 @@ import type { Response } from '../codes.ts';
 import type { Pulled } from '../leader-pull.ts';
 import { topicNumberOf } from '../message-id.ts';
 import type { Request } from '../request.ts';
-import { EVERYTHING, SQL } from '../subscription.ts';
+import { EVERYTHING } from '../subscription.ts';
 import type { Expression } from '../subscription.ts';
 import { responseOf } from './routes.ts';
 
@@ -56,7 +56,7 @@ function pullResponse({ status, next, start, end, body }: Pulled): Response {
   return { code, remark, fields: { ...offsets, suggestWhichBrokerId: '0' }, ...(body !== null && { body }) };
 }
 
-/** Null if the client has a SQL filter that no heartbeat has brought yet. */
+/** Null if no heartbeat has brought the client's filter yet. */
 async function expressionOf(broker: Broker, client: Client, request: Request): Promise<Expression | null> {
   const [group, topic] = [request.text('consumerGroup'), request.text('topic')];
   const type = request.text('expressionType', '') || EVERYTHING.type;
@@ -64,12 +64,13 @@ async function expressionOf(broker: Broker, client: Client, request: Request): P
   const version = Number(request.text('subVersion', '0'));
   const local = broker.groups.subscription(group, topic, client);
   if (local !== undefined && local.version >= version) return { type: local.type, text: local.text };
-  // The client may have moved here since its last heartbeat. It checks tags itself.
-  if (type !== SQL) return EVERYTHING;
+  // The client may have moved here since its last heartbeat.
   const view = await broker.groups.describe(group);
   const known = view.kind === 'ok' ? view.value.subscriptions : [];
   const found = known.find((each) => each.topic === topic && each.version >= version);
-  return found === undefined ? null : { type, text: found.text };
+  if (found !== undefined) return { type: found.type, text: found.text };
+  // Clients check tags themselves, but the Go client calls every filter TAG.
+  return request.text('expressionType', '') === EVERYTHING.type && !request.isFromGo ? EVERYTHING : null;
 }
 
 export const pull: Handler = async (broker, client, request) => {
@@ -94,7 +95,7 @@ export const pull: Handler = async (broker, client, request) => {
   if (committed >= 0) broker.offsets.note({ group, topic: topic.name, partition, offset: committed });
   const expression = await expressionOf(broker, client, request);
   if (expression === null)
-    return { code: RESPONSE.subscriptionNotExist, remark: 'no heartbeat has brought the SQL filter yet' };
+    return { code: RESPONSE.subscriptionNotExist, remark: 'no heartbeat has brought the subscription yet' };
   const filter = broker.filters.compile(expression);
   if (typeof filter === 'string') return { code: RESPONSE.subscriptionParseFailed, remark: filter };
   const envelope = { topic: name, topicNumber: topicNumberOf(topic), storeHost: broker.storeHost };
