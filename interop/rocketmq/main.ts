@@ -1,6 +1,6 @@
 /**
  * `npm run interop:rocketmq`: RocketMQ's Java and Go clients on Flotilla, compared with their recorded outcomes on RocketMQ.
- * All requests are signed. interop/README.md describes the server for `--record`.
+ * All requests are signed. docs/rocketmq.md describes the server for `--record`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -20,6 +20,9 @@ export function openListeners(settings: ReadonlyMap<string, string | null>): rea
   const { listeners, peer, admin, protocols } = nodePorts((key) => settings.get(key) ?? null, []);
   const finding = (name: string, port: PortConfig, fix: string): readonly string[] =>
     isOpen(port) ? [`${name} on ${formatAddress(port)} accepts connections without authentication; ${fix}`] : [];
+  const acceptsUnsigned =
+    (settings.get('rocketmq.credentials.file') ?? null) === null &&
+    !listeners.some((listener) => adminRequiresLogin([listener]));
   return [
     ...listeners
       .filter(({ protocol }) => !protocol.startsWith('SASL'))
@@ -29,6 +32,9 @@ export function openListeners(settings: ReadonlyMap<string, string | null>): rea
       .flatMap((each) =>
         finding(`the ${each.name} port`, each, `set ${each.name}.host=127.0.0.1 or ${each.name}.tls=mutual`),
       ),
+    ...protocols
+      .filter(({ name }) => name.startsWith('rocketmq') && acceptsUnsigned)
+      .flatMap((each) => finding(`the ${each.name} port`, each, 'set rocketmq.credentials.file')),
     ...finding('the peer port', peer, 'set peer.tls=require'),
     ...(adminRequiresLogin(listeners)
       ? []

@@ -82,6 +82,8 @@ it('finds ports that are open to the network', () => {
   const tls = 'host=a ssl.certificate.location=c ssl.ca.location=c security.protocol=SSL admin.tls=true';
   expect(open('')).toEqual([]);
   expect(open('host=a')).toHaveLength(3);
+  expect(open('protocols=rocketmq rocketmq.host=a')[0]).toMatch(/set rocketmq.credentials.file/);
+  expect(open('protocols=rocketmq rocketmq.host=a rocketmq.credentials.file=keys')).toEqual([]);
   expect(open(`${tls} peer.tls=prefer`)).toHaveLength(3);
   expect(open(`${tls} peer.tls=require ssl.client.auth=required admin.ssl.client.auth=required`)).toEqual([]);
 });

@@ -100,6 +100,11 @@ it('delays, retries, dead letters and check-backs', () =>
     expect((await wait(other.pull('t', 1))).code).toBe(19);
     await wait(other.call(37, { ...checks[0].fields, producerGroup: 'producers', commitOrRollback: 8 }));
     expect((await wait(other.pull('t', 1, { waitMs: 1000 }))).bodies).toEqual(['checked']);
+
+    const topics = async () => JSON.parse((await wait(other.call(206))).body).topicList;
+    expect(await topics()).toEqual(['%DLQ%g', '%RETRY%g', 't']);
+    expect((await wait(other.call(215, { topic: 't' }))).code).toBe(0);
+    expect([...cluster.image().topicsByName.keys()].filter((name) => /(^|\.)t$/.test(name))).toEqual([]);
   }));
 
 it('members, locks, offsets, filters and replies span the nodes and outlive their coordinator', () =>
