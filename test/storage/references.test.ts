@@ -1,5 +1,6 @@
 /** Large batches are synced in their segment, and the journal only refers to them. */
 import { describe, expect, it } from 'vitest';
+import { SegmentReferences } from '../../storage/log/segment-references.ts';
 import { change, GROUP, makeBatch, OTHER, StoreRig } from './store-rig.ts';
 
 const SMALL = { segmentBytesMax: 10_000 };
@@ -86,6 +87,26 @@ describe('large batches', () => {
     rig.powerLoss('lose-all');
     repair();
     await expectAfterRestart(rig, batches.slice(0, 2));
+  });
+
+  it('wait for another sync when they were written during one', async () => {
+    const resolved: number[] = [];
+    const syncs: (() => void)[] = [];
+    const references = new SegmentReferences(
+      { resolve: (sequence) => void resolved.push(sequence) },
+      { sync: () => new Promise((resolve) => syncs.push(resolve)) },
+      (error) => expect.unreachable(String(error)),
+    );
+    for (const sequence of [0, 1]) {
+      references.add(batches[sequence], sequence);
+      references.onWritten([batches[sequence]]);
+    }
+    for (const expected of [[0], [0, 1]]) {
+      expect(syncs).toHaveLength(1);
+      syncs.shift()();
+      await new Promise((resolve) => setImmediate(resolve));
+      expect(resolved).toEqual(expected);
+    }
   });
 
   it('do not block other logs when their log is deleted', async () => {
