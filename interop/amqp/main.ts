@@ -60,7 +60,6 @@ await runSuite({
     'raw/unknown method': { outcome: ['connection', 501], reason: 'RabbitMQ closes the socket without an error' },
     'raw/huge declared body': { outcome: ['channel', 406], reason: 'every oversized message closes only its channel' },
     'amqplib/global prefetch': { outcome: [3, 4], reason: 'RabbitMQ 4.3 applies it to each consumer' },
-    'amqplib/names that differ in dots and underscores': { outcome: [406, 50, 10], reason: 'their topics collide' },
     'amqplib/stream queue': { outcome: [406, 50, 10], reason: 'stream queues are not supported' },
     'amqplib/delayed exchange': { outcome: ['now', 'late'], reason: 'RabbitMQ needs a plugin' },
     'celery/classic: countdowns do not block': {

@@ -53,6 +53,7 @@ it('refuses what RabbitMQ refuses', () =>
   story(async ({ connect, ok, refused, rig }) => {
     const [client, other] = [connect(), connect()];
     const { session } = client;
+    await client.queue('q', { 'x-max-length': 5, 'x-queue-type': 'quorum' });
     await client.queue('q', { 'x-max-length': 5 });
     await other.queue('mine', {}, EXCLUSIVE);
     await client.exchange('x', 'direct');

@@ -174,7 +174,8 @@ function judgeQueue(image: MetadataImage, queue: DeclaredQueue, ifMissing: boole
   if (!isSameHome) return lockedQueue(vhost, name);
   if (ifMissing) return 'unchanged';
   const fields = ({ durable, autoDelete, arguments: given }: DeclaredQueue): Arguments => ({
-    'x-queue-type': 'classic',
+    // RabbitMQ exports a vhost's default type with each queue, while applications declare the queue without it.
+    'x-queue-type': existing.arguments['x-queue-type'] ?? 'classic',
     ...given,
     durable: durable && home === null,
     auto_delete: autoDelete,
