@@ -64,6 +64,7 @@ export interface RealNode {
   readonly dataDir: string;
   /** `host:port`, if that protocol is served. */
   readonly beanstalk?: string;
+  readonly stomp?: string;
   readonly rocketmqGrpc?: string;
   readonly amqp?: string;
 }

@@ -31,6 +31,12 @@ it('is remembered, and can be switched on and off later', () => {
   expect(ports(plan({ settings: ['protocols=none'] }, plan({ settings })))).toEqual([undefined, undefined]);
 });
 
+it('uses TLS where a secure cluster would otherwise get plain passwords', () => {
+  const tlsOf = (cluster) => nodeArguments(cluster, cluster.nodes[0]).filter((each) => /^(amqp|stomp)\.tls/.test(each));
+  const open = plan({ settings: ['protocols=stomp'] });
+  expect([tlsOf(open), tlsOf({ ...open, secure: true })]).toEqual([[], ['stomp.tls=true']]);
+});
+
 it('refuses bad settings', () => {
   expect(() => plan({ settings: ['protocols=beans'] })).toThrow(/"beans" is unknown/);
   expect(() => plan({ settings: [...settings, 'beanstalk.principal=jobs'] })).toThrow(/beanstalk.principal/);

@@ -111,6 +111,9 @@ export function freePortsNeeded(
   return needsFree ? (before?.nodes.length ?? options.nodes ?? DEFAULT_NODES) * (3 + protocols.length) : 0;
 }
 
+/** Their clients send passwords as they are, so a secure cluster serves them over TLS. */
+const PASSWORD_PROTOCOLS: readonly ProtocolName[] = ['amqp', 'stomp'];
+
 function protocolPort(name: ProtocolName, index: number, basePort: number, free: number[]): number {
   if (basePort === 0) return free.shift() ?? 0;
   const { defaultPort, basePortDistance } = PROTOCOLS[name];
@@ -198,6 +201,9 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
       : [];
   return [
     ...secure.map((setting) => setting.join('=')),
+    ...PASSWORD_PROTOCOLS.filter((name) => cluster.secure === true && name in (node.protocolPorts ?? {})).map(
+      (name) => `${name}.tls=true`,
+    ),
     ...cluster.settings.map((setting) => setting.replaceAll('{id}', String(node.id))),
     ...own,
   ];
