@@ -153,6 +153,11 @@ it('members, locks, offsets, filters and replies span the nodes and outlive thei
     a.connection.destroy();
     await cluster.run(200);
     expect(await wait(b.members())).toEqual(['b']);
+
+    cluster.kill((coordinator % 3) + 1);
+    await cluster.run(5000);
+    void b.call(105, { topic: 't' });
+    await cluster.until(() => b.closed, 2500, 'a node without a controller sends its clients away');
   }));
 
 it('bad input is refused by name, and only a malformed frame ends its connection', () =>
@@ -183,6 +188,19 @@ it('bad input is refused by name, and only a malformed frame ends its connection
       [{ code: 1, remark: expect.stringMatching(/malformed/) }],
     ]);
     expect((await wait(other.pull('t', 0))).bodies).toEqual(['x']);
+  }));
+
+it('a message that is forwarded later has the limits of its topic when it is sent', () =>
+  story({ settings: ['message.max.bytes=4096'] }, async ({ stage, wait, connect }) => {
+    await stage.topic('small');
+    await stage.topic('compacted', { configs: { 'cleanup.policy': 'compact' } });
+    const client = await connect();
+    for (const properties of [{ DELAY: 1 }, { TRAN_MSG: true }]) {
+      const codeOf = async (topic, bytes) => (await wait(client.send(topic, 'x'.repeat(bytes), properties))).code;
+      expect([await codeOf('own', 5000), await codeOf('small', 5000), await codeOf('compacted', 1)]).toEqual([
+        0, 13, 13,
+      ]);
+    }
   }));
 
 async function writeKeys(cluster, content) {

@@ -28,6 +28,8 @@ export interface PrepareOptions {
   readonly checkAfterMs?: number | undefined;
   /** Time between check-backs. Default: 30 s. */
   readonly checkEveryMs?: number | undefined;
+  /** `max.message.bytes` of the group's queue, if this call creates it. Never taken from a client's request. */
+  readonly queueBytesMax?: number;
 }
 
 export interface CheckBack extends Pick<StoredMessage, 'timestamp' | 'key' | 'value' | 'headers'> {
@@ -107,7 +109,8 @@ export class HalfMessages {
     if (name.kind === 'error') return name;
     const target = permittedTopic(image(), access, 'write', topic);
     if (target.kind === 'error') return target;
-    const half = invalidMessage(target.value, message, options, clock.wallNow()) ?? (await this.#ensure(name.value));
+    const half =
+      invalidMessage(target.value, message, options, clock.wallNow()) ?? (await this.#ensure(name.value, options));
     if (half.kind === 'error') return half;
     const headers = [
       ...wrapHalf({ topic, partition: message.partition ?? null, headers: message.headers ?? [] }),
@@ -163,9 +166,9 @@ export class HalfMessages {
     return topic?.internal === true ? topic : null;
   }
 
-  async #ensure(name: string): Promise<Result<Topic>> {
+  async #ensure(name: string, options: PrepareOptions): Promise<Result<Topic>> {
     if (!this.#context.image().topicsByName.has(name)) {
-      const creating = this.#creating.get(name) ?? this.#create(name);
+      const creating = this.#creating.get(name) ?? this.#create(name, options);
       this.#creating.set(name, creating);
       const created = await creating;
       this.#creating.delete(name);
@@ -177,10 +180,14 @@ export class HalfMessages {
       : ok(topic);
   }
 
-  async #create(name: string): Promise<Result<unknown>> {
+  async #create(name: string, { queueBytesMax }: PrepareOptions): Promise<Result<unknown>> {
     const groups = [...this.#context.image().topicsByName.keys()].filter((each) => each.startsWith(HALF_TOPIC_PREFIX));
     if (groups.length >= GROUPS_MAX)
       return queueError('full', `the cluster has reached its limit of ${GROUPS_MAX} producer groups`);
-    return await this.#context.queues.internal.declare(name, { configs: HALF_CONFIGS, internal: true });
+    const limit = queueBytesMax === undefined ? {} : { 'max.message.bytes': String(queueBytesMax) };
+    return await this.#context.queues.internal.declare(name, {
+      configs: { ...HALF_CONFIGS, ...limit },
+      internal: true,
+    });
   }
 }
