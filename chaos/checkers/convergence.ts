@@ -42,6 +42,8 @@ export interface Expectations {
   readonly dead?: readonly number[];
   /** Whether the partition cannot do its work before dead nodes are back. Default: none needs them. */
   readonly needsDead?: (partition: PartitionRecord) => boolean;
+  /** Clients still write group state. Followers may then always be one append behind in learning its high watermark. */
+  readonly groupsBusy?: boolean;
   /** Topics to check; default: all that are not internal. */
   readonly topics?: readonly string[];
   /** Topics that stay without a leader or refuse writes on purpose. */
@@ -57,7 +59,7 @@ export interface Recovery {
 
 /** L1, L2, L4. The world must be healed and what should run be started. */
 export async function recovered(cluster: SimCluster, expected: Expectations = {}): Promise<Recovery> {
-  const { dead = [], patience = 1, needsDead = () => false } = expected;
+  const { dead = [], patience = 1, needsDead = () => false, groupsBusy = false } = expected;
   const since = cluster.world.now();
   const within = async (name: string, bound: number, holds: () => boolean): Promise<number> => {
     const left = since + bound - cluster.world.now();
@@ -78,7 +80,7 @@ export async function recovered(cluster: SimCluster, expected: Expectations = {}
   );
   // Copying takes as long as ever, once there is a leader.
   const copied = BOUNDS.inSync + leadersBound(patience) - leadersBound(1);
-  const inSync = await within('L4', copied, () => isInSync(cluster, dead, needsDead));
+  const inSync = await within('L4', copied, () => isInSync(cluster, dead, needsDead, groupsBusy));
   return { controller, leaders, inSync };
 }
 
@@ -95,6 +97,7 @@ function isInSync(
   cluster: SimCluster,
   dead: readonly number[],
   needsDead: (partition: PartitionRecord) => boolean,
+  groupsBusy: boolean,
 ): boolean {
   const image = cluster.image();
   if (image === null) return false;
@@ -104,8 +107,11 @@ function isInSync(
     if (running === null || !cluster.isReady(number) || running.node.image().end !== image.end) return false;
   }
   // Asked after every event until it holds: no list is made of what there is.
-  for (const { partitions } of image.topicsById.values())
-    if (!partitions.every((partition) => isCopied(cluster, dead, partition) || needsDead(partition))) return false;
+  for (const { name, partitions } of image.topicsById.values()) {
+    const isBusy = groupsBusy && name === '__consumer_offsets';
+    if (!partitions.every((partition) => isCopied(cluster, dead, partition, isBusy) || needsDead(partition)))
+      return false;
+  }
   return true;
 }
 
@@ -113,6 +119,7 @@ function isCopied(
   cluster: SimCluster,
   dead: readonly number[],
   { topicId, index, isr, replicas, replication }: PartitionRecord,
+  isBusy: boolean,
 ): boolean {
   // A replica that votes, and whose log has failed, stays offline until an operator replaces its node: its vote is lost.
   const waits = (node: number): boolean =>
@@ -121,9 +128,9 @@ function isCopied(
   const hosted = alive.map((node) => cluster.node(node)?.node.hosting.partition(topicId, index) ?? null);
   const [first] = hosted;
   if (first === null || first === undefined) return alive.length === 0;
-  const equal = hosted.every(
-    (each) => each !== null && each.logEnd === first.logEnd && each.highWatermark === first.logEnd,
-  );
+  const isCommitted = (each: Partition | null): boolean => each?.highWatermark === first.logEnd;
+  const committed = isBusy ? hosted.some(isCommitted) : hosted.every(isCommitted);
+  const equal = committed && hosted.every((each) => each?.logEnd === first.logEnd);
   return equal && alive.every((node) => isr.includes(node));
 }
 

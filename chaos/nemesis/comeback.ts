@@ -45,7 +45,7 @@ function hasLost(cluster: SimCluster, node: number): boolean {
 
 /** The others are healed and started, and nobody works on the cluster. */
 export async function comesBackWithout(
-  { cluster, history }: Stage,
+  { cluster, history, groupsBusy }: Stage,
   dead: readonly number[],
   { flush, faults, timeouts: patience }: Pick<CampaignShape, 'flush' | 'faults' | 'timeouts'>,
 ): Promise<void> {
@@ -66,7 +66,7 @@ export async function comesBackWithout(
     return !isKept && !alive.some((node) => isr.includes(node) || elr.includes(node));
   };
   if (faults.includes('slow-sync')) await cluster.run(SLOW_SYNC_MS);
-  await recovered(cluster, { patience, dead, needsDead });
+  await recovered(cluster, { patience, dead, needsDead, groupsBusy });
   const topics = [...(cluster.image()?.topicsById.values() ?? [])];
   const skipWrites = topics.filter(({ partitions }) => partitions.some(needsDead)).map(({ name }) => name);
   await writable(cluster, history, { patience, dead, skipWrites });

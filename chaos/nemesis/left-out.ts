@@ -72,7 +72,7 @@ export async function leaveOut(
 ): Promise<void> {
   const { cluster } = stage;
   if (how === 'nobody' || how === 'not-started' || voters < 3) return;
-  await recovered(cluster, { patience: timeouts });
+  await recovered(cluster, { patience: timeouts, groupsBusy: stage.groupsBusy });
   if (!canSpareOne(cluster, voters)) return;
   if (how === 'graph') return worksInGraph(stage, voters, timeouts, random);
   if (how === 'missed-terms') return voters === 3 ? electsAfterMissedTerms(cluster, timeouts) : undefined;

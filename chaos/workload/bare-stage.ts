@@ -37,6 +37,8 @@ export interface Worker {
   readonly name: string;
   /** Operations whose outcome is open. */
   readonly pending: number;
+  /** Share group members keep writing group state until `atEnd`. */
+  readonly keepsGroupsBusy?: boolean;
   /** Begins nothing more; what is on its way goes on. */
   stop(): void;
   /** What holds only when all is healed and well: called once, after everybody has stopped and the cluster has recovered. */

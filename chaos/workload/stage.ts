@@ -134,6 +134,10 @@ export class Stage extends BareStage<SimCluster> {
     }
   }
 
+  get groupsBusy(): boolean {
+    return this.workers.some(({ keepsGroupsBusy }) => keepsGroupsBusy === true);
+  }
+
   /** Heals everything, starts the dead, and checks all that must hold then. */
   async end(expected: Expectations = {}): Promise<Recovery> {
     const { cluster } = this;
@@ -143,7 +147,7 @@ export class Stage extends BareStage<SimCluster> {
     const living = this.members.filter(({ name }) => cluster.world.machine(name).running);
     await agreement(this, living, this.#rebalancedMs);
     const enders = this.workers.filter(({ atEnd }) => atEnd !== undefined);
-    const first = enders.length > 0 ? await recovered(cluster, expected) : null;
+    const first = enders.length > 0 ? await recovered(cluster, { ...expected, groupsBusy: this.groupsBusy }) : null;
     for (const ender of enders) await cluster.wait(ender.atEnd?.() ?? Promise.resolve(), ENDING_MS);
     await this.quiet();
     const second = await allIsWell(cluster, this.history, expected, this.invariants.chains);

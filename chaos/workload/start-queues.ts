@@ -142,7 +142,8 @@ function auditor(stage: Stage, servers: readonly { close(): void }[], plain: rea
     client.close();
     for (const marker of stage.invariants.queues.reached) stage.markers.reach(marker);
   };
-  return { name, pending: 0, stop: () => undefined, atEnd };
+  const keepsGroupsBusy = servers.some((server) => server instanceof ShareConsumer);
+  return { name, pending: 0, keepsGroupsBusy, stop: () => undefined, atEnd };
 }
 
 async function drained({ invariants: { queues }, cluster, patience }: Stage, client: KafkaClient): Promise<void> {
