@@ -57,6 +57,7 @@ export function connectClient(
 export async function startBenchCluster(flush: string, config: readonly string[] = []): Promise<BenchCluster> {
   const cluster = await RealCluster.create({
     config: [`flush=${flush}`, ...config],
+    startMs: 120_000,
     args: IS_SECURE ? SECURE_ARGUMENTS : [],
   });
   await cluster.up();

@@ -40,6 +40,8 @@ export interface ClusterChoice {
   readonly nodes?: number;
   /** `key=value` settings. */
   readonly config?: readonly string[];
+  /** How long a start may take; default 30 s. */
+  readonly startMs?: number;
   /** Further arguments of `up`. */
   readonly args?: readonly string[];
 }
@@ -135,7 +137,7 @@ export class RealCluster {
       });
       child.on('exit', (code) => reject(new Error(`up ended with ${code}: ${this.#errors}`)));
     });
-    this.#line = await within('all nodes ready', START_MS, line);
+    this.#line = await within('all nodes ready', this.#choice.startMs ?? START_MS, line);
     for (const { pid } of this.#line.nodes) this.#pids.add(pid);
     return this.#line;
   }
@@ -154,7 +156,7 @@ export class RealCluster {
   async restart(id: number): Promise<void> {
     const { code, stdout, stderr } = await runCommand(
       ['node', 'start', String(id), '--data', this.data, '-o', 'json'],
-      { milliseconds: START_MS },
+      { milliseconds: this.#choice.startMs ?? START_MS },
     );
     if (code !== 0) throw new Error(`node start ended with ${code}: ${stdout}${stderr}`);
     const { pid } = JSON.parse(stdout) as { readonly pid: number };
