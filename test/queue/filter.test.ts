@@ -17,6 +17,14 @@ function truth(sql: string) {
 }
 
 describe('SQL', () => {
+  test('JMS fields name the headers that hold them', () => {
+    const fields = compileSqlFilter(
+      "JMSCorrelationID = 'c' AND JMSType = 't' AND JMSXGroupID = 'g' AND JMSPriority = 7",
+    );
+    const values = { 'correlation-id': 'c', type: 't', 'flotilla-order-key': 'g', 'flotilla-priority': '1021' };
+    expect([matches(fields, values), matches(fields), truth('JMSPriority = 4')]).toEqual([true, false, true]);
+  });
+
   test.each([
     ['n = 10 AND n = 10.0 AND n = 0xA AND n = 012 AND n = 10L AND n = 1e1', true],
     ["n = '10.0'", false],
