@@ -11,9 +11,9 @@ import type { AuthResult } from './principal.ts';
 
 const RELOAD_INTERVAL = millis(5000);
 const FILE_BYTES_MAX = 1 << 20;
-const ENTRY = /^([^\s=]+)\s*=\s*(\S.*)$/;
+const ENTRY = /^([^\s=]+)\s*=\s*(?:(["'])(.*)\2|(\S.*))$/;
 
-/** Reads lines of `accessKey=secretKey`. A string is the fault, which never quotes the file. */
+/** Reads lines of `accessKey=secretKey`, where the secret may be quoted. A string is the fault, which never quotes the file. */
 export function parseAccessKeys(bytes: Uint8Array): ReadonlyMap<string, string> | string {
   if (bytes.length > FILE_BYTES_MAX) return `it is larger than ${FILE_BYTES_MAX} bytes`;
   const text = new TextDecoder().decode(bytes);
@@ -22,8 +22,8 @@ export function parseAccessKeys(bytes: Uint8Array): ReadonlyMap<string, string> 
   for (const [index, padded] of text.split(/\r\n?|\n/).entries()) {
     const line = padded.trim();
     if (line === '' || line.startsWith('#')) continue;
-    const [, name, secret] = ENTRY.exec(line) ?? [];
-    if (name === undefined || secret === undefined) return `line ${index + 1} is not accessKey=secretKey`;
+    const [, name, , quoted, secret = quoted] = ENTRY.exec(line) ?? [];
+    if (name === undefined || !secret) return `line ${index + 1} is not accessKey=secretKey`;
     if (name.length > SECURITY_NAME_MAX)
       return `the access key in line ${index + 1} is longer than ${SECURITY_NAME_MAX} characters`;
     if (secrets.has(name)) return `line ${index + 1} repeats an access key`;

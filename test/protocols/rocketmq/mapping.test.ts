@@ -53,11 +53,12 @@ it('a location survives packing, also beyond 2^33 offsets', () => {
 
 it('the file of access keys tolerates editors, and its faults never quote it', () => {
   const parse = (text, encoding) => parseAccessKeys(Buffer.from(text, encoding));
-  expect([...parse('\ufeff# keys\r\n app = c2VjcmV0== \r\n\r\nother=a b#c')]).toEqual([
+  expect([...parse('\ufeff# keys\r\n app = c2VjcmV0== \r\n\r\nother="a b#c"')]).toEqual([
     ['app', 'c2VjcmV0=='],
     ['other', 'a b#c'],
   ]);
   expect(parse('a=1\nsecret')).toBe('line 2 is not accessKey=secretKey');
+  expect(parse('a=""')).toBe('line 1 is not accessKey=secretKey');
   expect(parse('a=')).toBe('line 1 is not accessKey=secretKey');
   expect(parse('a=1\na=2')).toBe('line 2 repeats an access key');
   expect(parse('a=1', 'utf16le')).toBe('it is not UTF-8 text');
