@@ -7,6 +7,7 @@ await runFailover({
   connect: async (address, queue) => {
     const connection = await connect(`amqp://${address}`);
     const channel = await connection.createConfirmChannel();
+    const closed = new Promise((resolve) => connection.once('close', resolve));
     let isOpen = true;
     const onEnd = (): void => {
       isOpen = false;
@@ -29,7 +30,11 @@ await runFailover({
           if (isOpen) channel.ack(message);
         }),
       isOpen: () => isOpen,
-      close: () => (isOpen ? Promise.allSettled([connection.close()]) : undefined),
+      // If the server dies first, amqplib never settles the close.
+      close: () => {
+        onEnd();
+        return Promise.race([closed, Promise.allSettled([connection.close()])]);
+      },
     };
   },
 });
