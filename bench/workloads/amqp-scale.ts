@@ -88,7 +88,7 @@ async function leftBehind(cluster: RealCluster): Promise<Record<string, number>>
   return {
     connections: total('protocol_connections'),
     replicas: total('replicas'),
-    files: nodes.reduce((sum, { dataDir }) => sum + readdirSync(join(dataDir), { recursive: true }).length, 0),
+    directories: nodes.reduce((sum, { dataDir }) => sum + readdirSync(join(dataDir, 'logs')).length, 0),
   };
 }
 

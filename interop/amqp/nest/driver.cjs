@@ -1,13 +1,16 @@
 /** A NestJS microservice and its client on different nodes: requests over direct reply-to, streams, errors and events. */
 const { setTimeout: sleep } = require('node:timers/promises');
 
+/** These packages are not the repository's: `main.ts` installs them beside a copy of this file. */
+const load = (name) => import(name);
+
 async function main() {
-  await import('reflect-metadata');
-  const { Controller, Module } = await import('@nestjs/common');
-  const { NestFactory } = await import('@nestjs/core');
+  await load('reflect-metadata');
+  const { Controller, Module } = await load('@nestjs/common');
+  const { NestFactory } = await load('@nestjs/core');
   const { ClientProxyFactory, EventPattern, MessagePattern, RpcException, Transport } =
-    await import('@nestjs/microservices');
-  const { firstValueFrom, of, toArray } = await import('rxjs');
+    await load('@nestjs/microservices');
+  const { firstValueFrom, of, toArray } = await load('rxjs');
 
   const events = [];
   class Handlers {}
