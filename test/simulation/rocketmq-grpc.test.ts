@@ -5,6 +5,8 @@ import { accessKeysOf } from '../../src/protocols/rocketmq/credentials.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
 import { GrpcConnection } from '../../src/protocols/rocketmq/grpc/connection.ts';
 import { frame } from '../../src/protocols/rocketmq/grpc/framing.ts';
+import { createServer } from '../../src/protocols/rocketmq/index.ts';
+import { RemotingClient } from '../protocols/rocketmq/remoting-client.ts';
 import { tell } from './story.ts';
 
 const [topic, group] = [{ name: 't' }, { name: 'g' }];
@@ -132,6 +134,15 @@ it("a push consumer's messages are retried, dead-lettered, and released when it 
     expect([client.isEnded, shown(await other.receive(push))]).toEqual([true, ['held#2']]);
   }));
 
+it('a push consumer that repeats a receive gets the messages of the lost response', () =>
+  story({}, async ({ stage, connect }) => {
+    await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
+    const client = connect();
+    await client.send('a');
+    const receive = async (attemptId) => shown(await client.receive({ autoRenew: true, attemptId }));
+    expect([await receive('1'), await receive('1'), await receive('2')]).toEqual([['a#1'], ['a#1'], []]);
+  }));
+
 it('filters finish what they skip, priorities go first, and a cancelled poll takes nothing', () =>
   story({}, async ({ stage, cluster, connect, node }) => {
     await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
@@ -154,6 +165,22 @@ it('filters finish what they skip, priorities go first, and a cancelled poll tak
     expect(await client.receive()).toMatchObject([
       { userProperties: { bytes: '/w==' }, systemProperties: { queueId: 0 } },
     ]);
+  }));
+
+it('remoting and gRPC clients read each other', () =>
+  story({}, async ({ cluster, connect, node }) => {
+    await cluster.wait(createServer(node, cluster.config(1, ['protocols=rocketmq']).protocols[0]).start());
+    const remoting = await cluster.wait(RemotingClient.connect(cluster.clientPorts().network, 'node1', 9876));
+    const properties = { KEYS: 'k1 k2', TAGS: 'paid', UNIQ_KEY: 'id', région: 'eu' };
+    await cluster.wait(remoting.send('t', 'one', properties));
+    const client = connect();
+    const [system, fields] = [
+      { keys: ['k1', 'k2'], tag: 'paid', messageId: 'id' },
+      { userProperties: { région: 'eu' } },
+    ];
+    expect(await client.receive()).toMatchObject([{ systemProperties: system, ...fields }]);
+    await client.send('two', system, fields);
+    expect((await cluster.wait(remoting.pull('t', 1))).messages).toMatchObject([{ body: 'two', properties }]);
   }));
 
 it('delays, recalls and check-backs', () =>

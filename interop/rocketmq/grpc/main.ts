@@ -1,6 +1,6 @@
 /**
  * `npm run interop:rocketmq-grpc`: RocketMQ's gRPC clients on Flotilla, compared with their recorded outcomes on RocketMQ's proxy.
- * All requests are signed. interop/README.md describes the server for `--record`.
+ * All requests are signed. docs/rocketmq.md describes the server for `--record`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -49,6 +49,8 @@ await runSuite({
   drivers: { node: () => [process.execPath, source('node.mjs')], java: javaDriver },
   differences: {
     'node/shortInvisible': { outcome: 'ok', reason: 'the invisible duration may be shorter than 10 s' },
+    'node/handle': { outcome: 40013, reason: 'a malformed handle is an invalid handle, not an internal error' },
+    'node/filter': { outcome: 40010, reason: 'a malformed SQL filter is an illegal filter, not an internal error' },
   },
   async start(nodes) {
     const credentials = join(cache, 'rocketmq-grpc-credentials');

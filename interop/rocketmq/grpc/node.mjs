@@ -5,7 +5,7 @@ import rocketmq from 'rocketmq-client-nodejs';
 const { ConsumeResult, FilterExpression, Producer, PushConsumer, SimpleConsumer } = rocketmq;
 const [SQL, COMMIT, ROLLBACK] = [2, 1, 2];
 const addresses = process.argv.slice(2);
-const logger = { info() {}, warn() {}, error() {} };
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const common = (at, accessSecret = 'interop-secret') => ({
   endpoints: addresses[at % addresses.length],
   namespace: '',

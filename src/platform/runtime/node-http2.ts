@@ -23,7 +23,12 @@ function streamOf(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Http
   stream.on('error', () => stream.destroy());
   return {
     headers,
-    read: (onData, onEnd) => (stream.readableEnded ? onEnd() : void stream.on('data', onData).on('end', onEnd)),
+    read: (onData, onEnd) => {
+      // A reset ends the body too.
+      const ended = (): void => (isOpen() ? onEnd() : undefined);
+      if (stream.readableEnded) ended();
+      else stream.on('data', onData).on('end', ended);
+    },
     respond: (fields) => {
       if (isOpen()) stream.respond(fields, { waitForTrailers: true });
     },

@@ -2,7 +2,7 @@
  * The consumer calls of one connection: ReceiveMessage, AckMessage, ChangeInvisibleDuration and ForwardMessageToDeadLetterQueue.
  *
  * The invisible duration is a lock, and a receipt handle holds the lock's token. A push consumer asks for automatic renewal
- * instead, and keeps its messages for as long as it is connected.
+ * instead, and keeps its messages while it is connected, for up to three hours.
  */
 import { compileSqlFilter, compileTagFilter } from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
@@ -22,11 +22,13 @@ type ReceiveRequest = apache.rocketmq.v2.ReceiveMessageRequest;
 export const BATCH_MAX = 32;
 export const POLL_MS_MAX = 20_000;
 const INVISIBLE_MS_MAX = 12 * 3_600_000;
+const RENEWED_MS_MAX = 3 * 3_600_000;
 /** Enough for the leaders to hand over what is ready. */
 const POLL_MS_MIN = 200;
 /** Left of the client's deadline for the response. */
 const RESPONSE_MS = 500;
 const INBOXES_MAX = 1000;
+const ATTEMPT_ID_LENGTH_MAX = 128;
 /** In place of an invisible duration. */
 const AUTO_RENEW = 0;
 /** Topic id, partition, offset, token and invisible duration. */
@@ -87,6 +89,7 @@ export class Consuming {
       const cancel = inbox.receive({
         max: Math.min(request.batchSize, BATCH_MAX),
         waitMs: Math.max(0, deadline - clock.now()),
+        attemptId: request.attemptId?.slice(0, ATTEMPT_ID_LENGTH_MAX) ?? '',
         filter,
         respond: (result) => {
           if (result.kind === 'error') return resolve(refusalOf(result));
@@ -161,7 +164,7 @@ export class Consuming {
     const inbox = new Inbox(node.queues.internal, node.options.ports.clock, {
       source: consumed.source,
       start: startOf(node.image(), consumed.source),
-      lockMs: invisibleMs === AUTO_RENEW ? INVISIBLE_MS_MAX : invisibleMs,
+      lockMs: invisibleMs === AUTO_RENEW ? RENEWED_MS_MAX : invisibleMs,
       releasesOnClose: invisibleMs === AUTO_RENEW,
     });
     this.#inboxes.set(key, inbox);

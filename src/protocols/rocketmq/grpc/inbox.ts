@@ -20,9 +20,12 @@ import type {
 } from '../../../queue/service/index.ts';
 
 /** Most unsettled messages. */
-export const HELD_MAX = 20_000;
+const HELD_MAX = 20_000;
 /** How long the first messages of a response wait for those of other partitions. */
 const GATHER = millis(50);
+const SKIP_CREDIT_MAX = 1024;
+const REMEMBERED_ATTEMPTS = 16;
+const UNSEEN: Settlement = { kind: 'release', uncounted: true };
 
 export interface InboxOptions {
   readonly source: Source;
@@ -35,6 +38,8 @@ export interface InboxOptions {
 export interface Receive {
   readonly max: number;
   readonly waitMs: number;
+  /** A push consumer uses it again if it got no response. May be empty. */
+  readonly attemptId: string;
   /** Messages that do not match are finished for the whole group. The latest filter applies. */
   readonly filter: Filter;
   /** Called once, unless the receive is cancelled. */
@@ -50,6 +55,10 @@ export class Inbox {
   /** Oldest first. */
   readonly #waiting = new Map<Receive, Timer>();
   readonly #held = new Set<string>();
+  /** What the latest responses carried, by attempt id. */
+  readonly #attempts = new Map<string, readonly Receipt[]>();
+  /** Further credit, which grows while the filter skips everything. */
+  #skipCredit = 0;
   #gathered: Delivery[] = [];
   #gathering: Timer | null = null;
   #filter: Filter | null = null;
@@ -97,6 +106,7 @@ export class Inbox {
       receive.respond(this.#failure);
       return () => undefined;
     }
+    for (const lost of this.#attempts.get(receive.attemptId) ?? []) void this.settle(lost, UNSEEN);
     this.#filter = receive.filter;
     const timer = this.#clock.setTimer(millis(receive.waitMs), () => {
       this.#distribute();
@@ -136,7 +146,8 @@ export class Inbox {
   }
 
   #updateCredit(): void {
-    if (!this.#closed) this.#consumer?.setCredit(this.#missing());
+    const missing = this.#missing();
+    if (!this.#closed) this.#consumer?.setCredit(missing === 0 ? 0 : missing + this.#skipCredit);
   }
 
   #onDeliveries(deliveries: readonly Delivery[]): void {
@@ -145,6 +156,7 @@ export class Inbox {
       // If this fails, the message comes again and is skipped then.
       else void this.#consumer?.settle(delivery, { kind: 'ack', mayLinger: true });
     }
+    this.#skipCredit = this.#gathered.length > 0 ? 0 : Math.min(this.#skipCredit + deliveries.length, SKIP_CREDIT_MAX);
     if (this.#missing() === 0) return this.#distribute();
     this.#updateCredit();
     if (this.#gathered.length === 0 || this.#gathering !== null) return;
@@ -163,10 +175,20 @@ export class Inbox {
       if (this.#gathered.length === 0) return;
       const deliveries = this.#gathered.splice(0, receive.max);
       for (const delivery of deliveries) this.#held.add(keyOf(delivery));
+      this.#remember(receive, deliveries);
       this.#remove(receive);
       receive.respond(ok(deliveries));
     }
-    for (const unsent of this.#gathered.splice(0))
-      void this.#consumer?.settle(unsent, { kind: 'release', uncounted: true });
+    for (const unsent of this.#gathered.splice(0)) void this.#consumer?.settle(unsent, UNSEEN);
+  }
+
+  #remember({ attemptId }: Receive, deliveries: readonly Delivery[]): void {
+    if (attemptId === '') return;
+    const [oldest = ''] = this.#attempts.keys();
+    if (this.#attempts.size >= REMEMBERED_ATTEMPTS) this.#attempts.delete(oldest);
+    this.#attempts.set(
+      attemptId,
+      deliveries.map(({ partition, offset, token }) => ({ partition, offset, token })),
+    );
   }
 }
