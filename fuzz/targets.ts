@@ -7,6 +7,7 @@ import { files } from './files.ts';
 import { filters } from './filters.ts';
 import { data, requests, responses } from './messages.ts';
 import { rocketmq } from './rocketmq.ts';
+import { rocketmqGrpc } from './rocketmq-grpc.ts';
 import { sessions } from './sessions.ts';
 import { stomp } from './stomp.ts';
 import type { Target } from './target.ts';
@@ -25,6 +26,7 @@ export const TARGETS: readonly Target[] = [
   beanstalk,
   stomp,
   rocketmq,
+  rocketmqGrpc,
   sessions,
 ];
 

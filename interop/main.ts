@@ -44,7 +44,9 @@ function outcomesOf(recorded: Record<string, Outcome> = {}): Outcomes {
   return new Map(Object.entries(recorded).flatMap(([name, outcome]) => (isBehaviour(name) ? [[name, outcome]] : [])));
 }
 
-const SUITES = readdirSync('interop').filter((name) => existsSync(join('interop', name, 'main.ts')));
+const SUITES = [...readdirSync('interop'), 'rocketmq/grpc'].filter((name) =>
+  existsSync(join('interop', name, 'main.ts')),
+);
 
 const USAGE = `npm run interop [-- CLIENT … OPTIONS]     each client does its list to a cluster of this build
 options: see interop/README.md
