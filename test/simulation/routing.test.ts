@@ -97,7 +97,7 @@ it('refuses what RabbitMQ refuses', () =>
   }));
 
 it.each(KINDS)('a %s queue orders, requeues, limits and dead-letters its messages', (_kind, kind) =>
-  story(async ({ cluster, connect, ok, refused }) => {
+  story(async ({ cluster, connect, ok, refused, rig }) => {
     const client = connect();
     const toDead = { 'x-dead-letter-exchange': 'amq.fanout' };
     await client.queue('dead');
@@ -141,6 +141,8 @@ it.each(KINDS)('a %s queue orders, requeues, limits and dead-letters its message
       deaths: [{ queue: 'q', count: 1, exchange: '', routingKeys: ['q'], ttlMs: 100, first: true }],
     });
     expect(await ok(client.session.purge('short'))).toBe(1);
+    const discarded = kind.exclusive ? { delivery_limit: 1, rejected: 1, expired: 1, maxlen: 1, purged: 1 } : {};
+    expect(Object.fromEntries(rig.node().routing.usage.discarded)).toEqual(discarded);
   }),
 );
 

@@ -209,6 +209,21 @@ export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
   ];
 }
 
+export function temporaryQueueMetrics({ routing: { usage } }: ObservedNode): readonly MetricSample[] {
+  return [
+    gauge('temporary_queues', 'Exclusive queues and direct reply addresses on this node.', usage.temporaryQueues),
+    gauge('temporary_queue_bytes', 'Memory used by messages in temporary queues.', usage.temporaryBytes),
+    ...[...usage.discarded].map(([reason, count]) =>
+      counter(
+        'temporary_queue_discarded_total',
+        'Unacknowledged messages discarded from temporary queues, by reason.',
+        count,
+        { reason },
+      ),
+    ),
+  ];
+}
+
 export function protocolMetrics(node: ObservedNode): readonly MetricSample[] {
   return Object.entries(node.protocols).flatMap(([protocol, { stats }]) =>
     stats === undefined

@@ -14,6 +14,16 @@ import type { RoutingError, RoutingResult } from './result.ts';
 export interface RoutingService {
   /** Every call is authorized for `caller`. Quotas are left to the listener. */
   as(caller: Caller, request: string): Routing;
+  readonly usage: RoutingUsage;
+}
+
+/** What this node holds in memory, and what it has discarded from there. */
+export interface RoutingUsage {
+  readonly owners: number;
+  readonly temporaryQueues: number;
+  readonly temporaryBytes: number;
+  /** Messages by reason, including those that went on to a dead-letter exchange. */
+  readonly discarded: ReadonlyMap<string, number>;
 }
 
 export interface Routing {

@@ -52,7 +52,7 @@ export function exchangeRouter(parts: NodeParts): ExchangeRouter {
       sendTemporary:
         temporary.length === 0
           ? null
-          : () => void parts.publisher.send({ ...rerouted, targets: temporary }, message.record),
+          : () => parts.publisher.sendUnconfirmed({ ...rerouted, targets: temporary }, message.record),
     };
   };
 }

@@ -7,7 +7,7 @@ import type { Caller } from '../../security/index.ts';
 import type { ExchangeRouter } from '../forwarding/index.ts';
 import { ok } from '../service/index.ts';
 import { AbandonedQueues } from './abandoned-queues.ts';
-import type { Owner, Routing, RoutingService } from './api.ts';
+import type { Owner, Routing, RoutingService, RoutingUsage } from './api.ts';
 import { CallerRouting } from './caller-routing.ts';
 import { ConnectionOwner } from './connection-owner.ts';
 import type { RoutingContext } from './context.ts';
@@ -38,9 +38,9 @@ export class NodeRouting implements RoutingService {
     const temporaries = new TemporaryQueues(context, writer, (dying, message) => {
       const rerouted = routeDeadLetter(routes, dying, message.headers);
       // Deferred, because the queue may be its own target.
-      if (rerouted !== null) context.ports.clock.defer(() => void publisher.send(rerouted, message));
+      if (rerouted !== null) context.ports.clock.defer(() => publisher.sendUnconfirmed(rerouted, message));
     });
-    const publisher: RoutedPublisher = new RoutedPublisher(context, lease, temporaries.enqueue);
+    const publisher: RoutedPublisher = new RoutedPublisher(context, lease, temporaries);
     this.#parts = {
       context,
       routes,
@@ -55,10 +55,14 @@ export class NodeRouting implements RoutingService {
     this.router = exchangeRouter(this.#parts);
   }
 
-  /** What this node holds in memory. */
-  get usage(): { readonly owners: number; readonly temporaryQueues: number; readonly temporaryBytes: number } {
-    const { size, memory } = this.#parts.temporaries;
-    return { owners: this.#owners.size, temporaryQueues: size, temporaryBytes: memory.used };
+  get usage(): RoutingUsage {
+    const { size, totals } = this.#parts.temporaries;
+    return {
+      owners: this.#owners.size,
+      temporaryQueues: size,
+      temporaryBytes: totals.bytes,
+      discarded: totals.discarded,
+    };
   }
 
   as(caller: Caller, request: string): Routing {

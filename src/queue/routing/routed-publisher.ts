@@ -16,7 +16,7 @@ import type { Route } from './routes.ts';
 import { NO_CONTROLLER } from './table-lease.ts';
 import type { TableLease } from './table-lease.ts';
 import { BUFFER_FULL, TemporarySender } from './temporary-sender.ts';
-import type { Enqueue } from './temporary-sender.ts';
+import type { LocalQueues } from './temporary-sender.ts';
 
 type Sent = Promise<Result<unknown>>;
 type Payload = Pick<NewMessage, 'key' | 'value'>;
@@ -35,12 +35,14 @@ export class RoutedPublisher {
   readonly #lease: TableLease;
   readonly #budget = new ByteBudget();
   readonly #sender: TemporarySender;
+  readonly #local: LocalQueues;
   #waiting: ((isCurrent: boolean) => void)[] = [];
 
-  constructor(context: RoutingContext, lease: TableLease, enqueue: Enqueue) {
+  constructor(context: RoutingContext, lease: TableLease, local: LocalQueues) {
     this.#context = context;
     this.#lease = lease;
-    this.#sender = new TemporarySender(context, this.#budget, enqueue);
+    this.#sender = new TemporarySender(context, this.#budget, local);
+    this.#local = local;
   }
 
   get mayRoute(): boolean {
@@ -82,10 +84,17 @@ export class RoutedPublisher {
     const held = holders.map((exchange) =>
       this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)]),
     );
-    return all([...held, this.send({ targets, headers, priority }, message)]);
+    return all([...held, this.#send({ targets, headers, priority }, message)]);
   }
 
-  send({ targets, headers: shared, priority }: Rerouted, { key = null, value }: Payload): Sent {
+  /** For copies whose publisher is not waiting, so a refusal can only be counted. */
+  sendUnconfirmed(rerouted: Rerouted, payload: Payload): void {
+    void this.#send(rerouted, payload).then((result) => {
+      if (result.kind === 'error') this.#local.totals.discard('undeliverable');
+    });
+  }
+
+  #send({ targets, headers: shared, priority }: Rerouted, { key = null, value }: Payload): Sent {
     const sent: Sent[] = [];
     const plain = { key, value, headers: shared };
     const byNode = new Map<NodeId, string[]>();

@@ -15,6 +15,7 @@ import { memoryOf } from './byte-budget.ts';
 import { TIMER_MAX_MS } from './context.ts';
 import type { Death } from './envelope.ts';
 import type { RoutingError } from './result.ts';
+import type { DiscardReason, TemporaryTotals } from './temporary-totals.ts';
 
 export const TEMPORARY_LIMITS = { queueBytes: 32 << 20, nodeBytes: 96 << 20 } as const;
 
@@ -38,8 +39,7 @@ export interface Recipient {
 
 export interface QueueHost {
   readonly clock: Clock;
-  /** Bytes in all temporary queues of the node. */
-  readonly memory: { used: number };
+  readonly totals: TemporaryTotals;
   onDead(message: Kept, reason: Death['reason']): void;
   /** It has expired, or is auto-delete and has lost its last consumer. */
   onUnused(): Promise<unknown>;
@@ -124,7 +124,10 @@ export class TemporaryQueue {
     const invalid = invalidHeaders(given, timestamp);
     if (invalid !== null) return queueError('invalid', invalid);
     const bytes = memoryOf(message);
-    if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes)) return OK;
+    if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes)) {
+      this.#host.totals.discard('memory');
+      return OK;
+    }
     const refusal = this.#refuse(bytes, message.value?.length ?? 0);
     if (refusal !== null) return refusal;
     const { dueAt, priority, expiresAt } = readAttributes(given, timestamp);
@@ -142,14 +145,15 @@ export class TemporaryQueue {
       attempts: 0,
     });
     if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
-      this.#makeRoom(() => this.#exceedsLimit(0, 0));
+      this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
     return OK;
   }
 
-  purge(): number {
+  purge(reason: DiscardReason = 'purged'): number {
     const purged = [...this.#ready.splice(0), ...this.#delayed.splice(0)];
     for (const { bytes } of purged) this.#account(-bytes);
     this.#readyBytes = 0;
+    this.#host.totals.discard(reason, purged.length);
     return purged.length;
   }
 
@@ -191,7 +195,8 @@ export class TemporaryQueue {
 
   end(error: RoutingError): void {
     if (this.#ended) return;
-    this.purge();
+    this.purge('deleted');
+    this.#host.totals.discard('deleted', this.#unacknowledged);
     this.#account(-this.#bytes);
     this.#ended = true;
     this.#timer?.cancel();
@@ -212,7 +217,7 @@ export class TemporaryQueue {
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
     if (this.#bytes + bytes > queueBytes)
       return queueError('full', `temporary queue '${this.name}' has reached its limit of ${queueBytes} bytes`);
-    return this.#host.memory.used + bytes > nodeBytes
+    return this.#host.totals.bytes + bytes > nodeBytes
       ? queueError('full', `the temporary queues of a node have reached their limit of ${nodeBytes} bytes`)
       : null;
   }
@@ -228,24 +233,24 @@ export class TemporaryQueue {
    */
   #dropForMemory(bytes: number): boolean {
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
-    const isShort = (): boolean => this.#bytes + bytes > queueBytes || this.#host.memory.used + bytes > nodeBytes / 2;
-    if (isShort()) this.#makeRoom(isShort);
+    const isShort = (): boolean => this.#bytes + bytes > queueBytes || this.#host.totals.bytes + bytes > nodeBytes / 2;
+    if (isShort()) this.#makeRoom(isShort, 'memory');
     return this.#bytes + bytes <= queueBytes;
   }
 
   /** A message that a consumer can take does not count against the limit. */
-  #makeRoom(isNeeded: () => boolean): void {
+  #makeRoom(isNeeded: () => boolean, counted: DiscardReason): void {
     this.#share(this.#able());
     for (let head = this.#ready[0]; head !== undefined && isNeeded(); head = this.#ready[0]) {
       this.#ready.shift();
       this.#readyBytes -= head.value?.length ?? 0;
-      this.#kill(head, 'maxlen');
+      this.#kill(head, 'maxlen', counted);
     }
   }
 
   #account(bytes: number): void {
     this.#bytes += bytes;
-    this.#host.memory.used += bytes;
+    this.#host.totals.bytes += bytes;
   }
 
   #add(message: Kept): void {
@@ -255,7 +260,8 @@ export class TemporaryQueue {
     this.#readyBytes += message.value?.length ?? 0;
   }
 
-  #kill(message: Kept, reason: Death['reason']): void {
+  #kill(message: Kept, reason: Death['reason'], counted: DiscardReason = reason): void {
+    this.#host.totals.discard(counted);
     this.#account(-message.bytes);
     this.#host.onDead(message, reason);
   }

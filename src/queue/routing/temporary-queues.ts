@@ -21,6 +21,7 @@ import { replyKey } from './routes.ts';
 import type { TableWriter } from './table-writer.ts';
 import { TemporaryQueue } from './temporary-queue.ts';
 import type { Kept } from './temporary-queue.ts';
+import { TemporaryTotals } from './temporary-totals.ts';
 
 export interface OwnedQueue {
   readonly entry: DeclaredQueue & { readonly home: QueueHome };
@@ -34,7 +35,7 @@ export interface OwnedQueue {
 const NO_COUNTS: QueueCounts = { messages: 0, unacknowledged: 0, consumers: 0 };
 
 export class TemporaryQueues {
-  readonly memory = { used: 0 };
+  readonly totals = new TemporaryTotals();
   readonly #context: RoutingContext;
   readonly #writer: TableWriter;
   readonly #onDead: (dying: Dying, message: Kept) => void;
@@ -69,7 +70,7 @@ export class TemporaryQueues {
       { ...entry, filter },
       {
         clock: ports.clock,
-        memory: this.memory,
+        totals: this.totals,
         onUnused: () => this.delete(owned),
         onDead: (message, reason) => {
           const settings = queueSettings(image().routing, entry);
@@ -94,7 +95,7 @@ export class TemporaryQueues {
       this.#replies.delete(replyKey(vhost, name));
       return Promise.resolve(queue.end(notFound('queue', vhost, name)));
     };
-    const host = { clock: ports.clock, memory: this.memory, onUnused, onDead: () => undefined };
+    const host = { clock: ports.clock, totals: this.totals, onUnused, onDead: () => undefined };
     const queue = new TemporaryQueue({ name, topic: name, autoDelete: true, filter: null }, host);
     this.#replies.set(replyKey(vhost, name), queue);
     return queue;
@@ -110,7 +111,8 @@ export class TemporaryQueues {
     let result = OK;
     for (const address of addresses) {
       const enqueued = (this.#owned.get(address)?.queue ?? this.#replies.get(address))?.enqueue(message);
-      if (enqueued?.kind === 'error') result = enqueued;
+      if (enqueued === undefined) this.totals.discard('undeliverable');
+      else if (enqueued.kind === 'error') result = enqueued;
     }
     return result;
   };

@@ -11,6 +11,7 @@ import { memoryOf } from './byte-budget.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import { defineNodeCall, isServing, RETRY_MS } from './context.ts';
 import type { NodeCall, RoutingContext } from './context.ts';
+import type { TemporaryTotals } from './temporary-totals.ts';
 
 /** A message travels once to a node, however many of its queues get it. */
 interface Parcel {
@@ -32,7 +33,11 @@ interface Waiting extends Parcel {
 
 /** Null for a parcel that every queue accepted. */
 type Refusals = readonly (QueueError | null)[];
-export type Enqueue = (addresses: readonly string[], message: NewMessage) => Result;
+
+export interface LocalQueues {
+  readonly totals: TemporaryTotals;
+  enqueue(addresses: readonly string[], message: NewMessage): Result;
+}
 
 const BATCH_BYTES = 1 << 20;
 const CALL_TIMEOUT_MS = 1000;
@@ -41,22 +46,22 @@ export const BUFFER_FULL = queueError('full', 'the publish buffer of the node is
 export class TemporarySender {
   readonly #context: RoutingContext;
   readonly #budget: ByteBudget;
-  readonly #enqueue: Enqueue;
+  readonly #local: LocalQueues;
   readonly #call: NodeCall<Batch, Refusals>;
   /** A node is here while its loop runs. */
   readonly #waiting = new Map<NodeId, Waiting[]>();
   readonly #received = new Map<number, Omit<Batch, 'parcels' | 'from'> & { readonly refusals: Refusals }>();
   #sequence = 0;
 
-  constructor(context: RoutingContext, budget: ByteBudget, enqueue: Enqueue) {
+  constructor(context: RoutingContext, budget: ByteBudget, local: LocalQueues) {
     this.#context = context;
     this.#budget = budget;
-    this.#enqueue = enqueue;
+    this.#local = local;
     this.#call = defineNodeCall(context, 'routing-enqueue', (batch: Batch) => ok(this.#receive(batch)));
   }
 
   send(node: NodeId, addresses: readonly string[], message: NewMessage): Promise<Result> {
-    if (node === this.#context.self) return Promise.resolve(this.#enqueue(addresses, message));
+    if (node === this.#context.self) return Promise.resolve(this.#local.enqueue(addresses, message));
     const bytes = memoryOf(message) + 64 * addresses.length;
     if (!this.#budget.take(bytes)) return Promise.resolve(BUFFER_FULL);
     const waiting = this.#waiting.get(node) ?? this.#start(node);
@@ -96,6 +101,7 @@ export class TemporarySender {
       if (ports.clock.now() >= deadline) return timedOut(REQUEST_TIMEOUT_MS, result.message);
       await sleep(ports.clock, RETRY_MS);
     }
+    for (const { addresses } of sent) this.#local.totals.discard('undeliverable', addresses.length);
     return ok([]);
   }
 
@@ -103,7 +109,7 @@ export class TemporarySender {
     const last = this.#received.get(from);
     if (last?.incarnation === incarnation && last.sequence >= sequence) return last.refusals;
     const refusals = parcels.map(({ addresses, message }) => {
-      const result = this.#enqueue(addresses, message);
+      const result = this.#local.enqueue(addresses, message);
       return result.kind === 'error' ? result : null;
     });
     this.#received.set(from, { incarnation, sequence, refusals });
