@@ -1,6 +1,6 @@
 /**
- * Many AMQP clients: 5,000 connections consume 1,000 queues while 200 temporary queues a second are declared, bound, used and dropped.
- * Afterwards everything is closed and deleted, and what is left is counted.
+ * Many AMQP clients: 5,000 connections consume 1,000 queues, and each sends a message. Then 200 temporary queues a second are declared,
+ * bound, used and dropped, each on a new connection. Afterwards everything is closed and deleted, and what is left is counted.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -64,7 +64,6 @@ async function churn(cluster: RealCluster, seconds: number, figures: Figures): P
     if (early > 0) await sleep(early);
     await uses[index - TEMPORARY_PER_SECOND];
     uses.push(useTemporaryQueue(cluster, index, channel));
-    channel.sendToQueue(`queue-${index % QUEUES}`, BODY, { persistent: true });
   }
   figures.latencies('life of a temporary queue', await Promise.all(uses));
   const used = stretch.end();
@@ -87,8 +86,12 @@ async function leftBehind(cluster: RealCluster): Promise<Record<string, number>>
     pages.reduce((sum, page) => sum + Number(new RegExp(`^flotilla_${name}\\S* (\\d+)$`, 'm').exec(page)?.[1]), 0);
   return {
     connections: total('protocol_connections'),
+    bindings: (JSON.parse(await get(`${cluster.node(1).admin}/api/v1/bindings`)) as { total: number }).total,
     replicas: total('replicas'),
-    directories: nodes.reduce((sum, { dataDir }) => sum + readdirSync(join(dataDir, 'logs')).length, 0),
+    directories: nodes.reduce(
+      (sum, { dataDir }) => sum + readdirSync(join(dataDir, 'logs')).filter((name) => !name.startsWith('@')).length,
+      0,
+    ),
   };
 }
 
@@ -103,6 +106,10 @@ export const amqpScale: Workload = {
       const { nodes } = await cluster.up();
       const largest = (): number => Math.max(...nodes.map(({ pid }) => residentBytes(pid))) / 2 ** 20;
       sampler = setInterval(() => (peak = Math.max(peak, largest())), 200);
+      const endPhase = (phase: string): void => {
+        figures.add(`peak memory of a node, ${phase}`, peak, 'MiB');
+        peak = 0;
+      };
       const before = await leftBehind(cluster);
       const started = performance.now();
       let received = 0;
@@ -118,14 +125,16 @@ export const amqpScale: Workload = {
         return client;
       });
       figures.add('connecting and declaring', (performance.now() - started) / 1000, 's');
-      figures.add('memory of the largest node, connected', largest(), 'MiB');
-      const seconds = quick ? 10 : 60;
-      await churn(cluster, seconds, figures);
-      await sleep(1000);
-      figures.add('messages not received', seconds * TEMPORARY_PER_SECOND - received, 'messages');
+      endPhase('connecting');
+      for (const [index, { channel }] of clients.entries()) channel.sendToQueue(`queue-${index % QUEUES}`, BODY);
+      await Promise.all(clients.map(({ channel }) => channel.waitForConfirms()));
+      endPhase('messages');
+      await churn(cluster, quick ? 20 : 60, figures);
+      endPhase('temporary queues');
+      figures.add('messages not received', CONNECTIONS - received, 'messages');
       await inBatches(QUEUES, async (index) => clients[index]?.channel.deleteQueue(`queue-${index}`));
       await inBatches(CONNECTIONS, async (index) => clients[index]?.connection.close());
-      figures.add('memory of the largest node, peak', peak, 'MiB');
+      endPhase('deleting and closing');
       const deadline = performance.now() + SETTLE_MS;
       const grown = async (): Promise<[string, number][]> =>
         Object.entries(await leftBehind(cluster)).map(([what, count]) => [what, count - (before[what] ?? 0)]);

@@ -421,12 +421,10 @@ const steps = {
   },
   async 'names that Kafka does not allow'(name) {
     const bodies = [];
-    for (const queue of [`${name}a.b`, `${name} ü/:*`, name.padEnd(255, '/')])
+    for (const queue of [`${name}a.b`, `${name}a_b`, `${name} ü/:*`, name.padEnd(255, '/')])
       bodies.push(...(await drain(await filled(queue, [String(bodies.length)]), queue)));
     return bodies;
   },
-  'names that differ in dots and underscores': (name) =>
-    code((channel) => channel.assertQueue(`${name}.`).then(() => channel.assertQueue(`${name}_`))),
   'missing queue': (name) => refusal((channel) => channel.checkQueue(name)),
   'missing exchange': (name) => refusal((channel) => channel.publish(name, '', Buffer.from(''))),
   'binding a missing queue': (name) => refusal((channel) => channel.bindQueue(name, 'amq.direct', '')),
