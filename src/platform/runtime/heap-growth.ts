@@ -8,19 +8,19 @@
  * CPU (measured with 320 MB to each of three nodes: 51 to 87 collections a node, 10 to 12 CPU seconds per GB; with
  * {@link ROOM_BYTES} of room 9 collections, 8 seconds). The flags that set the first limit are read when the heap is
  * made, before any script runs; the growing factor is read after every collection, so a node can set it however it was
- * started. It follows the heap: the room stays the same, and a heap that is larger than the room is left to V8.
+ * started. It follows the heap: the room stays the same, but is at least half of the heap.
  */
 /** Room above the live heap when memory is ample. */
 const ROOM_BYTES = 128 << 20;
 const LOOK_MS = 10_000;
 /** Under this, a heap is one that has just started. */
 const LIVE_BYTES_MIN = 8 << 20;
+/** Left to itself, V8 lets a large heap grow up to fourfold. */
+const PERCENT_MIN = 50;
 
-/** V8's `--heap-growing-percent` for a heap of so many bytes; 0: as V8 thinks best. */
+/** V8's `--heap-growing-percent` for a heap of so many bytes. */
 export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): number {
-  // V8 lets a heap grow up to fourfold, which a small memory budget cannot afford.
-  if (liveBytes >= roomBytes) return roomBytes < ROOM_BYTES ? 50 : 0;
-  return Math.round((100 * roomBytes) / Math.max(liveBytes, LIVE_BYTES_MIN));
+  return Math.max(PERCENT_MIN, Math.round((100 * roomBytes) / Math.max(liveBytes, LIVE_BYTES_MIN)));
 }
 
 /** Gives the heap of this process its room, now and as it grows. Keeps no process alive. */
