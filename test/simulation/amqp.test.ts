@@ -127,3 +127,33 @@ it('applies ACLs and quotas', () =>
     expect(early).not.toContain('basic.qos-ok');
     expect(await client.send([], 7000)).toContain('basic.qos-ok');
   }));
+
+it('refills a large prefetch after a single ack, and keeps an ack that a channel error follows', () =>
+  story([REMOTE_GUEST], async ({ open }) => {
+    const client = await open();
+    const filling = [DECLARE, ...Array.from({ length: 101 }, () => publish()), ['basic.qos', { prefetchCount: 100 }]];
+    const deliveries = async (from, commands) =>
+      (await from.send(commands)).filter((name) => name === 'basic.deliver').length;
+    expect(await deliveries(client, [...filling, CONSUME])).toBe(100);
+    expect(await deliveries(client, [['basic.ack', { deliveryTag: 1 }]])).toBe(1);
+    const twice = [0, 1].map(() => ['basic.ack', { deliveryTag: 2 }]);
+    expect(await client.send(twice)).toEqual(['channel.close: PRECONDITION_FAILED - unknown delivery tag 2']);
+    expect(await deliveries(await open(), [CONSUME])).toBe(99);
+  }));
+
+it('applies publishes and acks of a transaction only when it commits', () =>
+  story([REMOTE_GUEST], async ({ open }) => {
+    const client = await open();
+    const [get, ack] = [
+      ['basic.get', { queue: 'q' }],
+      ['basic.ack', { deliveryTag: 1 }],
+    ];
+    const gets = async (commands) => (await client.send(commands)).filter((name) => /get|close:/.test(name));
+    expect(await gets([DECLARE, ['tx.select'], publish(), ['tx.rollback'], publish(), get])).toEqual([
+      'basic.get-empty',
+    ]);
+    expect(await gets([['tx.commit'], get, get])).toEqual(['basic.get-ok', 'basic.get-empty']);
+    expect(await gets([ack, ['tx.rollback'], ack, ['tx.commit'], ['basic.recover', { requeue: true }], get])).toEqual([
+      'basic.get-empty',
+    ]);
+  }));
