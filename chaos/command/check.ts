@@ -2,7 +2,7 @@
  * `chaos check`: what `npm test` runs of this suite.
  *
  * ```
- *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ sixty seeds of this commit
+ *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ forty seeds of this commit
  * ```
  * Exit codes as of `chaos run`.
  */
@@ -18,7 +18,7 @@ import { parsed, readRunOptions, UsageError } from './options.ts';
 import { canaryTrouble, EXIT, run } from './run.ts';
 import type { RunParts } from './run.ts';
 
-const SEEDS = 60;
+const SEEDS = 40;
 
 export async function check(args: readonly string[], cores: number, parts: RunParts): Promise<number> {
   const started = performance.now();

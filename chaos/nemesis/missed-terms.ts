@@ -25,6 +25,8 @@ export async function electsAfterMissedTerms(cluster: SimCluster, patience: numb
   const termOf = (node: number): number => coreOf(node)?.term ?? 0;
   const limit = { milliseconds: patience * BOUNDS.controller };
 
+  const directories = VOTERS.map((node) => coreOf(node)?.config.self.directory);
+
   // The record is the one that fences who died.
   const end = coreOf(first)?.log.end ?? 0;
   world.network.partition([cluster.machine(first)], [cluster.machine(one)]);
@@ -48,7 +50,12 @@ export async function electsAfterMissedTerms(cluster: SimCluster, patience: numb
   for (const node of VOTERS) if (node !== third) cluster.kill(node);
   cluster.startDead([third]);
   world.network.heal();
-  if (!(await world.run(() => VOTERS.some((node) => coreOf(node)?.role.kind === 'leader'), limit)))
+  const isElected = await world.run(() => VOTERS.some((node) => coreOf(node)?.role.kind === 'leader'), limit);
+  // Earlier damage can stop a node meanwhile. It returns with a new directory, which has no vote.
+  const hasLostVote = VOTERS.some(
+    (node, at) => (coreOf(node)?.config.self.directory ?? directories[at]) !== directories[at],
+  );
+  if (!isElected && !hasLostVote)
     violated(
       'L1',
       `no controller without node ${third}, after node ${first} has missed terms${describeCluster(cluster)}`,

@@ -211,3 +211,19 @@ it.each([
     expect((await logEnd()) - before).toBe(records);
   }),
 );
+
+it('returns a message once if its lock expires while a receive waits for another partition', () =>
+  story({ seed: '1' }, async ({ cluster, on, value, send, declare }) => {
+    const [leader] = await declare({ partitions: 2, replicationFactor: 1 });
+    const other = cluster.leader('jobs', 1);
+    expect(other).not.toBe(leader);
+    // The first publish needs the controller.
+    await cluster.wait(send(leader, ['first'], { partition: 0 }));
+    await value(on(leader).purge(JOBS));
+    const receiving = on(leader).receive(JOBS, { max: 2, waitMs: 1000, lockMs: 100 });
+    await cluster.run(100);
+    cluster.machine(other).pause();
+    cluster.world.after(450, () => cluster.machine(other).resume());
+    void send(leader, ['a'], { partition: 0 });
+    expect((await value(receiving)).map((each) => [text(each), each.attempts])).toEqual([['a', 2]]);
+  }));

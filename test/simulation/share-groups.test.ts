@@ -349,3 +349,15 @@ describe('after failures', () => {
     expect((await member.take(31)).map(({ value }) => Number(value))).toEqual([2, ...range(100, 130)]);
   });
 });
+
+it('lets another member become the single active consumer when the first stops fetching without disconnecting', async () => {
+  const topic = { 'queue.mode': 'queue', 'queue.single.active.consumer': 'true' };
+  const cluster = await start({ topic });
+  const [silent, other] = [await join(cluster, 'silent'), await join(cluster, 'other')];
+  expect([await silent.fetch(), await other.fetch()]).toEqual([[], []]);
+  await write(cluster, ['a', 'b']);
+  expect(await other.fetch()).toEqual([]);
+  expect(shown(await other.take(2))).toEqual(['a#1', 'b#1']);
+  await other.leave();
+  expect(shown(await silent.take(2))).toEqual(['a#2', 'b#2']);
+});

@@ -171,8 +171,10 @@ export class CallerQueues implements api.Queues {
   async receive(source: Source, { max, waitMs, ...options }: api.ReceiveOptions): Promise<Result<readonly Delivery[]>> {
     const invalid = outOfRange({ max, waitMs });
     if (invalid !== null) return invalid;
-    const received: Delivery[] = [];
-    let result: Result<readonly Delivery[]> = ok(received);
+    // A lock can end while other partitions are still being asked. The message may then arrive again.
+    const received = new Map<string, Delivery>();
+    const keyOf = ({ partition, offset }: MessageId): string => `${partition} ${offset}`;
+    let failure: Result<never> | null = null;
     let wake = (): void => undefined;
     const woken = new Promise<void>((resolve) => {
       wake = resolve;
@@ -182,11 +184,11 @@ export class CallerQueues implements api.Queues {
       sources: [source],
       prefetch: Math.min(max, MESSAGES_MAX),
       onDeliveries: (deliveries) => {
-        received.push(...deliveries);
+        for (const delivery of deliveries) received.set(keyOf(delivery), delivery);
         wake();
       },
       onEnd: (error) => {
-        result = error;
+        failure = error;
         wake();
       },
     });
@@ -196,9 +198,9 @@ export class CallerQueues implements api.Queues {
       await woken;
       timer.cancel();
     }
-    if (received.length < max) await consumer.value.drain();
+    if (received.size < max) await consumer.value.drain();
     consumer.value.close('keep');
-    return result;
+    return failure ?? ok([...received.values()]);
   }
 
   settle(source: Source, receipt: messages.Receipt, settlement: messages.Settlement): Promise<Result> {

@@ -30,7 +30,7 @@ export function shareHandlers(
   partitions: SharePartitions,
   limits: FetchLimits,
 ): readonly ApiHandler[] {
-  const sessions = new ShareSessions(partitions);
+  const sessions = new ShareSessions(partitions, broker.clock);
   return [
     apiHandler(API_TABLE.shareGroupHeartbeat, async (request, context) =>
       respond(await shareGroupHeartbeat(groups, request, contextOf(context))),

@@ -2,9 +2,12 @@
  * Share sessions (KIP-932): the partitions that one member fetches from this node, and its consumers on them.
  *
  * Epoch 0 opens a session, each later request carries the next epoch, and -1 closes it. It also closes with the connection that
- * opened it. Closing releases the member's records.
+ * opened it. Closing releases the member's records. An idle session detaches from the partitions where it holds nothing, because a
+ * member that has vanished must not stay a queue's single active consumer.
  */
+import { millis } from '../../../../raft/index.ts';
 import type { Partition } from '../../../partition/index.ts';
+import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import type { ShareConsumer, ShareError, SharePartitions } from '../../../queue/share/index.ts';
 import type { RequestContext } from '../server/index.ts';
 
@@ -14,6 +17,8 @@ const EPOCH_MAX = 0x7fff_ffff;
 /** Kafka: group.share.max.share.sessions. */
 export const SHARE_SESSIONS_MAX = 2000;
 export const SESSION_PARTITIONS_MAX = 10_000;
+/** A session is idle after a whole interval without a request. */
+const IDLE_CHECK = millis(10_000);
 
 export interface SharePartitionId {
   readonly topicId: string;
@@ -37,10 +42,22 @@ export class ShareSession {
   /** Includes partitions that are no longer fetched, while the member holds records there. */
   readonly #attachments = new Map<string, Attachment>();
   readonly #listeners = new Set<() => void>();
+  #wasUsed = true;
+  #idleCheck: Timer;
 
-  constructor(groupId: string, attach: (partition: Partition) => Promise<ShareConsumer | ShareError>) {
+  constructor(groupId: string, clock: Clock, attach: (partition: Partition) => Promise<ShareConsumer | ShareError>) {
     this.groupId = groupId;
     this.#attach = attach;
+    const check = (): void => {
+      if (!this.#wasUsed && this.#listeners.size === 0) this.prune(true);
+      this.#wasUsed = this.#listeners.size > 0;
+      this.#idleCheck = clock.setTimer(IDLE_CHECK, check);
+    };
+    this.#idleCheck = clock.setTimer(IDLE_CHECK, check);
+  }
+
+  onRequest(): void {
+    this.#wasUsed = true;
   }
 
   consumer(key: string): ShareConsumer | null {
@@ -73,9 +90,9 @@ export class ShareSession {
   }
 
   /** Detaches from the partitions that are not fetched and hold nothing; from all of them once closed. */
-  prune(): void {
+  prune(isIdle = false): void {
     for (const [key, attachment] of this.#attachments) {
-      if (attachment === 'attaching' || this.partitions.has(key)) continue;
+      if (attachment === 'attaching' || (this.partitions.has(key) && !isIdle)) continue;
       const consumer = this.consumer(key);
       if (!this.closed && consumer?.holdsRecords() === true) continue;
       consumer?.detach();
@@ -85,6 +102,7 @@ export class ShareSession {
 
   close(): void {
     this.closed = true;
+    this.#idleCheck.cancel();
     this.partitions.clear();
     this.prune();
     this.#notify();
@@ -104,8 +122,10 @@ export interface SessionRequest {
 export class ShareSessions {
   readonly #partitions: Pick<SharePartitions, 'attach'>;
   readonly #sessions = new Map<string, { readonly session: ShareSession; readonly unbind: () => void }>();
+  readonly #clock: Clock;
 
-  constructor(partitions: Pick<SharePartitions, 'attach'>) {
+  constructor(partitions: Pick<SharePartitions, 'attach'>, clock: Clock) {
+    this.#clock = clock;
     this.#partitions = partitions;
   }
 
@@ -115,6 +135,7 @@ export class ShareSessions {
     if (epoch === OPEN_EPOCH) return this.#open(request, context);
     const session = this.#sessions.get(sessionKey(request))?.session;
     if (session === undefined) return { error: 'SHARE_SESSION_NOT_FOUND', message: null };
+    session.onRequest();
     if (epoch === CLOSE_EPOCH) return session;
     if (epoch !== session.epoch)
       return { error: 'INVALID_SHARE_SESSION_EPOCH', message: `Expected epoch ${session.epoch}, not ${epoch}.` };
@@ -139,10 +160,12 @@ export class ShareSessions {
       return { error: 'SHARE_SESSION_LIMIT_REACHED', message: `The node has ${SHARE_SESSIONS_MAX} share sessions.` };
     known?.unbind();
     const session =
-      known?.session ?? new ShareSession(groupId, (partition) => this.#partitions.attach(partition, groupId, memberId));
+      known?.session ??
+      new ShareSession(groupId, this.#clock, (partition) => this.#partitions.attach(partition, groupId, memberId));
     session.partitions.clear();
     session.prune();
     session.epoch = 1;
+    session.onRequest();
     const entry = { session, unbind: (): void => undefined };
     this.#sessions.set(key, entry);
     // Calls back at once if the connection is already closed.
