@@ -20,9 +20,9 @@ export function openListeners(settings: ReadonlyMap<string, string | null>): rea
   const { listeners, peer, admin, protocols } = nodePorts((key) => settings.get(key) ?? null, []);
   const finding = (name: string, port: PortConfig, fix: string): readonly string[] =>
     isOpen(port) ? [`${name} on ${formatAddress(port)} accepts connections without authentication; ${fix}`] : [];
-  const acceptsUnsigned =
-    (settings.get('rocketmq.credentials.file') ?? null) === null &&
-    !listeners.some((listener) => adminRequiresLogin([listener]));
+  const hasNoLogin = !listeners.some((listener) => adminRequiresLogin([listener]));
+  const acceptsUnsigned = hasNoLogin && (settings.get('rocketmq.credentials.file') ?? null) === null;
+  const acceptsGuest = hasNoLogin && settings.get('amqp.guest.loopback.only') === 'false';
   return [
     ...listeners
       .filter(({ protocol }) => !protocol.startsWith('SASL'))
@@ -35,6 +35,9 @@ export function openListeners(settings: ReadonlyMap<string, string | null>): rea
     ...protocols
       .filter(({ name }) => name.startsWith('rocketmq') && acceptsUnsigned)
       .flatMap((each) => finding(`the ${each.name} port`, each, 'set rocketmq.credentials.file')),
+    ...protocols
+      .filter(({ name }) => (name === 'stomp' && hasNoLogin) || (name === 'amqp' && acceptsGuest))
+      .flatMap((each) => finding(`the ${each.name} port`, each, 'require a login on a Kafka listener')),
     ...finding('the peer port', peer, 'set peer.tls=require'),
     ...(adminRequiresLogin(listeners)
       ? []

@@ -288,13 +288,15 @@ export class Partition {
     };
     const read = log.read(toOffset(from), { end, bytesMax, atLeastOne });
     if (!(read instanceof Promise)) return filled(read);
-    return read.then((run) => {
+    const onRead = (run: BatchRun): PartitionRead | PartitionRefusal => {
       const first = run.positions[0]?.base ?? Infinity;
       if (from >= log.logStart || first <= from) return filled(run);
       // What was asked for was removed before it was read: what follows it must not pass for it.
       run.release();
       return { kind: 'offset-out-of-range', logStart: log.logStart, logEnd: log.logEnd };
-    });
+    };
+    // The log reports its own failure; the reader is told that this replica's storage is gone.
+    return read.then(onRead, (error: unknown) => ({ kind: 'storage', reason: String(error) }));
   }
 
   /** Not a follower, nor a leader that was paused and replaced. Who hears that an offset is out of range, or diverged, goes elsewhere. */

@@ -84,6 +84,8 @@ it('finds ports that are open to the network', () => {
   expect(open('host=a')).toHaveLength(3);
   expect(open('protocols=rocketmq rocketmq.host=a')[0]).toMatch(/set rocketmq.credentials.file/);
   expect(open('protocols=rocketmq rocketmq.host=a rocketmq.credentials.file=keys')).toEqual([]);
+  expect(open('protocols=amqp,stomp amqp.host=a stomp.host=a')).toEqual([expect.stringMatching(/^the stomp port/)]);
+  expect(open('protocols=amqp amqp.host=a amqp.guest.loopback.only=false')).toHaveLength(1);
   expect(open(`${tls} peer.tls=prefer`)).toHaveLength(3);
   expect(open(`${tls} peer.tls=require ssl.client.auth=required admin.ssl.client.auth=required`)).toEqual([]);
 });

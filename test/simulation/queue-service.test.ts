@@ -227,3 +227,14 @@ it('returns a message once if its lock expires while a receive waits for another
     void send(leader, ['a'], { partition: 0 });
     expect((await value(receiving)).map((each) => [text(each), each.attempts])).toEqual([['a', 2]]);
   }));
+
+it('reports a failed disk read as an error instead of ending the node', () =>
+  story({ seed: '1', settings: ['tail.max.bytes=0'] }, async ({ cluster, on, send, declare }) => {
+    const [leader] = await declare({ replicationFactor: 1, configs: { 'segment.bytes': '16384' } });
+    await cluster.wait(send(leader, ['a']));
+    await cluster.run(2000);
+    cluster.machine(leader).disk.inject({ operation: 'read', path: '/logs/jobs-0', times: Infinity });
+    const { node } = cluster.node(leader);
+    expect(await cluster.wait(on(leader).read('jobs', 0, { from: 0, max: 1 }))).toMatchObject({ kind: 'error' });
+    expect(cluster.node(leader).node).toBe(node);
+  }));

@@ -28,9 +28,7 @@ export async function readWindow(
   readCommitted: boolean,
 ): Promise<LogWindow | null> {
   const view = { term: null, lastFetchedTerm: null, isolation: readCommitted ? 'committed' : 'uncommitted' } as const;
-  const reading = Promise.resolve(partition.read(from, byteCount(bytesMax), true, view));
-  // The log reports its own failure, and the replica goes offline.
-  const read = await reading.catch(() => partition.notServing());
+  const read = await partition.read(from, byteCount(bytesMax), true, view);
   if (read.kind === 'offset-out-of-range' && from < read.logStart) return { from, end: read.logStart, batches: [] };
   if (read.kind !== 'read') return null;
   return { from, end: read.run?.positions.at(-1)?.end ?? Math.max(from, read.end), batches: dataBatches(read) };

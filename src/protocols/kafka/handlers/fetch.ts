@@ -245,11 +245,7 @@ function readOne(
   const { term, lastFetchedTerm } = target;
   const isolation = isolationOf(request.isolationLevel);
   const view = { term, lastFetchedTerm, isolation, anyReplica: version >= ANY_REPLICA_SINCE && request.rackId !== '' };
-  const read = partition.read(target.fetchOffset, bytesMax, atLeastOne, view);
-  // The log reports its own failure; the client is told that this replica's storage is gone.
-  return read instanceof Promise
-    ? read.catch((error: unknown) => ({ kind: 'storage' as const, reason: String(error) }))
-    : read;
+  return partition.read(target.fetchOffset, bytesMax, atLeastOne, view);
 }
 
 /**

@@ -58,8 +58,11 @@ async function atTime(partition: Partition, time: number): ReturnType<LogCalls['
   const extent = extentOf(partition);
   if (extent.kind === 'error') return extent;
   const { end } = extent.value;
-  const found = await partition.replica.log.findTimestamp(Math.max(time, 0), toOffset(end));
-  return ok({ offset: found?.offset ?? end, timestamp: found?.timestamp ?? -1 });
+  return partition.replica.log.findTimestamp(Math.max(time, 0), toOffset(end)).then(
+    (found) => ok({ offset: found?.offset ?? end, timestamp: found?.timestamp ?? -1 }),
+    // The log reports its own failure, and another replica takes over.
+    () => NOT_LEADING,
+  );
 }
 
 async function message(partition: Partition, wrapped: number): ReturnType<LogCalls['message']> {
