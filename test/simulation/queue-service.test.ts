@@ -230,7 +230,7 @@ it('returns a message once if its lock expires while a receive waits for another
 
 it('reports a failed disk read as an error instead of ending the node', () =>
   story({ seed: '1', settings: ['tail.max.bytes=0'] }, async ({ cluster, on, send, declare }) => {
-    const [leader] = await declare({ replicationFactor: 1, configs: { 'segment.bytes': '16384' } });
+    const [leader] = await declare({ replicationFactor: 1 });
     await cluster.wait(send(leader, ['a']));
     await cluster.run(2000);
     cluster.machine(leader).disk.inject({ operation: 'read', path: '/logs/jobs-0', times: Infinity });
