@@ -101,7 +101,8 @@ describe('what is wrong', () => {
 describe('a run', () => {
   test('is cut into pieces by the shares of the targets, each index once', () => {
     const done = new Map<string, number>();
-    for (const { target, from, to } of pieces(TARGETS, 100_000)) {
+    const shares = TARGETS.reduce((sum, { share }) => sum + share, 0);
+    for (const { target, from, to } of pieces(TARGETS, 1000 * shares)) {
       expect(from).toBe(done.get(target) ?? 0);
       done.set(target, to);
     }

@@ -68,7 +68,8 @@ describe('the tarball', () => {
     );
     expect(
       own.filter(
-        (path) => !/^(dist\/(bin|lib)\/|deploy\/|package\.json$|LICENSE$|docs\/console\.png$)|\.md$/.test(path),
+        (path) =>
+          !/^(dist\/(bin|lib)\/|deploy\/|package\.json$|LICENSE$|docs\/(console\.png$|licences\/))|\.md$/.test(path),
       ),
     ).toEqual([]);
     expect(own.filter((path) => path.endsWith('.ts') && !path.endsWith('.d.ts'))).toEqual([]);
