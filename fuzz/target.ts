@@ -26,7 +26,7 @@ export interface Case {
 export interface Target {
   readonly name: string;
   readonly about: string;
-  /** Of a hundred executions, how many; a run of a case may count for several, as it says in `weight`. */
+  /** Its part of the executions, relative to the other targets; a run of a case may count for several, as it says in `weight`. */
   readonly share: number;
   /** Executions that one run of a case stands for. */
   readonly weight: number;

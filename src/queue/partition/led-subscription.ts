@@ -44,6 +44,9 @@ export interface SubscriptionHost {
 
 /** Stored bytes of messages that are acquired but not handed out yet, and the default limit of `take` and `peek`. */
 const DELIVERY_BYTES_MAX = 8 << 20;
+const READ_AHEAD_MESSAGES = 64;
+const READ_AHEAD_BATCHES = 8;
+const READ_AHEAD_BYTES = 1 << 20;
 const WAITING: readonly MessageState[] = ['ready', 'delayed', 'buried'];
 const REVOCABLE: readonly MessageState[] = [...WAITING, 'acquired'];
 
@@ -196,8 +199,9 @@ export class LedSubscription implements Subscription {
   async peek(offsets: readonly number[], bytesMax = Infinity): Promise<readonly PeekedMessage[] | null> {
     const messages: PeekedMessage[] = [];
     let bytes = 0;
-    for (const offset of offsets) {
+    for (const [index, offset] of offsets.entries()) {
       const located = this.#locate(offset);
+      if (located instanceof Promise) this.#readAhead(offsets.slice(index + 1, index + READ_AHEAD_MESSAGES));
       const location = located instanceof Promise ? await located : located;
       const info = this.info(offset);
       if (info === null) continue;
@@ -394,6 +398,20 @@ export class LedSubscription implements Subscription {
     }
     if (this.#closed) return null;
     return hasWaited ? deliveries.filter(({ offset, token }) => this.#machine.holds(offset, token)) : deliveries;
+  }
+
+  /** Timers come due all over the log, and one disk read after the other would not keep up with them. */
+  #readAhead(offsets: readonly number[]): void {
+    const bases = new Set<number>();
+    let bytes = 0;
+    for (const offset of offsets) {
+      const run = this.#run(({ state }) => state.at(offset));
+      if (run === null || this.#host.reader.cached(run.location) !== null) continue;
+      bytes += run.size;
+      if (bytes > READ_AHEAD_BYTES || bases.size === READ_AHEAD_BATCHES) break;
+      bases.add(run.location);
+    }
+    for (const base of bases) void this.#host.reader.read(base);
   }
 
   /** The batch that holds an unfinished message now. The message may be copied forward during the read. */

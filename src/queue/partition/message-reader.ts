@@ -99,6 +99,7 @@ export class MessageReader {
   readonly #log: ReplicaLog;
   readonly #cache: MessageCache;
   readonly #cached = new Map<number, Cached>();
+  readonly #reading = new Map<number, Promise<Location | null>>();
   #readEnd = 0;
   #readBytes = READ_BYTES_MIN;
   #closed = false;
@@ -117,20 +118,28 @@ export class MessageReader {
     const cached = this.#cached.get(base);
     if (cached !== undefined) return cached.location;
     if (this.#closed || base < this.#log.logStart) return null;
+    const running = this.#reading.get(base);
+    if (running !== undefined) return running;
     const gap = base - this.#readEnd;
     const sequential = gap >= 0 && gap <= SEQUENTIAL_GAP;
     this.#readBytes = sequential ? Math.min(2 * this.#readBytes, READ_BYTES_MAX) : READ_BYTES_MIN;
     const limit = { end: this.#log.logEnd, bytesMax: byteCount(this.#readBytes), atLeastOne: true };
     const read = this.#log.read(toOffset(base), limit);
     if (!(read instanceof Promise)) return this.#keep(base, read, false);
-    return read.then(
-      (run) => (this.#closed ? null : this.#keep(base, run, true)),
+    const reading = read.then(
+      (run) => {
+        this.#reading.delete(base);
+        return this.#closed ? null : this.#keep(base, run, true);
+      },
       (error: unknown) => {
+        this.#reading.delete(base);
         // The log reports its own failure, which takes the partition offline.
         if (failureOf(error) === null && !this.#closed) throw error;
         return null;
       },
     );
+    this.#reading.set(base, reading);
+    return reading;
   }
 
   close(): void {
