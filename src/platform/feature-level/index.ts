@@ -8,6 +8,7 @@ export const FeatureLevel = {
   /** The formats of the first release. A cluster whose metadata names no level is at this one. */
   Base: 1,
   V2: 2,
+  V3: 3,
 } as const;
 
 /** Name of the level in Kafka's ApiVersions and UpdateFeatures. */
@@ -23,7 +24,7 @@ export interface Software extends LevelRange {
   readonly version: string;
 }
 
-export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V2 };
+export const THIS_SOFTWARE: Software = { version: VERSION, minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.V3 };
 
 /** Assumed for a node that advertises nothing. */
 export const FIRST_RELEASE: Software = { version: '0.1.0', minLevel: FeatureLevel.Base, maxLevel: FeatureLevel.Base };
