@@ -41,6 +41,7 @@ import {
   replicationLimits,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
+import { IgnoredOptions } from '../protocols/index.ts';
 import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
 import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { kafkaProtocol } from '../protocols/kafka/index.ts';
@@ -85,6 +86,7 @@ export class ClusterNode implements NodeServices {
   readonly queues: NodeQueues;
   readonly routing: NodeRouting;
   readonly messages: NodeMessages;
+  readonly ignoredOptions: IgnoredOptions;
   readonly lifecycle: BrokerLifecycle;
   readonly server: KafkaServer;
   /** Further requests that peers may make, added by the process that runs the node. */
@@ -116,6 +118,7 @@ export class ClusterNode implements NodeServices {
     const self: Voter = { node: config.node, directory: store.identity.directory };
     this.#owner = { self, incarnation, random: ports.random };
     this.history = new MetadataHistory(ports.disk, config.dataDirectory, ports.log);
+    this.ignoredOptions = new IgnoredOptions(ports);
     this.#found = new FoundLogs(store, ports.log);
     this.#waiters = new ImageWaiters(ports.clock, () => this.image());
     this.#turns = new TurnQueue(ports.clock, (send) => this.transport.together(send));

@@ -2,6 +2,8 @@
 export type { NodeServices, ProtocolServer, ProtocolStats, RelayedClient } from './protocol.ts';
 export { ProtocolListener } from './protocol-listener.ts';
 export type { ProtocolConnection } from './protocol-listener.ts';
+export { IgnoredOptions } from './ignored-options.ts';
+export type { IgnoredOption } from './ignored-options.ts';
 export { Admission } from './admission.ts';
 export { ClientLogin, requiresLogin } from './client-login.ts';
 export type { Credentials, LoginOutcome } from './client-login.ts';

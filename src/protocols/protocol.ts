@@ -20,6 +20,7 @@ import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import type { Principal, Security } from '../security/index.ts';
+import type { IgnoredOptions } from './ignored-options.ts';
 
 export interface NodeServices {
   readonly options: {
@@ -40,6 +41,7 @@ export interface NodeServices {
   readonly queues: QueueService;
   readonly messages: MessageService;
   readonly routing: RoutingService;
+  readonly ignoredOptions: IgnoredOptions;
   /** Null until the metadata log is open. */
   readonly metadata: MetadataGroup | null;
   readonly history: MetadataHistory;

@@ -196,6 +196,17 @@ function quarantine({ options: { store } }: ObservedNode): readonly Result[] {
   ];
 }
 
+function ignoredOptions(node: ObservedNode): readonly Result[] {
+  return node.ignoredOptions
+    .list()
+    .map(({ protocol, option, resources, effect }) =>
+      warning(
+        `${protocol} option ${option} is ignored on ${listed(resources.toSorted())}: ${effect}`,
+        'check that the client does not depend on the option, and remove it',
+      ),
+    );
+}
+
 export function checkNode(
   node: ObservedNode,
   { disk, eventLoopLagMs, descriptorLimit }: Measurements,
@@ -211,5 +222,6 @@ export function checkNode(
     settings: orPassed([...voterCount(node), ...topicSettings(node)], 'no unsafe settings'),
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),
     quarantine: orPassed(quarantine(node), 'no quarantined data'),
+    options: orPassed(ignoredOptions(node), 'no client has set an option that is ignored'),
   }).flatMap(([check, results]) => results.map((result) => ({ check, node: node.options.config.node, ...result })));
 }
