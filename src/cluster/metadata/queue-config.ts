@@ -1,6 +1,7 @@
 /** The `queue.*` configs. A topic sets them for all of its subscriptions, and a group can override most of them. */
-import { compileSqlFilter, compileTagFilter } from '../../message/index.ts';
+import { compileSqlFilter, compileTagFilter, DURATION_MAX_MS } from '../../message/index.ts';
 import type { Filter, InvalidFilter } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { INT32_MAX, LONG_MAX } from './config-definition.ts';
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
 import type { Topic } from './image.ts';
@@ -61,6 +62,24 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
     'Dead-letter topic. Default: TOPIC.dlq for a queue, otherwise TOPIC.GROUP.dlq.',
   ),
   config(
+    'queue.delayed.retry',
+    choice('disabled', 'all', 'failed', 'returned'),
+    'disabled',
+    'Which messages wait before redelivery when they come back without a delay: failed ones, requeued ones (returned), or all.',
+  ),
+  config(
+    'queue.delayed.retry.max.ms',
+    { kind: 'integer', min: -1, max: DURATION_MAX_MS },
+    '-1',
+    'Longest delay of queue.delayed.retry; -1 means queue.delayed.retry.min.ms.',
+  ),
+  config(
+    'queue.delayed.retry.min.ms',
+    { kind: 'integer', min: 0, max: DURATION_MAX_MS },
+    '1000',
+    'Delay of queue.delayed.retry for each failure so far.',
+  ),
+  config(
     'queue.delivery.limit',
     { kind: 'integer', min: -1, max: INT32_MAX },
     '17',
@@ -76,7 +95,7 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
   config('queue.filter.tags', filter(compileTagFilter), '', 'Tags to deliver. Other messages are skipped.'),
   config(
     'queue.lock.ms',
-    { kind: 'integer', min: 1, max: INT32_MAX },
+    { kind: 'integer', min: 1, max: DURATION_MAX_MS },
     '30000',
     'Time a consumer may hold a message without renewing its lock.',
   ),
@@ -88,9 +107,9 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
   ),
   config(
     'queue.order',
-    choice('none', 'key', 'strict'),
+    choice('none', 'key', 'group', 'strict'),
     'none',
-    'Hold a message back while an earlier one with its key (key) or any earlier one (strict) is unfinished.',
+    'Hold a message back while an earlier one with its key (key) or any earlier one (strict) is unfinished. group: like key, but one consumer gets all messages of a key and may prefetch them.',
   ),
   config(
     'queue.retry.schedule',
@@ -145,6 +164,19 @@ export function queueMode(topic: Pick<Topic, 'configs'>): QueueMode | null {
 
 export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
   return topic?.configs.get('queue.trace') === 'true';
+}
+
+/** Returns the reason if a topic's or a group's configs need a higher feature level. */
+export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, level: number): string | null {
+  if (level >= FeatureLevel.V3) return null;
+  for (const [key, value] of configs) {
+    const isNew =
+      key.startsWith('queue.delayed.retry') ||
+      (key === 'queue.order' && value === 'group') ||
+      (key === 'queue.lock.ms' && Number(value) > INT32_MAX);
+    if (isNew) return `${key}=${value} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
+  }
+  return null;
 }
 
 /** Checks the rules that involve several configs of a topic. Returns the reason if one is broken. */

@@ -50,6 +50,14 @@ export interface SubscriptionPolicy {
   readonly retryScheduleMs: readonly number[];
   /** Attempts after which a failed message is dead-lettered; null: unlimited. */
   readonly deliveryLimit: number | null;
+  /** Delays a message that is released without a delay of its own, by `minMs` for each failure and at most `maxMs`. */
+  readonly delayedRetry?: {
+    readonly after: 'disabled' | 'all' | 'failed' | 'returned';
+    readonly minMs: number;
+    readonly maxMs: number;
+  };
+  /** Whether the causes `requeued` and `interrupted` may be stored, which needs feature level 3. */
+  readonly hasRequeues?: boolean;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
   /** Used when `deadLetter` is `topic`. */
   readonly deadLetterTopic: string;
@@ -62,7 +70,7 @@ export interface SubscriptionPolicy {
   readonly overflow: 'reject' | 'drop-head';
   /** Acquired messages per partition. */
   readonly inFlightMax: number;
-  readonly order: 'none' | 'key' | 'strict';
+  readonly order: 'none' | 'key' | 'group' | 'strict';
   readonly singleActiveConsumer: boolean;
   /** Source text of the filters; null: none. A message must pass both. */
   readonly tagFilter: string | null;

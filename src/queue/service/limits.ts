@@ -9,7 +9,7 @@ const RANGES = {
   delayMs: [0, DURATION_MAX_MS],
   durationMs: [0, DURATION_MAX_MS],
   from: [0, Number.MAX_SAFE_INTEGER],
-  lockMs: [1, 2 ** 31 - 1],
+  lockMs: [1, DURATION_MAX_MS],
   max: [0, 2 ** 32 - 1],
   offset: [0, Number.MAX_SAFE_INTEGER],
   priority: [0, 2 ** 32 - 1],

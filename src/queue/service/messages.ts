@@ -43,16 +43,38 @@ export interface SourcedReceipt extends Receipt {
 export interface Delivery extends StoredMessage, SourcedReceipt {
   /** 1 on the first delivery. */
   readonly attempts: number;
+  /** Earlier deliveries that ended without a failure. Absent if there were none. */
+  readonly requeues?: number | undefined;
+  /** With `queue.order=group`: the first message that this consumer gets of its group. */
+  readonly opensGroup?: true | undefined;
   readonly priority: number;
   /** Duration of the lock. */
   readonly lockMs: number;
 }
 
+/** How many earlier deliveries failed or lost their consumer. */
+export function failuresOf({ attempts, requeues = 0 }: Pick<Delivery, 'attempts' | 'requeues'>): number {
+  return attempts - 1 - requeues;
+}
+
 export type Settlement =
   /** `mayLinger`: the client is not waiting for the result, so the commit may wait up to 5 ms for other changes. */
-  | { readonly kind: 'ack'; readonly mayLinger?: boolean }
-  /** Without `delayMs` and `priority` the retry schedule applies. `uncounted`: the consumer never saw it, so it was no attempt. */
-  | { readonly kind: 'release'; readonly delayMs?: number; readonly priority?: number; readonly uncounted?: boolean }
+  | {
+      readonly kind: 'ack';
+      readonly mayLinger?: boolean;
+      /** With `queue.order=group`: the next message of the group may go to another consumer. */
+      readonly endsGroup?: boolean;
+    }
+  /** Without `delayMs` and `priority` the retry schedule applies. */
+  | {
+      readonly kind: 'release';
+      readonly delayMs?: number;
+      readonly priority?: number;
+      /** The consumer never saw it, so it was no attempt. */
+      readonly uncounted?: boolean;
+      /** False: it is redelivered, but does not count towards the delivery limit. Needs feature level 3. */
+      readonly failed?: boolean;
+    }
   | { readonly kind: 'reject' }
   | { readonly kind: 'bury'; readonly priority?: number }
   /** Restarts the lock. */

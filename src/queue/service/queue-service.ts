@@ -106,6 +106,8 @@ export interface ReceiveOptions {
   /** How long to wait for the first message. */
   readonly waitMs: number;
   readonly lockMs?: number;
+  /** As in {@link ConsumerOptions}. */
+  readonly independent?: boolean;
 }
 
 export interface ReadOptions {
@@ -124,6 +126,14 @@ export interface ConsumerOptions {
   /** Deliveries until the next `setCredit`. Default: unlimited. */
   readonly credit?: number;
   readonly lockMs?: number;
+  /** Consumers with a lower one get messages only while this one has no room. Default 0. */
+  readonly priority?: number | undefined;
+  /** An expired lock does not count towards the delivery limit. Needs feature level 3. */
+  readonly requeueOnExpiry?: boolean | undefined;
+  /** Its messages fail independently of each other, so every lost one counts, and none is delivered alone. */
+  readonly independent?: boolean | undefined;
+  /** Among partitions whose next messages are equally urgent, takes the oldest message instead of rotating. */
+  readonly oldestFirst?: boolean | undefined;
   /** A SQL-92 condition on headers. Other messages stay queued for other consumers. */
   readonly selector?: string;
   /** Creates missing subscriptions. */
