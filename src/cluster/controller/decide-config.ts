@@ -14,6 +14,7 @@ import {
   invalidQueueConfigs,
   listOf,
   invalidTopicConfig,
+  queueConfigsAboveLevel,
   tidyConfigValue,
   topicConfigDefinition,
 } from '../metadata/index.ts';
@@ -72,7 +73,9 @@ function alterResource(image: MetadataImage, change: ResourceChange): readonly M
     if (refused !== null) return refused;
   }
   for (const [key, value] of target.configs) if (target.definitionOf(key)?.dynamic === false) after.set(key, value);
-  const conflict = target.scope.kind === 'topic' ? invalidQueueConfigs(after) : null;
+  const conflict =
+    (target.scope.kind === 'topic' ? invalidQueueConfigs(after) : null) ??
+    queueConfigsAboveLevel(after, image.featureLevel);
   return conflict === null ? differences(target, after) : refusal('invalid-config', conflict);
 }
 

@@ -13,6 +13,7 @@ import {
   invalidTopicConfig,
   invalidTopicName,
   QUEUE_MODE,
+  queueConfigsAboveLevel,
   queueMode,
   queueNumber,
   tidyConfigValue,
@@ -148,7 +149,7 @@ function refuseQueue(image: MetadataImage, list: readonly TopicConfig[]): Refusa
   const configs = new Map(list.map(({ key, value }) => [key, value]));
   if (queueMode({ configs }) !== null && image.featureLevel < FeatureLevel.V2)
     return refusal('invalid-config', `queues need feature level ${FeatureLevel.V2}: run \`flotilla cluster upgrade\``);
-  const conflict = invalidQueueConfigs(configs);
+  const conflict = invalidQueueConfigs(configs) ?? queueConfigsAboveLevel(configs, image.featureLevel);
   return conflict === null ? null : refusal('invalid-config', conflict);
 }
 

@@ -49,5 +49,6 @@ export type { CommandPort } from './command-port.ts';
 export { tellLeaderless } from './tell-leaderless.ts';
 export type { ChangeVoter, ReportQuorumVoters } from './command.ts';
 export type { AlterQuotas, QuotaChange, SecurityCommand, UserChange } from './security-command.ts';
+export type { ChangeSubscription } from './decide-subscription.ts';
 export type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknownVhost } from './routing-rules.ts';

@@ -17,10 +17,11 @@ import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts'
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
 import { applySecurity } from './security-image.ts';
 import type { SecurityRecord } from './security-image.ts';
+import { withSubscription } from './subscriptions.ts';
 
 /** A topic that this draft owns and may change. */
 interface TopicDraft {
-  readonly topic: Topic;
+  topic: Topic;
   readonly partitions: Partition[];
   configs: ReadonlyMap<string, string>;
 }
@@ -143,6 +144,11 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'routing-changed':
       draft.routing = applyRouting(draft.routing, record.change);
       return;
+    case 'subscription-set': {
+      const touched = topicOf(draft, record.topicId);
+      touched.topic = withSubscription(touched.topic, record);
+      return;
+    }
     case 'no-op':
       return;
   }

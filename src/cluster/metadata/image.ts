@@ -17,6 +17,7 @@ import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
+import type { TopicSubscriptions } from './subscriptions.ts';
 
 /** A registered broker. */
 export interface Broker {
@@ -102,6 +103,8 @@ export interface Topic {
   /** Only what was set for this topic; defaults come from `topic-config.ts`. */
   readonly configs: ReadonlyMap<string, string>;
   readonly internal: boolean;
+  /** Absent until the first subscription is registered. */
+  readonly subscriptions?: TopicSubscriptions;
 }
 
 export interface MetadataImage {

@@ -72,8 +72,24 @@ export type {
 } from './security-image.ts';
 export * from './acl-codes.ts';
 export { defaultDeadLetterTopic, HALF_TOPIC_PREFIX, isHalfTopic } from './forwarding-topics.ts';
-export { durationsOf, invalidQueueConfigs, isTraced, QUEUE_CONFIGS, QUEUE_MODE, queueMode } from './queue-config.ts';
+export {
+  durationsOf,
+  invalidQueueConfigs,
+  isTraced,
+  QUEUE_CONFIGS,
+  QUEUE_MODE,
+  queueConfigsAboveLevel,
+  queueMode,
+  SUBSCRIPTION_CONFIGS,
+} from './queue-config.ts';
 export type { QueueMode } from './queue-config.ts';
+export {
+  SUBSCRIPTION_STARTS,
+  subscriptionConfigs,
+  SUBSCRIPTIONS_PER_TOPIC_MAX,
+  subscriptionsOf,
+} from './subscriptions.ts';
+export type { SubscriptionStart, TopicSubscription } from './subscriptions.ts';
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';

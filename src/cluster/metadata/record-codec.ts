@@ -25,6 +25,7 @@ import {
 import type { LifeMessage, RecordMessage, ScopeMessage } from './wire-parts.ts';
 import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
+import { readSubscription, writeSubscription } from './subscriptions.ts';
 
 /** A decoded record, or why it cannot be applied; the node then stops, it must not guess. */
 export type DecodedRecord =
@@ -104,6 +105,10 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { security: writeSecurityRecord(record) };
     case 'routing-changed':
       return { routing: writeRoutingChange(record.change) };
+    case 'subscription-set': {
+      const { topicId, group, subscription } = record;
+      return { subscriptionSet: { topicId, group, subscription: subscription && writeSubscription(subscription) } };
+    }
     case 'no-op':
       return { noOp: {} };
   }
@@ -182,6 +187,11 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   if (message.featureLevelSet) return { kind: 'feature-level-set', level: message.featureLevelSet.level ?? 0 };
   if (message.security) return readSecurityRecord(message.security);
   if (message.routing) return { kind: 'routing-changed', change: readRoutingChange(message.routing) };
+  if (message.subscriptionSet) {
+    const { topicId, group, subscription: set } = message.subscriptionSet;
+    const subscription = set ? readSubscription(set) : null;
+    return { kind: 'subscription-set', topicId: topicId ?? '', group: group ?? '', subscription };
+  }
   if (message.noOp) return { kind: 'no-op' };
   return readPartitionRecord(message) ?? readVotersRecord(message);
 }

@@ -15,6 +15,7 @@ import type { LossyReplica, Replication, ReportedVoters, Reassignment } from './
 import type { ListenerEndpoint } from './broker-listeners.ts';
 import type { RoutingChange } from './routing/types.ts';
 import type { SecurityRecord } from './security-image.ts';
+import type { SubscriptionSet } from './subscriptions.ts';
 
 /** Who leads from now on; the four always change together. */
 export interface Leadership {
@@ -69,7 +70,7 @@ export type MetadataRecord =
   | { readonly kind: 'broker-unregistered'; readonly node: NodeId; readonly incarnation: Incarnation }
   /** A topic without partitions; these follow in the same batch. */
   | { readonly kind: 'topic-created'; readonly topicId: string; readonly name: string; readonly internal: boolean }
-  /** With its partitions and configs. */
+  /** With its partitions, configs and subscriptions. */
   | { readonly kind: 'topic-removed'; readonly topicId: string }
   /** `partition` is the topic's partition count before this record. The partition's version is 0. */
   | {
@@ -125,6 +126,7 @@ export type MetadataRecord =
       readonly next: number;
     }
   | SecurityRecord
+  | SubscriptionSet
   | { readonly kind: 'routing-changed'; readonly change: RoutingChange }
   /** Takes an offset, changes nothing else. */
   | { readonly kind: 'no-op' };

@@ -28,6 +28,7 @@ import {
 import type { ConfigMessage, PartitionMessage } from './wire-parts.ts';
 import { readRouting, writeRouting } from './routing/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
+import { readSubscriptions, writeSubscriptions } from './subscriptions.ts';
 
 export type DecodedImage =
   | { readonly kind: 'image'; readonly image: MetadataImage }
@@ -55,6 +56,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
       internal: topic.internal,
       partitions: topic.partitions.map(writePartition),
       configs: writeConfigs(topic.configs),
+      subscriptions: writeSubscriptions(topic),
     })),
     clusterConfigs: writeConfigs(image.clusterConfigs),
     brokerConfigs: [...image.brokerConfigs].map(([node, configs]) => ({ node, configs: writeConfigs(configs) })),
@@ -102,6 +104,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
       partitions,
       configs: readConfigs(each.configs),
       internal: each.internal ?? false,
+      ...readSubscriptions(each.subscriptions),
     };
   });
   return {

@@ -120,12 +120,16 @@ export class NodeQueueEngine implements QueueEngine {
     const changes = topicChanges(before, image);
     // Each partition's share of the page cache follows their number, in steps.
     const resized = Math.abs(this.#partitions.size - this.#configuredCount) > this.#configuredCount / 8;
-    if (resized || before?.groupConfigs !== image.groupConfigs || before.clusterConfigs !== image.clusterConfigs) {
+    const changesAll =
+      before?.groupConfigs !== image.groupConfigs ||
+      before.clusterConfigs !== image.clusterConfigs ||
+      before.featureLevel !== image.featureLevel;
+    if (resized || changesAll) {
       this.#configuredCount = this.#partitions.size;
       for (const hosted of this.#partitions.values()) hosted.configure();
     } else {
       for (const { before: old, after } of changes)
-        if (after !== undefined && old?.configs !== after.configs)
+        if (after !== undefined && (old?.configs !== after.configs || old.subscriptions !== after.subscriptions))
           for (const hosted of this.#byTopic.get(after.id) ?? []) hosted.configure();
     }
     for (const { before: old, after } of changes) {

@@ -1,21 +1,35 @@
-/** Reads a subscription's policy from the `queue.*` configs: the group's value, else the topic's, else the default. */
-import { defaultDeadLetterTopic, durationsOf, integerOf, topicConfig } from '../../cluster/metadata/index.ts';
+/** Reads a subscription's policy from the `queue.*` configs: its own value, else the group's, the topic's or the default. */
+import {
+  defaultDeadLetterTopic,
+  durationsOf,
+  integerOf,
+  subscriptionConfigs,
+  topicConfig,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 
 /** `defaults` replaces built-in defaults, by config key. */
 export function subscriptionPolicy(
   image: MetadataImage,
-  topic: Pick<Topic, 'name' | 'configs'>,
+  topic: Pick<Topic, 'name' | 'configs' | 'subscriptions'>,
   group: string,
   defaults: ReadonlyMap<string, string> = new Map(),
 ): SubscriptionPolicy {
+  const own = subscriptionConfigs(topic, group);
   const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
   const text = (key: string): string =>
-    overrides?.get(key) ?? topic.configs.get(key) ?? defaults.get(key) ?? topicConfig(image, topic, key) ?? '';
+    own.get(key) ??
+    overrides?.get(key) ??
+    topic.configs.get(key) ??
+    defaults.get(key) ??
+    topicConfig(image, topic, key) ??
+    '';
   const limit = (key: string): number | null => (integerOf(text(key)) < 0 ? null : integerOf(text(key)));
   const deliveryLimit = limit('queue.delivery.limit');
+  const retryMinMs = integerOf(text('queue.delayed.retry.min.ms'));
   return {
     lockMs: integerOf(text('queue.lock.ms')),
     graceMs: integerOf(text('queue.failover.grace.ms')),
@@ -33,5 +47,11 @@ export function subscriptionPolicy(
     singleActiveConsumer: text('queue.single.active.consumer') === 'true',
     tagFilter: text('queue.filter.tags') || null,
     sqlFilter: text('queue.filter.sql') || null,
+    delayedRetry: {
+      after: text('queue.delayed.retry') as 'disabled' | 'all' | 'failed' | 'returned',
+      minMs: retryMinMs,
+      maxMs: limit('queue.delayed.retry.max.ms') ?? retryMinMs,
+    },
+    hasRequeues: image.featureLevel >= FeatureLevel.V3,
   };
 }
