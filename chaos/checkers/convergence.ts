@@ -6,6 +6,7 @@
  * then `whole-logs.ts`, `read-back.ts`, `compacted-replicas.ts`
  */
 import { Producer } from '../../src/client/index.ts';
+import { partitionVoters } from '../../src/cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
@@ -61,26 +62,28 @@ export interface Recovery {
 export async function recovered(cluster: SimCluster, expected: Expectations = {}): Promise<Recovery> {
   const { dead = [], patience = 1, needsDead = () => false, groupsBusy = false } = expected;
   const since = cluster.world.now();
-  const within = async (name: string, bound: number, holds: () => boolean): Promise<number> => {
+  /** `missing` names what is not there yet, or returns null. */
+  const within = async (name: string, bound: number, missing: () => string | null): Promise<number> => {
     const left = since + bound - cluster.world.now();
-    if (!(await cluster.world.run(holds, { milliseconds: Math.max(1, left) })))
-      violated(name, `timed out ${bound} ms after faults ended, waiting for: ${describeCluster(cluster)}`);
+    if (!(await cluster.world.run(() => missing() === null, { milliseconds: Math.max(1, left) })))
+      violated(name, `timed out ${bound} ms after faults ended, waiting for ${missing()}${describeCluster(cluster)}`);
     return cluster.world.now() - since;
   };
   // Restarted nodes wait for the dead ones once to elect the controller, and once more to elect partition leaders.
   const wait = dead.length > 0 ? COMPARE_WAIT_MS : 0;
-  const controller = await within('L1', patience * BOUNDS.controller + wait, () => cluster.controller() !== null);
-  const leaders = await within('L2', leadersBound(patience, controller) + wait, () =>
-    partitionsOf(cluster.image()).every(
-      (partition) =>
-        (partition.leader !== null && !dead.includes(partition.leader)) ||
-        !hasCandidate(partition) ||
-        needsDead(partition),
-    ),
+  const controller = await within('L1', patience * BOUNDS.controller + wait, () =>
+    cluster.controller() === null ? 'a controller' : null,
   );
+  const leaders = await within('L2', leadersBound(patience, controller) + wait, () => {
+    const image = cluster.image();
+    const leaderless = partitionsOf(image).find(
+      (each) => (each.leader === null || dead.includes(each.leader)) && hasCandidate(each) && !needsDead(each),
+    );
+    return leaderless ? `a leader of ${image?.topicsById.get(leaderless.topicId)?.name}-${leaderless.index}` : null;
+  });
   // Copying takes as long as ever, once there is a leader.
   const copied = BOUNDS.inSync + leadersBound(patience) - leadersBound(1);
-  const inSync = await within('L4', copied, () => isInSync(cluster, dead, needsDead, groupsBusy));
+  const inSync = await within('L4', copied, () => missingSync(cluster, dead, needsDead, groupsBusy));
   return { controller, leaders, inSync };
 }
 
@@ -93,34 +96,36 @@ function hasCandidate({ replicas, elr, lossy }: PartitionRecord): boolean {
   return elr.length > 0 || replicas.some((replica) => lossy.every(({ node }) => node !== replica));
 }
 
-function isInSync(
+function missingSync(
   cluster: SimCluster,
   dead: readonly number[],
   needsDead: (partition: PartitionRecord) => boolean,
   groupsBusy: boolean,
-): boolean {
+): string | null {
   const image = cluster.image();
-  if (image === null) return false;
+  if (image === null) return 'a controller';
   for (const number of cluster.numbers()) {
     if (dead.includes(number)) continue;
     const running = cluster.node(number);
-    if (running === null || !cluster.isReady(number) || running.node.image().end !== image.end) return false;
+    if (running === null || !cluster.isReady(number)) return `node ${number} to be ready`;
+    if (running.node.image().end !== image.end) return `node ${number} to apply the metadata up to ${image.end}`;
   }
   // Asked after every event until it holds: no list is made of what there is.
   for (const { name, partitions } of image.topicsById.values()) {
     const isBusy = groupsBusy && name === '__consumer_offsets';
-    if (!partitions.every((partition) => isCopied(cluster, dead, partition, isBusy) || needsDead(partition)))
-      return false;
+    const behind = partitions.find((each) => !isCopied(cluster, dead, each, isBusy) && !needsDead(each));
+    if (behind !== undefined) return `all replicas of ${name}-${behind.index} to be in the ISR with equal, committed logs`;
   }
-  return true;
+  return null;
 }
 
 function isCopied(
   cluster: SimCluster,
   dead: readonly number[],
-  { topicId, index, isr, replicas, replication }: PartitionRecord,
+  record: PartitionRecord,
   isBusy: boolean,
 ): boolean {
+  const { topicId, index, replicas, replication } = record;
   // A replica that votes, and whose log has failed, stays offline until an operator replaces its node: its vote is lost.
   const waits = (node: number): boolean =>
     replication === 'quorum' && hasFailed(cluster.node(node)?.node.hosting.partition(topicId, index));
@@ -131,7 +136,14 @@ function isCopied(
   const isCommitted = (each: Partition | null): boolean => each?.highWatermark === first.logEnd;
   const committed = isBusy ? hosted.some(isCommitted) : hosted.every(isCommitted);
   const equal = committed && hosted.every((each) => each?.logEnd === first.logEnd);
-  return equal && alive.every((node) => isr.includes(node));
+  return equal && alive.every((node) => hasJoined(record, node, dead));
+}
+
+/** A quorum partition's stored ISR changes only when its move completes. Until a dead target returns, the live targets must vote. */
+function hasJoined(record: PartitionRecord, node: number, dead: readonly number[]): boolean {
+  const target: readonly number[] = record.replication === 'quorum' ? (record.reassignment?.target ?? []) : [];
+  if (!target.some((each) => dead.includes(each))) return record.isr.some((each) => each === node);
+  return !target.includes(node) || partitionVoters(record).some((voter) => voter.node === node);
 }
 
 function hasFailed(partition: Partition | null | undefined): boolean {
