@@ -114,17 +114,13 @@ function missingSync(
   for (const { name, partitions } of image.topicsById.values()) {
     const isBusy = groupsBusy && name === '__consumer_offsets';
     const behind = partitions.find((each) => !isCopied(cluster, dead, each, isBusy) && !needsDead(each));
-    if (behind !== undefined) return `all replicas of ${name}-${behind.index} to be in the ISR with equal, committed logs`;
+    if (behind !== undefined)
+      return `all replicas of ${name}-${behind.index} to be in the ISR with equal, committed logs`;
   }
   return null;
 }
 
-function isCopied(
-  cluster: SimCluster,
-  dead: readonly number[],
-  record: PartitionRecord,
-  isBusy: boolean,
-): boolean {
+function isCopied(cluster: SimCluster, dead: readonly number[], record: PartitionRecord, isBusy: boolean): boolean {
   const { topicId, index, replicas, replication } = record;
   // A replica that votes, and whose log has failed, stays offline until an operator replaces its node: its vote is lost.
   const waits = (node: number): boolean =>
