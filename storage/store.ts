@@ -79,6 +79,8 @@ export interface StoreStatus {
   readonly journalRoundBytes: number;
   readonly lastCheckpointSequence: number;
   readonly freeBytes: number | null;
+  /** Some write was refused for lack of space, or would be. */
+  readonly isFull: boolean;
   readonly openFiles: number;
   readonly quarantine: readonly QuarantineEntry[];
 }

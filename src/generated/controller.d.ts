@@ -452,6 +452,9 @@ export namespace flotilla {
             /** Heartbeat wantsShutdown. */
             wantsShutdown: boolean;
 
+            /** Heartbeat lowOnSpace. */
+            lowOnSpace: boolean;
+
             /**
              * Encodes the specified Heartbeat message. Does not implicitly {@link flotilla.controller.Heartbeat.verify|verify} messages.
              * @param message Heartbeat message or plain object to encode
@@ -490,6 +493,9 @@ export namespace flotilla {
 
                 /** Heartbeat wantsShutdown */
                 wantsShutdown?: (boolean|null);
+
+                /** Heartbeat lowOnSpace */
+                lowOnSpace?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -860,6 +866,9 @@ export namespace flotilla {
             /** HeartbeatAnswer mayStop. */
             mayStop: boolean;
 
+            /** HeartbeatAnswer lowOnSpace. */
+            lowOnSpace: number[];
+
             /**
              * Encodes the specified HeartbeatAnswer message. Does not implicitly {@link flotilla.controller.HeartbeatAnswer.verify|verify} messages.
              * @param message HeartbeatAnswer message or plain object to encode
@@ -892,6 +901,9 @@ export namespace flotilla {
 
                 /** HeartbeatAnswer mayStop */
                 mayStop?: (boolean|null);
+
+                /** HeartbeatAnswer lowOnSpace */
+                lowOnSpace?: (number[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

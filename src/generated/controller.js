@@ -665,6 +665,7 @@ export const flotilla = $root.flotilla = (() => {
             Heartbeat.prototype.appliedEnd = 0;
             Heartbeat.prototype.wantsUnfence = false;
             Heartbeat.prototype.wantsShutdown = false;
+            Heartbeat.prototype.lowOnSpace = false;
             Heartbeat.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -682,6 +683,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.wantsUnfence);
                 if (message.wantsShutdown != null && $Object.hasOwnProperty.call(message, "wantsShutdown") && message.wantsShutdown !== false)
                     writer.uint32(/* id 5, wireType 0 =*/40).bool(message.wantsShutdown);
+                if (message.lowOnSpace != null && $Object.hasOwnProperty.call(message, "lowOnSpace") && message.lowOnSpace !== false)
+                    writer.uint32(/* id 6, wireType 0 =*/48).bool(message.lowOnSpace);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -757,6 +760,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.wantsShutdown = value;
                             else
                                 delete message.wantsShutdown;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.lowOnSpace = value;
+                            else
+                                delete message.lowOnSpace;
                             continue;
                         }
                     }
@@ -1272,6 +1284,7 @@ export const flotilla = $root.flotilla = (() => {
 
         controller.HeartbeatAnswer = (function() {
             const HeartbeatAnswer = function (properties) {
+                this.lowOnSpace = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1280,6 +1293,7 @@ export const flotilla = $root.flotilla = (() => {
             HeartbeatAnswer.prototype.refusal = null;
             HeartbeatAnswer.prototype.fenced = false;
             HeartbeatAnswer.prototype.mayStop = false;
+            HeartbeatAnswer.prototype.lowOnSpace = $util.emptyArray;
             HeartbeatAnswer.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1293,6 +1307,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 2, wireType 0 =*/16).bool(message.fenced);
                 if (message.mayStop != null && $Object.hasOwnProperty.call(message, "mayStop") && message.mayStop !== false)
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.mayStop);
+                if (message.lowOnSpace != null && message.lowOnSpace.length)
+                    writer.uint32(/* id 4, wireType 2 =*/34).uint32s(message.lowOnSpace);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1347,6 +1363,20 @@ export const flotilla = $root.flotilla = (() => {
                                 message.mayStop = value;
                             else
                                 delete message.mayStop;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType === 2) {
+                                if (!(message.lowOnSpace && message.lowOnSpace.length))
+                                    message.lowOnSpace = [];
+                                reader.uint32s(message.lowOnSpace);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.lowOnSpace && message.lowOnSpace.length))
+                                message.lowOnSpace = [];
+                            message.lowOnSpace.push(reader.uint32());
                             continue;
                         }
                     }

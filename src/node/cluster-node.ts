@@ -33,6 +33,7 @@ import {
   FailedReplicas,
   FoundLogs,
   Hosting,
+  isLowOnSpace,
   LogMaintenance,
   LossAcceptance,
   partitionSettings,
@@ -315,6 +316,10 @@ export class ClusterNode implements NodeServices {
         persistIncarnation: (kind, life) => store.setIncarnation(kind, life),
         appliedEnd: () => this.image().end,
         ready: () => this.hosting.opening === 0,
+        space: {
+          isLow: () => isLowOnSpace(store.status(), config.limits.freeBytesMin, this.hosting.all()),
+          onLowNodes: (nodes) => this.#voters.onLowSpace(nodes),
+        },
         onState: (state) => this.#onLifecycle(state),
       },
       {

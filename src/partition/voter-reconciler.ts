@@ -61,9 +61,16 @@ export class VoterReconciler {
   onImage(): void {
     if (this.#stopped) return;
     const { self, image, clock } = this.#ports;
-    if (image().brokers.get(self.node)?.leaving === true) clock.defer(() => this.#handOver());
+    if (image().brokers.get(self.node)?.leaving === true) clock.defer(() => this.#leave());
     if (this.#timer !== null || this.#ledGroups().every(isSettled)) return;
     this.#timer = this.#ports.clock.setTimer(CHECK_INTERVAL, () => this.#check());
+  }
+
+  /** If this node is one of `nodes`, its groups go to a voter that is not. The metadata group may use the reserve first. */
+  onLowSpace(nodes: readonly NodeId[]): void {
+    if (this.#stopped || !nodes.includes(this.#ports.self.node)) return;
+    for (const group of this.#ledGroups())
+      if (group.record !== null || group.replica.log.failure !== null) this.#handOver(group, nodes);
   }
 
   stop(): void {
@@ -91,15 +98,17 @@ export class VoterReconciler {
     return groups;
   }
 
-  /** In a controlled shutdown, each quorum partition goes to its most advanced live voter. */
-  #handOver(): void {
-    for (const { replica, record, recorded } of this.#ledGroups()) {
-      if (record === null) continue;
-      const live = liveVoters(this.#ports.image(), recorded);
-      const peers = replica.status().peers.filter(({ peer, connected }) => connected && live.includes(peer));
-      const [best] = peers.sort((left, right) => right.matchOffset - left.matchOffset);
-      if (best !== undefined) replica.input({ kind: 'transfer', to: best.peer });
-    }
+  /** In a controlled shutdown. */
+  #leave(): void {
+    for (const group of this.#ledGroups()) if (group.record !== null) this.#handOver(group, []);
+  }
+
+  /** To the most advanced live voter that is not `excluded`. */
+  #handOver({ replica, recorded }: LedGroup, excluded: readonly NodeId[]): void {
+    const live = liveVoters(this.#ports.image(), recorded).filter((node) => !excluded.includes(node));
+    const peers = replica.status().peers.filter(({ peer, connected }) => connected && live.includes(peer));
+    const [best] = peers.sort((left, right) => right.matchOffset - left.matchOffset);
+    if (best !== undefined) replica.input({ kind: 'transfer', to: best.peer });
   }
 
   #check(): void {

@@ -294,6 +294,7 @@ export class DiskStore implements Store {
       journalRoundBytes: lastRoundBytes,
       lastCheckpointSequence: checkpointer.lastSequence,
       freeBytes: host.freeBytes,
+      isFull: host.isFull,
       openFiles: files.openFiles,
       quarantine: this.#parts.quarantine.entries,
     };

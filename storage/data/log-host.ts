@@ -94,6 +94,10 @@ export class LogHost implements LogEnvironment {
     return this.#freeBytes;
   }
 
+  get isFull(): boolean {
+    return this.#waiters.size > 0 || this.#full.size > 0;
+  }
+
   /** The directory is durably marked with this format. */
   useFormat(formatVersion: number): void {
     if (formatVersion >= REFERENCES_FORMAT) this.referenceBytesMin = this.#options.limits.referenceBytesMin;

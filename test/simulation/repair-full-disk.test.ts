@@ -32,10 +32,25 @@ describe.each([
   ['below its reserve', 32 << 20],
   ['to the last byte', 100_000],
 ])('a disk that is full %s', (_, left) => {
-  it('at the leader: produce is refused, what was acknowledged is read, and writing goes on when there is room', async () => {
+  it('at the leader: another replica leads, and writers go on', async () => {
     await tell({ settings: ['tail.max.bytes=16384'] }, async (stage) => {
       const { cluster } = stage;
       await stage.topic('t');
+      const writer = stage.writer({ topic: 't', padding: 20_000 }).start();
+      await cluster.run(500);
+      const leader = cluster.leader('t', 0) ?? 0;
+      fillUp(stage, leader, left);
+      await cluster.until(() => !isr(stage).includes(leader), 10_000, 'it is out of the ISR');
+      const before = writer.acked;
+      await cluster.until(() => writer.acked > before + 10, 5000, 'records are acknowledged');
+      await stage.end();
+    });
+  });
+
+  it('at the only replica: produce is refused, what was acknowledged is read, and writing goes on when there is room', async () => {
+    await tell({ settings: ['tail.max.bytes=16384'] }, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', { replicationFactor: 1 });
       const writer = stage
         .writer({ topic: 't', padding: 20_000, requestTimeoutMs: 500, deliveryTimeoutMs: 2000 })
         .start();

@@ -13,7 +13,7 @@
  * "registered" once confirmed: after a restart the directory can prove that it is this node's own (docs/internals/controller.md).
  */
 import { millis } from '../../../raft/index.ts';
-import type { Incarnation, Millis, Offset } from '../../../raft/index.ts';
+import type { Incarnation, Millis, NodeId, Offset } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { BrokerHeartbeat, FoundReplica, Outcome, RegisterBroker } from './command.ts';
@@ -21,6 +21,12 @@ import type { ControllerClient } from './controller-client.ts';
 import type { Refusal } from './refusal.ts';
 
 export type LifecycleState = 'starting' | 'registering' | 'fenced' | 'serving' | 'leaving' | 'stopped' | 'superseded';
+
+export interface SpaceReports {
+  isLow(): boolean;
+  /** The nodes that the controller knows to be low on disk space. */
+  onLowNodes(nodes: readonly NodeId[]): void;
+}
 
 export interface BrokerLifecyclePorts {
   /** Everything of the registration but what was found on disk. */
@@ -36,6 +42,8 @@ export interface BrokerLifecyclePorts {
   readonly appliedEnd: () => Offset;
   /** True when this node can serve (listeners are up). */
   readonly ready: () => boolean;
+  /** Asked for each heartbeat. */
+  readonly space?: SpaceReports;
   /** Called on each change of state. On `superseded` the process must end: another one owns this node id. */
   readonly onState: (state: LifecycleState) => void;
 }
@@ -175,6 +183,7 @@ export class BrokerLifecycle {
       appliedEnd: applied,
       wantsUnfence: ready(),
       wantsShutdown: this.#wantsShutdown,
+      ...(this.#ports.space?.isLow() === true && { lowOnSpace: true }),
     };
     const began = clock.now();
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');
@@ -191,6 +200,7 @@ export class BrokerLifecycle {
       return;
     }
     if (!answer.value.fenced) this.#heardAt = began;
+    this.#ports.space?.onLowNodes(answer.value.lowOnSpace ?? []);
     if (!command.wantsShutdown) this.#become(answer.value.fenced ? 'fenced' : 'serving');
     else this.#become(answer.value.mayStop ? 'stopped' : 'leaving');
   }

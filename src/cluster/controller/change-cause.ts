@@ -12,6 +12,7 @@ const REASONS: Readonly<Partial<Record<Command['kind'], string>>> = {
   'accept-loss': 'loss-accepted',
   'alter-configs': 'config-changed',
   'balance-leaders': 'leader-rebalance',
+  'leave-full-disks': 'disk-full',
   'reassign-partitions': 'reassignment-requested',
   'advance-reassignments': 'reassignment',
   'report-quorum-voters': 'reassignment',
@@ -27,7 +28,8 @@ export function withCauses(
 ): readonly MetadataRecord[] {
   const time = Math.max(0, Math.floor(wallNow));
   const others = command.kind === 'fence-broker' ? (command.others ?? []).map(({ node }) => node) : [];
-  const general = { reason: reasonOf(command), nodes: 'node' in command ? [command.node, ...others] : [] };
+  const full = command.kind === 'leave-full-disks' ? command.nodes : [];
+  const general = { reason: reasonOf(command), nodes: 'node' in command ? [command.node, ...others] : full };
   const specific = command.kind === 'alter-partition' ? isrReasons(image, command) : null;
   return records.map((record) => {
     if (record.kind !== 'partition-changed' && record.kind !== 'quorum-leader-reported') return record;

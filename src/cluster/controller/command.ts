@@ -66,6 +66,8 @@ export interface BrokerHeartbeat extends BrokerLife {
   readonly wantsUnfence: boolean;
   /** It wants to stop: leaderships are moved away first. */
   readonly wantsShutdown: boolean;
+  /** It refuses writes for lack of disk space: leaderships are moved to nodes that have some. */
+  readonly lowOnSpace?: boolean;
 }
 
 export interface IsrProposal {
@@ -268,6 +270,8 @@ export type InternalCommand =
     } & BrokerLife)
   /** Moves leaderships to preferred replicas that are in the ISR. */
   | { readonly kind: 'balance-leaders'; readonly excluded?: readonly NodeId[] }
+  /** Moves leaderships from these nodes to ISR members that are not among them. */
+  | { readonly kind: 'leave-full-disks'; readonly nodes: readonly NodeId[] }
   /** Elects among restarted or lossy replicas where waiting for the others has lasted long enough. */
   | {
       readonly kind: 'elect-lossy';
@@ -296,7 +300,12 @@ export interface Answers {
   /** Committed. The broker acts in no isr group before its own image shows its incarnation. */
   readonly 'register-broker': ItemResult;
   /** Refused with `stale-incarnation` (another life is registered: stop) or `unknown-broker` (register again). */
-  readonly 'broker-heartbeat': ItemResult<{ readonly fenced: boolean; readonly mayStop: boolean }>;
+  readonly 'broker-heartbeat': ItemResult<{
+    readonly fenced: boolean;
+    readonly mayStop: boolean;
+    /** The nodes that are low on disk space; absent if there is none. */
+    readonly lowOnSpace?: readonly NodeId[];
+  }>;
   /** Per proposal: the partition's new version. */
   readonly 'alter-partition': readonly ItemResult<{ readonly version: number }>[];
   readonly 'report-quorum-leader': readonly ItemResult[];
@@ -331,6 +340,7 @@ export interface Answers {
   readonly 'create-cluster': null;
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;
+  readonly 'leave-full-disks': null;
   readonly 'elect-lossy': null;
 }
 

@@ -164,6 +164,7 @@ function readHeartbeat(message: flotilla.controller.Heartbeat.$Properties): Brok
     appliedEnd: offset(message.appliedEnd ?? 0),
     wantsUnfence: message.wantsUnfence ?? false,
     wantsShutdown: message.wantsShutdown ?? false,
+    ...(message.lowOnSpace === true && { lowOnSpace: true }),
   };
 }
 
@@ -214,7 +215,8 @@ function replyMessage(command: RemoteCommand, answer: AnswerOf<RemoteCommand>): 
       return { register: { refusal: refusalOf(answer as AnswerOf<RegisterBroker>) } };
     case 'broker-heartbeat': {
       const result = answer as AnswerOf<BrokerHeartbeat>;
-      return { heartbeat: result.kind === 'done' ? { ...result.value } : { refusal: result.refusal } };
+      if (result.kind !== 'done') return { heartbeat: { refusal: result.refusal } };
+      return { heartbeat: { ...result.value, lowOnSpace: [...(result.value.lowOnSpace ?? [])] } };
     }
     case 'alter-partition': {
       const results = answer as AnswerOf<AlterPartition>;
@@ -270,7 +272,11 @@ function readAnswer(command: RemoteCommand, reply: ReplyMessage): AnswerOf<Remot
     case 'broker-heartbeat': {
       const { heartbeat } = reply;
       return heartbeat
-        ? readResult(heartbeat.refusal, { fenced: heartbeat.fenced ?? false, mayStop: heartbeat.mayStop ?? false })
+        ? readResult(heartbeat.refusal, {
+            fenced: heartbeat.fenced ?? false,
+            mayStop: heartbeat.mayStop ?? false,
+            ...(heartbeat.lowOnSpace?.length ? { lowOnSpace: heartbeat.lowOnSpace.map(nodeId) } : {}),
+          })
         : null;
     }
     case 'alter-partition': {

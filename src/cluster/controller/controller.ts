@@ -91,6 +91,7 @@ const BINDS_LITTLE: readonly Command['kind'][] = [
   'create-cluster',
   'fence-broker',
   'balance-leaders',
+  'leave-full-disks',
   'advance-reassignments',
   'elect-lossy',
 ];
@@ -155,14 +156,11 @@ export class Controller {
     if (this.#active === null && this.#leadership !== null) await this.#untilActive();
     const active = this.#active;
     if (active === null) return this.#notController();
-    if (command.kind === 'broker-heartbeat')
-      active.sessions.heard(
-        command.node,
-        command.incarnation,
-        command.appliedEnd,
-        this.#applied.end,
-        this.#ports.clock.now(),
-      );
+    if (command.kind === 'broker-heartbeat') {
+      const { node, incarnation, appliedEnd, lowOnSpace = false } = command;
+      active.sessions.heard(node, incarnation, appliedEnd, this.#applied.end, this.#ports.clock.now());
+      active.sessions.noteSpace(node, incarnation, lowOnSpace);
+    }
     const { records: decided, answer } = decide(active.image, command, this.#context(active));
     const records = withCauses(active.image, command, decided, this.#ports.clock.wallNow());
     active.backoff.observe(records, this.#ports.clock.now());
@@ -288,6 +286,8 @@ export class Controller {
     const partitions = [...uncompared, ...active.lossyWait.expired(active.image, now)];
     if (partitions.length > 0) void this.submit({ kind: 'elect-lossy', partitions });
     if (countReassignments(active.image) > 0) void this.submit({ kind: 'advance-reassignments' });
+    const full = active.sessions.lowOnSpace();
+    if (full.length > 0) void this.submit({ kind: 'leave-full-disks', nodes: full });
     if (now >= active.nextBalanceAt) this.#balance(active, now);
     if (active === this.#active)
       active.timer = this.#ports.clock.setTimer(interval, () => this.#tick(active), 'aligned');
@@ -313,7 +313,8 @@ export class Controller {
   #balance(active: Active, now: Millis): void {
     active.nextBalanceAt = millis(now + this.#settings.leaderBalanceInterval);
     if (brokerConfig(active.image, null, 'auto.leader.rebalance.enable') !== 'true') return;
-    void this.submit({ kind: 'balance-leaders', excluded: active.backoff.excluded(now) });
+    const excluded = [...active.backoff.excluded(now), ...active.sessions.lowOnSpace()];
+    void this.submit({ kind: 'balance-leaders', excluded });
   }
 
   #context(active: Active): DecisionContext {
@@ -329,6 +330,7 @@ export class Controller {
         const broker = active.image.brokers.get(node);
         return broker === undefined ? 0 : (active.sessions.appliedEnd(broker) ?? 0);
       },
+      lowOnSpace: () => active.sessions.lowOnSpace(),
       isStuck: (broker) => active.sessions.isStuck(broker, clock.now()),
     };
   }

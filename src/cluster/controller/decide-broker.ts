@@ -96,7 +96,9 @@ export function decideHeartbeat(
   const found = livingBroker(image, command);
   if (found.kind === 'refused') return { records: [], answer: found };
   const broker = found.broker;
-  const answer = (fenced: boolean, mayStop: boolean): Answers['broker-heartbeat'] => done({ fenced, mayStop });
+  const lowOnSpace = context.lowOnSpace();
+  const answer = (fenced: boolean, mayStop: boolean): Answers['broker-heartbeat'] =>
+    done({ fenced, mayStop, ...(lowOnSpace.length > 0 && { lowOnSpace }) });
   if (command.wantsShutdown) {
     if (broker.fenced) return { records: [], answer: answer(true, true) };
     if (!broker.leaving) return { records: leaveRecords(image, broker, context), answer: answer(false, false) };

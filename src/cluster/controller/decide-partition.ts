@@ -189,6 +189,29 @@ export function decideBalanceLeaders(
   return { records, answer: null };
 }
 
+/** A leader without disk space can neither take records nor deliver a queue's messages. It stays if no ISR member has space. */
+export function decideLeaveFullDisks(
+  image: MetadataImage,
+  movesMax: number,
+  context: DecisionContext,
+  full: readonly NodeId[],
+): Decision<null> {
+  const facts: Facts = { image, flush: context.defaults.flush };
+  const hasSpace = (node: NodeId): boolean => !full.includes(node) && isLive(image.brokers.get(node));
+  const records: MetadataRecord[] = [];
+  for (const topic of image.topicsById.values()) {
+    for (const partition of topic.partitions) {
+      const { replication, leader, isr } = partition;
+      if (records.length >= movesMax || replication !== 'isr' || leader === null || !full.includes(leader)) continue;
+      const successor = isr.find(hasSpace);
+      if (successor === undefined) continue;
+      const change = partitionChange(facts, topic, partition, { rules: { successor } });
+      if (change !== null) records.push(change);
+    }
+  }
+  return { records, answer: null };
+}
+
 /** The wait for absent replicas is over: the most complete live one leads. Under `flush=always` that takes a live ELR member. */
 export function decideElectLossy(
   image: MetadataImage,

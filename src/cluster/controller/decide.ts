@@ -17,6 +17,7 @@ import {
   decideBalanceLeaders,
   decideElectLeaders,
   decideElectLossy,
+  decideLeaveFullDisks,
   decideReportQuorumLeader,
 } from './decide-partition.ts';
 import { decideAcceptLoss, decideReportFailedReplicas } from './decide-failed-replica.ts';
@@ -109,6 +110,8 @@ function decideAny(
       return decideFenceBroker(image, [command, ...(command.others ?? [])], context);
     case 'balance-leaders':
       return decideBalanceLeaders(image, BALANCE_MOVES_MAX, context, command.excluded ?? []);
+    case 'leave-full-disks':
+      return decideLeaveFullDisks(image, BALANCE_MOVES_MAX, context, command.nodes);
     case 'elect-lossy':
       return decideElectLossy(image, command, context);
   }

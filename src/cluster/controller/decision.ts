@@ -57,4 +57,6 @@ export interface DecisionContext {
   readonly appliedEnd: (node: NodeId) => number;
   /** True while this broker answers, but applies no metadata. */
   readonly isStuck: (broker: Broker) => boolean;
+  /** The nodes that have reported a lack of disk space. */
+  readonly lowOnSpace: () => readonly NodeId[];
 }

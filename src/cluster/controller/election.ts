@@ -19,6 +19,8 @@ import { compareLogs, hasRestarted, mostComplete } from './log-comparison.ts';
 export interface ElectionRules {
   /** Prefer the first replica in the ISR to the present leader. */
   readonly preferred: boolean;
+  /** Prefer this replica, if it is live and in the ISR, to all others. */
+  readonly successor?: NodeId;
   /** Any live replica will do if nobody else can lead (config, or an operator's word). */
   readonly unclean: boolean;
   /** When may a lossy replica lead because nobody intact is left: never without an operator, once all lossy ones are live, or now. */
@@ -48,6 +50,8 @@ export function isLive(broker: Broker | undefined): broker is Broker {
 export function electLeader(partition: Candidates, brokers: Brokers, rules: ElectionRules): Elected | null {
   const { replicas, isr, elr, leader } = partition;
   const live = replicas.filter((node) => isLive(brokers.get(node)));
+  const successor = live.find((node) => node === rules.successor && isr.includes(node));
+  if (successor !== undefined) return { leader: successor, from: 'isr' };
   const stays = leader !== null && isr.includes(leader) && isSameLife(partition, brokers);
   if (stays && live.includes(leader) && !rules.preferred) return { leader, from: 'isr' };
   const inSync = live.find((node) => isr.includes(node));

@@ -21,6 +21,7 @@ interface Session {
   appliedEnd: Offset;
   /** When it had applied more than before, or everything. */
   appliedAt: Millis;
+  lowOnSpace?: boolean;
 }
 
 /** Session timeouts without any progress, while there is metadata to apply: slow disks are not stuck. */
@@ -53,6 +54,17 @@ export class Sessions {
     session.lastSignAt = now;
     if (appliedEnd > session.appliedEnd || appliedEnd >= committedEnd) session.appliedAt = now;
     if (appliedEnd > session.appliedEnd) session.appliedEnd = appliedEnd;
+  }
+
+  /** Call it after `heard`. */
+  noteSpace(node: NodeId, incarnation: Incarnation, isLow: boolean): void {
+    const session = this.#sessionOf(node, incarnation);
+    if (session !== null) session.lowOnSpace = isLow;
+  }
+
+  /** The nodes whose last heartbeat said so. */
+  lowOnSpace(): readonly NodeId[] {
+    return [...this.#sessions].filter(([, session]) => session.lowOnSpace === true).map(([node]) => node);
   }
 
   /** Signs of this very life within the timeout. The controller's own broker lives as long as it does: in its present life. */

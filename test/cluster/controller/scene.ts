@@ -86,6 +86,7 @@ export class Scene {
       sessionAlive: (node) => this.alive.has(node),
       othersCaughtUp: () => this.caughtUp,
       isStuck: () => false,
+      lowOnSpace: () => [],
     };
   }
 

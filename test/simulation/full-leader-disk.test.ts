@@ -1,0 +1,80 @@
+/** One full disk stops nothing that another replica can do. */
+import { describe, expect, it } from 'vitest';
+import { startCluster } from '../../chaos/testing.ts';
+
+const RESERVE = 64 << 20;
+const FREE = { 'no free byte': 0, 'less than the reserve': RESERVE - 1, 'too little for a queue': RESERVE + (8 << 20) };
+
+function leave(cluster, node, bytes) {
+  const { disk } = cluster.simulation.machine(node);
+  disk.capacityBytes = disk.usedBytes() + bytes;
+}
+
+/** Three partitions, so that every node leads one, the controller included. */
+async function startQueue(replication) {
+  const cluster = await startCluster({ clock: 'virtual' });
+  await cluster.createTopic('jobs', 3, { 'queue.mode': 'queue', replication });
+  await cluster.pass(2000);
+  const through = (node) => cluster.simulation.node(node).node.queues.internal;
+  const publish = (node, partition) =>
+    cluster.until(through(node).publish('jobs', { value: Buffer.from('x'), partition }), 40_000);
+  const leaders = () => [0, 1, 2].map((partition) => cluster.leader('jobs', partition));
+  return { cluster, through, publish, leaders };
+}
+
+describe.each(['isr', 'quorum'])('a queue with replication=%s', (replication) => {
+  const cases = Object.keys(FREE).flatMap((free) => [
+    ['a broker', free],
+    ['the controller', free],
+  ]);
+  it.each(cases)('keeps working when %s has %s', async (who, free) => {
+    const { cluster, through, publish } = await startQueue(replication);
+    const full = who === 'the controller' ? cluster.controller() : (cluster.controller() % 3) + 1;
+    const other = (full % 3) + 1;
+    for (const partition of [0, 1, 2]) expect((await publish(other, partition)).kind).toBe('ok');
+    leave(cluster, full, FREE[free]);
+
+    const acked = new Set();
+    const { value: consumer } = through(other).consume({
+      sources: [{ topic: 'jobs' }],
+      prefetch: 1,
+      onEnd: (error) => expect.unreachable(error.message),
+      onDeliveries: ([delivery]) =>
+        void consumer.settle(delivery, { kind: 'ack' }).then(({ kind }) => {
+          if (kind === 'ok') acked.add(`${delivery.partition}/${delivery.offset}`);
+        }),
+    });
+    await cluster.until(() => acked.size === 3, 15_000);
+    for (const partition of [0, 1, 2]) expect((await publish(other, partition)).kind).toBe('ok');
+    await cluster.until(() => acked.size === 6, 15_000);
+    expect(cluster.simulation.ends).toEqual([]);
+  });
+
+  it('keeps its leaders when no disk has space', async () => {
+    const { cluster, publish } = await startQueue(replication);
+    for (const node of [1, 2, 3]) leave(cluster, node, FREE['too little for a queue']);
+    await publish(1, 0);
+    await cluster.pass(5000);
+    const terms = () =>
+      cluster.simulation
+        .image()
+        .topicsByName.get('jobs')
+        .partitions.map(({ leaderTerm }) => leaderTerm);
+    const before = terms();
+    await cluster.pass(30_000);
+    expect(terms()).toEqual(before);
+  });
+});
+
+it('a leadership returns to its preferred node only when that has space again', async () => {
+  const { cluster, publish, leaders } = await startQueue('isr');
+  const preferred = leaders();
+  leave(cluster, preferred[0], FREE['too little for a queue']);
+  await publish(preferred[1], 0);
+  await cluster.pass(25_000);
+  expect(leaders()).not.toContain(preferred[0]);
+  cluster.freeDisk(preferred[0]);
+  await publish(preferred[1], 0);
+  await cluster.pass(25_000);
+  expect(leaders()).toEqual(preferred);
+});
