@@ -102,7 +102,11 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return false;
   }
 
-  async subscribe(group: string, start: number): Promise<Subscription | 'too-many' | null> {
+  async subscribe(
+    group: string,
+    start: number,
+    notes: ReadonlyMap<string, Uint8Array> = new Map(),
+  ): Promise<Subscription | 'too-many' | null> {
     if (!this.#closed && !this.groups().includes(group)) {
       assert(this.partition.settings.queue === 'subscriptions', 'a queue has exactly one subscription');
       if (this.state.subscriptions.size >= SUBSCRIPTIONS_MAX) return 'too-many';
@@ -112,6 +116,10 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
       const from = Math.max(0, Math.min(start, logEnd));
       this.state.subscribe(id, group, from);
       this.#unwritten.push({ kind: 'subscribe', id, group, start: from });
+      for (const [key, value] of notes) {
+        this.state.subscriptions.get(id)?.notes.set(key, value);
+        this.#unwritten.push({ kind: 'note', id, key, value });
+      }
       this.flush();
     }
     if (!(await this.commit())) return null;

@@ -55,6 +55,8 @@ export interface QueuePartitionOptions {
   /** Free bytes above the reserve at which the node stops writing. */
   readonly spareBytes: () => number;
   readonly onSubscription: (subscription: Subscription) => void;
+  /** Called before the leader's first turn. */
+  readonly onLeader?: (leader: PartitionLeader) => void;
   readonly onClosed: () => void;
 }
 
@@ -190,7 +192,7 @@ export class QueuePartition implements QueueHooks {
 
   #shapeOf(group: string): IndexShape {
     const { order, ttlMs } = this.#options.policyOf(group);
-    return { keyed: order === 'key', ttlMs };
+    return { keyed: order === 'key' || order === 'group', ttlMs };
   }
 
   #guard(action: () => void): void {
@@ -302,6 +304,7 @@ export class QueuePartition implements QueueHooks {
     });
     this.#leader = leader;
     this.#reclaimer = new Reclaimer(leader, retentionCheckMs);
+    this.#options.onLeader?.(leader);
   }
 
   /** Applies the log as far as that is possible without waiting. */
