@@ -149,7 +149,14 @@ export class ClusterNode implements NodeServices {
     this.#requests = new ControllerRequests(life, this.#client, ports.log);
     this.hosting = this.#makeHosting();
     const image = (): MetadataImage => this.image();
-    this.queueEngine = new NodeQueueEngine({ config, ports, image, freeBytes: () => store.status().freeBytes });
+    const admin = { commands: this.commands(), untilApplied: this.untilApplied.bind(this) };
+    this.queueEngine = new NodeQueueEngine({
+      ...admin,
+      config,
+      ports,
+      image,
+      freeBytes: () => store.status().freeBytes,
+    });
     const { clock, log: sink } = ports;
     const around = { self: life, client: this.#client, clock, sink, hosting: this.hosting, image };
     this.#throttle = new SendThrottle(clock, replicationLimits(config.node, image), () => this.#turns.onRoom());
@@ -249,6 +256,7 @@ export class ClusterNode implements NodeServices {
       commands: this.commands(),
       image: () => this.image(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
+      onIgnored: (ignored) => this.ignoredOptions.report(ignored),
       sessionMs: config.timing.brokerSession,
       heardAt: () => this.lifecycle.heardAt,
     });

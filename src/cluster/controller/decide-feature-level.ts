@@ -7,6 +7,7 @@ import { describeLevels, supportsLevel } from '../../platform/feature-level/inde
 import type { MetadataImage } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { ItemResult, RaiseFeatureLevel } from './command.ts';
+import { queueConfigsAtLevel } from './decide-routing.ts';
 import type { Decision, DecisionContext, MemberVersion } from './decision.ts';
 import { refusal } from './refusal.ts';
 
@@ -20,7 +21,8 @@ export function decideRaiseFeatureLevel(
     return refuse(`the feature level is ${image.featureLevel} and cannot be lowered to ${level}`);
   const blockers = context.versions.members(image).flatMap((member) => blocker(member, level) ?? []);
   if (blockers.length > 0) return refuse(blockers.join('; '));
-  return { records: validateOnly ? [] : [{ kind: 'feature-level-set', level }], answer: done(null) };
+  if (validateOnly) return { records: [], answer: done(null) };
+  return { records: [{ kind: 'feature-level-set', level }, ...queueConfigsAtLevel(image, level)], answer: done(null) };
 }
 
 function blocker({ node, software }: MemberVersion, level: number): string | null {

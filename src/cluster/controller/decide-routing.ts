@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { isCordoned } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
-import { applyRouting, queueConfigs } from '../metadata/routing/index.ts';
+import { applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
 import { decideCreateTopics } from './decide-topic.ts';
 import { partitionCreated } from './topic-placement.ts';
@@ -23,6 +23,8 @@ export function decideRouting(
   if (typeof verdict !== 'string') return { records: [], answer: verdict };
   if (verdict === 'unchanged' || change === null)
     return { records: [], answer: { kind: 'done', version, changed: false } };
+  const tooNew = changeAboveLevel(change, image.featureLevel);
+  if (tooNew !== null) return { records: [], answer: { kind: 'error', code: 'invalid', message: tooNew } };
   const implied = impliedRecords(image, change, context);
   if ('code' in implied) return { records: [], answer: implied };
   const placed = implied.map((record) => withLeader(image, record, command.leader));
@@ -43,7 +45,16 @@ function impliedRecords(
   if (change.kind === 'delete-vhost') return inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic));
   if (change.kind !== 'set-policy' && change.kind !== 'delete-policy') return [];
   const after = applyRouting(image.routing, change);
-  return inVhost(change.vhost).flatMap((queue) => configRecords(image, queue, queueConfigs(after, queue)));
+  return inVhost(change.vhost).flatMap((queue) =>
+    configRecords(image, queue, queueConfigs(after, queue, image.featureLevel)),
+  );
+}
+
+/** Applies the arguments of existing queues that only the new feature level honours. */
+export function queueConfigsAtLevel(image: MetadataImage, level: number): readonly MetadataRecord[] {
+  return [...image.routing.queues.values()].flatMap((queue) =>
+    configRecords(image, queue, queueConfigs(image.routing, queue, level)),
+  );
 }
 
 /** Undefined for a temporary queue, even if a topic has its name. */
@@ -65,7 +76,7 @@ function queueRecords(
   // The temporary queue of a fenced node gives way.
   const replaced = image.routing.queues.has(name) ? [recordOf({ kind: 'delete-queue', topic: name })] : [];
   if (queue.home !== null) return replaced;
-  const configs = [...queueConfigs(image.routing, queue)].map(([key, value]) => ({ key, value }));
+  const configs = [...queueConfigs(image.routing, queue, image.featureLevel)].map(([key, value]) => ({ key, value }));
   const topic = { name, partitions: 1, replicationFactor: null, assignments: null, configs, internal: false };
   const { records, answer } = decideCreateTopics(
     image,
@@ -95,7 +106,7 @@ function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId
   );
 }
 
-/** Touches only the configs that the policy change affects, so an operator's other changes stay. */
+/** Touches only the configs that the change affects, so an operator's other changes stay. */
 function configRecords(
   image: MetadataImage,
   queue: DeclaredQueue,
@@ -104,7 +115,7 @@ function configRecords(
   const topicId = topicIdOf(image, queue.topic);
   if (topicId === undefined) return [];
   const scope = { kind: 'topic', topicId } as const;
-  const before = queueConfigs(image.routing, queue);
+  const before = queueConfigs(image.routing, queue, image.featureLevel);
   const set = [...after].filter(([key, value]) => before.get(key) !== value);
   const removed = [...before.keys()].filter((key) => !after.has(key));
   return [

@@ -28,6 +28,8 @@ export interface ConnectionContext {
   readonly traits: ClientTraits;
   readonly bodyBytesMax: number;
   readonly newConsumerTag: () => string;
+  /** Reports an option of a consumer of `queue` that has no effect. */
+  readonly ignore: (option: string, effect: string, queue: string) => void;
 }
 
 export interface ChannelContext extends ConnectionContext {

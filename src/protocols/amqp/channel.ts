@@ -8,7 +8,7 @@ import { AmqpError } from './codec/amqp-error.ts';
 import type { Command } from './codec/command-reader.ts';
 import type { Fields, Method, MethodName } from './codec/methods.ts';
 import { REPLIES } from './codec/spec.ts';
-import { ACK, COMMITTED_ACK, Consuming, REJECT, REQUEUE } from './consuming.ts';
+import { ACK, COMMITTED_ACK, Consuming, FAIL, REJECT, REQUEUE } from './consuming.ts';
 import { Publishing } from './publishing.ts';
 import { Topology } from './topology.ts';
 
@@ -172,7 +172,8 @@ export class Channel {
 
   #settle(method: Method<'basic.ack' | 'basic.nack' | 'basic.reject'>): Outcome {
     const ack = this.#isTransactional ? COMMITTED_ACK : ACK;
-    const settlement = method.name === 'basic.ack' ? ack : method.requeue ? REQUEUE : REJECT;
+    const requeue = method.name === 'basic.reject' ? FAIL : REQUEUE;
+    const settlement = method.name === 'basic.ack' ? ack : method.requeue ? requeue : REJECT;
     const multiple = method.name !== 'basic.reject' && method.multiple;
     return this.#consuming.settle(method.deliveryTag, multiple, settlement, this.#isTransactional);
   }

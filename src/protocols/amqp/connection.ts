@@ -343,6 +343,10 @@ export class AmqpConnection implements ProtocolConnection, ChannelOwner {
       traits,
       bodyBytesMax,
       newConsumerTag,
+      ignore: (option: string, effect: string, queue: string): void => {
+        const resource = `a consumer of queue '${queue}' in vhost '${vhost}'`;
+        node.ignoredOptions.report({ protocol: 'amqp', option, resource, effect });
+      },
     };
     this.#state = { name: 'open', owner: owner.value, context };
     this.#output.method(0, 'connection.open-ok', {});

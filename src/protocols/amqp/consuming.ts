@@ -4,13 +4,14 @@
  */
 import { millis } from '../../../raft/index.ts';
 import { readEnvelope } from '../../queue/routing/index.ts';
-import type { QueueConsumer, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
+import type { QueueConsumer, QueueTraits, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
 import { amqpErrorOf, REPLY_QUEUE } from './channel-context.ts';
 import type { ChannelContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { COPY_BYTES_MAX } from './codec/frame-writer.ts';
 import type { Fields } from './codec/methods.ts';
+import { consumerOptions, lockOptions } from './consumer-options.ts';
 import { propertiesOf } from './record-mapping.ts';
 import { Unacked } from './unacked.ts';
 import type { Held } from './unacked.ts';
@@ -18,7 +19,9 @@ import type { Held } from './unacked.ts';
 /** No client waits for its result, so it may share a later commit. */
 export const ACK: Settlement = { kind: 'ack', mayLinger: true };
 export const COMMITTED_ACK: Settlement = { kind: 'ack' };
-export const REQUEUE: Settlement = { kind: 'release', delayMs: 0 };
+/** On a quorum queue, `basic.nack` and `basic.recover` do not count towards the delivery limit. `basic.reject` does. */
+export const REQUEUE: Settlement = { kind: 'release', delayMs: 0, failed: false };
+export const FAIL: Settlement = { kind: 'release', delayMs: 0 };
 export const REJECT: Settlement = { kind: 'reject' };
 
 const CONSUMERS_MAX = 10_000;
@@ -29,10 +32,14 @@ const COLLECT_ABOVE = 32;
 const COLLECT_MS = millis(5);
 const EMPTY = Buffer.alloc(0);
 
+const keyOf = ({ source, partition, offset, token }: SourcedReceipt): string =>
+  `${source.topic} ${partition} ${offset} ${token}`;
+
 interface ChannelConsumer {
   readonly tag: string;
   readonly queue: string;
   readonly noAck: boolean;
+  readonly traits: QueueTraits;
   readonly handle: QueueConsumer;
 }
 
@@ -66,13 +73,16 @@ export class Consuming {
   }
 
   async consume(queue: string, method: Fields<'basic.consume'>): Promise<Outcome> {
-    const { session, output, id, isOpen, newConsumerTag } = this.#channel;
+    const { session, output, id, isOpen, newConsumerTag, ignore } = this.#channel;
     const { noAck, exclusive } = method;
     const tag = method.consumerTag || newConsumerTag();
     const refusal = this.#refuseConsumer(tag, queue, method);
     if (refusal !== undefined) return refusal;
     let consumer: ChannelConsumer | null = null;
+    const traits = session.traitsOf(queue);
+    const { options, ignored } = consumerOptions(method, traits);
     const started = await session.consume(queue, {
+      ...options,
       prefetch: noAck ? Infinity : this.#prefetch,
       credit: 0,
       exclusive,
@@ -82,7 +92,8 @@ export class Consuming {
     });
     if (started.kind === 'error') return amqpErrorOf(started);
     if (!isOpen()) return undefined;
-    consumer = { tag, queue, noAck, handle: started.value };
+    for (const [option, effect] of ignored) ignore(option, effect, queue);
+    consumer = { tag, queue, noAck, traits, handle: started.value };
     this.#consumers.set(tag, consumer);
     if (!method.noWait) output.method(id, 'basic.consume-ok', { consumerTag: tag });
     this.#isLimited = true;
@@ -101,7 +112,8 @@ export class Consuming {
 
   async get(queue: string, noAck: boolean): Promise<Outcome> {
     const { session, output, id, clock, isOpen } = this.#channel;
-    const result = await session.get(queue);
+    const traits = session.traitsOf(queue);
+    const result = await session.get(queue, lockOptions(traits));
     if (result.kind === 'error') return amqpErrorOf(result);
     if (!isOpen()) return undefined;
     const fetched = result.value;
@@ -111,10 +123,12 @@ export class Consuming {
     }
     const { delivery, remaining: messageCount } = fetched;
     const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
-    const deliveryTag = noAck ? this.#unacked.nextTag() : this.#unacked.add(delivery, fetched, true, clock.now());
+    const deliveryTag = noAck
+      ? this.#unacked.nextTag()
+      : this.#unacked.add(delivery, fetched, true, clock.now(), traits.isQuorum);
     const redelivered = delivery.attempts > 1;
     output.method(id, 'basic.get-ok', { deliveryTag, redelivered, exchange, routingKey, messageCount });
-    output.content(id, propertiesOf(delivery, deaths), delivery.value ?? EMPTY);
+    output.content(id, propertiesOf(delivery, deaths, traits), delivery.value ?? EMPTY);
     if (noAck) void fetched.settle(delivery, ACK);
     this.#count(1, delivery.value?.length ?? 0);
     return undefined;
@@ -178,7 +192,7 @@ export class Consuming {
     return undefined;
   }
 
-  #deliver({ tag: consumerTag, queue, noAck, handle }: ChannelConsumer, deliveries: readonly Delivery[]): void {
+  #deliver({ tag: consumerTag, queue, noAck, traits, handle }: ChannelConsumer, deliveries: readonly Delivery[]): void {
     const { output, id, clock, isOpen } = this.#channel;
     if (!isOpen()) return;
     const now = clock.now();
@@ -192,10 +206,12 @@ export class Consuming {
     output.reserve(copied);
     for (const delivery of deliveries) {
       const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
-      const deliveryTag = noAck ? this.#unacked.nextTag() : this.#unacked.add(delivery, handle, false, now);
+      const deliveryTag = noAck
+        ? this.#unacked.nextTag()
+        : this.#unacked.add(delivery, handle, false, now, traits.isQuorum);
       const redelivered = delivery.attempts > 1;
       output.method(id, 'basic.deliver', { consumerTag, deliveryTag, redelivered, exchange, routingKey });
-      output.content(id, propertiesOf(delivery, deaths), delivery.value ?? EMPTY);
+      output.content(id, propertiesOf(delivery, deaths, traits), delivery.value ?? EMPTY);
       if (noAck) void handle.settle(delivery, ACK);
     }
     if (!noAck) this.#outstanding += deliveries.length;
@@ -223,7 +239,7 @@ export class Consuming {
 
   #settleAll(taken: readonly Held[], settlement: Settlement, results: Promise<RoutingResult>[] | null): void {
     for (const held of taken) {
-      const result = held.holder.settle(held, settlement);
+      const result = held.holder.settle(held, settlement === REQUEUE && !held.isQuorum ? FAIL : settlement);
       results?.push(result);
       if (!held.isFetched) this.#outstanding -= 1;
     }
@@ -234,12 +250,16 @@ export class Consuming {
   #onRevoked(receipts: readonly SourcedReceipt[]): void {
     const { clock, id, fail } = this.#channel;
     const now = clock.now();
-    const revoked = new Set(receipts.map(({ source, offset }) => `${source.topic} ${offset}`));
+    const revoked = new Set(receipts.map(keyOf));
     const expired = this.#unacked.find(
-      ({ source, offset, deliveredAt, lockMs }) =>
-        now - deliveredAt >= lockMs * 0.9 && revoked.has(`${source.topic} ${offset}`),
+      (held) => now - held.deliveredAt >= held.lockMs * 0.9 && revoked.has(keyOf(held)),
     );
     if (expired === undefined) return;
+    // Closing the channel would count as a failure of its other messages.
+    this.stop();
+    this.rollback();
+    const others = this.#unacked.take(0, true)?.filter((held) => held.isQuorum && !revoked.has(keyOf(held)));
+    this.#settleAll(others ?? [], REQUEUE, null);
     const text = `delivery acknowledgement on channel ${id} timed out. Timeout value used: ${expired.lockMs} ms`;
     fail(new AmqpError('PRECONDITION_FAILED', text), null);
   }

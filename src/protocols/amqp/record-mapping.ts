@@ -5,7 +5,8 @@
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { DURATION_MAX_MS, HEADER_PREFIX, HEADERS, textHeader } from '../../message/index.ts';
 import { ROUTING_HEADER_PREFIX } from '../../queue/routing/index.ts';
-import type { Death, RoutedMessage } from '../../queue/routing/index.ts';
+import type { Death, QueueTraits, RoutedMessage } from '../../queue/routing/index.ts';
+import { failuresOf } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { tableOf, textField, textOf } from './codec/field-table.ts';
@@ -143,14 +144,22 @@ function addDeaths(table: Map<string, Field>, deaths: readonly Death[]): void {
       table.set(`x-${end}-death-${part}`, textField(death?.[part] ?? ''));
 }
 
+function addCounts(table: Map<string, Field>, delivery: Delivery, { isQuorum }: QueueTraits): void {
+  const failures = failuresOf(delivery);
+  if (isQuorum) table.set('x-acquired-count', { type: 'l', value: BigInt(delivery.attempts - 1) });
+  if (failures > 0) table.set('x-delivery-count', { type: 'l', value: BigInt(failures) });
+}
+
 /** Flags and value of delivery mode 2. */
 const PLAIN_PROPERTIES = Buffer.from([0x10, 0x00, PERSISTENT]);
 
 /** A buffer holds encoded properties. */
-export function propertiesOf({ key, headers, attempts }: Delivery, deaths: readonly Death[]): Properties | Buffer {
+export function propertiesOf(delivery: Delivery, deaths: readonly Death[], traits?: QueueTraits): Properties | Buffer {
+  const { key, headers } = delivery;
+  const showsCounts = traits?.showsDeliveryCount === true && delivery.attempts > 1;
   if (
     key === null &&
-    attempts <= 1 &&
+    !showsCounts &&
     headers.every((header) => header.key.startsWith(ROUTING_HEADER_PREFIX)) &&
     deaths.length === 0
   )
@@ -170,7 +179,7 @@ export function propertiesOf({ key, headers, attempts }: Delivery, deaths: reado
   }
   if (properties.deliveryMode === 0) properties.deliveryMode = undefined;
   if (key !== null) table.set(KEY_HEADER, fieldOfHeader(asBuffer(key), undefined));
-  if (attempts > 1) table.set('x-delivery-count', { type: 'l', value: BigInt(attempts - 1) });
+  if (showsCounts) addCounts(table, delivery, traits);
   if (deaths.length > 0) {
     properties.expiration = undefined;
     addDeaths(table, deaths);

@@ -7,6 +7,7 @@ export interface Held extends SourcedReceipt {
   readonly holder: Settling;
   /** It came by `basic.get`, so no prefetch counts it. */
   readonly isFetched: boolean;
+  readonly isQuorum: boolean;
   readonly lockMs: number;
   readonly deliveredAt: number;
 }
@@ -22,10 +23,10 @@ export class Unacked {
     return ++this.#lastTag;
   }
 
-  add(delivery: Delivery, holder: Settling, isFetched: boolean, deliveredAt: number): number {
+  add(delivery: Delivery, holder: Settling, isFetched: boolean, deliveredAt: number, isQuorum = false): number {
     const { source, partition, offset, token, lockMs } = delivery;
     const tag = this.nextTag();
-    this.#held.set(tag, { source, partition, offset, token, tag, holder, isFetched, lockMs, deliveredAt });
+    this.#held.set(tag, { source, partition, offset, token, tag, holder, isFetched, isQuorum, lockMs, deliveredAt });
     return tag;
   }
 

@@ -12,8 +12,8 @@ import type { Delivery, NewMessage, Settlement, SourcedReceipt } from '../servic
 import type { RoutingError, RoutingResult } from './result.ts';
 
 export interface RoutingService {
-  /** Every call is authorized for `caller`. Quotas are left to the listener. */
-  as(caller: Caller, request: string): Routing;
+  /** Every call is authorized for `caller`. Quotas are left to the listener. Warnings name `protocol`, by default `request`. */
+  as(caller: Caller, request: string, protocol?: string): Routing;
   readonly usage: RoutingUsage;
 }
 
@@ -91,10 +91,12 @@ export interface Session {
   /** Resolves once the earlier publishes and settlements of this session have their results. */
   flush(): Promise<void>;
 
+  /** From this node's table. A queue that is missing, or that another protocol created, is a classic one. */
+  traitsOf(queue: string): QueueTraits;
   /** Nothing is delivered before the code that awaits the result has run. Consuming `amq.rabbitmq.reply-to` sets `replyAddress`. */
   consume(queue: string, options: ConsumeOptions): Promise<RoutingResult<QueueConsumer>>;
   /** Null if no message is ready. */
-  get(queue: string, options?: Pick<ConsumeOptions, 'lockMs'>): Promise<RoutingResult<Fetched | null>>;
+  get(queue: string, options?: LockOptions): Promise<RoutingResult<Fetched | null>>;
   /** Replaces `amq.rabbitmq.reply-to` in a request's reply-to. As a key of the default exchange, it works on every node. */
   readonly replyAddress: string | null;
 
@@ -162,6 +164,19 @@ export interface RoutedMessage extends Omit<NewMessage, 'partition'> {
   readonly delayMs?: number | undefined;
 }
 
+/** What a queue's declaration means for its consumers. */
+export interface QueueTraits {
+  /** A requeue that is no failure, and an expired lock, do not count towards its delivery limit. */
+  readonly isQuorum: boolean;
+  /** It is a quorum queue, or was declared with a delivery limit. */
+  readonly showsDeliveryCount: boolean;
+  /** It is a classic queue whose lock duration nobody has set. RabbitMQ never times out its consumers. */
+  readonly hasNoTimeout: boolean;
+  readonly isTemporary: boolean;
+}
+
+export type LockOptions = Pick<ConsumeOptions, 'lockMs' | 'requeueOnExpiry'>;
+
 export interface ConsumeOptions {
   /** Most unsettled deliveries. May be Infinity. */
   readonly prefetch: number;
@@ -172,6 +187,10 @@ export interface ConsumeOptions {
   readonly selector?: string;
   /** Default: the queue's `queue.lock.ms`, which is 30 minutes if it was declared here. Temporary queues have no locks. */
   readonly lockMs?: number;
+  /** An expired lock does not count towards the delivery limit. */
+  readonly requeueOnExpiry?: boolean;
+  /** Consumers with a lower one get messages only while this one has no room. Default 0. */
+  readonly priority?: number;
   /** `attempts > 1` means redelivered. `readEnvelope` gives the exchange, the routing key and the deaths. */
   onDeliveries(deliveries: readonly Delivery[]): void;
   /** Locks that expired or were lost. They keep their place in the prefetch until they are settled. */

@@ -4,6 +4,7 @@ import { queueMode } from '../../cluster/metadata/index.ts';
 import {
   builtInExchanges,
   DEFAULT_VHOST,
+  ignoredPolicyKeys,
   policyOfExchange,
   policyOfQueue,
 } from '../../cluster/metadata/routing/index.ts';
@@ -107,9 +108,14 @@ export class CallerRouting implements api.Routing {
     return this.#administer({ kind: 'delete-vhost', vhost }, `delete vhost ${vhost}`);
   }
 
-  setPolicy(vhost: string, { name, pattern, applyTo, priority, definition }: Policy): Promise<RoutingResult> {
+  async setPolicy(vhost: string, { name, pattern, applyTo, priority, definition }: Policy): Promise<RoutingResult> {
     const policy = { name, pattern, applyTo, priority, definition };
-    return this.#administer({ kind: 'set-policy', vhost, policy }, `set policy ${name} in vhost ${vhost}`);
+    const result = await this.#administer(
+      { kind: 'set-policy', vhost, policy },
+      `set policy ${name} in vhost ${vhost}`,
+    );
+    if (result.kind === 'ok') this.#parts.ignore(ignoredPolicyKeys(definition), 'policy', vhost, name);
+    return result;
   }
 
   deletePolicy(vhost: string, name: string): Promise<RoutingResult> {

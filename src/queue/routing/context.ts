@@ -3,6 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { CommandPort } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { Security } from '../../security/index.ts';
 import type { QueueEngine } from '../index.ts';
@@ -19,6 +20,8 @@ export interface RoutingContext {
   readonly commands: CommandPort;
   readonly image: () => MetadataImage;
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
+  /** A client has set an option that has no effect. */
+  readonly onIgnored: (ignored: IgnoredArgument & { readonly protocol: string; readonly resource: string }) => void;
   readonly sessionMs: number;
   /** When this node sent the last heartbeat that found it unfenced. The controller waits `sessionMs` from then. */
   readonly heardAt: () => number;

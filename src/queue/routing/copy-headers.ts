@@ -30,9 +30,7 @@ export function publishedHeaders({ headers: given = NONE, cc, priority }: Routed
   const own = given.some(isReserved) ? given.filter((header) => !isReserved(header)) : given;
   let headers = route.headers.length === 0 ? own : own.length === 0 ? route.headers : own.concat(route.headers);
   if (cc !== undefined && cc.length > 0) headers = [...headers, textHeader(ROUTING_HEADERS.cc, JSON.stringify(cc))];
-  return priority === undefined || priority === 0
-    ? headers
-    : [...headers, textHeader(ROUTING_HEADERS.priority, priority)];
+  return priority === undefined ? headers : [...headers, textHeader(ROUTING_HEADERS.priority, priority)];
 }
 
 export function withTtl(headers: Headers, ttlMs: number | undefined): Headers {
@@ -40,13 +38,16 @@ export function withTtl(headers: Headers, ttlMs: number | undefined): Headers {
   return [...headers, textHeader(HEADERS.ttl, ttlMs === 0 ? ZERO_TTL_MS : Math.min(ttlMs, DURATION_MAX_MS))];
 }
 
+/** The target's default priority maps to the engine's, so that it needs no header. */
 export function withPriority(
   headers: Headers,
   priority: number | undefined,
-  { priorityMax }: Pick<Target, 'priorityMax'>,
+  { priorityMax, priorityDefault = 0 }: Pick<Target, 'priorityMax' | 'priorityDefault'>,
 ): Headers {
-  const level = Math.min(priority ?? 0, priorityMax);
-  return level > 0 ? [...headers, textHeader(HEADERS.priority, DEFAULT_PRIORITY - level)] : headers;
+  const level = Math.min(priority ?? priorityDefault, priorityMax) - priorityDefault;
+  // Some clients send 0 with every message. That must not override the publisher's own header.
+  if (level === 0 || (priority === 0 && headerText(headers, HEADERS.priority) !== null)) return headers;
+  return [...headers, textHeader(HEADERS.priority, DEFAULT_PRIORITY - level)];
 }
 
 export function publishedPriority(headers: Headers): number | undefined {

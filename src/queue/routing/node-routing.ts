@@ -65,13 +65,16 @@ export class NodeRouting implements RoutingService {
     };
   }
 
-  as(caller: Caller, request: string): Routing {
-    const { security, queues } = this.#parts.context;
+  as(caller: Caller, request: string, protocol = request): Routing {
+    const { security, queues, onIgnored } = this.#parts.context;
     const parts: CallerParts = {
       ...this.#parts,
       access: new RequestAccess(security.authorizer, caller, request),
       queues: queues.as(caller, request),
       audit: (change) => security.audit.change(caller, request, { change }),
+      ignore: (options, type, vhost, name) => {
+        for (const each of options) onIgnored({ ...each, protocol, resource: `${type} '${name}' in vhost '${vhost}'` });
+      },
     };
     return new CallerRouting(parts, (vhost, onEnd) => this.#connect(parts, vhost, onEnd));
   }

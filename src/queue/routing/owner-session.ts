@@ -1,4 +1,7 @@
 /** One session of an owner. It orders its calls after its own writes, and keeps the consumers that it must close. */
+import * as table from '../../cluster/metadata/routing/index.ts';
+import { DURATION_MAX_MS } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { OK, ok } from '../service/index.ts';
 import type { Delivery, QueueError } from '../service/index.ts';
 import type * as api from './api.ts';
@@ -15,6 +18,7 @@ import {
   purgeQueue,
   selectorOf,
   statusOf,
+  topicOf,
 } from './queue-operations.ts';
 import { ReplicatedConsumer } from './replicated-consumer.ts';
 import { routingError } from './result.ts';
@@ -25,6 +29,7 @@ import { TemporaryConsumer } from './temporary-consumer.ts';
 import type { TemporaryQueue } from './temporary-queue.ts';
 
 const CLOSED = routingError('stale', 'the session is closed');
+const PLAIN_TRAITS = { isQuorum: false, showsDeliveryCount: false, hasNoTimeout: false };
 
 export class OwnerSession implements api.Session {
   readonly #parts: OwnerParts;
@@ -46,8 +51,12 @@ export class OwnerSession implements api.Session {
     return this.#reply === null || this.#reply.ended ? null : this.#reply.name;
   }
 
-  declareExchange(exchange: api.ExchangeDeclaration): Promise<RoutingResult> {
-    return this.#ordered(() => declareExchange(this.#parts, exchange));
+  async declareExchange(exchange: api.ExchangeDeclaration): Promise<RoutingResult> {
+    const { ignore, vhost } = this.#parts;
+    const { name, type, arguments: given = {} } = exchange;
+    const result = await this.#ordered(() => declareExchange(this.#parts, exchange));
+    if (result.kind === 'ok') ignore(table.ignoredExchangeArguments(type, given), 'exchange', vhost, name);
+    return result;
   }
 
   checkExchange(name: string): RoutingResult {
@@ -58,8 +67,10 @@ export class OwnerSession implements api.Session {
     return this.#ordered(() => deleteExchange(this.#parts, name, ifUnused));
   }
 
-  declareQueue(queue: api.QueueDeclaration): Promise<RoutingResult<api.QueueStatus>> {
-    return this.#ordered(() => declareQueue(this.#parts, queue));
+  async declareQueue(queue: api.QueueDeclaration): Promise<RoutingResult<api.QueueStatus>> {
+    const result = await this.#ordered(() => declareQueue(this.#parts, queue));
+    if (result.kind === 'ok') this.#reportIgnored(result.value.name, queue.arguments ?? {});
+    return result;
   }
 
   checkQueue(name: string): Promise<RoutingResult<api.QueueStatus>> {
@@ -74,8 +85,18 @@ export class OwnerSession implements api.Session {
     return this.#ordered(() => purgeQueue(this.#parts, queue));
   }
 
-  bind(binding: api.BindingDeclaration): Promise<RoutingResult> {
-    return this.#ordered(() => changeBinding(this.#parts, 'bind', binding));
+  async bind(binding: api.BindingDeclaration): Promise<RoutingResult> {
+    const { context, ignore, vhost } = this.#parts;
+    const result = await this.#ordered(() => changeBinding(this.#parts, 'bind', binding));
+    const source = table.findExchange(context.image().routing, vhost, binding.source);
+    if (result.kind === 'ok' && source !== undefined)
+      ignore(
+        table.ignoredBindingArguments(source, binding.arguments ?? {}),
+        'a binding of exchange',
+        vhost,
+        source.name,
+      );
+    return result;
   }
 
   unbind(binding: api.BindingDeclaration): Promise<RoutingResult> {
@@ -100,11 +121,27 @@ export class OwnerSession implements api.Session {
     for (const [topic, settled] of settling) if (this.#settling.get(topic) === settled) this.#settling.delete(topic);
   }
 
+  traitsOf(name: string): api.QueueTraits {
+    const { routing, topicsByName } = this.#parts.context.image();
+    const queue = routing.queues.get(topicOf(this.#parts, name));
+    if (queue === undefined) return { ...PLAIN_TRAITS, isTemporary: name === DIRECT_REPLY };
+    const isQuorum = table.isQuorum(queue.arguments);
+    const hasDefaultLock =
+      table.queueSettings(routing, queue).lockMs === null &&
+      topicsByName.get(queue.topic)?.configs.get('queue.lock.ms') === String(table.DEFAULT_LOCK_MS);
+    return {
+      isQuorum,
+      showsDeliveryCount: isQuorum || queue.arguments['x-delivery-limit'] !== undefined,
+      hasNoTimeout: !isQuorum && hasDefaultLock,
+      isTemporary: queue.home !== null,
+    };
+  }
+
   consume(queue: string, options: api.ConsumeOptions): Promise<RoutingResult<api.QueueConsumer>> {
     return this.#ordered(() => this.#consume(queue, options));
   }
 
-  get(queue: string, options: Pick<api.ConsumeOptions, 'lockMs'> = {}): Promise<RoutingResult<api.Fetched | null>> {
+  get(queue: string, options: api.LockOptions = {}): Promise<RoutingResult<api.Fetched | null>> {
     return this.#ordered(() => this.#get(queue, options));
   }
 
@@ -118,6 +155,23 @@ export class OwnerSession implements api.Session {
     await this.flush();
     if (!(await this.#parts.lease.whenCurrent())) return NO_CONTROLLER;
     return this.#closed ? CLOSED : call();
+  }
+
+  #reportIgnored(name: string, given: table.Arguments): void {
+    const { context, ignore, vhost } = this.#parts;
+    const { routing, featureLevel } = context.image();
+    const queue = routing.queues.get(topicOf(this.#parts, name));
+    const ignored =
+      queue === undefined
+        ? table.ignoredForeignArguments(given)
+        : table.ignoredQueueArguments(routing, queue, given, featureLevel);
+    ignore(ignored, 'queue', vhost, name);
+  }
+
+  /** Shortens a lock to the longest that every node accepts. */
+  #withValidLock(options: api.ConsumeOptions): api.ConsumeOptions {
+    const max = this.#parts.context.image().featureLevel >= FeatureLevel.V3 ? DURATION_MAX_MS : 2 ** 31 - 1;
+    return (options.lockMs ?? 0) > max ? { ...options, lockMs: max } : options;
   }
 
   #inExclusiveUse(name: string): RoutingError {
@@ -159,7 +213,7 @@ export class OwnerSession implements api.Session {
       onSettling: (settled) => this.#settling.set(topic, settled),
       onDone: () => this.#consumers.delete(consumer),
     });
-    const started = consumer.start(this.#parts.queues, topic, options);
+    const started = consumer.start(this.#parts.queues, topic, this.#withValidLock(options));
     if (started.kind === 'error') return explain(this.#parts, name, started);
     this.#consumers.add(consumer);
     return started;
@@ -180,7 +234,7 @@ export class OwnerSession implements api.Session {
     return this.#inExclusiveUse(queue.name);
   }
 
-  async #get(name: string, lock: Pick<api.ConsumeOptions, 'lockMs'>): Promise<RoutingResult<api.Fetched | null>> {
+  async #get(name: string, lock: api.LockOptions): Promise<RoutingResult<api.Fetched | null>> {
     const found = findQueue(this.#parts, name, 'read');
     if (found.kind === 'error') return found;
     const status = await statusOf(this.#parts, name, found);

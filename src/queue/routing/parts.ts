@@ -1,4 +1,5 @@
 /** The node-wide parts of routing, and the same together with one caller's permissions. */
+import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
 import type { Operation, RequestAccess } from '../../security/index.ts';
 import type { Queues } from '../service/index.ts';
 import type { RoutingContext } from './context.ts';
@@ -25,6 +26,8 @@ export interface CallerParts extends NodeParts {
   readonly access: RequestAccess;
   readonly queues: Queues;
   readonly audit: (change: string) => void;
+  /** Reports options without effect. `type` and `name` say what they were set on. */
+  readonly ignore: (options: readonly IgnoredArgument[], type: string, vhost: string, name: string) => void;
 }
 
 export interface OwnerParts extends CallerParts {

@@ -23,6 +23,8 @@ export interface Target {
   readonly temporary: { readonly node: NodeId; readonly address: string } | null;
   /** 0: the queue ignores priorities. */
   readonly priorityMax: number;
+  /** Of a message that has no priority. Default 0. */
+  readonly priorityDefault?: number;
 }
 
 export interface Route {
@@ -109,11 +111,13 @@ export class Routes {
     const queue = image.routing.queues.get(topic);
     const home = queue?.home ?? null;
     if (home === null ? image.topicsByName.get(topic)?.internal !== false : !isReachable(image, home)) return null;
+    const settings = queue && queueSettings(image.routing, queue);
     const target = {
       name,
       topic,
       temporary: home && { node: home.node as NodeId, address: homeInstance(home) },
-      priorityMax: queue === undefined ? PRIORITY_MAX : (queueSettings(image.routing, queue).priorityMax ?? 0),
+      priorityMax: settings === undefined ? PRIORITY_MAX : (settings.priorityMax ?? 0),
+      priorityDefault: settings?.priorityDefault ?? 0,
     };
     this.#targets.set(topic, target);
     return target;

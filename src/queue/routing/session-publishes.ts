@@ -1,7 +1,6 @@
 /** The publishes of one session: routes and authorizes each, and knows when all earlier ones have their results. */
 import { notFound } from '../../cluster/controller/index.ts';
 import { ok } from '../service/index.ts';
-import type { Result } from '../service/index.ts';
 import type { RoutedMessage } from './api.ts';
 import { NONE } from './copy-headers.ts';
 import { isShortText } from './envelope.ts';
@@ -20,6 +19,8 @@ const INVALID_KEYS = routingError(
   'invalid',
   `a message has at most ${OTHER_KEYS_MAX} CC and BCC keys, and a key at most 255 bytes`,
 );
+const NO_DELAY = { option: 'x-delay', effect: 'only an x-delayed-message exchange delays messages' };
+const NO_PRIORITY = { option: 'priority', effect: 'a classic queue needs x-max-priority to order messages by it' };
 
 /** The publishes between two flushes. They share its callbacks. */
 class Group {
@@ -31,10 +32,6 @@ class Group {
     if (this.pending === 0) this.onEmpty?.();
     return outcome;
   };
-
-  /** A queue that was deleted meanwhile refuses nothing. */
-  readonly finishSent = (result: Result<unknown>): Outcome =>
-    this.finish(result.kind === 'ok' || result.code === 'not-found' ? ROUTED : result);
 }
 
 export class SessionPublishes {
@@ -44,6 +41,7 @@ export class SessionPublishes {
   /** The last route that was authorized, and under which ACLs. */
   #allowed: Route | null = null;
   #stamp: unknown = null;
+  #reported: Route | null = null;
 
   constructor(parts: OwnerParts) {
     this.#parts = parts;
@@ -73,12 +71,29 @@ export class SessionPublishes {
     return this.#flushed;
   }
 
-  #publish(message: RoutedMessage): Promise<Outcome> {
+  #publish(message: RoutedMessage, isRepeat = false): Promise<Outcome> {
     const route = this.#route(message.exchange, message.routingKey, message);
-    if ('kind' in route) return Promise.resolve(route);
+    if ('kind' in route) return isRepeat && route.code === 'not-found' ? UNROUTABLE : Promise.resolve(route);
+    if (message.priority || message.delayMs) this.#reportIgnored(route, message);
     if (route.targets.length === 0 && route.holders.length === 0) return UNROUTABLE;
-    this.#group.pending += 1;
-    return this.#parts.publisher.publish(this.#parts.vhost, route, message).then(this.#group.finishSent);
+    const group = this.#group;
+    group.pending += 1;
+    return this.#parts.publisher.publish(this.#parts.vhost, route, message).then((result) => {
+      if (result.kind === 'ok') return group.finish(ROUTED);
+      if (result.code !== 'not-found') return group.finish(result);
+      // Its queues were deleted first, so it takes the route that is left: an alternate exchange, a new queue of that name, or none.
+      return (isRepeat ? UNROUTABLE : this.#publish(message, true)).then(group.finish);
+    });
+  }
+
+  #reportIgnored(route: Route, { exchange, priority = 0, delayMs = 0 }: RoutedMessage): void {
+    const { ignore, vhost } = this.#parts;
+    if (route === this.#reported) return;
+    this.#reported = route;
+    if (delayMs > 0 && route.holders.length === 0) ignore([NO_DELAY], 'exchange', vhost, exchange);
+    // A server-named queue or a reply address gets the properties that its messages had elsewhere.
+    for (const { name, priorityMax } of priority > 0 ? route.targets : NONE)
+      if (priorityMax === 0 && !name.startsWith('amq.')) ignore([NO_PRIORITY], 'queue', vhost, name);
   }
 
   #route(exchange: string, routingKey: string, message: RoutedMessage | null): Route | RoutingError {

@@ -12,6 +12,7 @@ const NO_LOCK_MS = 2 ** 31 - 1;
 
 export class TemporaryConsumer implements QueueConsumer, Recipient {
   readonly exclusive: boolean;
+  readonly priority: number;
   readonly #queue: TemporaryQueue;
   readonly #options: ConsumeOptions;
   readonly #filter: Filter | null;
@@ -25,6 +26,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
 
   constructor(queue: TemporaryQueue, options: ConsumeOptions, filter: Filter | null, onDone: () => void) {
     this.exclusive = options.exclusive === true;
+    this.priority = options.priority ?? 0;
     this.#queue = queue;
     this.#options = options;
     this.#filter = filter;
@@ -42,7 +44,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
   }
 
   take(message: Kept): void {
-    const { offset, timestamp, key, value, headers, attempts, priority } = message;
+    const { offset, timestamp, key, value, headers, attempts, requeues, priority } = message;
     const { source } = this.#queue;
     this.#held.set(offset, message);
     this.#credit -= 1;
@@ -55,6 +57,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
       headers,
       token: attempts,
       attempts,
+      requeues,
       priority,
       lockMs: NO_LOCK_MS,
       source,

@@ -24,10 +24,14 @@ export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'v
   readonly expiresAt: number;
   dueAt: number;
   attempts: number;
+  /** Deliveries that ended without a failure. */
+  requeues: number;
 }
 
 export interface Recipient {
   readonly exclusive: boolean;
+  /** Those with a lower one get messages only while it has no room. */
+  readonly priority: number;
   /** How many more messages it takes now. */
   readonly room: number;
   accepts(message: Kept): boolean;
@@ -143,6 +147,7 @@ export class TemporaryQueue {
       expiresAt: Math.min(expiresAt ?? Infinity, timestamp + (this.#settings?.ttlMs ?? Infinity)),
       dueAt: dueAt ?? 0,
       attempts: 0,
+      requeues: 0,
     });
     if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
       this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
@@ -188,7 +193,9 @@ export class TemporaryQueue {
     if (settlement.kind === 'ack') return this.#account(-message.bytes);
     if (settlement.kind !== 'release') return this.#kill(message, 'rejected');
     if (settlement.uncounted === true) message.attempts -= 1;
-    if (message.attempts > (this.#settings?.deliveryLimit ?? Infinity)) return this.#kill(message, 'delivery_limit');
+    else if (settlement.failed === false) message.requeues += 1;
+    const failures = message.attempts - message.requeues;
+    if (failures > (this.#settings?.deliveryLimit ?? Infinity)) return this.#kill(message, 'delivery_limit');
     message.dueAt = settlement.delayMs ? this.#host.clock.wallNow() + settlement.delayMs : 0;
     this.#add(message);
   }
@@ -289,7 +296,9 @@ export class TemporaryQueue {
   }
 
   #give(message: Kept, able: Recipient[]): boolean {
-    const index = able.findIndex((consumer) => consumer.accepts(message));
+    let index = -1;
+    for (const [each, consumer] of able.entries())
+      if (consumer.priority > (able[index]?.priority ?? -Infinity) && consumer.accepts(message)) index = each;
     const [consumer] = index < 0 ? [] : able.splice(index, 1);
     if (consumer === undefined) return false;
     message.attempts += 1;
@@ -308,6 +317,9 @@ export class TemporaryQueue {
       this.#add(Object.assign(due, { dueAt: 0 }));
     this.#scheduled = false;
     this.#share(this.#able());
+    // Requeued messages count against the limit too.
+    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
+      this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
     const unusedAt = this.#consumers.size > 0 ? Infinity : this.#usedAt + (this.#settings?.expiresMs ?? Infinity);
     if (unusedAt <= now) return void this.#host.onUnused();
     this.#wakeAt(Math.min(unusedAt, this.#ready[0]?.expiresAt ?? Infinity, this.#delayed[0]?.dueAt ?? Infinity), now);

@@ -1,4 +1,6 @@
 /** Public API of the routing table: its entries, what their arguments and policies mean, and which changes are valid. */
+export * from './ignored.ts';
+export { DEFAULT_LOCK_MS, isQuorum } from './settings.ts';
 export { exchangeSettings, policyOfExchange, policyOfQueue, queueConfigs, queueSettings } from './settings.ts';
 export type { QueueSettings } from './settings.ts';
 export { argumentsConfigs, COMPARED_QUEUE_ARGUMENTS, SQL_FILTER_ARGUMENT, ZERO_TTL_MS } from './settings.ts';
@@ -6,4 +8,4 @@ export { applyRouting, bindingKey, builtInExchanges, canonical, DEFAULT_VHOST, e
 export { exchangeKey, findExchange, sizeOf } from './table.ts';
 export type { RoutingTable } from './table.ts';
 export * from './types.ts';
-export { invalidChange, ROUTING_LIMITS } from './validation.ts';
+export { changeAboveLevel, invalidChange, ROUTING_LIMITS } from './validation.ts';

@@ -2,6 +2,8 @@
  * What RabbitMQ's arguments and policies mean for a queue or an exchange.
  * Where both set a number, the lower one applies. Otherwise the argument does.
  */
+import { DURATION_MAX_MS } from '../../../message/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { RoutingTable } from './table.ts';
 import type { Arguments, DeclaredQueue, Exchange, Policy } from './types.ts';
 
@@ -24,14 +26,19 @@ export const COMPARED_QUEUE_ARGUMENTS: readonly string[] = [
   'x-delivery-limit',
 ];
 
+export const DELAYED_RETRY_TYPES = ['all', 'failed', 'returned'] as const;
+export const DEFAULT_LOCK_MS = 1_800_000;
+export const GRACE_MAX_MS = 3_600_000;
+
 const QUORUM_DELIVERY_LIMIT = 20;
+const QUORUM_PRIORITIES = { priorityMax: 31, priorityDefault: 4 };
 
 /** RabbitMQ's behaviour where it differs from the defaults of `queue.*`. */
 const DEFAULT_CONFIGS: Readonly<Record<string, string>> = {
   'max.message.bytes': String((16 << 20) + (256 << 10)),
   'queue.dead.letter': 'drop',
   'queue.delivery.limit': '-1',
-  'queue.lock.ms': '1800000',
+  'queue.lock.ms': String(DEFAULT_LOCK_MS),
   'queue.max.in.flight': '100000',
   'queue.overflow': 'drop-head',
   'queue.retry.schedule': '0',
@@ -45,12 +52,25 @@ export interface QueueSettings {
   readonly bytesMax: number | null;
   readonly overflow: 'drop-head' | 'reject' | null;
   readonly priorityMax: number | null;
+  /** Of a message that has no priority. */
+  readonly priorityDefault: number;
   readonly singleActiveConsumer: boolean;
   /** Redeliveries after the first delivery. */
   readonly deliveryLimit: number | null;
   readonly lockMs: number | null;
   readonly deadLetterExchange: string | null;
   readonly deadLetterRoutingKey: string | null;
+  /** A dead letter that has no route is kept until it has one. */
+  readonly deadLetterAtLeastOnce: boolean;
+  readonly delayedRetry: DelayedRetry | null;
+  /** How long the messages of a consumer on an unreachable node stay locked. */
+  readonly graceMs: number | null;
+}
+
+interface DelayedRetry {
+  readonly type: (typeof DELAYED_RETRY_TYPES)[number];
+  readonly minMs: number;
+  readonly maxMs: number;
 }
 
 function policyOf(table: RoutingTable, vhost: string, name: string, targets: readonly string[]): Policy | null {
@@ -63,7 +83,7 @@ function policyOf(table: RoutingTable, vhost: string, name: string, targets: rea
   return best;
 }
 
-const isQuorum = (given: Arguments): boolean => given['x-queue-type'] === 'quorum';
+export const isQuorum = (given: Arguments): boolean => given['x-queue-type'] === 'quorum';
 
 export function policyOfQueue(table: RoutingTable, queue: DeclaredQueue): Policy | null {
   return policyOf(table, queue.vhost, queue.name, [
@@ -82,6 +102,24 @@ export function exchangeSettings(table: RoutingTable, exchange: Exchange): { rea
   return { alternate: typeof alternate === 'string' ? alternate : null };
 }
 
+/** The settings that only quorum queues have. The policy's retry type wins, and a value out of range counts as not set. */
+function quorumSettings(given: Arguments, definition: Arguments): Pick<QueueSettings, 'delayedRetry' | 'graceMs'> {
+  const lowest = (key: string, min: number, max: number): number | null => {
+    const numbers = [given[`x-${key}`], definition[key]].filter(
+      (value): value is number => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
+    );
+    return numbers.length === 0 ? null : Math.min(...numbers);
+  };
+  const named = definition['delayed-retry-type'] ?? given['x-delayed-retry-type'];
+  const type = DELAYED_RETRY_TYPES.find((each) => each === named);
+  const minMs = lowest('delayed-retry-min', 1, DURATION_MAX_MS);
+  const maxMs = lowest('delayed-retry-max', 1, DURATION_MAX_MS);
+  return {
+    delayedRetry: type === undefined || minMs === null ? null : { type, minMs, maxMs: maxMs ?? minMs },
+    graceMs: lowest('consumer-disconnected-timeout', 0, GRACE_MAX_MS),
+  };
+}
+
 function settingsOf(given: Arguments, definition: Arguments): QueueSettings {
   const values = (key: string): unknown[] => [given[`x-${key}`], definition[key]];
   const text = (key: string): string | null => values(key).find((value) => typeof value === 'string') ?? null;
@@ -90,20 +128,28 @@ function settingsOf(given: Arguments, definition: Arguments): QueueSettings {
     return numbers.length === 0 ? null : Math.min(...numbers);
   };
   const ttlMs = lowest('message-ttl');
-  const overflow = text('overflow');
-  const hasDefaultLimit = isQuorum(given) && values('delivery-limit').every((value) => value === undefined);
+  // RabbitMQ lets the policy of a quorum queue win. It may only prevent drops here, so that an upgrade starts none.
+  const overflow = isQuorum(given) && definition['overflow'] === 'reject-publish' ? 'reject-publish' : text('overflow');
+  const quorum = isQuorum(given);
+  const priorityMax = lowest('max-priority');
+  const strategy = given['x-dead-letter-strategy'] ?? definition['dead-letter-strategy'];
+  const deadLetterExchange = text('dead-letter-exchange');
+  const hasDefaultLimit = quorum && values('delivery-limit').every((value) => value === undefined);
   return {
     ttlMs: ttlMs === 0 ? ZERO_TTL_MS : ttlMs,
     expiresMs: lowest('expires'),
     lengthMax: lowest('max-length'),
     bytesMax: lowest('max-length-bytes'),
     overflow: overflow === 'reject-publish' ? 'reject' : overflow === null ? null : 'drop-head',
-    priorityMax: lowest('max-priority'),
+    ...(quorum && priorityMax === null ? QUORUM_PRIORITIES : { priorityMax, priorityDefault: 0 }),
     singleActiveConsumer: given['x-single-active-consumer'] === true,
     deliveryLimit: hasDefaultLimit ? QUORUM_DELIVERY_LIMIT : lowest('delivery-limit'),
     lockMs: lowest('consumer-timeout'),
-    deadLetterExchange: text('dead-letter-exchange'),
+    deadLetterExchange,
     deadLetterRoutingKey: text('dead-letter-routing-key'),
+    deadLetterAtLeastOnce:
+      quorum && strategy === 'at-least-once' && overflow === 'reject-publish' && deadLetterExchange !== null,
+    ...(quorum ? quorumSettings(given, definition) : { delayedRetry: null, graceMs: null }),
   };
 }
 
@@ -111,7 +157,17 @@ export function queueSettings(table: RoutingTable, queue: DeclaredQueue): QueueS
   return settingsOf(queue.arguments, policyOfQueue(table, queue)?.definition ?? {});
 }
 
-function configsOf(settings: QueueSettings): readonly (readonly [string, string])[] {
+/** Feature level 2 accepted the arguments behind these and ignored them. */
+function level3Configs({ delayedRetry, graceMs }: QueueSettings): Readonly<Record<string, string | number | null>> {
+  return {
+    'queue.delayed.retry': delayedRetry?.type ?? null,
+    'queue.delayed.retry.min.ms': delayedRetry?.minMs ?? null,
+    'queue.delayed.retry.max.ms': delayedRetry?.maxMs ?? null,
+    'queue.failover.grace.ms': graceMs,
+  };
+}
+
+function configsOf(settings: QueueSettings, level: number): readonly (readonly [string, string])[] {
   const configs = {
     'queue.ttl.ms': settings.ttlMs,
     'queue.max.length': settings.lengthMax,
@@ -119,20 +175,21 @@ function configsOf(settings: QueueSettings): readonly (readonly [string, string]
     'queue.overflow': settings.overflow,
     'queue.single.active.consumer': settings.singleActiveConsumer ? true : null,
     'queue.delivery.limit': settings.deliveryLimit === null ? null : settings.deliveryLimit + 1,
-    'queue.lock.ms': settings.lockMs,
+    'queue.lock.ms': settings.lockMs === null ? null : Math.min(settings.lockMs, DURATION_MAX_MS),
     // The engine then hands dead letters to the forwarder, which finds the exchange in the table.
     'queue.dead.letter': settings.deadLetterExchange === null ? null : 'topic',
+    ...(level >= FeatureLevel.V3 && level3Configs(settings)),
   };
   return Object.entries(configs).flatMap(([key, value]) => (value === null ? [] : [[key, String(value)] as const]));
 }
 
-/** The topic configs that these arguments ask for. */
+/** The topic configs that a queue of another protocol must have, to be declared with these arguments. */
 export function argumentsConfigs(given: Arguments): ReadonlyMap<string, string> {
-  return new Map(configsOf(settingsOf({ ...given, 'x-queue-type': null }, {})));
+  return new Map(configsOf(settingsOf({ ...given, 'x-queue-type': null }, {}), FeatureLevel.V2));
 }
 
-/** All topic configs of a replicated queue. */
-export function queueConfigs(table: RoutingTable, queue: DeclaredQueue): ReadonlyMap<string, string> {
+/** All topic configs of a replicated queue at this feature level. */
+export function queueConfigs(table: RoutingTable, queue: DeclaredQueue, level: number): ReadonlyMap<string, string> {
   const base = Object.entries({ ...DEFAULT_CONFIGS, ...queue.configs, 'queue.mode': 'queue' });
-  return new Map([...base, ...configsOf(queueSettings(table, queue))]);
+  return new Map([...base, ...configsOf(queueSettings(table, queue), level)]);
 }

@@ -1,6 +1,7 @@
 /** The checks of a routing change that need no table: names, arguments and policy definitions. */
 import { compileSqlFilter, DURATION_MAX_MS } from '../../../message/index.ts';
-import { SQL_FILTER_ARGUMENT } from './settings.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { DELAYED_RETRY_TYPES, GRACE_MAX_MS, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { EXCHANGE_TYPES, POLICY_TARGETS } from './types.ts';
 import type { Arguments, ArgumentValue, Binding, DeclaredQueue, Exchange, Policy, RoutingChange } from './types.ts';
 
@@ -39,21 +40,38 @@ const QUEUE_KEYS: Readonly<Record<string, Check>> = {
   'max-length-bytes': integer(0, Number.MAX_SAFE_INTEGER),
   overflow: oneOf('drop-head', 'reject-publish'),
   'delivery-limit': integer(-1, 2 ** 31 - 2),
-  'consumer-timeout': integer(1, 2 ** 31 - 1),
+  'consumer-timeout': integer(1, Number.MAX_SAFE_INTEGER),
   'dead-letter-exchange': shortText,
   'dead-letter-routing-key': shortText,
 };
 
-const QUEUE_ARGUMENTS: Readonly<Record<string, Check>> = {
+const LEVEL_3_KEYS: Readonly<Record<string, Check>> = {
+  'delayed-retry-type': oneOf(...DELAYED_RETRY_TYPES, 'disabled'),
+  'delayed-retry-min': integer(1, DURATION_MAX_MS),
+  'delayed-retry-max': integer(1, DURATION_MAX_MS),
+  'consumer-disconnected-timeout': integer(0, GRACE_MAX_MS),
+};
+
+/** Existing programs may give these arguments any value, so an invalid one is reported instead of refused. */
+export const LENIENT_QUEUE_KEYS: Readonly<Record<string, Check>> = {
+  ...LEVEL_3_KEYS,
+  'dead-letter-strategy': oneOf('at-most-once', 'at-least-once'),
+};
+
+export const QUEUE_ARGUMENTS: Readonly<Record<string, Check>> = {
   ...Object.fromEntries(Object.entries(QUEUE_KEYS).map(([key, check]) => [`x-${key}`, check])),
   'x-max-priority': integer(0, 255),
   'x-single-active-consumer': oneOf(true, false),
   'x-queue-type': oneOf('classic', 'quorum'),
 };
 
-const POLICY_KEYS: Readonly<Record<string, Check>> = { ...QUEUE_KEYS, 'alternate-exchange': shortText };
-/** Policy keys that tune RabbitMQ's storage and replication, and have no effect here. */
-const IGNORED_POLICY_KEY =
+export const POLICY_KEYS: Readonly<Record<string, Check>> = {
+  ...QUEUE_KEYS,
+  ...LEVEL_3_KEYS,
+  'alternate-exchange': shortText,
+};
+/** Policy keys whose values are not checked. All but `dead-letter-strategy` tune RabbitMQ's storage and have no effect here. */
+const LENIENT_POLICY_KEY =
   /^(ha-.*|queue-(mode|version|leader-locator|master-locator)|dead-letter-strategy|target-group-size|max-in-memory-.*)$/;
 
 function invalidArguments(given: Arguments, checks: Readonly<Record<string, Check>>, owner: string): string | null {
@@ -122,11 +140,28 @@ function invalidPolicy({ name, pattern, applyTo, priority, definition }: Policy)
   if (!POLICY_TARGETS.includes(applyTo)) return `apply-to of ${owner} must be one of ${POLICY_TARGETS.join(', ')}`;
   if (integer(-(2 ** 31), 2 ** 31 - 1)(priority) !== null) return `the priority of ${owner} must be a 32-bit integer`;
   const unknown = Object.keys(definition).find(
-    (key) => !Object.hasOwn(POLICY_KEYS, key) && !IGNORED_POLICY_KEY.test(key),
+    (key) => !Object.hasOwn(POLICY_KEYS, key) && !LENIENT_POLICY_KEY.test(key),
   );
   if (unknown !== undefined)
     return `${owner} has the unsupported key '${unknown}': expected one of ${Object.keys(POLICY_KEYS).join(', ')}`;
+  if ((definition['delayed-retry-type'] ?? 'disabled') !== 'disabled' && definition['delayed-retry-min'] === undefined)
+    return `${owner} sets delayed-retry-type without delayed-retry-min`;
   return invalidName('a policy name', name) ?? invalidArguments(definition, POLICY_KEYS, owner);
+}
+
+/** Why the change needs a higher feature level; null if it does not. */
+export function changeAboveLevel(change: RoutingChange, level: number): string | null {
+  if (level >= FeatureLevel.V3) return null;
+  const definition = change.kind === 'set-policy' ? change.policy.definition : {};
+  const timeout =
+    change.kind === 'declare-queue' ? change.queue.arguments['x-consumer-timeout'] : definition['consumer-timeout'];
+  const option =
+    Number(timeout) >= 2 ** 31
+      ? `a consumer-timeout above ${2 ** 31 - 1} ms`
+      : Object.keys(definition).find((key) => Object.hasOwn(LEVEL_3_KEYS, key));
+  return option === undefined
+    ? null
+    : `${option} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
 }
 
 /** Why no table would accept the change; null if one might. */

@@ -8,7 +8,7 @@ const STATUS: Readonly<Record<RoutingErrorCode, number>> = { ...QUEUE_STATUS, lo
 const DEPTH_MAX = 16;
 
 export function routingOf(call: ApiCall): Routing {
-  return call.node.routing.as(call.caller, requestName(call));
+  return call.node.routing.as(call.caller, requestName(call), 'http');
 }
 
 export function routed<Value>(result: RoutingResult<Value>): Value {

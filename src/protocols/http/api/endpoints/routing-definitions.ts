@@ -30,7 +30,7 @@ const RESERVED = 'names that start with amq. belong to the server';
 
 /** The configs that a new declaration needs in order to give the same topic. */
 function exportedConfigs(image: MetadataImage, queue: DeclaredQueue): Record<string, string> {
-  const implied = queueConfigs(image.routing, queue);
+  const implied = queueConfigs(image.routing, queue, image.featureLevel);
   const changed = [...(image.topicsByName.get(queue.topic)?.configs ?? [])].filter(
     ([key, value]) => implied.get(key) !== value,
   );
