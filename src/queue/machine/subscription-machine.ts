@@ -37,6 +37,8 @@ export interface Grant {
 
 /** Runs or filtered messages that one call handles, so that a large backlog cannot block the event loop. */
 const STEPS_MAX = 2000;
+/** Lower marks in the forwarding line are the numbers of backlogs. `nextMark` never returns one. */
+const FIRST_UNPARKED = [2 ** 32, 0] as const;
 const WAITING: readonly MessageState[] = ['ready', 'delayed'];
 
 export class SubscriptionMachine extends SubscriptionView {
@@ -49,7 +51,7 @@ export class SubscriptionMachine extends SubscriptionView {
   readonly #selective = new Set<MachineConsumer>();
   #filter: HeaderTest | null = null;
   #pausedUntil = -Infinity;
-  #forwardingFrom: readonly [mark: number, offset: number] = [0, 0];
+  #forwardingFrom: readonly [mark: number, offset: number] = FIRST_UNPARKED;
   #steps = STEPS_MAX;
 
   /** Messages that are acquired in `state` wait for their holders for the grace period. */
@@ -196,6 +198,38 @@ export class SubscriptionMachine extends SubscriptionView {
       this.#forwardingFrom = [run.mark, offset];
     }
     return offsets;
+  }
+
+  rewindForwarding(): void {
+    this.#forwardingFrom = FIRST_UNPARKED;
+  }
+
+  park(offset: number, backlog: number): void {
+    const run = this.state.at(offset);
+    if (run?.state !== 'forwarding' || run.mark === backlog) return;
+    const { state, cause } = run;
+    this.#transitions.record({
+      first: offset,
+      last: offset,
+      state,
+      cause,
+      mark: backlog,
+      priority: null,
+      holder: null,
+    });
+  }
+
+  parked(backlog: number, from: number, count: number): number[] {
+    const offsets: number[] = [];
+    let run = this.state.first('forwarding', backlog, from);
+    for (; run?.mark === backlog && offsets.length < count; run = this.state.after(run))
+      for (let at = Math.max(run.first, from); at <= run.last && offsets.length < count; at += 1) offsets.push(at);
+    return offsets;
+  }
+
+  backlogOf(offset: number): number | null {
+    const run = this.state.at(offset);
+    return run?.state === 'forwarding' && run.mark < FIRST_UNPARKED[0] ? run.mark : null;
   }
 
   /** The message that would be delivered next, ignoring filters. */

@@ -176,6 +176,13 @@ export class SubscriptionState {
       const run = this.#extract(next, change.last, state === 'done');
       if (run === null) return;
       next = run.last + 1;
+      // Parking moves a message within the forwarding line. It is no event.
+      if (state === 'forwarding' && run.state === 'forwarding') {
+        run.mark = mark;
+        this.#insert(run);
+        this.#account(run, 1);
+        continue;
+      }
       increase(this.totals.events, CAUSE_CODES[cause], next - run.first);
       if (state === 'done') {
         increase(this.totals.finished, CAUSE_CODES[cause], next - run.first);

@@ -123,6 +123,14 @@ export interface Subscription {
   forward(offsets: readonly number[], cause: ForwardCause): Promise<readonly Outcome[] | null>;
   /** The next forwarding messages, oldest first. Each is returned once per `Subscription` object. */
   takeForwarding(count: number): readonly MessageInfo[];
+  /** Makes `takeForwarding` start again from the oldest message that is not parked. */
+  rewindForwarding(): void;
+  /** Moves a forwarding message into a backlog (1 to 2^32 - 1), where `takeForwarding` skips it. Needs feature level 3. */
+  park(offset: number, backlog: number): void;
+  /** The offsets in a backlog, ascending from `from`. */
+  parked(backlog: number, from: number, count: number): readonly number[];
+  /** Null unless the message is parked. */
+  backlogOf(offset: number): number | null;
   /** Ends forwarding. `refused` buries the messages. */
   settleForwarded(
     offsets: readonly number[],

@@ -232,6 +232,19 @@ export class LedSubscription implements Subscription {
     return taken;
   }
 
+  rewindForwarding(): void {
+    this.#machine.rewindForwarding();
+  }
+  park(offset: number, backlog: number): void {
+    this.#change((machine) => machine.park(offset, backlog));
+  }
+  parked(backlog: number, from: number, count: number): readonly number[] {
+    return this.#run((machine) => machine.parked(backlog, from, count));
+  }
+  backlogOf(offset: number): number | null {
+    return this.#run((machine) => machine.backlogOf(offset));
+  }
+
   settleForwarded(
     offsets: readonly number[],
     result: 'forwarded' | 'dropped' | 'refused',
