@@ -91,6 +91,8 @@ export interface Subscription {
   readonly closed: boolean;
 
   attach(options: ConsumerOptions): Consumer;
+  /** The holder names of the attached consumers. */
+  holders(): readonly string[];
   /** Needs no consumer: the token is the proof. */
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null>;
 
@@ -159,7 +161,11 @@ export interface QueueLeader {
    * Returns the group's subscription, after creating it at offset `start` if there is none. Only for topics with
    * `queue.mode=subscriptions`. `too-many`: the partition has reached its limit of subscriptions.
    */
-  subscribe(group: string, start: number): Promise<Subscription | 'too-many' | null>;
+  subscribe(
+    group: string,
+    start: number,
+    notes?: ReadonlyMap<string, Uint8Array>,
+  ): Promise<Subscription | 'too-many' | null>;
   /** Resolves to whether the group had a subscription. */
   unsubscribe(group: string): Promise<boolean | null>;
 }

@@ -134,6 +134,10 @@ export class LedSubscription implements Subscription {
     };
   }
 
+  holders(): readonly string[] {
+    return [...this.#consumers.keys()];
+  }
+
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null> {
     const outcomes = this.#change((machine) => machine.settle(receipts, settlement));
     return this.#committed(outcomes, settlement.kind === 'ack' && settlement.mayLinger === true);

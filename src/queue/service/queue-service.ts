@@ -58,8 +58,15 @@ export interface Queues {
   list(): readonly QueueInfo[];
   /** Needs DELETE. */
   delete(topic: string): Promise<Result>;
-  /** Creates a group's subscription on the partitions that lack it. Needs READ. The topic has `queue.mode=subscriptions`. */
-  subscribe(source: Required<Source>, start: StartPosition): Promise<Result>;
+  /**
+   * Creates a group's subscription if it is missing, and sets its own `queue.*` configs; null removes one. Needs READ, and to change
+   * configs ALTER_CONFIGS on the group and feature level 3. The topic has `queue.mode=subscriptions`.
+   */
+  subscribe(
+    source: Required<Source>,
+    start: StartPosition,
+    configs?: Readonly<Record<string, string | null>>,
+  ): Promise<Result>;
   /** Needs DELETE on the group. */
   unsubscribe(source: Required<Source>): Promise<Result>;
   /** The subscribed groups that the caller may describe. */
