@@ -21,6 +21,7 @@ import {
   QUOTA_ENTITY_TYPES,
   RESOURCE_TYPES,
   SCRAM_MECHANISMS,
+  SUBSCRIPTION_STARTS,
 } from '../metadata/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
 
@@ -143,6 +144,13 @@ const routingChange = union<RoutingChange>({
 
 const COMMAND = union<JsonCommand>({
   'change-routing': object({ change: nullable(routingChange) }),
+  'change-subscription': object({
+    topicId: name,
+    group: text,
+    change: nullable(
+      object({ start: oneOf(...SUBSCRIPTION_STARTS), configs: list(object({ key: text, value: nullable(text) })) }),
+    ),
+  }),
   'create-acls': object({ acls: list(object(acl)) }),
   'delete-acls': object({ filters: list(aclFilter) }),
   'alter-users': object({

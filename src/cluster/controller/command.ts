@@ -16,6 +16,7 @@ import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { Acl, ReportedVoters } from '../metadata/index.ts';
 import type { Refusal } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
+import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
 import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 import type { SecurityCommand } from './security-command.ts';
 
@@ -248,6 +249,7 @@ export interface ReassignPartitions {
 export type AdminCommand =
   | SecurityCommand
   | ChangeRouting
+  | ChangeSubscription
   | ReassignPartitions
   | ChangeVoter
   | RaiseFeatureLevel
@@ -337,6 +339,7 @@ export interface Answers {
   readonly 'alter-users': readonly ItemResult[];
   readonly 'alter-quotas': readonly ItemResult[];
   readonly 'change-routing': RoutingAnswer;
+  readonly 'change-subscription': SubscriptionAnswer;
   readonly 'create-cluster': null;
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;

@@ -80,6 +80,7 @@ export function encodeCommand(command: RemoteCommand): EncodedCommand {
     case 'alter-users':
     case 'alter-quotas':
     case 'change-routing':
+    case 'change-subscription':
     case 'change-voter':
     case 'report-quorum-voters':
     case 'unregister-broker':
@@ -239,6 +240,7 @@ function replyMessage(command: RemoteCommand, answer: AnswerOf<RemoteCommand>): 
     case 'alter-users':
     case 'alter-quotas':
     case 'change-routing':
+    case 'change-subscription':
     case 'change-voter':
     case 'report-quorum-voters':
     case 'unregister-broker':
@@ -300,6 +302,7 @@ function readAnswer(command: RemoteCommand, reply: ReplyMessage): AnswerOf<Remot
     case 'alter-users':
     case 'alter-quotas':
     case 'change-routing':
+    case 'change-subscription':
     case 'change-voter':
     case 'report-quorum-voters':
     case 'unregister-broker':

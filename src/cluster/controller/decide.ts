@@ -34,6 +34,7 @@ import {
 } from './decide-reassignment.ts';
 import { decideAlterUsers, decideCreateAcls, decideDeleteAcls } from './decide-access.ts';
 import { decideRouting } from './decide-routing.ts';
+import { decideSubscription } from './decide-subscription.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
 
 /** Producer ids that a broker gets at a time, as in Kafka. */
@@ -104,6 +105,8 @@ function decideAny(
       return decideAlterQuotas(image, command);
     case 'change-routing':
       return decideRouting(image, command, context);
+    case 'change-subscription':
+      return decideSubscription(image, command);
     case 'create-cluster':
       return decideCreateCluster(image, context);
     case 'fence-broker':

@@ -13,6 +13,8 @@ import type { QueueEngine, QueueLeader, QueueObserver, ReplicaQueueState, Subscr
 import { MessageCache } from './message-reader.ts';
 import { subscriptionPolicy } from './policy.ts';
 import { QueuePartition } from './queue-partition.ts';
+import { SubscriptionRegistry } from './subscription-registry.ts';
+import type { RegistryOptions } from './subscription-registry.ts';
 
 const REOPEN_MS = millis(10_000);
 /** Half for index pages and half for messages. */
@@ -24,7 +26,7 @@ const CACHED_PAGES_MIN = 8;
 const SMALL_CACHE_BYTES = 1 << 20;
 const SMALL_PAGE_CELLS = 48;
 
-export interface QueueEngineOptions {
+export interface QueueEngineOptions extends Pick<RegistryOptions, 'commands' | 'untilApplied'> {
   readonly config: NodeConfig;
   readonly ports: Ports;
   readonly image: () => MetadataImage;
@@ -33,6 +35,7 @@ export interface QueueEngineOptions {
 }
 
 export class NodeQueueEngine implements QueueEngine {
+  readonly registry: SubscriptionRegistry;
   readonly #options: QueueEngineOptions;
   readonly #partitions = new Map<Partition, QueuePartition>();
   readonly #byTopic = new Map<string, Set<QueuePartition>>();
@@ -52,6 +55,13 @@ export class NodeQueueEngine implements QueueEngine {
     this.#options = options;
     this.#cacheBytes = Math.min(memoryBudget(options.config, options.ports.host).total / 32, CACHE_BYTES_MAX);
     this.#cache = new MessageCache(this.#cacheBytes / 2);
+    const { clock, log: sink } = options.ports;
+    this.registry = new SubscriptionRegistry({
+      ...options,
+      clock,
+      sink,
+      leaderOf: (partition) => this.leader(partition),
+    });
   }
 
   leader(partition: Partition): QueueLeader | null {
@@ -97,7 +107,9 @@ export class NodeQueueEngine implements QueueEngine {
         return subscriptionPolicy(image(), topic, group);
       },
       spareBytes: () => (freeBytes() ?? Infinity) - config.limits.freeBytesMin,
+      onLeader: (leader) => this.registry.reconcile(leader),
       onSubscription: (subscription) => {
+        this.#reconcile(hosted);
         for (const listener of this.#listeners) listener(subscription);
       },
       onClosed: () => {
@@ -126,11 +138,11 @@ export class NodeQueueEngine implements QueueEngine {
       before.featureLevel !== image.featureLevel;
     if (resized || changesAll) {
       this.#configuredCount = this.#partitions.size;
-      for (const hosted of this.#partitions.values()) hosted.configure();
+      for (const hosted of this.#partitions.values()) this.#configure(hosted);
     } else {
       for (const { before: old, after } of changes)
         if (after !== undefined && (old?.configs !== after.configs || old.subscriptions !== after.subscriptions))
-          for (const hosted of this.#byTopic.get(after.id) ?? []) hosted.configure();
+          for (const hosted of this.#byTopic.get(after.id) ?? []) this.#configure(hosted);
     }
     for (const { before: old, after } of changes) {
       const replaced = old?.partitions.filter((record) => record !== after?.partitions[record.index]) ?? [];
@@ -141,9 +153,19 @@ export class NodeQueueEngine implements QueueEngine {
   /** Call this after the partitions were closed. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.registry.close();
     this.#reopenTimer?.cancel();
     await this.#opening;
     await this.#store?.close();
+  }
+
+  #configure(hosted: QueuePartition): void {
+    this.#reconcile(hosted);
+    hosted.configure();
+  }
+
+  #reconcile({ leader }: QueuePartition): void {
+    if (leader !== null) this.registry.reconcile(leader);
   }
 
   #cachedPages(): number {
