@@ -18,6 +18,7 @@ import type {
   SubscriptionState,
   SubscriptionStats,
 } from '../machine/index.ts';
+import type { SubscriptionRegistry } from './subscription-registry.ts';
 
 /** The group name of a queue's only subscription. */
 export const QUEUE_GROUP = '';
@@ -195,6 +196,8 @@ export interface ReplicaQueueState {
 
 /** All queue partitions of a node. */
 export interface QueueEngine {
+  /** Creates and deletes the subscriptions of groups, on all partitions of their topic. */
+  readonly registry: SubscriptionRegistry;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
   /** Like `leader`, but waits while the state is loading. */

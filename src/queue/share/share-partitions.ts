@@ -12,7 +12,7 @@ import type { ErrorName, ManagedSharePartition, ShareProgress } from '../../kafk
 import type { Partition } from '../../partition/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { QUEUE_GROUP } from '../partition/index.ts';
-import type { QueueEngine, QueueLeader, Subscription } from '../partition/index.ts';
+import type { QueueEngine, Subscription } from '../partition/index.ts';
 import { PlainSubscription } from './plain-subscription.ts';
 import type { SkippedRecords } from './plain-subscription.ts';
 import { resetOffset } from './progress.ts';
@@ -24,7 +24,7 @@ import { SubscriptionConsumer } from './subscription-consumer.ts';
 
 export interface SharePartitionsOptions extends StateClientOptions {
   readonly image: () => MetadataImage;
-  readonly engine: Pick<QueueEngine, 'whenLeader'>;
+  readonly engine: Pick<QueueEngine, 'whenLeader' | 'registry'>;
   readonly sink: LogSink;
 }
 
@@ -74,9 +74,10 @@ export class SharePartitions {
     const leader = await this.#options.engine.whenLeader(partition);
     if (leader === null) return unmanaged('NOT_LEADER_OR_FOLLOWER');
     if (mode === 'subscriptions' && operation !== SHARE_OPERATIONS.describe) {
-      if ((await leader.unsubscribe(groupId)) === null) return unmanaged('NOT_LEADER_OR_FOLLOWER');
-      if (operation === SHARE_OPERATIONS.delete) return bounds;
-      const created = await subscribe(leader, groupId, start);
+      const { registry } = this.#options.engine;
+      if (operation === SHARE_OPERATIONS.delete)
+        return (await registry.unsubscribe(leader, groupId)) === null ? unmanaged('NOT_LEADER_OR_FOLLOWER') : bounds;
+      const created = subscribed(await registry.reset(leader, groupId, withinLog(partition, start)));
       if ('error' in created) return unmanaged(created.error);
     }
     const stats = leader.subscription(mode === 'queue' ? QUEUE_GROUP : groupId)?.stats();
@@ -137,7 +138,10 @@ export class SharePartitions {
     let subscription: Subscription | ShareError | null = leader.subscription(isQueue ? QUEUE_GROUP : groupId);
     if (subscription === null && !isQueue) {
       const start = await this.#startOf(partition, groupId, claim.progress);
-      subscription = start === null ? null : await subscribe(leader, groupId, start);
+      subscription =
+        start === null
+          ? null
+          : subscribed(await engine.registry.subscribe(leader, groupId, withinLog(partition, start)));
     }
     if (subscription === null || 'error' in subscription) return subscription ?? NOT_LEADER;
     if (subscription.closed) return NOT_LEADER;
@@ -192,9 +196,11 @@ function committedTerm(partition: Partition): Promise<number | null> {
   );
 }
 
-async function subscribe(leader: QueueLeader, groupId: string, start: number): Promise<Subscription | ShareError> {
-  const { logStart, highWatermark } = leader.partition;
-  const subscription = await leader.subscribe(groupId, Math.max(logStart, Math.min(start, highWatermark)));
+function withinLog({ logStart, highWatermark }: Partition, offset: number): number {
+  return Math.max(logStart, Math.min(offset, highWatermark));
+}
+
+function subscribed(subscription: Subscription | 'too-many' | null): Subscription | ShareError {
   return subscription === 'too-many' ? TOO_MANY : (subscription ?? NOT_LEADER);
 }
 
