@@ -53,6 +53,8 @@ export interface ProducerBatch {
   leader: number | null;
   attempts: number;
   lastError: ClientError | null;
+  /** An attempt ended without a definite refusal, so it may be in the log. */
+  inDoubt: boolean;
 }
 
 /** About what a record takes beside key, value and headers. */
@@ -77,6 +79,8 @@ export class PartitionQueue {
   failures = 0;
   /** A batch was acknowledged under the current identity. */
   isAcknowledged = false;
+  /** Records were refused, so the batches behind them need new sequence numbers: see {@link unnumber}. */
+  hasGap = false;
   /** Lowered when a batch is split. */
   #bytesMax = Infinity;
   #open: OpenRecord[] = [];
@@ -166,8 +170,14 @@ export class PartitionQueue {
     return this.#inflight.length === 0;
   }
 
-  /** Replaces a failed batch by its halves, which keep the sequence numbers of their records. */
-  split(batch: ProducerBatch): void {
+  /** Replaces a failed batch by its halves, and makes later batches smaller. */
+  halve(batch: ProducerBatch): void {
+    this.split(batch, batch.records.length >>> 1);
+    this.#bytesMax = Math.min(this.#bytesMax, Math.max(batch.size / 2, SPLIT_BYTES_MIN));
+  }
+
+  /** Replaces a failed batch by two, which keep the sequence numbers of their records. */
+  split(batch: ProducerBatch, middle: number): void {
     const { identity, bytes, records } = batch;
     assert(identity !== null && bytes !== null, 'a batch that is split was sent by an idempotent producer');
     const { baseSequence } = readBatchHeader(bytes);
@@ -177,10 +187,24 @@ export class PartitionQueue {
       const built = buildBatch({ records: part.map(({ record }) => record), producer });
       return { ...batch, number: batch.number + from, records: part, size: built.length, bytes: built };
     };
-    const middle = records.length >>> 1;
     this.#waiting.splice(this.#waiting.indexOf(batch), 1, half(0, middle), half(middle, records.length));
-    this.#bytesMax = Math.min(this.#bytesMax, Math.max(batch.size / 2, SPLIT_BYTES_MIN));
     this.failures = 0;
+  }
+
+  /** Fails some records of a batch that was never appended. The others wait to be sent again. */
+  refuse(batch: ProducerBatch, isFaulty: (index: number) => boolean, error: ClientError): void {
+    const { records } = batch;
+    const rest = records.filter((_record, index) => !isFaulty(index));
+    this.#forget(batch);
+    if (rest.length > 0) this.fail({ ...batch, records: rest, inDoubt: false }, error);
+    [this.#failed, this.hasGap, this.failures] = [true, true, 0];
+    for (const [index, { delivered }] of records.entries()) if (isFaulty(index)) delivered(error);
+  }
+
+  /** Makes the waiting batches that were never appended look unsent. Call it when nothing is in flight. */
+  unnumber(): void {
+    this.hasGap = false;
+    for (const batch of this.#waiting) if (!batch.inDoubt) [batch.bytes, batch.identity] = [null, null];
   }
 
   /** A failure waits for the rest in flight; true when that is over. */
@@ -233,6 +257,7 @@ export class PartitionQueue {
       leader: null,
       attempts: 0,
       lastError: null,
+      inDoubt: false,
     });
     this.#nextNumber += this.#open.length;
     this.#open = [];

@@ -14,6 +14,8 @@
 import { millis } from '../../raft/index.ts';
 import type { Timer } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
+import { readBatchFit } from '../message/index.ts';
+import type { BatchFit } from '../message/index.ts';
 import { ClientError, refusal } from './client-error.ts';
 import type { KafkaClient } from './kafka-client.ts';
 import { Partitioner } from './partitioner.ts';
@@ -31,7 +33,7 @@ export interface ProducerOptions {
   /** Wait for more records before sending; default 0: what comes in one turn goes together. */
   readonly lingerMs?: number;
   readonly batchBytesMax?: number;
-  /** Split a batch that the topic refuses as too large, instead of failing its records. Needs `idempotent`. */
+  /** When a batch is too large, exceeds a queue's limit or has an invalid record, fail only the records at fault. Needs `idempotent`. */
   readonly splitsBatches?: boolean;
   /** Batches per partition on the way; at most 5 when idempotent. */
   readonly inflightMax?: number;
@@ -59,11 +61,35 @@ export interface OutgoingRecord {
 const WINDOW = 5;
 const NO_HEADERS: NonNullable<OutgoingRecord['headers']> = [];
 const DUPLICATE = errorCode('DUPLICATE_SEQUENCE_NUMBER');
+const QUEUE_FULL = errorCode('POLICY_VIOLATION');
 const TOO_LARGE: readonly number[] = [errorCode('MESSAGE_TOO_LARGE'), errorCode('RECORD_LIST_TOO_LARGE')];
 const SEQUENCE_FAULTS: readonly number[] = [
   errorCode('OUT_OF_ORDER_SEQUENCE_NUMBER'),
   errorCode('UNKNOWN_PRODUCER_ID'),
 ];
+
+interface Refused {
+  readonly answer: PartitionAnswer;
+  readonly fit: BatchFit | null;
+  readonly error: ClientError;
+}
+
+/** Fails the records at fault, or divides the batch to find them. False if the refusal is not about single records. */
+function split(queue: PartitionQueue, batch: ProducerBatch, { answer, fit, error }: Refused): boolean {
+  const { length } = batch.records;
+  const isTooLarge = TOO_LARGE.includes(answer.errorCode);
+  if (length > 1 && (isTooLarge || (fit?.fits === true && fit.count < length))) {
+    queue.fail(batch, error);
+    if (fit === null) queue.halve(batch);
+    else queue.split(batch, fit.count);
+    return true;
+  }
+  const listed = new Set(answer.recordErrors.map(({ batchIndex }) => batchIndex).filter((index) => index < length));
+  // A batch with an invalid record was never appended; any other refusal can follow an attempt that succeeded.
+  if (listed.size === 0 && (batch.inDoubt || !(isTooLarge || answer.errorCode === QUEUE_FULL))) return false;
+  queue.refuse(batch, (index) => (listed.size > 0 ? listed.has(index) : index < (fit?.count ?? length)), error);
+  return true;
+}
 
 export class Producer {
   readonly #client: KafkaClient;
@@ -318,21 +344,21 @@ export class Producer {
       return this.#onError(queue, batch, new ClientError('protocol', 'the response omits this partition'));
     if (answer.errorCode === 0) return queue.settle(batch, { baseOffset: answer.baseOffset });
     if (answer.errorCode === DUPLICATE) return queue.settle(batch, { baseOffset: null });
-    this.#onError(
-      queue,
-      batch,
-      refusal(answer.errorCode, `produce to ${queue.topic}-${queue.index}`, answer.errorMessage),
-      answer.errorCode,
-    );
+    const { reason, fit } = readBatchFit(answer.errorMessage ?? '');
+    const error = refusal(answer.errorCode, `produce to ${queue.topic}-${queue.index}`, reason);
+    const followsAnother = queue.hasGap || !queue.isOldest(batch);
+    if (followsAnother && SEQUENCE_FAULTS.includes(answer.errorCode)) queue.fail(batch, error);
+    else if (error.retriable || !this.#options.splitsBatches) return this.#onError(queue, batch, error);
+    else if (followsAnother) queue.fail(batch, error);
+    else if (!split(queue, batch, { answer, fit, error })) return this.#onError(queue, batch, error);
+    if (queue.drained) this.#recover(queue);
   }
 
-  #onError(queue: PartitionQueue, batch: ProducerBatch, error: ClientError, code = 0): void {
+  #onError(queue: PartitionQueue, batch: ProducerBatch, error: ClientError): void {
     if (this.#closed !== null || !queue.isInFlight(batch)) return;
-    const followsAnother = SEQUENCE_FAULTS.includes(code) && !queue.isOldest(batch);
-    const splits = this.#options.splitsBatches && TOO_LARGE.includes(code) && batch.records.length > 1;
-    if (error.retriable || followsAnother || splits) {
+    if (error.retriable) {
+      batch.inDoubt = true;
       queue.fail(batch, error);
-      if (splits) queue.split(batch);
       if (queue.drained) this.#recover(queue);
       return;
     }
@@ -376,6 +402,10 @@ export class Producer {
   #resume(queue: PartitionQueue, error: ClientError | null): void {
     if (this.#closed !== null) return;
     queue.recovered();
+    if (queue.hasGap) {
+      queue.unnumber();
+      this.#numbersLost(queue, new ClientError('refused', `produce to ${queue.topic}-${queue.index} was refused`));
+    }
     const { sent, unsent } = queue.expire(this.#client.ports.clock.now());
     const why = (batch: ProducerBatch): ClientError => {
       const last = batch.lastError ?? error;

@@ -18,3 +18,5 @@ export { compileTagFilter } from './filter/tag-filter.ts';
 export { buildForwardedBatch, forwardSource, isAfter, isForwardedBatch, readForwardId } from './forward-id.ts';
 export type { ForwardId, ForwardSequence } from './forward-id.ts';
 export { fromJmsPriority, JMS_DEFAULT_PRIORITY, toJmsPriority } from './jms-fields.ts';
+export { describeBatchFit, readBatchFit } from './batch-fit.ts';
+export type { BatchFit } from './batch-fit.ts';

@@ -44,6 +44,8 @@ export type BatchOrigin =
       readonly version: number;
       /** How the first batch of a transaction is verified; absent: it need not be. */
       readonly verify?: VerifyTransaction;
+      /** Asked just before the append. True: the batch is not appended. */
+      readonly isWithdrawn?: () => boolean;
       /** The result of {@link admitClientBatch}, when the caller has run it within the work budget. */
       readonly admission?: Admitted | PartitionRefusal | undefined;
     }

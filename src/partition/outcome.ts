@@ -4,6 +4,7 @@
  */
 import type { NodeId, Offset, Term } from '../../raft/index.ts';
 import type { BatchRun } from '../../storage/index.ts';
+import type { BatchFit } from '../message/index.ts';
 import type { AbortedTransaction } from './aborted-transaction.ts';
 
 export type PartitionRefusal =
@@ -23,7 +24,8 @@ export type PartitionRefusal =
   | { readonly kind: 'unsupported-compression'; readonly reason: string }
   | { readonly kind: 'too-large'; readonly reason: string }
   | { readonly kind: 'larger-than-segment'; readonly reason: string }
-  | { readonly kind: 'queue-full'; readonly reason: string }
+  /** `fit` is null for a single message. */
+  | { readonly kind: 'queue-full'; readonly reason: string; readonly fit: BatchFit | null }
   | { readonly kind: 'out-of-order-sequence'; readonly reason: string }
   | { readonly kind: 'producer-fenced'; readonly reason: string }
   /** Not transactional inside a transaction, or transactional outside of one. */

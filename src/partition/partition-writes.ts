@@ -88,7 +88,11 @@ export class PartitionWrites {
 
   /** See `Partition.produce`. */
   produce(bytes: Buffer, acks: Acknowledgement, origin: BatchOrigin, done: Done): void {
-    this.#partition.producers.whenReady(() => this.#append(bytes, acks, origin, done));
+    this.#partition.producers.whenReady(() => {
+      const { queueHooks } = this.#partition;
+      if (queueHooks === null || origin.internal) this.#append(bytes, acks, origin, done);
+      else queueHooks.whenWritable(() => this.#append(bytes, acks, origin, done));
+    });
   }
 
   /** See `Partition.writeMarker`. */
@@ -127,6 +131,7 @@ export class PartitionWrites {
   #append(bytes: Buffer, acks: Acknowledgement, origin: BatchOrigin, done: Done): void {
     const refusal = this.#refuse(acks);
     if (refusal !== null) return done(refusal);
+    if (!origin.internal && origin.isWithdrawn?.() === true) return done(this.#partition.notServing());
     if (!origin.internal && !this.#hooks.mayTakeMore())
       return done({ kind: 'storage', reason: 'the disk write queue is full' });
     const admitted = admitBatch(bytes, this.#partition.settings.admission, origin, this.#hooks.wallNow());

@@ -3,6 +3,8 @@ import type { Admitted } from './admission.ts';
 import type { PartitionRefusal } from './outcome.ts';
 
 export interface QueueHooks {
+  /** Runs a client's publish at once, or later and in order if the engine is not ready for it. */
+  whenWritable(publish: () => void): void;
   /** Called just before a batch that is no duplicate is appended. */
   refuse(admitted: Admitted, internal: boolean): PartitionRefusal | null;
   onAppended(): void;

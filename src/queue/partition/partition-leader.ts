@@ -4,12 +4,13 @@
  * Decisions are applied to the state at once. Everything decided in a turn is then appended as one control record, and
  * callers wait for its commit. On a busy partition, decisions that nobody is waiting for join a later record instead.
  */
-import { assert } from '../../../raft/index.ts';
+import { assert, millis } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
+import { QUEUE_GROUP } from './api.ts';
 import type { QueueLeader, Subscription } from './api.ts';
 import { buildQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
@@ -17,12 +18,20 @@ import { LedSubscription } from './led-subscription.ts';
 import type { SubscriptionHost } from './led-subscription.ts';
 import { MessageReader } from './message-reader.ts';
 import type { MessageCache } from './message-reader.ts';
-import type { PartitionState } from './partition-state.ts';
+import type { PartitionState, StoredSubscription } from './partition-state.ts';
+import { SEAL_NOTE } from './seal.ts';
 
 export const SUBSCRIPTIONS_MAX = 100;
 const RETRY_WRITE_MS = 100;
 /** Decisions that may linger are appended at most this often. Otherwise each ack would cost a replication round of its own. */
 const LINGER_MS = 5;
+/** How long an explicit deletion waits for messages that are being forwarded. */
+export const FORWARDING_WAIT_MS = 5000;
+const HOLD_PUBLISHES_MS = 1000;
+/** The id of a queue's only subscription. */
+const QUEUE_ID = 0;
+/** Never set. Deleting it is a record that changes nothing. */
+const LEADER_NOTE = 'deletion/leader';
 
 export interface LeaderOptions {
   readonly partition: Partition;
@@ -39,6 +48,11 @@ export interface LeaderOptions {
 interface Commit {
   readonly promise: Promise<boolean>;
   readonly resolve: (committed: boolean) => void;
+}
+
+interface Wait {
+  readonly check: () => void;
+  readonly holdsUntil: number;
 }
 
 export class PartitionLeader implements QueueLeader, SubscriptionHost {
@@ -59,6 +73,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   #appendedAt = -Infinity;
   /** Callers of `subscribe` that wait for an index. */
   #waiting: (() => void)[] = [];
+  readonly #waits = new Set<Wait>();
+  #seal: Uint8Array | null;
   #closed = false;
 
   constructor(options: LeaderOptions) {
@@ -70,6 +86,16 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.schedule = options.schedule;
     this.onDamage = options.onDamage;
     this.reader = new MessageReader(options.partition.replica.log, options.cache);
+    this.#seal = options.state.subscriptions.get(QUEUE_ID)?.notes.get(SEAL_NOTE) ?? null;
+  }
+
+  get seal(): Uint8Array | null {
+    return this.#seal;
+  }
+
+  get holdsPublishes(): boolean {
+    if (this.#waits.size === 0) return this.#seal !== null;
+    return this.#seal !== null || [...this.#waits].some(({ holdsUntil }) => holdsUntil > this.clock.now());
   }
 
   get closed(): boolean {
@@ -80,7 +106,6 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return this.#served.size === this.state.subscriptions.size;
   }
 
-  /** Whether every subscription is served and has seen the whole log. */
   get isCurrent(): boolean {
     return this.state.applied === this.partition.logEnd && this.isServingAll;
   }
@@ -95,6 +120,11 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   groups(): readonly string[] {
     return [...this.state.subscriptions.values()].map(({ group }) => group);
+  }
+
+  /** Whether any subscription refuses publishes at a length limit. */
+  get hasLengthLimit(): boolean {
+    return this.isFull(Infinity, Infinity);
   }
 
   isFull(count = 1, bytes = 0): boolean {
@@ -130,14 +160,51 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   async unsubscribe(group: string): Promise<boolean | null> {
     assert(this.partition.settings.queue === 'subscriptions', 'a queue has exactly one subscription');
-    const stored = [...this.state.subscriptions.values()].find((each) => each.group === group);
-    if (stored !== undefined && !this.#closed) {
+    const find = (): StoredSubscription | undefined =>
+      [...this.state.subscriptions.values()].find((each) => each.group === group);
+    const stored = find();
+    const isForwarded = (): boolean => (this.subscription(group)?.stored.state.count('forwarding') ?? 0) === 0;
+    if (!isForwarded()) await this.until(isForwarded, FORWARDING_WAIT_MS);
+    if (stored !== undefined && stored.id === find()?.id && !this.#closed) {
       this.stopServing(group, 'deleted');
       this.#unwritten.push({ kind: 'unsubscribe', id: stored.id });
       unlessDamaged(() => this.state.unsubscribe(stored.id), this.onDamage);
       this.flush();
     }
     return (await this.commit()) ? stored !== undefined : null;
+  }
+
+  setSeal(seal: Uint8Array | null, stored: boolean): boolean {
+    assert(this.partition.settings.queue === 'queue', 'only a queue is sealed');
+    if (!this.flush()) return false;
+    if (seal !== null) this.stopServing(QUEUE_GROUP, 'not-leader');
+    this.schedule();
+    if (stored && !this.append([{ kind: 'note', id: QUEUE_ID, key: SEAL_NOTE, value: seal }])) return false;
+    this.#seal = seal;
+    return true;
+  }
+
+  confirmLeadership(): Promise<boolean> {
+    this.#unwritten.push({ kind: 'note', id: QUEUE_ID, key: LEADER_NOTE, value: null });
+    return this.commit();
+  }
+
+  until(isDone: () => boolean, timeoutMs: number): Promise<void> {
+    if (this.#closed || isDone()) return Promise.resolve();
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        this.#waits.delete(wait);
+        this.schedule();
+        resolve();
+      };
+      const timer = this.clock.setTimer(millis(timeoutMs), end);
+      const wait: Wait = {
+        check: () => (this.#closed || isDone() ? end() : undefined),
+        holdsUntil: this.clock.now() + HOLD_PUBLISHES_MS,
+      };
+      this.#waits.add(wait);
+    });
   }
 
   /** Changes that were not flushed are lost. */
@@ -184,6 +251,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
       if (this.#unwritten.length > 0 || this.#nextCommit !== null) nextMs = Math.min(nextMs, lingerMs);
     } else if (!this.flush()) nextMs = RETRY_WRITE_MS;
     for (const subscription of this.#served.values()) subscription.notify();
+    for (const { check } of this.#waits) check();
     return nextMs;
   }
 
@@ -223,6 +291,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.#closed = true;
     for (const group of this.#served.keys()) this.stopServing(group, 'not-leader');
     this.#nextCommit?.resolve(false);
+    for (const { check } of this.#waits) check();
     this.#wakeWaiting();
     this.reader.close();
   }
@@ -232,7 +301,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   }
 
   #serve(): void {
-    if (this.state.applied < this.partition.logEnd) return;
+    if (this.#seal !== null || this.state.applied < this.partition.logEnd) return;
     for (const stored of this.state.subscriptions.values()) {
       if (stored.cursor !== null || this.#served.has(stored.group)) continue;
       const subscription = new LedSubscription(this, stored, this.#options.policyOf(stored.group));

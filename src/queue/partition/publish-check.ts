@@ -1,17 +1,69 @@
 /** What a queue partition checks in a published batch, beyond the checks of every topic. */
-import { invalidHeaders } from '../../message/index.ts';
-import type { PartitionRefusal } from '../../partition/index.ts';
+import { walkRawRecords } from '../../../storage/batch/index.ts';
+import { finish } from '../../../storage/index.ts';
+import { dueTime, invalidHeaders, readOptions } from '../../message/index.ts';
+import type { BatchFit } from '../../message/index.ts';
+import type { PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
 
-export function refuseMessages(bytes: Uint8Array, wallNow: number): PartitionRefusal | null {
+/** Uncompressed. With the headers that forwarding adds, a message must still fit into the largest batch. */
+export const MESSAGE_BYTES_MAX = (32 << 20) - (256 << 10);
+const BATCH_HEADER_BYTES = 61;
+
+/** Why retention would delete a message with this delay before it is due; null if it would not. */
+export function delayBeyondRetention({ log }: PartitionSettings, delayMs: number): string | null {
+  if (!log.delete || log.retentionMs === null || delayMs <= 0 || delayMs < log.retentionMs) return null;
+  return `a delay of ${Math.ceil(delayMs)} ms is not shorter than the topic's retention.ms (${log.retentionMs}): raise retention.ms or use a queue`;
+}
+
+export function refuseMessages(
+  bytes: Uint8Array,
+  settings: PartitionSettings,
+  wallNow: number,
+): PartitionRefusal | null {
   const batch = new MessageBatch(bytes);
+  const oversized =
+    batch.body.length > MESSAGE_BYTES_MAX && recordSizes(batch).find((size) => size > MESSAGE_BYTES_MAX);
+  if (oversized) {
+    const reason = `a message of ${oversized} bytes (uncompressed) exceeds the limit of queues (${MESSAGE_BYTES_MAX})`;
+    return { kind: 'too-large', reason };
+  }
   if (batch.isPlain()) return null;
+  let refusal: { readonly reason: string; readonly records: number[] } | null = null;
   for (const [index, { offset, headers }] of batch.records.entries()) {
     const delta = offset - batch.header.baseOffset;
     if (delta !== index)
       return { kind: 'invalid-record', reason: `record ${index} has offset delta ${delta}`, records: [index] };
-    const reason = headers.length === 0 ? null : invalidHeaders(headers, wallNow);
-    if (reason !== null) return { kind: 'invalid-record', reason, records: [index] };
+    if (headers.length === 0) continue;
+    let reason = invalidHeaders(headers, wallNow);
+    if (reason === null && settings.log.delete)
+      reason = delayBeyondRetention(settings, (dueTime(readOptions(headers).options, wallNow) ?? wallNow) - wallNow);
+    if (reason === null) continue;
+    refusal ??= { reason, records: [] };
+    // A refusal has one reason. Records with another fault are found when the rest is sent again.
+    if (reason === refusal.reason) refusal.records.push(index);
   }
-  return null;
+  return refusal && { kind: 'invalid-record', ...refusal };
+}
+
+/** Where to split a batch of several messages that exceeds a length limit. */
+export function batchFit(bytes: Uint8Array, isFull: (count: number, bytes: number) => boolean): BatchFit {
+  const sizes = messageSizes(new MessageBatch(bytes));
+  const firstThatFits = sizes.findIndex((size) => !isFull(1, BATCH_HEADER_BYTES + size));
+  if (firstThatFits !== 0) return { fits: false, count: firstThatFits < 0 ? sizes.length : firstThatFits };
+  let total = BATCH_HEADER_BYTES;
+  const count = sizes.findIndex((size, index) => isFull(index + 1, (total += size)));
+  return { fits: true, count: count < 0 ? sizes.length - 1 : count };
+}
+
+/** Each message's share of the stored batch, without the batch header. */
+function messageSizes(batch: MessageBatch): readonly number[] {
+  const ratio = (batch.bytes.length - BATCH_HEADER_BYTES) / batch.body.length;
+  return recordSizes(batch).map((size) => size * ratio);
+}
+
+function recordSizes({ body, header }: MessageBatch): readonly number[] {
+  const sizes: number[] = [];
+  finish(walkRawRecords(body, header.recordCount, ({ from, to }) => void sizes.push(to - from)));
+  return sizes;
 }

@@ -9,6 +9,7 @@ import { byteCount, millis, offset as toOffset, termBefore } from '../../../raft
 import { readBatchHeader, stampTimestamp } from '../../../storage/batch/index.ts';
 import { failureOf } from '../../../storage/index.ts';
 import type { BatchRun, Clock, Timer } from '../../../storage/index.ts';
+import { queueReserveBytes } from '../../partition/index.ts';
 import type { Admitted, Partition, PartitionRefusal, QueueHooks } from '../../partition/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
@@ -17,13 +18,15 @@ import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 import type { QueueObserver, Subscription } from './api.ts';
 import { readQueueControl } from './control-record.ts';
+import type { LedSubscription } from './led-subscription.ts';
 import { batchesOf, MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
 import type { MessageCache } from './message-reader.ts';
 import { PartitionLeader } from './partition-leader.ts';
 import { PartitionState } from './partition-state.ts';
 import type { Checkpoint, PartitionStateOptions, StoredSubscription } from './partition-state.ts';
-import { refuseMessages } from './publish-check.ts';
+import { batchFit, refuseMessages } from './publish-check.ts';
+import { PublishGate } from './publish-gate.ts';
 import { Reclaimer } from './reclaimer.ts';
 
 const READ_BYTES = byteCount(512 << 10);
@@ -76,6 +79,7 @@ interface Loaded {
 export class QueuePartition implements QueueHooks {
   readonly #options: QueuePartitionOptions;
   readonly #partition: Partition;
+  readonly #gate: PublishGate;
   #store: IndexStore | null = null;
   #loaded: Loaded | null = null;
   #leader: PartitionLeader | null = null;
@@ -90,6 +94,10 @@ export class QueuePartition implements QueueHooks {
   constructor(options: QueuePartitionOptions) {
     this.#options = options;
     this.#partition = options.partition;
+    this.#gate = new PublishGate(
+      options.clock,
+      () => this.#partition.leading === null || this.#leader?.holdsPublishes === false,
+    );
   }
 
   get leader(): PartitionLeader | null {
@@ -130,13 +138,22 @@ export class QueuePartition implements QueueHooks {
     });
   }
 
+  whenWritable(publish: () => void): void {
+    this.#gate.pass(publish);
+  }
+
   refuse({ batch, offsets }: Admitted, internal: boolean): PartitionRefusal | null {
     const wallNow = this.#options.clock.wallNow();
     if (internal) {
       stampTimestamp(batch, 'append', Math.floor(wallNow));
-      return null;
+      return this.#refuseUnserved();
     }
-    return refuseMessages(batch, wallNow) ?? this.#refuseLoad() ?? this.#refuseLength(offsets, batch.length);
+    return (
+      refuseMessages(batch, this.#partition.settings, wallNow) ??
+      this.#refuseLoad() ??
+      this.#refuseLength(batch, offsets) ??
+      this.#refuseUnserved()
+    );
   }
 
   onAppended(): void {
@@ -163,31 +180,44 @@ export class QueuePartition implements QueueHooks {
     const led = this.#loaded?.ledTerm ?? null;
     if (led !== null && led !== term) this.#reload(null);
     if (term === null) this.#resolveWaiting();
+    this.#gate.check();
     this.#schedule();
   }
 
   onClosed(): void {
     this.useStore(null);
     this.#resolveWaiting();
+    this.#gate.check();
     this.#options.onClosed();
   }
 
   #refuseLoad(): PartitionRefusal | null {
-    if (this.#options.spareBytes() < 2 * this.#partition.settings.log.segmentBytesMax)
+    if (this.#options.spareBytes() < queueReserveBytes(this.#partition))
       return { kind: 'storage', reason: 'the disk is almost full; the rest is kept for acknowledgements' };
     const lag = this.#partition.logEnd - (this.#loaded?.state.applied ?? Infinity);
     return lag > LAG_MAX ? { kind: 'storage', reason: `the queue index is ${lag} records behind the log` } : null;
   }
 
-  #refuseLength(count: number, bytes: number): PartitionRefusal | null {
-    const { lengthMax, bytesMax, overflow } =
-      this.#leader?.subscriptions()[0]?.policy ?? this.#options.policyOf(QUEUE_GROUP);
-    if (overflow !== 'reject' || (lengthMax === null && bytesMax === null)) return null;
+  #refuseLength(batch: Uint8Array, count: number): PartitionRefusal | null {
+    if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
-    if (this.#leader === null) return this.#partition.notServing();
-    if (!this.#leader.isFull(count, bytes)) return null;
-    const limits = `queue.max.length=${lengthMax ?? -1}, queue.max.bytes=${bytesMax ?? -1}`;
-    return { kind: 'queue-full', reason: `the queue is full (${limits}): consume messages or raise the limit` };
+    const fullOf = (): LedSubscription | undefined =>
+      this.#leader?.subscriptions().find((subscription) => subscription.isFull(count, batch.length));
+    if (fullOf() === undefined) return null;
+    // Waiting consumers first take what has been appended in this turn.
+    this.#guard(() => this.#turn());
+    const [full, leader] = [fullOf(), this.#leader];
+    if (full === undefined) return null;
+    const limits = `queue.max.length=${full.policy.lengthMax ?? -1}, queue.max.bytes=${full.policy.bytesMax ?? -1}`;
+    const reason = `the queue is full (${limits}): consume messages or raise the limit`;
+    const fit = count === 1 ? null : batchFit(batch, (messages, bytes) => leader.isFull(messages, bytes));
+    return { kind: 'queue-full', reason, fit };
+  }
+
+  /** Until its state is loaded, a leader knows neither its length nor whether it is sealed. */
+  #refuseUnserved(): PartitionRefusal | null {
+    if (this.#leader === null) return { kind: 'storage', reason: 'the queue index is being loaded' };
+    return this.#leader.seal === null ? null : { kind: 'storage', reason: 'the queue is being deleted' };
   }
 
   #shapeOf(group: string): IndexShape {
@@ -283,6 +313,7 @@ export class QueuePartition implements QueueHooks {
     const nextMs = this.#leader?.turn(loaded.state.pager.dirtyPages >= DIRTY_PAGES_MAX) ?? Infinity;
     if (loaded !== this.#loaded) return;
     if (starting && this.#leader !== null) this.#resolveWaiting();
+    this.#gate.check();
     this.#reclaimer?.onActivity();
     this.#wakeAfter(Math.min(nextMs, this.#checkpoint(loaded)));
   }

@@ -71,6 +71,7 @@ export class CallerClients {
 
   #newProducer(caller: Caller): KeptProducer {
     const kafka = this.open(caller, WRITE_TIMEOUT_MS / 3);
-    return { kafka, producer: new Producer(kafka, { deliveryTimeoutMs: WRITE_TIMEOUT_MS }), users: 0, expiry: null };
+    const producer = new Producer(kafka, { deliveryTimeoutMs: WRITE_TIMEOUT_MS, splitsBatches: true });
+    return { kafka, producer, users: 0, expiry: null };
   }
 }

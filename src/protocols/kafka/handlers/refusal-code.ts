@@ -3,6 +3,7 @@
  */
 import type { PartitionRefusal } from '../../../partition/index.ts';
 import { errorCode } from '../../../kafka-wire/index.ts';
+import { describeBatchFit } from '../../../message/index.ts';
 
 export function refusalCode(refusal: PartitionRefusal): number {
   switch (refusal.kind) {
@@ -61,13 +62,14 @@ export function refusalMessage(refusal: PartitionRefusal): string | null {
     case 'unsupported-compression':
     case 'too-large':
     case 'larger-than-segment':
-    case 'queue-full':
     case 'out-of-order-sequence':
     case 'producer-fenced':
     case 'invalid-transaction-state':
     case 'unverified':
     case 'storage':
       return refusal.reason;
+    case 'queue-full':
+      return refusal.reason + (refusal.fit === null ? '' : describeBatchFit(refusal.fit));
     case 'not-enough-replicas':
       return `${refusal.isr} in-sync replicas, but min.insync.replicas is ${refusal.required}`;
     case 'not-leader':
