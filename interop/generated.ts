@@ -17,8 +17,10 @@ export type Run<Step> = (steps: readonly Step[]) => Promise<readonly unknown[]>;
 
 export interface Systems<Step> {
   readonly reference: Run<Step>;
-  /** Never runs at the same time as another sequence. */
-  readonly flotilla: Run<Step>;
+  /** A slower run, for a server whose effects are asynchronous. It replaces the outcomes of `reference` if Flotilla's differ. */
+  readonly patientReference?: Run<Step>;
+  /** Unless the suite is `isolated`, it never runs at the same time as another sequence. */
+  readonly flotilla: (steps: readonly Step[], expected: readonly unknown[]) => Promise<readonly unknown[]>;
   close(): Promise<void>;
 }
 
@@ -29,6 +31,8 @@ export interface Generated<Step> {
   readonly casesFile: string;
   /** Sequences that the real server runs at once. Default 1. */
   readonly concurrency?: number;
+  /** Sequences do not affect each other, so Flotilla runs them concurrently too. */
+  readonly isolated?: boolean;
   start(): Promise<Systems<Step>>;
 }
 
@@ -40,6 +44,12 @@ export interface RecordedCase<Step> {
 
 interface Difference<Step> extends RecordedCase<Step> {
   readonly actual: readonly unknown[];
+}
+
+interface Generation<Step> extends RecordedCase<Step> {
+  readonly seed: number;
+  /** Absent until Flotilla has run it. */
+  readonly difference?: Difference<Step> | null;
 }
 
 export function readCases<Step>(file: string): RecordedCase<Step>[] {
@@ -56,11 +66,17 @@ function wholeNumber(option: string, text: string, min: number): number {
   throw new Error(`--${option} must be a number from ${min} to 999999999, but is ${text}`);
 }
 
+const SHRINK_MS_MAX = 120_000;
+
 const parameters = (seed: number) => ({ seed, numRuns: 1, unbiased: true });
 
 async function compare<Step>(systems: Systems<Step>, expected: RecordedCase<Step>): Promise<Difference<Step> | null> {
-  const actual = await systems.flotilla(expected.steps);
-  return isDeepStrictEqual(expected.outcomes, actual) ? null : { ...expected, actual };
+  const { steps } = expected;
+  const first = await systems.flotilla(steps, expected.outcomes);
+  if (isDeepStrictEqual(expected.outcomes, first)) return null;
+  const outcomes = (await systems.patientReference?.(steps)) ?? expected.outcomes;
+  const actual = isDeepStrictEqual(outcomes, expected.outcomes) ? first : await systems.flotilla(steps, outcomes);
+  return isDeepStrictEqual(outcomes, actual) ? null : { steps, outcomes, actual };
 }
 
 /** Null if the sequence of this seed does not differ a second time. */
@@ -75,7 +91,7 @@ async function shrink<Step>(
     if (difference !== null) found.push(difference);
     return difference === null;
   });
-  await fc.check(property, parameters(seed));
+  await fc.check(property, { ...parameters(seed), interruptAfterTimeLimit: SHRINK_MS_MAX });
   return found.at(-1) ?? null;
 }
 
@@ -102,9 +118,10 @@ export async function runGenerated<Step>(suite: Generated<Step>): Promise<void> 
   const failuresMax = wholeNumber('failures', values.failures, 1);
   const systems = await suite.start();
   const totals = { sequences: 0, steps: 0, different: 0 };
-  const generate = async (seed: number): Promise<RecordedCase<Step> & { readonly seed: number }> => {
+  const generate = async (seed: number): Promise<Generation<Step>> => {
     const [steps = []] = fc.sample(suite.sequences, parameters(seed));
-    return { seed, steps, outcomes: await systems.reference(steps) };
+    const expected = { steps, outcomes: await systems.reference(steps) };
+    return { seed, ...expected, ...(suite.isolated === true && { difference: await compare(systems, expected) }) };
   };
   try {
     while (totals.sequences < runs && totals.different < failuresMax) {
@@ -114,7 +131,7 @@ export async function runGenerated<Step>(suite: Generated<Step>): Promise<void> 
         if (totals.different === failuresMax) break;
         totals.sequences += 1;
         totals.steps += expected.steps.length;
-        const difference = await compare(systems, expected);
+        const difference = expected.difference === undefined ? await compare(systems, expected) : expected.difference;
         if (difference === null) continue;
         totals.different += 1;
         const shrunk = values['no-shrink'] ? difference : await shrink(suite, systems, expected.seed);
