@@ -53,7 +53,7 @@ export type { ErrorListener, Message } from './api/topic-types.ts';
 export { messageId, parseMessageId, sendRecord } from './api/message.ts';
 export type { StoredRecord } from './api/message.ts';
 export type { Queue, QueueMessage } from './api/queue-types.ts';
-export { applyConfigs, createIfMissing, declareQueue } from './queue/declare.ts';
+export { applyConfigs, createIfMissing, declareQueue, ignoredLayout, overriddenConfigs } from './queue/declare.ts';
 export { policyConfigs } from './queue/policy-configs.ts';
 export { PEEK_STATES, QueueAdmin } from './queue/queue-admin.ts';
 export type { PeekedMessage, PeekState, QueueDescription, SubscriptionCounts } from './queue/queue-admin.ts';

@@ -2,8 +2,8 @@
  * Who may configure forwarding. The broker forwards with its own authority, so whoever names a target must be allowed to do the
  * same by hand: write to the target, create it if the broker would, and read the source.
  */
-import { defaultDeadLetterTopic, QUEUE_MODE } from '../cluster/metadata/index.ts';
-import type { MetadataImage } from '../cluster/metadata/index.ts';
+import { defaultDeadLetterTopic, QUEUE_MODE, subscriptionConfigs, subscriptionsOf } from '../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../cluster/metadata/index.ts';
 import type { RequestAccess } from './request-access.ts';
 
 export interface ConfigChange {
@@ -15,12 +15,59 @@ export interface ConfigChange {
 
 const FORWARD_TOPIC = 'queue.forward.topic';
 const DEAD_LETTER_TOPIC = 'queue.dead.letter.topic';
+/** These decide whether, when and where the broker moves a subscription's messages. */
+const MOVING_KEYS = [DEAD_LETTER_TOPIC, 'queue.dead.letter', 'queue.ttl.ms', 'queue.delivery.limit'];
 
 function usesDefaultDeadLetterTopic(configs: ReadonlyMap<string, string>): boolean {
   const [mode, action = 'topic', target = ''] = [QUEUE_MODE, 'queue.dead.letter', DEAD_LETTER_TOPIC].map((key) =>
     configs.get(key)?.trim(),
   );
   return mode === 'queue' && action === 'topic' && target === '';
+}
+
+function deniedTarget(access: RequestAccess, image: MetadataImage, key: string, target: string): string | null {
+  if (access.denies('write', 'topic', target)) return `${key} needs the write permission on topic ${target}`;
+  return key === DEAD_LETTER_TOPIC && !image.topicsByName.has(target) && access.deniesTopicCreation(target)
+    ? `${key} needs the create permission on topic ${target}, which does not exist`
+    : null;
+}
+
+/** A group's configs reach every topic that it subscribes to. The reason names none, because the caller may not know of it. */
+function deniedGroupDefaults(
+  access: RequestAccess,
+  image: MetadataImage,
+  group: string,
+  configs: ReadonlyMap<string, string>,
+): string | null {
+  const key = MOVING_KEYS.find((each) => configs.get(each) !== image.groupConfigs.get(group)?.get(each));
+  if (key === undefined) return null;
+  for (const topic of image.topicsById.values())
+    if (subscriptionsOf(topic).byGroup.has(group) && access.denies('read', 'topic', topic.name))
+      return `${key} needs the read permission on every topic that group ${group} subscribes to`;
+  return null;
+}
+
+/**
+ * The configs to store for a caller who may read the topic and the group, or why it may not change them. A caller without the
+ * permission to alter configs may still ask for the values that are in effect.
+ */
+export function permittedSubscriptionConfigs(
+  access: RequestAccess,
+  image: MetadataImage,
+  topic: Topic,
+  group: string,
+  configs: Readonly<Record<string, string | null>>,
+): Readonly<Record<string, string | null>> | string {
+  const own = subscriptionConfigs(topic, group);
+  const changed = Object.entries(configs).filter(([key, value]) =>
+    value === null ? own.has(key) : value !== (own.get(key) ?? image.groupConfigs.get(group)?.get(key)),
+  );
+  const [first] = changed;
+  if (first === undefined) return access.allows('alter-configs', 'group', group) ? configs : {};
+  if (access.denies('alter-configs', 'group', group))
+    return `${first[0]} needs the alter-configs permission on group ${group}`;
+  const target = changed.find(([key]) => key === DEAD_LETTER_TOPIC)?.[1] ?? '';
+  return (target === '' ? null : deniedTarget(access, image, DEAD_LETTER_TOPIC, target)) ?? configs;
 }
 
 /** Why the caller may not make this change; null if it may. Targets that the change leaves alone are not checked. */
@@ -36,12 +83,12 @@ export function deniedForwarding(
   for (const key of [FORWARD_TOPIC, DEAD_LETTER_TOPIC]) {
     const target = configs.get(key)?.trim() ?? '';
     if (target === '' || target === before?.get(key)) continue;
-    if (access.denies('write', 'topic', target)) return `${key} needs the write permission on topic ${target}`;
-    if (key === DEAD_LETTER_TOPIC && !image.topicsByName.has(target) && access.deniesTopicCreation(target))
-      return `${key} needs the create permission on topic ${target}, which does not exist`;
+    const denial = deniedTarget(access, image, key, target);
+    if (denial !== null) return denial;
     if (before !== undefined && access.denies('read', type, name))
       return `${key} needs the read permission on ${type} ${name}`;
   }
+  if (type === 'group') return deniedGroupDefaults(access, image, name, configs);
   // The default dead-letter topic belongs to its queue, unless somebody else has created it first.
   const fallback = defaultDeadLetterTopic(name, '');
   const mode = before?.get(QUEUE_MODE) ?? configs.get(QUEUE_MODE) ?? '';

@@ -17,4 +17,4 @@ export { acquireAll, QuotaAccount } from './quotas/quota-account.ts';
 export type { Claim, Cost } from './quotas/quota-account.ts';
 export type { QuotaSubject } from './quotas/precedence.ts';
 export { Quotas } from './quotas/quotas.ts';
-export { deniedForwarding } from './forwarding-access.ts';
+export { deniedForwarding, permittedSubscriptionConfigs } from './forwarding-access.ts';

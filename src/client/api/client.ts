@@ -4,7 +4,7 @@ import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OffsetPlace } from '../log-offsets.ts';
 import { Producer } from '../producer.ts';
-import { createIfMissing, declareQueue } from '../queue/declare.ts';
+import { createIfMissing, declareQueue, ignoredLayout, overriddenConfigs } from '../queue/declare.ts';
 import { policyConfigs, QUEUE_OPTIONS } from '../queue/policy-configs.ts';
 import { checkFunction, checkOptions, instant, integer, oneOf, text } from './arguments.ts';
 import { stopTimeout } from './background-task.ts';
@@ -32,9 +32,15 @@ const INT32_MAX = 0x7fff_ffff;
 /** Large enough that a node writes a full batch once instead of journaling it, and below the default `max.message.bytes`. */
 const BATCH_BYTES_MAX = 512 << 10;
 
-/** Takes over `kafka`: closing the result closes it. */
-export function openClient(kafka: KafkaClient, onError: ErrorListener): Client {
-  return new ClusterClient(kafka, onError);
+type WarningListener = (message: string) => void;
+
+/** Takes over `kafka`: closing the result closes it. `onWarning` hears of options that have no effect. */
+export function openClient(
+  kafka: KafkaClient,
+  onError: ErrorListener,
+  onWarning: WarningListener = (message) => process.emitWarning(message, 'FlotillaWarning'),
+): Client {
+  return new ClusterClient(kafka, onError, onWarning);
 }
 
 function newTopic(name: string, { partitions, replicationFactor, config = {} }: TopicOptions): NewTopic {
@@ -50,14 +56,16 @@ function newTopic(name: string, { partitions, replicationFactor, config = {} }: 
 class ClusterClient implements Client {
   readonly #kafka: KafkaClient;
   readonly #onError: ErrorListener;
+  readonly #onWarning: WarningListener;
   readonly #producer: Producer;
   readonly #queues: QueueContext;
   readonly #tasks = new Set<BackgroundTask>();
   #closing: Promise<void> | null = null;
 
-  constructor(kafka: KafkaClient, onError: ErrorListener) {
+  constructor(kafka: KafkaClient, onError: ErrorListener, onWarning: WarningListener) {
     this.#kafka = kafka;
     this.#onError = onError;
+    this.#onWarning = onWarning;
     const sending = { deliveryTimeoutMs: kafka.callTimeoutMs, batchBytesMax: BATCH_BYTES_MAX, splitsBatches: true };
     this.#producer = new Producer(kafka.fork(), { ...sending, createTopics: true });
     this.#queues = {
@@ -125,11 +133,18 @@ class ClusterClient implements Client {
     this.#kafka.close();
   }
 
-  #declare(mode: 'queue' | 'subscriptions', name: string, options: QueueOptions): Promise<void> {
+  async #declare(mode: 'queue' | 'subscriptions', name: string, options: QueueOptions): Promise<void> {
     checkOptions(mode === 'queue' ? 'queue' : 'fanout', options, QUEUE_OPTIONS);
     const { partitions, configs, ...topic } = newTopic(name, options);
-    const wanted = { ...topic, partitions: partitions ?? 1, configs: { ...policyConfigs(options), ...configs } };
-    return declareQueue(this.#kafka, wanted, mode);
+    const policy = policyConfigs(options);
+    const wanted = { ...topic, partitions: partitions ?? 1, configs: { ...policy, ...configs } };
+    const created = await declareQueue(this.#kafka, wanted, mode);
+    const warnings = [
+      ...overriddenConfigs(policy, configs),
+      ...overriddenConfigs(configs, { 'queue.mode': mode }),
+      ...(created ? [] : await ignoredLayout(this.#kafka, { ...topic, partitions })),
+    ];
+    for (const warning of warnings) this.#onWarning(warning);
   }
 
   #start<Task extends BackgroundTask>(create: () => Task): Task {

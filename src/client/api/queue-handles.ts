@@ -4,7 +4,7 @@ import { invalidHeaders, optionHeaders } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
-import { applyConfigs } from '../queue/declare.ts';
+import { declareSubscription } from '../queue/declare.ts';
 import { policyConfigs, SUBSCRIBE_OPTIONS } from '../queue/policy-configs.ts';
 import { QueueAdmin } from '../queue/queue-admin.ts';
 import { sourceName } from '../queue/queue-requests.ts';
@@ -192,8 +192,7 @@ export class FanoutHandle implements Fanout {
     const { kafka } = this.#context;
     const source = { topic: this.name, group: text('group', group) };
     const from = oneOf('from', options.from ?? 'earliest', ['earliest', 'latest']);
-    await applyConfigs(kafka, source, policyConfigs(options));
-    await new QueueAdmin(kafka).subscribe(source, from);
+    await declareSubscription(kafka, source, from, policyConfigs(options));
     return new SubscriptionHandle(this.#context, this.name, group);
   }
 }

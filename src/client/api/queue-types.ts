@@ -146,12 +146,12 @@ export interface Queue extends Sender, Receiver {}
 
 export interface Subscription extends Receiver {
   readonly group: string;
-  /** Deletes the subscription with its unfinished messages. */
+  /** Deletes the subscription with its unfinished messages and its options. */
   unsubscribe(): Promise<void>;
 }
 
 /** A topic on which each subscribed group has its own queue. */
 export interface Fanout extends Sender {
-  /** Creates the group's subscription if it is missing, and applies `options`. */
+  /** Creates the group's subscription if it is missing, and applies `options` to it alone. It covers partitions added later. */
   subscribe(group: string, options?: SubscribeOptions): Promise<Subscription>;
 }

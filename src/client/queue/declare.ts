@@ -21,11 +21,12 @@ export async function createIfMissing(kafka: KafkaClient, topic: NewTopic): Prom
   }
 }
 
+/** Resolves to whether it created the topic. */
 export async function declareQueue(
   kafka: KafkaClient,
   topic: NewTopic,
   mode: 'queue' | 'subscriptions',
-): Promise<void> {
+): Promise<boolean> {
   const created = await createIfMissing(kafka, { ...topic, configs: { ...topic.configs, 'queue.mode': mode } });
   const found = await new QueueAdmin(kafka).describe(topic.name, { counts: false });
   if (found.mode !== mode) {
@@ -33,10 +34,66 @@ export async function declareQueue(
     throw new ClientError('refused', message, { code: 'TOPIC_ALREADY_EXISTS' });
   }
   if (!created) await applyConfigs(kafka, { topic: topic.name }, topic.configs);
+  return created;
 }
 
-/** Sets the configs of a queue, or of the group of a subscription. Resolves once its leaders have applied them. */
+/** One sentence for each option that applies only to a new topic, and that this existing one contradicts. */
+export async function ignoredLayout(
+  kafka: KafkaClient,
+  { name, partitions, replicationFactor }: Omit<NewTopic, 'configs'>,
+): Promise<readonly string[]> {
+  if (partitions === null && replicationFactor === null) return [];
+  const found = (await kafka.topic(name)).partitions;
+  const replicas = found[0]?.replicas.length;
+  return [
+    ...((partitions ?? found.length) === found.length
+      ? []
+      : [`partitions=${partitions} is ignored: ${name} exists with ${found.length}; see \`flotilla topic alter\``]),
+    ...((replicationFactor ?? replicas) === replicas
+      ? []
+      : [`replication factor ${replicationFactor} is ignored: ${name} exists with ${replicas}`]),
+  ];
+}
+
+/** One sentence for each value in `earlier` that `later` replaces. */
+export function overriddenConfigs(earlier: Configs, later: Configs): readonly string[] {
+  return Object.entries(earlier).flatMap(([key, value]) =>
+    (later[key] ?? value) === value ? [] : `${key}=${value} is ignored: another option sets it to ${later[key]}`,
+  );
+}
+
+/** Creates the subscription if it is missing, and sets its configs. */
+export async function declareSubscription(
+  kafka: KafkaClient,
+  source: QueueSource,
+  from: 'earliest' | 'latest',
+  configs: Configs,
+): Promise<void> {
+  const admin = new QueueAdmin(kafka);
+  if (await isSupported(admin.subscribe(source, from, configs))) return;
+  await applyResourceConfigs(kafka, source, configs);
+  await admin.subscribe(source, from);
+}
+
+/** Sets the configs of a queue or subscription. Resolves once its leaders have applied them. */
 export async function applyConfigs(kafka: KafkaClient, source: QueueSource, configs: Configs): Promise<void> {
+  if (Object.keys(configs).length === 0) return;
+  if (source.group === undefined || !(await isSupported(new QueueAdmin(kafka).configure(source, configs))))
+    await applyResourceConfigs(kafka, source, configs);
+}
+
+async function isSupported(call: Promise<void>): Promise<boolean> {
+  try {
+    await call;
+    return true;
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') return false;
+    throw error;
+  }
+}
+
+/** Below feature level 3, a subscription has only the configs of its group. */
+async function applyResourceConfigs(kafka: KafkaClient, source: QueueSource, configs: Configs): Promise<void> {
   const wanted = Object.entries(configs);
   if (wanted.length === 0) return;
   const { topic, group } = source;

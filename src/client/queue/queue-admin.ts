@@ -32,6 +32,10 @@ export interface SubscriptionCounts extends Readonly<Record<PeekState, number>> 
   readonly events: Readonly<Record<string, number>>;
   /** Finished messages by cause. */
   readonly finished: Readonly<Record<string, number>>;
+  /** The part of `finished.forwarded` whose cause is known. */
+  readonly forwarded: Readonly<Record<string, number>>;
+  /** The `queue.*` configs of this subscription alone. */
+  readonly configs: Readonly<Record<string, string>>;
 }
 
 export interface QueueDescription {
@@ -49,8 +53,18 @@ export interface QueueDescription {
 type Described = Decoded<typeof API_TABLE.queueDescribe.schema.response>['topics'][number];
 type ControlFields = Omit<Encodable<typeof API_TABLE.queueControl.schema.request>, 'topic' | 'group'>;
 
+/** Null removes a key. */
+type ConfigChanges = Readonly<Record<string, string | null>>;
+
+const configList = (configs: ConfigChanges): ControlFields['configs'] =>
+  Object.entries(configs).map(([name, value]) => ({ name, value }));
+
 function byName(counts: Described['subscriptions'][number]['states']): Readonly<Record<string, number>> {
   return Object.fromEntries(counts.map(({ name, count }) => [name, count]));
+}
+
+function valuesOf(configs: Described['configs']): Readonly<Record<string, string>> {
+  return Object.fromEntries(configs.map(({ name, value }) => [name, value]));
 }
 
 function description(
@@ -61,9 +75,9 @@ function description(
     name: topic,
     mode,
     partitions,
-    configs: Object.fromEntries(configs.map(({ name, value }) => [name, value])),
+    configs: valuesOf(configs),
     problem,
-    subscriptions: subscriptions.map(({ group, states, bytes, consumers, oldestTimestamp, events, finished }) => {
+    subscriptions: subscriptions.map(({ group, states, bytes, consumers, oldestTimestamp, ...rest }) => {
       const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0, uncommitted = 0 } = byName(states);
       const counts = { ready, delayed, acquired, buried, forwarding, uncommitted, bytes, consumers };
       const oldestAgeMs = oldestTimestamp < 0 ? null : Math.max(0, Math.round(now - oldestTimestamp));
@@ -71,8 +85,10 @@ function description(
         group: group === '' ? null : group,
         ...counts,
         oldestAgeMs,
-        events: byName(events),
-        finished: byName(finished),
+        events: byName(rest.events),
+        finished: byName(rest.finished),
+        forwarded: byName(rest.forwarded),
+        configs: valuesOf(rest.configs),
       };
     }),
   };
@@ -139,9 +155,14 @@ export class QueueAdmin {
     return this.#control(source, { action: `kick-${state}`, maxMessages: max });
   }
 
-  /** An existing subscription keeps its position. */
-  async subscribe(source: QueueSource, from: 'earliest' | 'latest'): Promise<void> {
-    await this.#control(source, { action: `subscribe-${from}` });
+  /** An existing subscription keeps its position. Configs need feature level 3: below it, the code is `UNSUPPORTED_VERSION`. */
+  async subscribe(source: QueueSource, from: 'earliest' | 'latest', configs: ConfigChanges = {}): Promise<void> {
+    await this.#control(source, { action: `subscribe-${from}`, configs: configList(configs) });
+  }
+
+  /** Like `subscribe`, but the subscription must exist. */
+  async configure(source: QueueSource, configs: ConfigChanges): Promise<void> {
+    await this.#control(source, { action: 'configure', configs: configList(configs) });
   }
 
   async unsubscribe(source: QueueSource): Promise<void> {
@@ -151,7 +172,12 @@ export class QueueAdmin {
   #control(source: QueueSource, fields: ControlFields): Promise<number> {
     const { topic, group = '' } = source;
     return onQueueNode(this.#kafka, topic, async (node) => {
-      const response = await this.#kafka.on(node, API_TABLE.queueControl.schema, { topic, group, ...fields });
+      const { schema } = API_TABLE.queueControl;
+      if ((fields.configs?.length ?? 0) > 0 && (await this.#kafka.link(node)).version(schema) === 0) {
+        const message = `node ${node} is too old for the configs of a subscription: upgrade the cluster`;
+        throw new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
+      }
+      const response = await this.#kafka.on(node, schema, { topic, group, ...fields });
       refuseUnlessOk(response.errorCode, `${fields.action} on ${sourceName(source)}`, response.errorMessage);
       return response.count;
     });

@@ -67,6 +67,8 @@ export const queueSettle = {
     consumerId: 'string',
     /** Ends that consumer. What it still holds stays locked. */
     close: 'bool',
+    /** With `close`: only deliveries end. What the consumer holds is released when its connection closes. */
+    untilDisconnect: 'bool 0+ tag 0 = false',
     /** `durationMs` is the delay of a retry or the lock of a renewal; -1 means the default. */
     settlements: struct('[]', { ...POSITION, token: 'int64', action: 'int8', durationMs: 'int64' }),
   },
@@ -78,6 +80,7 @@ export const queueDescribe = {
   key: 21_002,
   name: 'QueueDescribe',
   ...FIRST,
+  versions: [0, 1],
   /** A null `topic` lists all that the caller may describe. */
   request: { topic: 'string?', withCounts: 'bool' },
   response: {
@@ -98,6 +101,10 @@ export const queueDescribe = {
         consumers: 'int32',
         /** Append time of the oldest unfinished message; -1 if there is none. */
         oldestTimestamp: 'int64',
+        /** The part of `finished.forwarded` whose cause is known. */
+        forwarded: struct('[] 1+', COUNTS[1]),
+        /** Those of this subscription alone. */
+        configs: struct('[] 1+', { name: 'string', value: 'string' }),
       }),
     }),
   },
@@ -117,7 +124,16 @@ export const queueControl = {
   key: 21_004,
   name: 'QueueControl',
   ...FIRST,
-  request: { ...SOURCE, action: 'string', partition: 'int32 = 0', offset: 'int64 = 0', maxMessages: 'int32 = 0' },
+  versions: [0, 1],
+  request: {
+    ...SOURCE,
+    action: 'string',
+    partition: 'int32 = 0',
+    offset: 'int64 = 0',
+    maxMessages: 'int32 = 0',
+    /** For the `subscribe-` actions and `configure`. A null value removes the key. */
+    configs: struct('[] 1+', { name: 'string', value: 'string?' }),
+  },
   /** `count`: how many messages were affected. */
   response: { ...STATUS, count: 'int64 = 0' },
 } as const satisfies ApiSchema;

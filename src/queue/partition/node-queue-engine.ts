@@ -42,6 +42,7 @@ export class NodeQueueEngine implements QueueEngine {
   /** The number of partitions when all were last configured. */
   #configuredCount = 0;
   readonly #listeners: ((subscription: Subscription) => void)[] = [];
+  readonly #leaderListeners: ((leader: QueueLeader) => void)[] = [];
   readonly #observers: (readonly [wants: (partition: Partition) => boolean, observer: QueueObserver])[] = [];
   readonly #cacheBytes: number;
   readonly #cache: MessageCache;
@@ -80,6 +81,11 @@ export class NodeQueueEngine implements QueueEngine {
     this.#listeners.push(listener);
   }
 
+  /** Calls `listener` whenever this node starts to lead a queue partition, before its first turn. */
+  onLeader(listener: (leader: QueueLeader) => void): void {
+    this.#leaderListeners.push(listener);
+  }
+
   observe(wants: (partition: Partition) => boolean, observer: QueueObserver): void {
     this.#observers.push([wants, observer]);
   }
@@ -107,7 +113,10 @@ export class NodeQueueEngine implements QueueEngine {
         return subscriptionPolicy(image(), topic, group);
       },
       spareBytes: () => (freeBytes() ?? Infinity) - config.limits.freeBytesMin,
-      onLeader: (leader) => this.registry.reconcile(leader),
+      onLeader: (leader) => {
+        this.registry.reconcile(leader);
+        for (const listener of this.#leaderListeners) listener(leader);
+      },
       onSubscription: (subscription) => {
         this.#reconcile(hosted);
         for (const listener of this.#listeners) listener(subscription);

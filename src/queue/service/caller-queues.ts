@@ -1,10 +1,16 @@
 /** The queue service for one caller: checks each call's arguments and permissions, and sends it to the partitions concerned. */
 import { millis } from '../../../raft/index.ts';
-import { isHalfTopic, QUEUE_MODE, queueMode } from '../../cluster/metadata/index.ts';
+import {
+  isHalfTopic,
+  QUEUE_MODE,
+  queueMode,
+  subscriptionConfigs,
+  subscriptionsOf,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { deniedForwarding } from '../../security/index.ts';
+import { deniedForwarding, permittedSubscriptionConfigs } from '../../security/index.ts';
 import type { Operation, RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
@@ -14,7 +20,7 @@ import type { Delivery, MessageId, MessageState, PeekedMessage, Source } from '.
 import { NodeConsumer } from './node-consumer.ts';
 import type { ConsumerContext } from './node-consumer.ts';
 import type { Publisher } from './publisher.ts';
-import { createQueue, deleteQueue } from './queue-admin.ts';
+import { createQueue, deleteQueue, registerSubscription } from './queue-admin.ts';
 import type { AdminContext } from './queue-admin.ts';
 import type * as api from './queue-service.ts';
 import { NEEDS_UPGRADE } from './relay/router.ts';
@@ -26,13 +32,18 @@ export interface ServiceParts extends AdminContext, ConsumerContext {
   readonly publisher: Publisher;
   readonly calls: SubscriptionCalls;
   /** Records an administrative change in the audit log. */
-  readonly audit?: (operation: 'create' | 'delete' | 'purge', topic: string) => void;
+  readonly audit?: (operation: 'create' | 'delete' | 'purge' | 'configure', topic: string) => void;
 }
 
+type Configs = Readonly<Record<string, string | null>>;
 type ByState<State> = { readonly state: State; readonly max: number };
 type PartitionCall<Value> = (target: api.PartitionRef, ref: { readonly group: string }) => Promise<Result<Value>>;
 
 const GROUP_BYTES_MAX = 255;
+const NEEDS_LEVEL_3 = queueError(
+  'unsupported',
+  'the configs of a subscription need feature level 3: run `flotilla cluster upgrade`',
+);
 const NOT_HELD: readonly MessageState[] = ['ready', 'delayed', 'buried'];
 
 const infoOf = ({ name, id, partitions, configs }: Topic): api.QueueInfo => ({
@@ -56,6 +67,10 @@ function wrongMode(topic: Topic, group: string | undefined): QueueError | null {
     plain: `was not created with queue.mode=${group === undefined ? 'queue' : 'subscriptions'}`,
   }[mode ?? 'plain'];
   return queueError('conflict', `topic ${topic.name} ${detail}`);
+}
+
+function withoutGroup({ topic, group }: Required<Source>): QueueError | null {
+  return group === QUEUE_GROUP ? queueError('invalid', `name the group of the subscription to topic ${topic}`) : null;
 }
 
 /** Merges the partitions of a peek. */
@@ -109,16 +124,34 @@ export class CallerQueues implements api.Queues {
     return result;
   }
 
-  async subscribe(source: Required<Source>, start: messages.StartPosition): Promise<Result> {
-    const { stats } = this.#parts.calls;
+  async subscribe(source: Required<Source>, start: messages.StartPosition, configs: Configs = {}): Promise<Result> {
+    const topic = withoutGroup(source) ?? this.#source(source, 'read');
+    if (topic.kind === 'error') return topic;
+    const { calls } = this.#parts;
+    const image = this.#parts.image();
+    if (image.featureLevel < FeatureLevel.V3) {
+      if (Object.keys(configs).length > 0) return NEEDS_LEVEL_3;
+      return map(await this.#onAll(topic, source, (at, ref) => calls.stats(at, { ...ref, start })), () => null);
+    }
+    const { group } = source;
+    const permitted =
+      this.#access === null ? configs : permittedSubscriptionConfigs(this.#access, image, topic.value, group, configs);
+    if (typeof permitted === 'string') return queueError('denied', permitted);
+    const registered = await registerSubscription(this.#parts, topic.value, group, start, permitted);
+    if (registered.kind === 'error') return registered;
+    const own = subscriptionConfigs(topic.value, group);
+    if (Object.entries(permitted).some(([key, value]) => (own.get(key) ?? null) !== value))
+      this.#parts.audit?.('configure', `${source.topic} for group ${group}`);
+    const { version } = subscriptionsOf(registered.value);
     return map(
-      await this.#onAll(this.#source(source, 'read'), source, (at, ref) => stats(at, { ...ref, start })),
+      await this.#onAll(registered, source, (at) => calls.subscribe(at, { group, start, version })),
       () => null,
     );
   }
 
   async unsubscribe(source: Required<Source>): Promise<Result> {
-    const topic = this.#denied('delete', 'group', source.group) ?? this.#source(source, 'describe');
+    const topic =
+      withoutGroup(source) ?? this.#denied('delete', 'group', source.group) ?? this.#source(source, 'describe');
     return map(
       await this.#onAll(topic, source, (at, { group }) => this.#parts.calls.unsubscribe(at, group)),
       () => null,
@@ -139,8 +172,18 @@ export class CallerQueues implements api.Queues {
     return map(purged, sum);
   }
 
-  counts(source: Source): Promise<Result<readonly messages.Counts[]>> {
-    return this.#onAll(this.#source(source, 'describe'), source, this.#parts.calls.stats);
+  /** A share group has no subscription on a partition until a member attaches there. */
+  async counts(source: Source): Promise<Result<readonly messages.Counts[]>> {
+    let missing: QueueError | null = null;
+    const all = await this.#onAll(this.#source(source, 'describe'), source, async (at, ref) => {
+      const stats = await this.#parts.calls.stats(at, ref);
+      if (stats.kind === 'ok' || stats.code !== 'not-found' || ref.group === QUEUE_GROUP)
+        return map(stats, (one) => [one]);
+      missing = stats;
+      return ok([]);
+    });
+    const found = map(all, (each) => each.flat());
+    return found.kind === 'ok' && found.value.length === 0 ? (missing ?? found) : found;
   }
 
   publish(name: string, message: messages.NewMessage): Promise<Result<MessageId>> {

@@ -28,6 +28,11 @@ type Call<Request, Response> = (target: PartitionRef, request: Request) => Promi
 export interface SubscriptionCalls {
   readonly read: Call<ReadOptions, RecordRange>;
   readonly groups: Call<null, readonly string[]>;
+  /** For a subscription that the topic's metadata shows from `version` on. Resolves once the leader serves it. */
+  readonly subscribe: Call<
+    { readonly group: string; readonly start: StartPosition; readonly version: number },
+    boolean
+  >;
   readonly unsubscribe: Call<string, boolean>;
   readonly stats: Call<SubscriptionRef, engine.SubscriptionStats>;
   readonly settle: Call<SubscriptionRef & { readonly runs: readonly SettleRun[] }, readonly engine.Outcome[]>;
@@ -64,9 +69,21 @@ async function loadSubscription(
   if (group === QUEUE_GROUP || leader.groups().includes(group))
     return leader.subscription(group) ?? queueError('unavailable', `the index of ${topic} is being built`);
   if (start === undefined) return queueError('not-found', `group ${group} has no subscription to topic ${topic}`);
-  const created = await leader.subscribe(group, start === 'earliest' ? partition.logStart : partition.highWatermark);
-  if (created === 'too-many') return queueError('full', `topic ${topic} has reached its limit of subscriptions`);
-  return created ?? LEADERSHIP_LOST;
+  return withoutGroups(partition) ?? subscribed(partition, await queues.registry.subscribe(leader, group, start));
+}
+
+function withoutGroups({ settings, id }: Partition): QueueError | null {
+  return settings.queue === 'subscriptions'
+    ? null
+    : queueError('conflict', `topic ${id.topic} was not created with queue.mode=subscriptions`);
+}
+
+function subscribed(
+  { id }: Partition,
+  found: engine.Subscription | 'too-many' | null,
+): engine.Subscription | QueueError {
+  if (found === 'too-many') return queueError('full', `topic ${id.topic} has reached its limit of subscriptions`);
+  return found ?? queueError('unavailable', 'the leader changed, or the controller did not respond');
 }
 
 async function settle(
@@ -120,8 +137,18 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
       const leader = await queues().whenLeader(partition);
       return leader === null ? LEADERSHIP_LOST : ok(leader.groups());
     }),
+    subscribe: leaders.define('subscribe', async (partition, { group, start, version }) => {
+      const leader = withoutGroups(partition) ?? (await queues().whenLeader(partition)) ?? LEADERSHIP_LOST;
+      if ('kind' in leader) return leader;
+      const found = await queues().registry.follow(leader, group, start, version);
+      if (found === 'removed') return queueError('not-found', `the subscription of group ${group} has been deleted`);
+      const subscription = subscribed(partition, found);
+      return 'kind' in subscription ? subscription : ok(true);
+    }),
     unsubscribe: leaders.define('unsubscribe', async (partition, group: string) => {
-      const existed = await (await queues().whenLeader(partition))?.unsubscribe(group);
+      const leader = withoutGroups(partition) ?? (await queues().whenLeader(partition)) ?? LEADERSHIP_LOST;
+      if ('kind' in leader) return leader;
+      const existed = await queues().registry.unsubscribe(leader, group);
       return typeof existed === 'boolean' ? ok(existed) : LEADERSHIP_LOST;
     }),
     stats: onSubscription('stats', (subscription) => Promise.resolve(subscription.stats())),
