@@ -1,7 +1,7 @@
 /**
  * A message whose handler always throws is retried on a schedule, and then moves to the dead-letter queue.
  *
- *   npm run build && npm start          then, in another terminal: node examples/dead-letter.mjs [host:port]
+ *   npm start       then, in another terminal: node examples/dead-letter.mjs [host:port]
  */
 import { connect } from 'flotilla/client';
 

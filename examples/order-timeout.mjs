@@ -1,7 +1,7 @@
 /**
  * Cancels orders that are not paid in time. Each order sets a timer, which is a delayed message, and a payment cancels it.
  *
- *   npm run build && npm start          then, in another terminal: node examples/order-timeout.mjs [host:port]
+ *   npm start       then, in another terminal: node examples/order-timeout.mjs [host:port]
  */
 import { connect } from 'flotilla/client';
 

@@ -1,7 +1,7 @@
 /**
  * Publishes an event if and only if a database transaction commits, even if the sender fails in between.
  *
- *   npm run build && npm start          then, in another terminal: node examples/transactional-send.mjs [host:port]
+ *   npm start       then, in another terminal: node examples/transactional-send.mjs [host:port]
  */
 import { connect } from 'flotilla/client';
 

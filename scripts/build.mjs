@@ -10,7 +10,7 @@
  *
  *   node scripts/build.mjs                        everything, from clean
  *   node scripts/build.mjs --if-stale             only what is older than its sources
- *   node scripts/build.mjs --if-stale --bin       only the bundles (what `npm start` needs)
+ *   node scripts/build.mjs --if-stale --bin       only the bundles
  *
  * Native addons stay outside of the bundles: they are found in node_modules at run time.
  */

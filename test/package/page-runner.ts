@@ -1,0 +1,117 @@
+/**
+ * Executes a page of the manual as a reader would. A code block with a file name is saved under that name. In a `console` block,
+ * each `$` line is run, and the lines after it must appear in its output. `…` stands for any text, and `^C` interrupts the command.
+ * Only port numbers and process ids are replaced.
+ */
+import { spawn } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { until } from '../e2e/deadline.ts';
+
+const TIMEOUT_MS = 150_000;
+/** The reader repeats these until they show what the page shows. */
+const QUERIES = /flotilla (cluster status|dlq show|message find)/;
+const NODE_ROW = /^ +(\d) .*http:\S+ +(\d+)$/gm;
+
+function stepsOf(page) {
+  return [...page.matchAll(/^```(\w+)(?: (\S+))?\n(.*?)^```$/gms)].flatMap(([, language, file, text]) => {
+    if (file !== undefined) return [{ file, text }];
+    if (language !== 'console') return [];
+    const commands = text.split(/^\$ /m).slice(1);
+    return commands.map((each) => each.trimEnd().split('\n')).map(([command, ...lines]) => ({ command, lines }));
+  });
+}
+
+function patternOf(lines) {
+  const escaped = (text) => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const shown = lines.filter((line) => line !== '…' && line !== '^C');
+  return new RegExp(shown.map((line) => `^${escaped(line).replaceAll('…', '.*')}$`).join('[^]*?'), 'm');
+}
+
+class Reader {
+  running = [];
+  /** From the process ids in the page to the real ones. */
+  pids = new Map();
+
+  constructor(folder, basePort) {
+    this.folder = folder;
+    this.basePort = basePort;
+  }
+
+  withPorts(text) {
+    return text
+      .replaceAll(/127\.0\.0\.1:(909[2-4]|964[4-6])/g, (_, port) => `127.0.0.1:${Number(port) - 9092 + this.basePort}`)
+      .replace(/^npm start$/, `$& -- --base-port ${this.basePort}`)
+      .replace(/^npx flotilla up/, `$& --base-port ${this.basePort}`);
+  }
+
+  start(command) {
+    const kept = Object.entries(process.env).filter(([name]) => !/^(npm_|FLOTILLA_|VITEST|NODE_OPTIONS)/i.test(name));
+    const env = {
+      ...Object.fromEntries(kept),
+      npm_config_offline: 'true',
+      XDG_CONFIG_HOME: join(this.folder, '.config'),
+    };
+    const child = spawn('bash', ['-c', command], {
+      cwd: this.folder,
+      env,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    const run = { child, output: '', ended: new Promise((resolve) => child.on('close', resolve)) };
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (run.output += text));
+    this.running.push(run);
+    return run;
+  }
+
+  async interrupt({ child, ended }) {
+    if (child.exitCode === null && child.signalCode === null) process.kill(-child.pid, 'SIGINT');
+    await ended;
+  }
+
+  async see(command, run, pattern) {
+    await until(command, TIMEOUT_MS, () => pattern.test(run.output) || run.child.exitCode !== null);
+    if (!pattern.test(run.output)) throw new Error(`${command} did not print ${pattern}:\n${run.output}`);
+  }
+
+  async startCluster(command, lines) {
+    const run = this.start(command);
+    await this.see(command, run, /^console /m);
+    const real = new Map([...run.output.matchAll(NODE_ROW)].map(([, node, pid]) => [node, pid]));
+    for (const [, node, pid] of lines.join('\n').matchAll(NODE_ROW)) this.pids.set(pid, real.get(node));
+  }
+
+  async finish(command, pattern, isQuery) {
+    const run = this.start(command);
+    const code = await run.ended;
+    if (pattern.test(run.output) && (code === 0 || isQuery)) return true;
+    throw new Error(`${command} exited with ${code}, expected to print ${pattern}:\n${run.output}`);
+  }
+
+  async follow({ file, text, command: written, lines }) {
+    if (file !== undefined) return writeFileSync(join(this.folder, file), this.withPorts(text));
+    const command = this.withPorts(written).replace(/^(kill -9 )(\d+)$/, (_, kill, pid) => kill + this.pids.get(pid));
+    const pattern = patternOf(lines.map((line) => this.withPorts(line)));
+    if (written === 'npm start') return this.startCluster(command, lines);
+    if (QUERIES.test(command)) return until(command, TIMEOUT_MS, () => this.finish(command, pattern, true));
+    if (lines.at(-1) !== '^C') return this.finish(command, pattern, false);
+    const run = this.start(command);
+    await this.see(command, run, pattern);
+    return this.interrupt(run);
+  }
+}
+
+/** Returns the commands that it ran and the files that it saved. */
+export async function followPage(page, folder, basePort) {
+  const reader = new Reader(folder, basePort);
+  const steps = stepsOf(page);
+  try {
+    for (const step of steps) await reader.follow(step);
+  } catch (error) {
+    await reader.start('npx flotilla down').ended;
+    throw error;
+  } finally {
+    await Promise.all(reader.running.map((run) => reader.interrupt(run)));
+  }
+  return steps.map(({ file, command }) => file ?? command);
+}
