@@ -9,7 +9,8 @@ COPY . .
 RUN node scripts/build.mjs --bin && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
 FROM ${NODE_IMAGE}
-COPY --from=build /build/package.json /build/LICENSE /opt/flotilla/
+COPY --from=build /build/package.json /build/LICENSE /build/NOTICE /opt/flotilla/
+COPY --from=build /build/docs/licences /opt/flotilla/docs/licences
 COPY --from=build /build/node_modules /opt/flotilla/node_modules
 COPY --from=build /build/dist/bin /opt/flotilla/dist/bin
 RUN ln -s /opt/flotilla/dist/bin/flotilla.js /usr/local/bin/flotilla \
@@ -22,6 +23,8 @@ VOLUME /var/lib/flotilla
 ENV FLOTILLA_DATA_DIR=/var/lib/flotilla/data
 ENV FLOTILLA_HOST=0.0.0.0
 EXPOSE 9092 9192 9644
+# With FLOTILLA_PROTOCOLS: AMQP, RocketMQ, RocketMQ gRPC, STOMP, beanstalkd.
+EXPOSE 5672 9876 8081 61613 11300
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s \
     CMD ["node", "-e", "fetch('http://127.0.0.1:' + (process.env.FLOTILLA_ADMIN_PORT ?? 9644) + '/readyz').then((r) => process.exit(r.ok ? 0 : 1))"]
 

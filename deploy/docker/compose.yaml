@@ -16,6 +16,8 @@ x-node: &node
 
 x-settings: &settings
   FLOTILLA_VOTERS: 1@flotilla-1:9192,2@flotilla-2:9192,3@flotilla-3:9192
+  # Besides Kafka's: a list of amqp, rocketmq, stomp and beanstalk, or all.
+  FLOTILLA_PROTOCOLS: none
   FLOTILLA_LISTENERS: INTERNAL://0.0.0.0:9092,EXTERNAL://0.0.0.0:9094
   FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT
 
@@ -27,7 +29,12 @@ services:
       FLOTILLA_NODE_ID: '1'
       FLOTILLA_ADVERTISED_HOST: flotilla-1
       FLOTILLA_ADVERTISED_LISTENERS: INTERNAL://flotilla-1:9092,EXTERNAL://127.0.0.1:19092
-    ports: ['127.0.0.1:19092:9094', '127.0.0.1:19644:9644']
+    ports:
+      - 127.0.0.1:19092:9094
+      - 127.0.0.1:19644:9644
+      - 127.0.0.1:19672:5672
+      - 127.0.0.1:19613:61613
+      - 127.0.0.1:19300:11300
     volumes: ['data-1:/var/lib/flotilla']
 
   flotilla-2:
@@ -37,7 +44,12 @@ services:
       FLOTILLA_NODE_ID: '2'
       FLOTILLA_ADVERTISED_HOST: flotilla-2
       FLOTILLA_ADVERTISED_LISTENERS: INTERNAL://flotilla-2:9092,EXTERNAL://127.0.0.1:19093
-    ports: ['127.0.0.1:19093:9094', '127.0.0.1:19645:9644']
+    ports:
+      - 127.0.0.1:19093:9094
+      - 127.0.0.1:19645:9644
+      - 127.0.0.1:19673:5672
+      - 127.0.0.1:19614:61613
+      - 127.0.0.1:19301:11300
     volumes: ['data-2:/var/lib/flotilla']
 
   flotilla-3:
@@ -47,7 +59,12 @@ services:
       FLOTILLA_NODE_ID: '3'
       FLOTILLA_ADVERTISED_HOST: flotilla-3
       FLOTILLA_ADVERTISED_LISTENERS: INTERNAL://flotilla-3:9092,EXTERNAL://127.0.0.1:19094
-    ports: ['127.0.0.1:19094:9094', '127.0.0.1:19646:9644']
+    ports:
+      - 127.0.0.1:19094:9094
+      - 127.0.0.1:19646:9644
+      - 127.0.0.1:19674:5672
+      - 127.0.0.1:19615:61613
+      - 127.0.0.1:19302:11300
     volumes: ['data-3:/var/lib/flotilla']
 
 volumes:

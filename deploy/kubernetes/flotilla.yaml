@@ -24,6 +24,12 @@ spec:
     app.kubernetes.io/name: flotilla
   ports:
     - { name: kafka, port: 9092 }
+    # These answer only for the protocols in FLOTILLA_PROTOCOLS.
+    - { name: amqp, port: 5672 }
+    - { name: rocketmq, port: 9876 }
+    - { name: rocketmq-grpc, port: 8081 }
+    - { name: stomp, port: 61613 }
+    - { name: beanstalk, port: 11300 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -87,12 +93,20 @@ spec:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             - name: FLOTILLA_ADVERTISED_HOST
               value: $(POD_NAME).$(DOMAIN)
+            # Besides Kafka's: a list of amqp, rocketmq, stomp and beanstalk, or all.
+            - name: FLOTILLA_PROTOCOLS
+              value: none
             - name: FLOTILLA_VOTERS
               value: 0@flotilla-0.$(DOMAIN):9192,1@flotilla-1.$(DOMAIN):9192,2@flotilla-2.$(DOMAIN):9192
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: peer, containerPort: 9192 }
             - { name: admin, containerPort: 9644 }
+            - { name: amqp, containerPort: 5672 }
+            - { name: rocketmq, containerPort: 9876 }
+            - { name: rocketmq-grpc, containerPort: 8081 }
+            - { name: stomp, containerPort: 61613 }
+            - { name: beanstalk, containerPort: 11300 }
           # The admin port opens after log recovery.
           startupProbe:
             tcpSocket: { port: admin }
