@@ -9,6 +9,8 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, w
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freeBasePort } from '../e2e/free-ports.ts';
+import { followPage } from './page-runner.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'flotilla-package-')));
@@ -64,12 +66,20 @@ describe('the tarball', () => {
   it('holds what runs and nothing of what it was made from', () => {
     const own = packed.files.map(({ path }) => path).filter((path) => !path.startsWith('node_modules/'));
     expect(own).toEqual(
-      expect.arrayContaining(['LICENSE', 'dist/bin/flotilla.js', 'dist/bin/node.js', 'dist/lib/src/index.js']),
+      expect.arrayContaining([
+        'LICENSE',
+        'NOTICE',
+        'dist/bin/flotilla.js',
+        'dist/bin/node.js',
+        'dist/lib/src/index.js',
+      ]),
     );
     expect(
       own.filter(
         (path) =>
-          !/^(dist\/(bin|lib)\/|deploy\/|package\.json$|LICENSE$|docs\/(console\.png$|licences\/))|\.md$/.test(path),
+          !/^(dist\/(bin|lib)\/|deploy\/|package\.json$|LICENSE$|NOTICE$|docs\/(console\.png$|licences\/))|\.md$/.test(
+            path,
+          ),
       ),
     ).toEqual([]);
     expect(own.filter((path) => path.endsWith('.ts') && !path.endsWith('.d.ts'))).toEqual([]);
@@ -105,6 +115,18 @@ describe('installed offline into an empty folder', () => {
     expect(npm(folder, 'exec', '--', 'flotilla', '--version').trim()).toContain(version);
   });
 
+  it('the guides run as they are written', async () => {
+    const pages = packed.files
+      .map(({ path }) => path)
+      .filter((path) => /^(docs|raft)\/.*\.md$/.test(path))
+      .filter((path) => readFileSync(join(root, path), 'utf8').includes('```console'));
+    expect(pages).toEqual(expect.arrayContaining(['docs/getting-started.md', 'raft/README.md']));
+    for (const page of pages) {
+      await followPage(readFileSync(join(root, page), 'utf8'), folder, await freeBasePort(3));
+      rmSync(join(folder, 'flotilla-data'), { recursive: true, force: true });
+    }
+  });
+
   it('`import` finds each entry point', () => {
     const program = `for (const name of ['flotilla', 'flotilla/testing', 'flotilla/raft', 'flotilla/client']) {
       const module = await import(name);
@@ -125,7 +147,7 @@ describe('installed offline into an empty folder', () => {
     expect(run(folder, process.execPath, ['--no-experimental-require-module', '-e', program]).trim()).toBe('1');
   });
 
-  it('TypeScript finds the types of each entry point, and takes the example of the documents as it is', () => {
+  it('TypeScript finds the types of each entry point, and takes the examples of the documents as they are', () => {
     const names = ['flotilla', 'flotilla/testing', 'flotilla/raft'];
     const uses = names.map((name, index) => `import * as m${index} from '${name}';`).join('\n');
     writeFileSync(
@@ -151,7 +173,12 @@ export const sent = connect('a:1').then((client) => client.produce('t', 1));
 void connect(1);
 `;
     for (const file of ['client.cts', 'client.mts']) writeFileSync(join(folder, file), client);
-    const files = ['user.ts', 'example.mts', 'client.cts', 'client.mts'];
+    const blocks = packed.files
+      .filter(({ path }) => /^(README|docs\/.*)\.md$/.test(path))
+      .flatMap(({ path }) => [...readFileSync(join(root, path), 'utf8').matchAll(/^```ts\b.*\n([^]*?)^```$/gm)]);
+    expect(blocks).not.toEqual([]);
+    for (const [index, [, text]] of blocks.entries()) writeFileSync(join(folder, `block-${index}.mts`), text);
+    const files = ['user.ts', 'example.mts', 'client.cts', 'client.mts', ...blocks.map((_, at) => `block-${at}.mts`)];
     const options = [
       '--noEmit',
       '--strict',
