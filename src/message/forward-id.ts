@@ -4,7 +4,7 @@
  * It is the first header of the first record, in a batch with a producer id but no sequence. Produce refuses such batches, so
  * clients cannot forge one.
  */
-import { BATCH_HEADER_SIZE, buildBatch, VarintCursor } from '../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, buildBatch, SYNC_BARRIER, VarintCursor } from '../../storage/batch/index.ts';
 import type { BatchHeader, NewRecord } from '../../storage/batch/index.ts';
 import { HEADERS } from './header-names.ts';
 import { decodeHeader, textHeader } from './message-options.ts';
@@ -25,7 +25,8 @@ export interface ForwardId extends ForwardSequence {
   readonly metadataOffset: number;
 }
 
-const FORWARDER = { id: Number.MAX_SAFE_INTEGER, epoch: 0, baseSequence: -1 } as const;
+/** A sync barrier, because the source forgets its messages once the batch is committed. */
+const FORWARDER = { ...SYNC_BARRIER, id: Number.MAX_SAFE_INTEGER, epoch: 0 } as const;
 const FORMAT = /^([^:]+):(\d+):(\d+):(\d+):(\d+):(.*)$/s;
 
 export function forwardSource({ topicId, partition, group }: ForwardId): string {

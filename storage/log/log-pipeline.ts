@@ -8,12 +8,14 @@
  * - always: done when the journal is durable. The segments follow, several batches in one write, through the page cache, and
  *   are synced by checkpoints; until then the tail has the bytes. Large batches go the other way round (`segment-references.ts`).
  * - os, interval: done when the segment write has returned, and the journal is durable with what it got of the change.
+ *   A change with a sync barrier (`batch/sync-barrier.ts`) is done only when the segments are synced.
  * - A cut waits for its journal record before it touches the files; under os and interval it is synced, and the journal
  *   told so, before the next batch is written: else a power loss could bring the old batches back behind the new ones.
  * - Under os and interval the batches of a term wait for the journal record that says where it was opened.
  */
 import { METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupId, Offset } from '../../raft/index.ts';
+import { isSyncBarrier } from '../batch/index.ts';
 import type { JournalMark, JournalOperation } from '../journal/journal-record.ts';
 import type { FlushPolicy, StoredBatch } from '../replica-log.ts';
 import type { SegmentSet } from '../segment/segment-set.ts';
@@ -115,6 +117,8 @@ export class LogPipeline {
       }
       this.#pushWork(step, sequence, isJournaled);
     }
+    if (!isJournaled && steps.some(({ batch }) => batch !== null && isSyncBarrier(batch.bytes)))
+      this.#work.push({ kind: 'barrier', run: () => this.#options.set.sync(), abandon: () => undefined });
     const worked = this.#work.assigned > before;
     this.#waiting.push({ sequence, ordinal: worked && !isJournaled ? this.#work.assigned : 0, done });
     const { environment, owner } = this.#options;

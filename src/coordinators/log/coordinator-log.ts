@@ -3,7 +3,7 @@
  */
 import { byteCount, offset as toOffset } from '../../../raft/index.ts';
 import type { Offset, Term } from '../../../raft/index.ts';
-import { buildBatch, readControlBatch, readRecords } from '../../../storage/batch/index.ts';
+import { buildBatch, readControlBatch, readRecords, SYNC_BARRIER } from '../../../storage/batch/index.ts';
 import type { BatchHeader, NewBatch } from '../../../storage/batch/index.ts';
 import { decompressedBytesMax, decompressStream } from '../../../storage/compression/index.ts';
 import type { Partition, ProduceOutcome } from '../../partition/index.ts';
@@ -50,10 +50,12 @@ export function coordinatorLog(partition: Partition, term: Term, termStart: Offs
     timestamp: number,
     settled: (settlement: Settlement) => void,
     transaction: BatchTransaction | null,
+    synced = false,
   ): AppendResult => {
     if (!leads() || !partition.producers.ready) return { kind: 'refused', reason: 'not-leader' };
     const batch = buildBatch({
       records: records.map(({ key, value }) => ({ key, value, timestamp })),
+      ...(synced ? { producer: SYNC_BARRIER } : {}),
       ...(transaction === null ? {} : transactional(transaction)),
     });
     const bytes = Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);

@@ -28,7 +28,7 @@ export interface LogRewriteOptions<Name> {
   readonly log: PartitionLog;
   readonly image: LogImage<Name>;
   readonly settings: CoordinatorLogSettings;
-  /** Appends records that the image holds already; 0, or the error of the refusal. */
+  /** Appends records that the image holds already, as a sync barrier; 0, or the error of the refusal. */
   readonly append: (records: readonly KeyValueRecord[], settled: Settled) => number;
 }
 

@@ -67,12 +67,14 @@ export interface PartitionLog {
    * Appends `records` (≥ 1) as one uncompressed batch, atomically, in this term only; create time `timestamp`
    * (milliseconds since 1970). The log copies the bytes. `settled` is called at most once, never before `append`
    * returns, in log order, and not at all when refused or when the node has stopped leading and the coordinator's `close` was called.
+   * With `synced`, the batch commits only once it is synced on every in-sync replica, whatever `flush` is.
    */
   append(
     records: readonly KeyValueRecord[],
     timestamp: number,
     settled: (settlement: Settlement) => void,
     transaction: BatchTransaction | null,
+    synced?: boolean,
   ): AppendResult;
   /** The transaction has begun in this partition, and its marker has not been appended. */
   isOpen(transaction: BatchTransaction): boolean;

@@ -54,7 +54,7 @@ export class PartitionWriter<Name> {
       log,
       image,
       settings,
-      append: (records, settled) => this.#write(records, settled, null),
+      append: (records, settled) => this.#write(records, settled, null, true),
     });
   }
 
@@ -80,7 +80,12 @@ export class PartitionWriter<Name> {
     return 0;
   }
 
-  #write(records: readonly KeyValueRecord[], settled: Settled, transaction: BatchTransaction | null): number {
+  #write(
+    records: readonly KeyValueRecord[],
+    settled: Settled,
+    transaction: BatchTransaction | null,
+    synced = false,
+  ): number {
     const { log, clock, settings } = this.#options;
     if (this.#closed) return ERROR_CODES.NOT_COORDINATOR.code;
     if (this.#pending.size >= settings.pendingAppendsMax) return ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code;
@@ -89,7 +94,7 @@ export class PartitionWriter<Name> {
       if (settlement === 'committed') this.#pending.commitOldest();
       else this.#options.onLost();
     };
-    const result = log.append(records, clock.wallNow(), onSettled, transaction);
+    const result = log.append(records, clock.wallNow(), onSettled, transaction, synced);
     if (result.kind === 'refused') return refusalError(result.reason);
     const deadline = millis(clock.now() + settings.appendTimeoutMs);
     this.#pending.add(deadline, settled);

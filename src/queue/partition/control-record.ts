@@ -3,7 +3,7 @@
  * docs/internals/queues.md lists the layout.
  */
 import { assert, present } from '../../../raft/index.ts';
-import { buildBatch, readRecords, refuseCompressed } from '../../../storage/batch/index.ts';
+import { buildBatch, readRecords, refuseCompressed, SYNC_BARRIER } from '../../../storage/batch/index.ts';
 import { Decoder, Encoder } from '../index-store/index.ts';
 import { CAUSE_CODES, CAUSES, MESSAGE_STATES, readTotals, rowOf, runOf, writeTotals } from '../machine/index.ts';
 import type { Change, Run, Totals } from '../machine/index.ts';
@@ -115,7 +115,9 @@ export function buildQueueControl(entries: readonly ControlEntry[], wallNow: num
   const encoder = new Encoder();
   for (const entry of entries) writeEntry(encoder, entry);
   const records = [{ key: KEY, value: encoder.finish(), timestamp: Math.floor(wallNow) }];
-  const batch = buildBatch({ records, control: true, timestampType: 'append' });
+  // Totals are written only just before the log start moves.
+  const barrier = entries.some(({ kind }) => kind === 'totals') ? { producer: SYNC_BARRIER } : {};
+  const batch = buildBatch({ records, control: true, timestampType: 'append', ...barrier });
   return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
 }
 

@@ -1,0 +1,14 @@
+/**
+ * A sync barrier is a batch that every replica syncs, with the log before it, before it acknowledges the batch, whatever `flush` is.
+ * The broker writes one when its commit allows older, already synced data to be deleted.
+ *
+ * Its base sequence is -2. Readers take any negative base sequence as none.
+ */
+import { readBatchHeader } from './batch-header.ts';
+
+/** The `producer` of a new batch that is a sync barrier. */
+export const SYNC_BARRIER = { id: -1, epoch: -1, baseSequence: -2 } as const;
+
+export function isSyncBarrier(batch: Uint8Array): boolean {
+  return readBatchHeader(batch).baseSequence === SYNC_BARRIER.baseSequence;
+}
