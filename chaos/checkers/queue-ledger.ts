@@ -110,6 +110,8 @@ export class QueueLedger {
     if (message.state === 'done')
       violated('Q2', `${message.name} became ${state} (${cause}) after it was finished (${message.cause})`);
     this.#indexed = Math.max(this.#indexed, offset);
+    // It was parked in a backlog.
+    if (message.state === 'forwarding' && state === 'forwarding' && cause === message.cause) return message;
     if (message.state === 'forwarding' && !['forwarded', 'refused'].includes(cause))
       violated('Q5', `${message.name} became ${state} (${cause}) while it was being forwarded`);
     if (state === 'acquired') this.#acquire(message, change);

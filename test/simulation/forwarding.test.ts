@@ -145,32 +145,42 @@ describe('timers', () => {
     );
   });
 
-  it('are buried if their target refuses them or is missing, and dropped in a cycle', async () => {
+  it('are buried if their target has since become unfit or missing, and dropped in a cycle', async () => {
     await story(async (rig, stage) => {
-      await rig.topic('out', { configs: { 'max.message.bytes': '1000', 'cleanup.policy': 'compact' } });
+      const alter = (name: string, configs: Record<string, string>) =>
+        stage.wait(
+          stage.admin.alterConfigs(
+            { kind: 'topic', name },
+            Object.entries(configs).map(([key, value]) => ({ key, value })),
+          ),
+        );
+      await rig.topic('out');
       await rig.queue('timers', TO_OUT);
       const fits = 'x'.repeat(400);
       const batch = [
-        rig.send('timers', 'x'.repeat(2000), { key: 'large' }),
-        rig.send('timers', 'no key'),
-        ...numbers(4).map((key) => rig.send('timers', fits, { key })),
+        rig.send('timers', 'x'.repeat(2000), { key: 'large', delay: 2000 }),
+        rig.send('timers', 'no key', { delay: 2000 }),
+        ...numbers(4).map((key) => rig.send('timers', fits, { key, delay: 2000 })),
       ];
       await stage.wait(Promise.all(batch));
+      await alter('out', { 'max.message.bytes': '1000', 'cleanup.policy': 'compact' });
       await rig.drained('timers');
       expect((await rig.read('out')).map(({ key }) => text(key))).toEqual(numbers(4));
       expect(await rig.stats('timers')).toMatchObject({ counts: { buried: 2 }, events: { refused: 2 } });
 
-      await rig.queue('early', { 'queue.forward.topic': 'late' });
+      await rig.queue('early');
       await rig.ok(rig.send('early', 'waits'));
+      await alter('early', { 'queue.forward.topic': 'late' });
       await rig.drained('early');
       await rig.topic('late');
       expect(await rig.ok(rig.queues.kick({ topic: 'early' }, { state: 'buried', max: 9 }))).toBe(1);
       await rig.drained('early');
       expect(await rig.values('late')).toEqual(['waits']);
 
+      await rig.queue('pong');
       await rig.queue('ping', { 'queue.forward.topic': 'pong' });
-      await rig.queue('pong', { 'queue.forward.topic': 'ping' });
       await rig.ok(rig.send('ping', 'ball'));
+      await alter('pong', { 'queue.forward.topic': 'ping' });
       await stage.cluster.run(1000);
       expect((await rig.stats('pong')).finished).toMatchObject({ dropped: 1, forwarded: 0 });
     });

@@ -10,6 +10,7 @@ import { CLUSTER_CONFIGS, clusterConfigDefinition } from './cluster-config.ts';
 import { TOPIC_CONFIGS, topicConfigDefinition } from './topic-config.ts';
 import { GROUP_CONFIGS } from './group-config.ts';
 import type { ConfigDefinition } from './config-definition.ts';
+import { HOLDING_BYTES_MAX, isHoldingTopic } from './forwarding-topics.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { defaultMinInsyncReplicas, replicationFactorOf } from './reassignment.ts';
@@ -44,6 +45,7 @@ export function setTopicConfig(
   node: NodeId | null = null,
 ): string | null {
   const { clusterKey } = present(topicConfigDefinition(key), `topic config ${key}`);
+  if (key === 'max.message.bytes' && isHoldingTopic(topic)) return HOLDING_BYTES_MAX;
   const own = topic.configs.get(key);
   if (own !== undefined || clusterKey === null) return own ?? null;
   const nodes = node === null ? undefined : image.brokerConfigs.get(node)?.get(clusterKey);

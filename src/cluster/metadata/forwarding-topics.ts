@@ -1,4 +1,4 @@
-/** The names of the topics that the broker creates for dead letters and half messages. */
+/** The names of the topics that the broker creates for dead letters, retries, delays and half messages. */
 import type { Topic } from './image.ts';
 
 export const HALF_TOPIC_PREFIX = '__half.';
@@ -6,6 +6,16 @@ export const HALF_TOPIC_PREFIX = '__half.';
 /** Holds the undecided messages of one producer group. Clients cannot read it. */
 export function isHalfTopic(topic: Topic | undefined): boolean {
   return topic?.internal === true && topic.name.startsWith(HALF_TOPIC_PREFIX);
+}
+
+/** The largest batch of any topic. */
+export const HOLDING_BYTES_MAX = String(32 << 20);
+/** RocketMQ's `%RETRY%GROUP` and `%DLQ%GROUP`. */
+const GROUP_TOPIC = /^q---25(?:RETRY|DLQ)-25/;
+
+/** Such a topic holds messages for other topics, whose size limits apply instead of its own. */
+export function isHoldingTopic({ name = '', internal, configs }: Partial<Topic> & Pick<Topic, 'configs'>): boolean {
+  return configs.has('queue.mode') && (internal === true || GROUP_TOPIC.test(name));
 }
 
 /** `group` is empty for a queue. */

@@ -71,7 +71,7 @@ export type {
   SecurityImage,
 } from './security-image.ts';
 export * from './acl-codes.ts';
-export { defaultDeadLetterTopic, HALF_TOPIC_PREFIX, isHalfTopic } from './forwarding-topics.ts';
+export { defaultDeadLetterTopic, HALF_TOPIC_PREFIX, HOLDING_BYTES_MAX, isHalfTopic } from './forwarding-topics.ts';
 export {
   durationsOf,
   invalidQueueConfigs,

@@ -3,7 +3,6 @@
  *
  * A delayed message waits in an internal queue that forwards it when it is due, so no consumer of the topic can see it earlier.
  */
-import { integerOf, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { DELAY_LEVELS_MS, DURATION_MAX_MS, HEADERS, textHeader } from '../../message/index.ts';
 import type { Messages } from '../../queue/message-service/index.ts';
@@ -16,9 +15,6 @@ import type { RocketMessage, RocketRecord } from './message.ts';
 import { rocketSettings } from './settings.ts';
 import { delayQueueOf, recordBytesMax } from './topics.ts';
 
-/** Upper bounds of what the batch format adds to a header, and forwarding to a record. */
-const HEADER_OVERHEAD = 10;
-const FORWARDING_OVERHEAD = 1024;
 const TIMERS = [PROPERTY.delaySeconds, PROPERTY.delayMs, PROPERTY.deliverAt] as const;
 
 /** Levels above the last one count as the last one. */
@@ -87,9 +83,8 @@ export class Sender {
     const seconds = message.properties.get(PROPERTY.checkAfterSeconds) ?? '';
     const checkAfterMs = /^\d{1,8}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
     const record = { ...toRecord(message), ...(partition !== null && { partition }) };
-    const refusal = this.#oversized(message) ?? this.#refusedLater(topic, record);
-    const options = { checkAfterMs, queueBytesMax: recordBytesMax(this.#node) };
-    return refusal ?? (await this.messages.prepare(group, topic.name, record, options));
+    const refusal = this.#oversized(message);
+    return refusal ?? (await this.messages.prepare(group, topic.name, record, { checkAfterMs }));
   }
 
   #oversized({ body }: RocketMessage): QueueError | null {
@@ -102,19 +97,9 @@ export class Sender {
   }
 
   /** What the topic would refuse once the record is forwarded. By then the producer could not be told. */
-  #refusedLater(topic: Topic, { key, value, headers }: RocketRecord): QueueError | null {
-    const image = this.#node.image();
-    if (key === null && setTopicConfig(image, topic, 'cleanup.policy')?.includes('compact') === true)
-      return queueError('invalid', `topic ${topic.name} is compacted, so its messages need a key`);
-    const configured = setTopicConfig(image, topic, 'max.message.bytes');
-    const limit = configured === null ? this.#node.options.config.topics.batchBytesMax : integerOf(configured);
-    const bytes = headers.reduce(
-      (sum, header) => sum + HEADER_OVERHEAD + Buffer.byteLength(header.key) + (header.value?.length ?? 0),
-      FORWARDING_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0),
-    );
-    return bytes > limit
-      ? queueError('too-large', `a message of ${bytes} bytes exceeds max.message.bytes (${limit})`)
-      : null;
+  #refusedLater(topic: Topic, record: RocketRecord): QueueError | null {
+    const refusal = this.#node.queueEngine.forwardCheck.refuseMessage(topic.name, record);
+    return refusal && queueError(refusal.code, refusal.message);
   }
 
   async #sendLater(topic: Topic, record: RocketRecord, delayMs: number): Promise<Result<MessageId>> {

@@ -7,7 +7,7 @@
  * ```
  * A check-back is an ordinary delivery, so it reaches any member of the group on any node, and counts only if one is connected.
  */
-import { HALF_TOPIC_PREFIX, invalidTopicName } from '../../cluster/metadata/index.ts';
+import { HALF_TOPIC_PREFIX, HOLDING_BYTES_MAX, invalidTopicName } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { DURATION_MAX_MS, invalidHeaders, optionHeaders } from '../../message/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
@@ -28,8 +28,6 @@ export interface PrepareOptions {
   readonly checkAfterMs?: number | undefined;
   /** Time between check-backs. Default: 30 s. */
   readonly checkEveryMs?: number | undefined;
-  /** `max.message.bytes` of the group's queue, if this call creates it. Never taken from a client's request. */
-  readonly queueBytesMax?: number;
 }
 
 export interface CheckBack extends Pick<StoredMessage, 'timestamp' | 'key' | 'value' | 'headers'> {
@@ -43,6 +41,7 @@ export interface CheckBack extends Pick<StoredMessage, 'timestamp' | 'key' | 'va
 /** RocketMQ's defaults. */
 const CHECK_AFTER_MS = 6000;
 const HALF_CONFIGS = {
+  'max.message.bytes': HOLDING_BYTES_MAX,
   'queue.lock.ms': '30000',
   'queue.delivery.limit': '15',
   'queue.dead.letter': 'bury',
@@ -104,13 +103,16 @@ export class HalfMessages {
     message: NewMessage,
     options: PrepareOptions,
   ): Promise<Result<string>> {
-    const { image, clock, queues } = this.#context;
+    const { image, clock, queues, engine } = this.#context;
     const name = halfTopicOf(access, group);
     if (name.kind === 'error') return name;
     const target = permittedTopic(image(), access, 'write', topic);
     if (target.kind === 'error') return target;
-    const half =
-      invalidMessage(target.value, message, options, clock.wallNow()) ?? (await this.#ensure(name.value, options));
+    const invalid = invalidMessage(target.value, message, options, clock.wallNow());
+    if (invalid !== null) return invalid;
+    const refusal = engine.forwardCheck.refuseMessage(topic, { ...message, key: message.key ?? null });
+    if (refusal !== null) return queueError(refusal.code, refusal.message);
+    const half = await this.#ensure(name.value);
     if (half.kind === 'error') return half;
     const headers = [
       ...wrapHalf({ topic, partition: message.partition ?? null, headers: message.headers ?? [] }),
@@ -166,9 +168,9 @@ export class HalfMessages {
     return topic?.internal === true ? topic : null;
   }
 
-  async #ensure(name: string, options: PrepareOptions): Promise<Result<Topic>> {
+  async #ensure(name: string): Promise<Result<Topic>> {
     if (!this.#context.image().topicsByName.has(name)) {
-      const creating = this.#creating.get(name) ?? this.#create(name, options);
+      const creating = this.#creating.get(name) ?? this.#create(name);
       this.#creating.set(name, creating);
       const created = await creating;
       this.#creating.delete(name);
@@ -180,14 +182,10 @@ export class HalfMessages {
       : ok(topic);
   }
 
-  async #create(name: string, { queueBytesMax }: PrepareOptions): Promise<Result<unknown>> {
+  async #create(name: string): Promise<Result<unknown>> {
     const groups = [...this.#context.image().topicsByName.keys()].filter((each) => each.startsWith(HALF_TOPIC_PREFIX));
     if (groups.length >= GROUPS_MAX)
       return queueError('full', `the cluster has reached its limit of ${GROUPS_MAX} producer groups`);
-    const limit = queueBytesMax === undefined ? {} : { 'max.message.bytes': String(queueBytesMax) };
-    return await this.#context.queues.internal.declare(name, {
-      configs: { ...HALF_CONFIGS, ...limit },
-      internal: true,
-    });
+    return await this.#context.queues.internal.declare(name, { configs: HALF_CONFIGS, internal: true });
   }
 }

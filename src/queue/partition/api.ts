@@ -19,6 +19,7 @@ import type {
   SubscriptionStats,
 } from '../machine/index.ts';
 import type { SubscriptionRegistry } from './subscription-registry.ts';
+import type { ForwardCheck } from './forward-check.ts';
 
 /** The group name of a queue's only subscription. */
 export const QUEUE_GROUP = '';
@@ -198,6 +199,7 @@ export interface ReplicaQueueState {
 export interface QueueEngine {
   /** Creates and deletes the subscriptions of groups, on all partitions of their topic. */
   readonly registry: SubscriptionRegistry;
+  readonly forwardCheck: ForwardCheck;
   /** Null unless this node leads the partition, it is a queue partition, and its state is loaded. */
   leader(partition: Partition): QueueLeader | null;
   /** Like `leader`, but waits while the state is loading. */

@@ -10,6 +10,7 @@ import type { Partition } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { IndexStore } from '../index-store/index.ts';
 import type { QueueEngine, QueueLeader, QueueObserver, ReplicaQueueState, Subscription } from './api.ts';
+import { ForwardCheck } from './forward-check.ts';
 import { MessageCache } from './message-reader.ts';
 import { subscriptionPolicy } from './policy.ts';
 import { QueuePartition } from './queue-partition.ts';
@@ -36,6 +37,7 @@ export interface QueueEngineOptions extends Pick<RegistryOptions, 'commands' | '
 
 export class NodeQueueEngine implements QueueEngine {
   readonly registry: SubscriptionRegistry;
+  readonly forwardCheck: ForwardCheck;
   readonly #options: QueueEngineOptions;
   readonly #partitions = new Map<Partition, QueuePartition>();
   readonly #byTopic = new Map<string, Set<QueuePartition>>();
@@ -54,6 +56,7 @@ export class NodeQueueEngine implements QueueEngine {
 
   constructor(options: QueueEngineOptions) {
     this.#options = options;
+    this.forwardCheck = new ForwardCheck(options.image, { flush: options.config.flush, ...options.config.topics });
     this.#cacheBytes = Math.min(memoryBudget(options.config, options.ports.host).total / 32, CACHE_BYTES_MAX);
     this.#cache = new MessageCache(this.#cacheBytes / 2);
     const { clock, log: sink } = options.ports;
@@ -104,6 +107,7 @@ export class NodeQueueEngine implements QueueEngine {
       clock: ports.clock,
       sink: ports.log,
       cache: this.#cache,
+      forwardCheck: this.forwardCheck,
       observers: () => this.#observers.filter(([wants]) => wants(partition)).map(([, observer]) => observer),
       retentionCheckMs: config.timing.retentionCheck,
       pageCells: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_PAGE_CELLS : undefined,

@@ -18,6 +18,7 @@ import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 import type { QueueObserver, Subscription } from './api.ts';
 import { readQueueControl } from './control-record.ts';
+import type { ForwardCheck } from './forward-check.ts';
 import type { LedSubscription } from './led-subscription.ts';
 import { batchesOf, MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
@@ -49,6 +50,7 @@ export interface QueuePartitionOptions {
   readonly clock: Clock;
   readonly sink: LogSink;
   readonly cache: MessageCache;
+  readonly forwardCheck: ForwardCheck;
   readonly observers: () => readonly QueueObserver[];
   readonly retentionCheckMs: number;
   readonly pageCells: number | undefined;
@@ -150,6 +152,7 @@ export class QueuePartition implements QueueHooks {
     }
     return (
       refuseMessages(batch, this.#partition.settings, wallNow) ??
+      this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
       this.#refuseLength(batch, offsets) ??
       this.#refuseUnserved()

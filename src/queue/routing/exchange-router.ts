@@ -1,12 +1,16 @@
 /** Tells the forwarder where the dead letters of a queue with a dead-letter exchange go, and the due messages of delayed exchanges. */
 import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { ExchangeRouter } from '../forwarding/index.ts';
-import { withPriority } from './copy-headers.ts';
+import { queueError } from '../service/index.ts';
+import type { QueueError } from '../service/index.ts';
+import type { RoutedMessage } from './api.ts';
+import { NONE, publishedHeaders, withPriority } from './copy-headers.ts';
 import type { Death } from './envelope.ts';
 import { DELAYED_TOPIC } from './names.ts';
 import type { NodeParts } from './parts.ts';
-import { routeDeadLetter, routeHeld } from './rerouting.ts';
+import { heldHeader, routeDeadLetter, routeHeld } from './rerouting.ts';
 import type { Rerouted } from './rerouting.ts';
+import type { Route } from './routes.ts';
 
 const REASONS: Readonly<Record<string, Death['reason']>> = {
   rejected: 'rejected',
@@ -55,4 +59,24 @@ export function exchangeRouter(parts: NodeParts): ExchangeRouter {
           : () => parts.publisher.sendUnconfirmed({ ...rerouted, targets: temporary }, message.record),
     };
   };
+}
+
+/** Refuses a delayed message that a topic behind its delayed exchanges, by the bindings of now, would refuse when it is due. */
+export function refuseHeld(
+  { context, routes }: Pick<NodeParts, 'context' | 'routes'>,
+  vhost: string,
+  route: Route,
+  message: RoutedMessage,
+): Promise<QueueError> | null {
+  const { key = null, value, ttlMs, bcc = NONE } = message;
+  const published = publishedHeaders(message, route);
+  for (const exchange of route.holders) {
+    const { targets, headers } = routeHeld(routes, [...published, heldHeader(vhost, exchange, ttlMs, bcc)]);
+    for (const { topic, temporary } of targets) {
+      const refusal =
+        temporary === null ? context.engine.forwardCheck.refuseMessage(topic, { key, value, headers }) : null;
+      if (refusal !== null) return Promise.resolve(queueError(refusal.code, refusal.message));
+    }
+  }
+  return null;
 }

@@ -4,6 +4,7 @@ import { ok } from '../service/index.ts';
 import type { RoutedMessage } from './api.ts';
 import { NONE } from './copy-headers.ts';
 import { isShortText } from './envelope.ts';
+import { refuseHeld } from './exchange-router.ts';
 import { denied } from './parts.ts';
 import type { OwnerParts } from './parts.ts';
 import { routingError } from './result.ts';
@@ -78,7 +79,9 @@ export class SessionPublishes {
     if (route.targets.length === 0 && route.holders.length === 0) return UNROUTABLE;
     const group = this.#group;
     group.pending += 1;
-    return this.#parts.publisher.publish(this.#parts.vhost, route, message).then((result) => {
+    const { publisher, vhost } = this.#parts;
+    const refusal = route.holders.length === 0 ? null : refuseHeld(this.#parts, vhost, route, message);
+    return (refusal ?? publisher.publish(vhost, route, message)).then((result) => {
       if (result.kind === 'ok') return group.finish(ROUTED);
       if (result.code !== 'not-found') return group.finish(result);
       // Its queues were deleted first, so it takes the route that is left: an alternate exchange, a new queue of that name, or none.

@@ -1,0 +1,114 @@
+/**
+ * Checks, when a message is sent, that the topic it will be forwarded to takes it. Later the producer could not be told.
+ * A target that forwards in turn is followed to the end.
+ */
+import { BATCH_HEADER_SIZE } from '../../../storage/batch/index.ts';
+import type { NewRecord } from '../../../storage/batch/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { HEADERS } from '../../message/index.ts';
+import { partitionSettings } from '../../partition/index.ts';
+import type { NodeTopicDefaults, PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
+import { MessageBatch } from './message-batch.ts';
+
+export type Payload = Pick<NewRecord, 'key' | 'value' | 'headers'>;
+
+export interface ForwardRefusal {
+  readonly code: 'invalid' | 'too-large';
+  readonly message: string;
+}
+
+/** Topics that a message may leave in a row without a consumer or an operator acting on it. */
+export const PATH_MAX = 16;
+
+/** Forwarding adds these headers, or removes them. */
+const BROKER_HEADERS: ReadonlySet<string> = new Set([
+  HEADERS.deliverAt,
+  HEADERS.delay,
+  HEADERS.delayLevel,
+  HEADERS.ttl,
+  HEADERS.priority,
+  HEADERS.forwardId,
+  HEADERS.forwardPath,
+  HEADERS.onlyGroup,
+  HEADERS.originTopic,
+  HEADERS.originPartition,
+  HEADERS.originOffset,
+  HEADERS.originGroup,
+  HEADERS.deadLetterReason,
+  HEADERS.deadLetterAttempts,
+]);
+
+/** What counts against the target's `max.message.bytes`. The broker's own headers do not, so it is the same at every hop. */
+export function messageBytes({ key, value, headers = [] }: Payload): number {
+  let bytes = BATCH_HEADER_SIZE + (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers)
+    if (!BROKER_HEADERS.has(header.key) && !header.key.startsWith('routing.'))
+      bytes += Buffer.byteLength(header.key) + (header.value?.length ?? 0);
+  return bytes;
+}
+
+const invalid = (message: string): ForwardRefusal => ({ code: 'invalid', message });
+
+export function bytesMaxOf({ admission }: PartitionSettings): number {
+  return Math.min(admission.batchBytesMax, admission.segmentBytesMax);
+}
+
+type Test = (message: Payload) => ForwardRefusal | null;
+
+export class ForwardCheck {
+  readonly #image: () => MetadataImage;
+  readonly #defaults: NodeTopicDefaults;
+  /** By topic name, for one image. */
+  readonly #tests = new WeakMap<MetadataImage, Map<string, Test>>();
+
+  constructor(image: () => MetadataImage, defaults: NodeTopicDefaults) {
+    this.#image = image;
+    this.#defaults = defaults;
+  }
+
+  /** Why topic `name` would refuse this message once it is forwarded there. */
+  refuseMessage(name: string, message: Payload): ForwardRefusal | null {
+    return this.#cachedTest(name)(message);
+  }
+
+  /** For a batch that is published to a queue. Null unless `queue.forward.topic` would refuse one of its records. */
+  refuseBatch(topicId: string, batch: Uint8Array): PartitionRefusal | null {
+    const source = this.#image().topicsById.get(topicId);
+    const target = source?.configs.get('queue.forward.topic') ?? '';
+    // The queue of the delayed exchanges names itself, and is routed by their bindings.
+    if (source === undefined || target === '' || (source.internal && target === source.name)) return null;
+    const refusals = new MessageBatch(batch).records.map(this.#cachedTest(target));
+    const first = refusals.find((refusal) => refusal !== null);
+    if (first === undefined) return null;
+    const records = refusals.flatMap((refusal, index) => (refusal === null ? [] : [index]));
+    return { kind: 'invalid-record', reason: `queue.forward.topic: ${first.message}`, records };
+  }
+
+  #cachedTest(name: string): Test {
+    const image = this.#image();
+    const tests = this.#tests.get(image) ?? new Map<string, Test>();
+    const test = tests.get(name) ?? this.#testFor(image, name, []);
+    this.#tests.set(image, tests.set(name, test));
+    return test;
+  }
+
+  #testFor(image: MetadataImage, name: string, path: readonly string[]): Test {
+    const topic = image.topicsByName.get(name);
+    if (topic === undefined) return () => invalid(`topic ${name} does not exist; create it first`);
+    if (topic.internal) return () => invalid(`topic ${name} is internal`);
+    if (path.includes(name)) return () => invalid(`topic ${name} forwards its messages back to itself`);
+    if (path.length >= PATH_MAX) return () => invalid(`topic ${name} is more than ${PATH_MAX} forwarding steps away`);
+    const settings = partitionSettings(image, topic, this.#defaults);
+    const bytesMax = bytesMaxOf(settings);
+    const next = topic.configs.get('queue.forward.topic') ?? '';
+    const testNext = next === '' ? null : this.#testFor(image, next, [...path, name]);
+    return (message) => {
+      if (settings.admission.keyRequired && message.key === null)
+        return invalid(`topic ${name} is compacted, so its messages need a key`);
+      const bytes = messageBytes(message);
+      if (bytes <= bytesMax) return testNext?.(message) ?? null;
+      const text = `a message of ${bytes} bytes exceeds max.message.bytes (${bytesMax}) of topic ${name}`;
+      return { code: 'too-large', message: text };
+    };
+  }
+}
