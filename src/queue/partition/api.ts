@@ -18,6 +18,7 @@ import type {
   SubscriptionState,
   SubscriptionStats,
 } from '../machine/index.ts';
+import type { SealableLeader } from './seal.ts';
 import type { SubscriptionRegistry } from './subscription-registry.ts';
 import type { ForwardCheck } from './forward-check.ts';
 
@@ -150,7 +151,7 @@ export interface Subscription {
 }
 
 /** A queue partition that this node leads. */
-export interface QueueLeader {
+export interface QueueLeader extends SealableLeader {
   readonly partition: Partition;
   /** Null if the group has no subscription, or while its index is being built. */
   subscription(group: string): Subscription | null;
