@@ -97,10 +97,13 @@ export class QueueWorker extends BackgroundTask {
   async #poll(): Promise<void> {
     const { source, prefetch = this.#prefetch.current(this.#now(), this.#settler.roundTripMs), lockMs } = this.#plan;
     if (this.stopping) return;
+    const inherited = this.#session === null ? [...this.#leases.values()] : [];
     const session = this.#session ?? this.#open(await queueNode(this.kafka, source.topic, this.#failedNode));
     try {
       const request = { consumerId: session.id, max: prefetch, waitMs: POLL_WAIT_MS, lockMs };
       if (!this.stopping) this.#accept(await receiveMessages(session.poller, session.node, source, request));
+      // A renewal makes the new consumer their holder, so they are released at once if this worker dies.
+      for (const lease of inherited) if (this.#leases.has(lease.received)) this.#renew(lease);
     } catch (error) {
       // The settler has dropped the session, which closed its connection.
       if (this.#session !== session) return;
@@ -134,7 +137,7 @@ export class QueueWorker extends BackgroundTask {
     for (const lease of this.#leases.values()) this.#renew(lease);
   }
 
-  /** Ends the consumer, and in the same request returns the messages that were not started. */
+  /** Ends deliveries, and in the same request returns the messages that were not started. */
   async #leave(): Promise<void> {
     const unstarted = this.#waiting.slice(this.#nextWaiting).map(({ received }) => received);
     [this.#waiting, this.#nextWaiting] = [[], 0];
@@ -142,7 +145,7 @@ export class QueueWorker extends BackgroundTask {
     const session = this.#session;
     if (session !== null) {
       const returns = unstarted.map((receipt) => ({ receipt, action: 'return' as const }));
-      const closing = { consumerId: session.id, close: true };
+      const closing = { consumerId: session.id, close: true, untilDisconnect: true };
       const [result] = await Promise.allSettled([
         settleMessages(this.kafka, session.node, this.#plan.source, returns, closing),
       ]);

@@ -32,6 +32,13 @@ export interface ReceiveRequest {
   readonly lockMs?: number | undefined;
 }
 
+export interface SettleOptions {
+  readonly consumerId?: string | undefined;
+  /** Ends that consumer. What it holds stays locked; with `untilDisconnect` only while its connection is open. */
+  readonly close?: boolean;
+  readonly untilDisconnect?: boolean;
+}
+
 const STALE = errorCode('INVALID_RECORD_STATE');
 
 export function sourceName({ topic, group = '' }: QueueSource): string {
@@ -58,13 +65,14 @@ export async function settleMessages(
   node: number,
   source: QueueSource,
   settlements: readonly Settlement[],
-  { consumerId = '', close = false }: { readonly consumerId?: string | undefined; readonly close?: boolean } = {},
+  { consumerId = '', close = false, untilDisconnect = false }: SettleOptions = {},
 ): Promise<readonly SettleResult[]> {
   const response = await kafka.on(node, API_TABLE.queueSettle.schema, {
     topic: source.topic,
     group: source.group ?? '',
     consumerId,
     close,
+    untilDisconnect,
     settlements: settlements.map(({ receipt: { partition, offset, token }, action, durationMs = -1 }) => ({
       partition,
       offset,

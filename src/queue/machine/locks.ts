@@ -1,26 +1,7 @@
 /** Who holds which acquired message, and until when on the monotonic clock. Only the leader has this. */
-import type { RecordHeader } from '../../../storage/batch/index.ts';
+import type { Ending } from './attempts.ts';
+import type { MachineConsumer } from './consumers.ts';
 import type { Receipt } from './types.ts';
-
-export interface MachineConsumerOptions {
-  readonly holder: string;
-  readonly prefetch?: number | undefined;
-  readonly credit?: number | undefined;
-  readonly lockMs?: number | undefined;
-  readonly selector?: ((headers: readonly RecordHeader[]) => boolean) | undefined;
-  readonly reclaim?: readonly Receipt[] | undefined;
-}
-
-export interface MachineConsumer {
-  readonly options: MachineConsumerOptions;
-  prefetch: number;
-  credit: number;
-  heldCount: number;
-  /** The receipts of `reclaim` that were no longer valid. */
-  readonly lost: Receipt[];
-  /** The selector has refused every ready message before this position. */
-  searchFrom: readonly [priority: number, offset: number];
-}
 
 /** Shared by the messages of one acquisition or renewal. */
 export interface Lock {
@@ -31,6 +12,20 @@ export interface Lock {
   readonly consumer: MachineConsumer | null;
   readonly durationMs: number;
   readonly deadline: number;
+  /** The deadline is the end of the grace period. */
+  readonly isInGrace: boolean;
+  /** How its expiry counts. `lost` becomes `interrupted` if the holder has other messages. */
+  readonly expiry: Ending;
+}
+
+/** The receipts that are, or with `wanted` false are not, in `list`. One offset may be there with several tokens. */
+export function among<Each extends Receipt>(
+  receipts: readonly Each[],
+  list: readonly Receipt[],
+  wanted = true,
+): Each[] {
+  const keys = new Set(list.map(({ offset, token }) => `${offset} ${token}`));
+  return receipts.filter(({ offset, token }) => keys.has(`${offset} ${token}`) === wanted);
 }
 
 /** Expiry scans all locks, so it runs at most this often. */
@@ -77,6 +72,21 @@ export class Locks {
     const found: Receipt[] = [];
     for (const [offset, lock] of this.#byOffset) if (test(lock)) found.push({ offset, token: lock.token });
     return found.sort((left, right) => left.offset - right.offset);
+  }
+
+  /** The number of messages of each owner. */
+  countByOwner(): ReadonlyMap<number, number> {
+    const counts = new Map<number, number>();
+    for (const { owner } of this.#byOffset.values()) counts.set(owner, (counts.get(owner) ?? 0) + 1);
+    return counts;
+  }
+
+  /** Replaces some fields of the locks of these messages. */
+  update(receipts: readonly Receipt[], fields: (lock: Lock) => Partial<Lock>): void {
+    for (const { offset, token } of receipts) {
+      const lock = this.#byOffset.get(offset);
+      if (lock?.token === token) this.set(offset, offset, { ...lock, ...fields(lock) });
+    }
   }
 
   expired(now: number): readonly Receipt[] {

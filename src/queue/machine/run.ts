@@ -9,7 +9,11 @@ export interface Run {
   last: number;
   state: MessageState;
   cause: Cause;
+  /** Deliveries so far. */
   attempts: number;
+  /** The deliveries that do not count (attempts.ts). Each is at most {@link UNCOUNTED_MAX}. */
+  requeues: number;
+  interruptions: number;
   priority: number;
   /** As in `Change`. For `uncommitted` it is the due time after the commit. */
   mark: number;
@@ -31,6 +35,10 @@ export interface Run {
 }
 
 export const RUN_WIDTH = 15;
+/** One cell holds the state and the cause in 10 bits, then the interruptions and the requeues in 21 bits each. */
+export const UNCOUNTED_MAX = 2 ** 21 - 1;
+const INTERRUPTIONS_UNIT = 2 ** 10;
+const REQUEUES_UNIT = 2 ** 31;
 
 export function codesOf<Name extends string>(names: readonly Name[]): Readonly<Record<Name, number>> {
   return Object.fromEntries(names.map((name, code) => [name, code])) as Record<Name, number>;
@@ -49,7 +57,10 @@ export function rowOf(run: Run): Row {
     run.last,
     0,
     run.last - run.first,
-    STATE_CODES[run.state] + 8 * CAUSE_CODES[run.cause],
+    STATE_CODES[run.state] +
+      8 * CAUSE_CODES[run.cause] +
+      INTERRUPTIONS_UNIT * run.interruptions +
+      REQUEUES_UNIT * run.requeues,
     run.attempts,
     run.key,
     run.priority,
@@ -71,8 +82,10 @@ export function runOf(row: Row): Run {
     first: last - (row[2] ?? 0),
     last,
     state: MESSAGE_STATES[codes & 7] ?? 'ready',
-    cause: CAUSES[codes >> 3] ?? 'published',
+    cause: CAUSES[(codes >> 3) & 127] ?? 'published',
     attempts: row[4] ?? 0,
+    requeues: Math.floor(codes / REQUEUES_UNIT),
+    interruptions: (codes >> 10) & UNCOUNTED_MAX,
     key: row[5] ?? 0,
     priority: row[6] ?? 0,
     mark: row[7] ?? 0,

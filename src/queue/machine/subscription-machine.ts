@@ -5,22 +5,19 @@
  * once the changes before it are committed. The host also calls `tick` and then `dispatch` after every input and when
  * `nextTickMs` has passed.
  */
-import type { RecordHeader } from '../../../storage/batch/index.ts';
-import type { MachineConsumer, MachineConsumerOptions } from './locks.ts';
+import type { Ending } from './attempts.ts';
+import { Consumers } from './consumers.ts';
+import type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';
+import { among } from './locks.ts';
 import { hashOf } from './run.ts';
 import type { Run } from './run.ts';
+import { Selection, STEPS_MAX } from './selection.ts';
+import type { HeaderTest, MachineEnvironment } from './selection.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import { Transitions } from './transitions.ts';
-import type { MachineClock, Target } from './transitions.ts';
+import type { Target } from './transitions.ts';
 import type { Cause, Change, MessageState, Outcome, Receipt, Settlement, SubscriptionPolicy } from './types.ts';
 import { SubscriptionView } from './subscription-view.ts';
-
-export interface MachineEnvironment extends MachineClock {
-  /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */
-  headers?(location: number, offset: number): readonly RecordHeader[] | null;
-}
-
-export type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
 
 /** Consecutive messages of one batch that were acquired together. */
 export interface Grant {
@@ -33,26 +30,44 @@ export interface Grant {
   readonly location: number;
   /** Stored bytes per message. */
   readonly size: number;
+  readonly requeues: number;
+  readonly isSuspect: boolean;
+  /** Its message group was pinned to the consumer by this acquisition. */
+  readonly opensGroup: boolean;
 }
 
-/** Runs or filtered messages that one call handles, so that a large backlog cannot block the event loop. */
-const STEPS_MAX = 2000;
+/** The message that would be delivered next. */
+export interface Head {
+  readonly priority: number;
+  readonly offset: number;
+  readonly appendedAt: number;
+  readonly isSuspect: boolean;
+}
+
+type Push = readonly [MachineConsumer, readonly Grant[]];
+
 /** Lower marks in the forwarding line are the numbers of backlogs. `nextMark` never returns one. */
 const FIRST_UNPARKED = [2 ** 32, 0] as const;
 const WAITING: readonly MessageState[] = ['ready', 'delayed'];
+/** How often messages that are kept for a waiting consumer are looked at again. */
+const SPARED_CHECK_MS = 50;
+
+function expiryOf({ options }: MachineConsumer): Ending {
+  if (options.requeueOnExpiry === true) return 'requeued';
+  return options.isolation === 'none' ? 'failed' : 'lost';
+}
 
 export class SubscriptionMachine extends SubscriptionView {
   readonly #environment: MachineEnvironment;
   readonly #transitions: Transitions;
-  /** In the order of attachment. */
-  readonly #consumers = new Map<string, MachineConsumer>();
-  /** Consumers with credit, least recently served first. */
-  readonly #waiting = new Set<MachineConsumer>();
-  readonly #selective = new Set<MachineConsumer>();
-  #filter: HeaderTest | null = null;
+  readonly #consumers: Consumers;
+  readonly #selection: Selection;
+  readonly #stalled = new Set<MachineConsumer>();
   #pausedUntil = -Infinity;
+  #awaitedUntil = -Infinity;
+  /** Expired or surplus messages are being kept for a consumer. */
+  #isSparing = false;
   #forwardingFrom: readonly [mark: number, offset: number] = FIRST_UNPARKED;
-  #steps = STEPS_MAX;
 
   /** Messages that are acquired in `state` wait for their holders for the grace period. */
   constructor(state: SubscriptionState, policy: SubscriptionPolicy, environment: MachineEnvironment) {
@@ -60,23 +75,22 @@ export class SubscriptionMachine extends SubscriptionView {
     super(transitions, environment);
     this.#transitions = transitions;
     this.#environment = environment;
+    this.#consumers = new Consumers(() => environment.wallNow());
+    this.#selection = new Selection(transitions, environment, this.#consumers);
     const deadline = environment.now() + policy.graceMs;
     for (let run = state.first('acquired'); run !== null; run = state.first('acquired', 0, run.last + 1)) {
       const durationMs = run.lockMs || policy.lockMs;
       const lock = { token: run.mark, owner: run.owner, consumer: null, durationMs, deadline };
-      transitions.locks.set(run.first, run.last, lock);
+      transitions.locks.set(run.first, run.last, { ...lock, isInGrace: true, expiry: 'lost' });
     }
-    state.onReady = (priority, offset) => {
-      for (const consumer of this.#selective) {
-        const [fromPriority, fromOffset] = consumer.searchFrom;
-        if (priority < fromPriority || (priority === fromPriority && offset < fromOffset))
-          consumer.searchFrom = [priority, offset];
-      }
-    };
   }
 
   override get consumerCount(): number {
     return this.#consumers.size;
+  }
+
+  get hasPriorities(): boolean {
+    return this.#consumers.hasPriorities;
   }
 
   override get pausedMs(): number {
@@ -85,13 +99,19 @@ export class SubscriptionMachine extends SubscriptionView {
 
   /** Whether work was cut short since the last `tick`. */
   get interrupted(): boolean {
-    return this.#steps <= 0;
+    return this.#selection.steps <= 0;
   }
 
   /** Messages that fail `filter` are finished when they are next in line. */
   configure(policy: SubscriptionPolicy, filter: HeaderTest | null = null): void {
     this.#transitions.policy = policy;
-    this.#filter = filter;
+    this.#selection.filter = filter;
+    this.#selection.configure();
+  }
+
+  /** Expires and drops nothing for this long, so that the consumers of an earlier leader can attach. */
+  awaitConsumers(durationMs: number): void {
+    this.#awaitedUntil = this.#environment.now() + durationMs;
   }
 
   pause(durationMs: number): void {
@@ -107,38 +127,64 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#transitions.takeRevoked();
   }
 
+  /** The consumers with credit that have come to a suspect since the last call, and have to ask for it. */
+  takeStalled(): readonly MachineConsumer[] {
+    const stalled = [...this.#stalled];
+    this.#stalled.clear();
+    return stalled;
+  }
+
   /** Replaces an earlier consumer with the same holder, and takes over its locks. */
   attach(options: MachineConsumerOptions): MachineConsumer {
-    const prefetch = options.prefetch ?? Infinity;
-    const consumer: MachineConsumer = { options, prefetch, credit: 0, heldCount: 0, lost: [], searchFrom: [0, 0] };
-    const earlier = this.#consumers.get(options.holder);
-    if (earlier !== undefined) this.#forget(earlier);
-    this.#consumers.set(options.holder, consumer);
-    if (options.selector !== undefined) this.#selective.add(consumer);
+    const earlier = this.#consumers.get(hashOf(options.holder));
+    if (earlier !== undefined) this.#selection.restart(earlier);
+    const consumer = this.#consumers.add(options);
     this.#reclaim(consumer, earlier);
     this.setCredit(consumer, options.credit ?? 0);
     return consumer;
   }
 
-  detach(consumer: MachineConsumer, held: 'release' | 'return' | 'grace' | 'keep'): void {
-    if (!this.#isAttached(consumer)) return;
-    this.#consumers.delete(consumer.options.holder);
-    this.#forget(consumer);
+  /** The messages in `settling` get the grace period instead of being released, because their settlements are under way. */
+  detach(
+    consumer: MachineConsumer,
+    held: 'release' | 'return' | 'grace' | 'keep',
+    settling: readonly Receipt[] = [],
+  ): void {
+    if (!this.#consumers.has(consumer)) return;
+    this.#consumers.remove(consumer);
+    this.#selection.restart(consumer);
+    this.#selection.groups?.onDetached(consumer.owner);
+    if (held === 'release') this.#orphan(consumer, among(this.held(consumer), settling), this.policy.graceMs);
     const receipts = this.held(consumer);
-    if (held === 'release' || held === 'return')
-      return void this.#transitions.settle(receipts, { kind: held }, 'consumer-gone');
-    const graceEnd = held === 'keep' ? Infinity : this.#environment.now() + this.policy.graceMs;
-    for (const { offset } of receipts) {
+    if (held === 'return') this.#transitions.settle(receipts, { kind: 'return' });
+    else if (held === 'release') this.#abandon(consumer, receipts);
+    else this.#orphan(consumer, receipts, held === 'keep' ? Infinity : this.policy.graceMs);
+  }
+
+  /** Makes a consumer the holder of messages that were acquired for another one. Returns the receipts that are not valid. */
+  adopt(consumer: MachineConsumer, receipts: readonly Receipt[]): Receipt[] {
+    if (!this.#consumers.has(consumer)) return [];
+    const { owner, options } = consumer;
+    return receipts.filter(({ offset, token }) => {
       const lock = this.locks.get(offset);
-      if (lock !== undefined)
-        this.locks.set(offset, offset, { ...lock, consumer: null, deadline: Math.min(lock.deadline, graceEnd) });
-    }
+      if (lock?.token !== token) return true;
+      const durationMs = this.state.at(offset)?.lockMs || (options.lockMs ?? lock.durationMs);
+      const deadline = lock.consumer === null ? this.#environment.now() + durationMs : lock.deadline;
+      const expiry = expiryOf(consumer);
+      this.locks.set(offset, offset, { token, owner, consumer, durationMs, deadline, isInGrace: false, expiry });
+      return false;
+    });
   }
 
   setCredit(consumer: MachineConsumer, credit: number): void {
     consumer.credit = credit;
-    if (credit >= 1 && this.#isAttached(consumer)) this.#waiting.add(consumer);
-    else this.#waiting.delete(consumer);
+    this.#consumers.update(consumer);
+  }
+
+  setStatus(consumer: MachineConsumer, status: ConsumerStatus): void {
+    if (consumer.status.skipsSuspects && !status.skipsSuspects) this.#selection.restart(consumer);
+    consumer.status = status;
+    this.#consumers.update(consumer);
   }
 
   held(consumer: MachineConsumer): readonly Receipt[] {
@@ -146,6 +192,9 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   settle(receipts: readonly Receipt[], settlement: Settlement): Outcome[] {
+    if (settlement.kind === 'ack' && settlement.endsGroup === true)
+      for (const { offset, token } of receipts)
+        if (this.holds(offset, token)) this.#selection.groups?.end(this.state.at(offset)?.key ?? 0);
     return this.#transitions.settle(receipts, settlement);
   }
 
@@ -232,60 +281,65 @@ export class SubscriptionMachine extends SubscriptionView {
     return run?.state === 'forwarding' && run.mark < FIRST_UNPARKED[0] ? run.mark : null;
   }
 
-  /** The message that would be delivered next, ignoring filters. */
-  head(): { readonly priority: number; readonly offset: number } | null {
-    const run = this.#room() > 0 ? this.#nextReady(0, 0) : null;
-    return run === null ? null : { priority: run.priority, offset: run.first };
+  /** The message that would be delivered next, to `consumer` if one is given. It ignores filters and expiry. */
+  head(consumer?: MachineConsumer): Head | null {
+    if (consumer !== undefined) return this.#isOutranked(consumer) ? null : this.#headFor(consumer);
+    const run = this.#room() > 0 ? this.#selection.ready() : null;
+    return run && { priority: run.priority, offset: run.first, appendedAt: run.appendedAt, isSuspect: false };
   }
 
-  /** Acquires ready messages in delivery order, without using credit. The first may exceed `bytesMax`. */
-  take(consumer: MachineConsumer, count: number, bytesMax = Infinity): Grant[] {
-    const grants: Grant[] = [];
-    let left = Math.floor(Math.min(count, this.#roomFor(consumer)));
-    let bytesLeft = bytesMax;
-    const token = this.#transitions.nextMark();
-    while (left > 0) {
-      const run = this.#nextFor(consumer, left);
-      if (run === null) break;
-      const fitting = Math.max(Math.floor(bytesLeft / Math.max(run.size, 1)), grants.length === 0 ? 1 : 0);
-      if (fitting === 0) break;
-      const taken = Math.min(left, fitting, run.last - run.first + 1);
-      run.last = run.first + taken - 1;
-      grants.push(this.#acquire(consumer, run, token));
-      left -= taken;
-      bytesLeft -= taken * run.size;
-    }
-    return grants;
+  /** Whether a consumer gets nothing because of a suspect that it holds, or one that is next. */
+  isIsolating(consumer: MachineConsumer): boolean {
+    if (consumer.heldCount === 0 || consumer.options.isolation === 'on-request') return false;
+    const run = consumer.tookSuspect ? null : this.#selection.peek(consumer);
+    return consumer.tookSuspect || (run !== null && this.#selection.isSuspect(run, consumer));
+  }
+
+  /**
+   * Acquires ready messages in delivery order, without using credit. The first may exceed `bytesMax`.
+   *
+   * @param acceptsSuspect the request of a consumer with the isolation `on-request`
+   */
+  take(consumer: MachineConsumer, count: number, bytesMax = Infinity, acceptsSuspect = false): Grant[] {
+    if (this.#isOutranked(consumer)) return [];
+    if (this.#isSparing && !this.#consumers.waiting.has(consumer) && !this.#isBacklogged()) this.#dropHead();
+    return this.#take(consumer, count, bytesMax, acceptsSuspect, Infinity);
   }
 
   /** Acquires one ready, delayed or buried message out of order. */
   takeOffset(consumer: MachineConsumer, offset: number): Grant[] {
     const run = this.state.at(offset);
-    if (run === null || !this.#isAttached(consumer) || consumer.heldCount >= consumer.prefetch) return [];
+    if (run === null || !this.#consumers.has(consumer) || consumer.heldCount >= consumer.prefetch) return [];
     if (!WAITING.includes(run.state) && run.state !== 'buried') return [];
-    return [this.#acquire(consumer, { ...run, first: offset, last: offset }, this.#transitions.nextMark())];
+    return [this.#acquire(consumer, { ...run, first: offset, last: offset }, this.#transitions.nextMark(), false)];
   }
 
-  /** Shares the ready messages among the consumers with credit, then applies the length limit to the rest. */
-  dispatch(bytesMax = Infinity): (readonly [MachineConsumer, readonly Grant[]])[] {
-    const pushes: (readonly [MachineConsumer, readonly Grant[]])[] = [];
+  /** Shares the ready messages among the consumers with credit, then applies expiry and the length limit to the rest. */
+  dispatch(bytesMax = Infinity): Push[] {
+    const pushes: Push[] = [];
+    const { credited } = this.#consumers;
+    const isGrouped = this.#selection.groups !== null;
     let bytesLeft = bytesMax;
-    for (let before = -1; pushes.length > before && this.#waiting.size > 0 && this.head() !== null;) {
+    const hasReady = (): boolean => (isGrouped ? this.state.count('ready') > 0 : this.state.lowest('ready') < Infinity);
+    for (let before = -1; pushes.length > before && credited.size > 0 && hasReady();) {
       before = pushes.length;
-      const able = [...this.#waiting].filter((consumer) => this.#roomFor(consumer) > 0);
-      const share = Math.max(1, Math.floor(Math.min(this.state.count('ready'), this.#room()) / able.length));
-      for (const consumer of able) {
-        if (bytesLeft <= 0 || this.state.lowest('ready') === Infinity) break;
-        const held = consumer.heldCount;
-        const grants = this.take(consumer, Math.min(share, consumer.credit), bytesLeft);
-        if (grants.length === 0) continue;
-        for (const { first, last, size } of grants) bytesLeft -= (last - first + 1) * size;
-        pushes.push([consumer, grants]);
-        this.#waiting.delete(consumer);
-        this.setCredit(consumer, consumer.credit - (consumer.heldCount - held));
+      for (const able of this.#tiers()) {
+        const share = Math.max(1, Math.floor(Math.min(this.state.count('ready'), this.#room()) / able.length));
+        for (const consumer of able) {
+          if (bytesLeft <= 0 || !hasReady()) break;
+          const held = consumer.heldCount;
+          // New message groups go round, like single messages.
+          const groupsMax = able.length > 1 ? 1 : Infinity;
+          const grants = this.#take(consumer, Math.min(share, consumer.credit), bytesLeft, false, groupsMax);
+          if (grants.length === 0) continue;
+          for (const { first, last, size } of grants) bytesLeft -= (last - first + 1) * size;
+          pushes.push([consumer, grants]);
+          credited.delete(consumer);
+          this.setCredit(consumer, consumer.credit - (consumer.heldCount - held));
+        }
       }
     }
-    if (this.policy.overflow === 'drop-head') this.#dropHead();
+    this.#discardSurplus();
     return pushes;
   }
 
@@ -296,25 +350,25 @@ export class SubscriptionMachine extends SubscriptionView {
     return bytesMax !== null && this.state.bytes(WAITING) + bytes > bytesMax;
   }
 
-  /** Expires locks and messages, and makes due messages ready. */
+  /** Expires locks and makes due messages ready. It expires messages unless `dispatch` may find a consumer for them. */
   tick(): void {
     const { state } = this;
     const wallNow = this.#environment.wallNow();
-    this.#steps = STEPS_MAX;
+    this.#selection.steps = STEPS_MAX;
     this.#transitions.expireLocks();
     this.#drain(
       () => (state.lowest('delayed') <= wallNow ? state.first('delayed') : null),
-      (run) => this.#transitions.force(run, 'ready', 'due'),
+      (run) => {
+        if (run.expiresAt !== 0 && run.expiresAt < run.mark) this.#transitions.deadLetter(run, 'expired');
+        else this.#transitions.force(run, 'ready', 'due');
+      },
     );
-    this.#drain(
-      () => (state.lowest('expiring') <= wallNow ? state.first('expiring') : null),
-      (run) => this.#transitions.deadLetter(run, 'expired'),
-    );
+    if (this.#room() <= 0 || (this.#consumers.waiting.size === 0 && !this.#isAwaiting())) this.#expire(wallNow);
     if (this.policy.forwardTopic === null || this.pausedMs > 0) return;
     // Messages stay revocable until the forwarder has taken the earlier ones.
     if (state.first('forwarding', ...this.#forwardingFrom) !== null) return;
     this.#drain(
-      () => this.#nextReady(0, 0),
+      () => this.#selection.ready(),
       (run) => this.#transitions.force(run, 'forwarding', 'due'),
     );
   }
@@ -322,7 +376,9 @@ export class SubscriptionMachine extends SubscriptionView {
   /** Milliseconds until `tick` or `dispatch` has work, by the current clocks; Infinity if nothing is pending. */
   nextTickMs(): number {
     if (this.interrupted) return 0;
-    const wall = Math.min(this.state.lowest('delayed'), this.state.lowest('expiring')) - this.#environment.wallNow();
+    const wallNow = this.#environment.wallNow();
+    const expiry = this.#isSparing ? wallNow + SPARED_CHECK_MS : this.state.lowest('expiring');
+    const wall = Math.min(this.state.lowest('delayed'), expiry) - wallNow;
     return Math.max(0, Math.min(wall, this.locks.nextScan - this.#environment.now(), this.pausedMs || Infinity));
   }
 
@@ -332,13 +388,61 @@ export class SubscriptionMachine extends SubscriptionView {
       handle(run);
       steps -= 1;
       if (steps > 0) continue;
-      this.#steps = 0;
+      this.#selection.steps = 0;
       return;
     }
   }
 
+  #expire(wallTime: number): void {
+    this.#drain(
+      () => (this.state.lowest('expiring') <= wallTime ? this.state.first('expiring') : null),
+      (run) => this.#transitions.deadLetter(run, 'expired'),
+    );
+  }
+
+  /** Expires messages and drops the head, but not while a consumer is waiting for them and only the broker is behind. */
+  #discardSurplus(): void {
+    const wallNow = this.#environment.wallNow();
+    const overflows = this.policy.overflow === 'drop-head' && this.exceedsLimit(0, 0);
+    this.#isSparing = false;
+    if (!overflows && this.state.lowest('expiring') > wallNow) return;
+    const isAwaiting = this.#isAwaiting() && this.#room() > 0;
+    this.#isSparing = isAwaiting || this.#isBacklogged();
+    if (isAwaiting) return;
+    let end = wallNow;
+    if (this.#isSparing) for (const { waitingSince } of this.#consumers.waiting) end = Math.min(end, waitingSince - 1);
+    this.#expire(end);
+    if (!this.#isSparing) this.#dropHead();
+  }
+
+  #isAwaiting(): boolean {
+    return this.#environment.now() < this.#awaitedUntil;
+  }
+
+  /** Whether a waiting consumer above this priority has yet to get a ready message. */
+  #isBacklogged(priority = -Infinity): boolean {
+    for (const consumer of this.#consumers.waiting)
+      if (consumer.priority > priority && this.#headFor(consumer)?.isSuspect === false) return true;
+    return false;
+  }
+
+  #isOutranked({ priority }: MachineConsumer): boolean {
+    return this.#consumers.hasPriorities && this.#isBacklogged(priority);
+  }
+
+  /** The consumers that can be pushed to, by descending priority. It ends when a higher one has more to get. */
+  *#tiers(): Generator<readonly MachineConsumer[]> {
+    const able = [...this.#consumers.credited].filter((consumer) => this.#roomFor(consumer) > 0);
+    if (!this.#consumers.hasPriorities) return yield able;
+    for (const priority of [...new Set(able.map((each) => each.priority))].sort((left, right) => right - left)) {
+      if (this.#isBacklogged(priority)) return;
+      yield able.filter((each) => each.priority === priority);
+    }
+  }
+
   #dropHead(): void {
-    const { lengthMax, bytesMax } = this.policy;
+    const { lengthMax, bytesMax, overflow } = this.policy;
+    if (overflow !== 'drop-head') return;
     this.#drain(
       () => (this.exceedsLimit(0, 0) ? this.state.first('ready') : null),
       (run) => {
@@ -350,32 +454,30 @@ export class SubscriptionMachine extends SubscriptionView {
     );
   }
 
-  #isAttached(consumer: MachineConsumer): boolean {
-    return this.#consumers.get(consumer.options.holder) === consumer;
-  }
-
-  #forget(consumer: MachineConsumer): void {
-    this.#waiting.delete(consumer);
-    this.#selective.delete(consumer);
-  }
-
   #reclaim(consumer: MachineConsumer, earlier: MachineConsumer | undefined): void {
-    const { holder, reclaim, lockMs } = consumer.options;
-    const owner = hashOf(holder);
-    const own =
-      earlier === undefined && this.locks.orphans === 0 ? [] : this.locks.where((lock) => lock.owner === owner);
-    for (const receipt of reclaim ?? own) {
-      const lock = this.locks.get(receipt.offset);
-      if (lock?.token !== receipt.token) {
-        consumer.lost.push(receipt);
-        continue;
-      }
-      const durationMs = this.state.at(receipt.offset)?.lockMs || (lockMs ?? lock.durationMs);
-      const deadline = lock.consumer === null ? this.#environment.now() + durationMs : lock.deadline;
-      this.locks.set(receipt.offset, receipt.offset, { token: lock.token, owner, consumer, durationMs, deadline });
-    }
+    const { reclaim, unsettled } = consumer.options;
+    const mayHold = earlier !== undefined || this.locks.orphans > 0;
+    const own = mayHold ? this.locks.where((lock) => lock.owner === consumer.owner) : [];
+    for (const receipt of this.adopt(consumer, reclaim ?? own)) consumer.lost.push(receipt);
     const unclaimed = own.filter(({ offset }) => this.locks.get(offset)?.consumer !== consumer);
-    this.#transitions.settle(unclaimed, { kind: 'release' }, 'consumer-gone');
+    this.#transitions.abandon(unsettled === undefined ? unclaimed : among(unclaimed, unsettled), 'requeued');
+    this.#transitions.settle(unclaimed, { kind: 'return' });
+  }
+
+  #abandon({ options, status }: MachineConsumer, receipts: readonly Receipt[]): void {
+    const shared = receipts.length > 1 || status.holdsOthers ? 'interrupted' : 'lost';
+    this.#transitions.abandon(receipts, options.isolation === 'none' ? 'failed' : shared);
+  }
+
+  /** The messages stay locked without their consumer, for at most `limitMs`. */
+  #orphan({ status }: MachineConsumer, receipts: readonly Receipt[], limitMs: number): void {
+    const end = this.#environment.now() + limitMs;
+    this.locks.update(receipts, ({ deadline, expiry }) => ({
+      consumer: null,
+      deadline: Math.min(deadline, end),
+      isInGrace: end < deadline,
+      expiry: expiry === 'lost' && status.holdsOthers ? 'interrupted' : expiry,
+    }));
   }
 
   /** How many more messages may be acquired. */
@@ -386,66 +488,66 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   #roomFor(consumer: MachineConsumer): number {
-    if (!this.#isAttached(consumer)) return 0;
-    if (this.policy.singleActiveConsumer) {
-      // A new active consumer waits until its predecessor's messages are back.
-      const [active] = this.#consumers.values();
-      if (active !== consumer || this.locks.size > consumer.heldCount) return 0;
-    }
+    if (!this.#consumers.has(consumer) || this.isIsolating(consumer)) return 0;
+    // A new active consumer waits until its predecessor's messages are back.
+    if (
+      this.policy.singleActiveConsumer &&
+      (this.#consumers.first !== consumer || this.locks.size > consumer.heldCount)
+    )
+      return 0;
     return Math.min(this.#room(), consumer.prefetch - consumer.heldCount);
   }
 
-  /** The ready run at or after a position in the delivery order. */
-  #nextReady(priority: number, offset: number): Run | null {
-    if (this.policy.order === 'strict') {
-      const oldest = this.state.from(0);
-      return oldest?.state === 'ready' ? { ...oldest, last: oldest.first } : null;
+  #headFor(consumer: MachineConsumer): Head | null {
+    const run = this.#roomFor(consumer) > 0 ? this.#selection.peek(consumer) : null;
+    if (run === null) return null;
+    const { priority, first: offset, appendedAt } = run;
+    return { priority, offset, appendedAt, isSuspect: this.#selection.isSuspect(run, consumer) };
+  }
+
+  #take(
+    consumer: MachineConsumer,
+    count: number,
+    bytesMax: number,
+    acceptsSuspect: boolean,
+    groupsMax: number,
+  ): Grant[] {
+    const grants: Grant[] = [];
+    let left = Math.floor(Math.min(count, this.#roomFor(consumer)));
+    let bytesLeft = bytesMax;
+    let groupsLeft = groupsMax;
+    const token = this.#transitions.nextMark();
+    while (left > 0 && groupsLeft > 0) {
+      const run = this.#selection.next(consumer, left);
+      if (run === null) break;
+      if (this.#selection.isSuspect(run, consumer)) {
+        const isOnRequest = consumer.options.isolation === 'on-request';
+        if (grants.length === 0 && (isOnRequest ? acceptsSuspect : consumer.heldCount === 0))
+          return [this.#acquire(consumer, { ...run, last: run.first }, token, true)];
+        if (isOnRequest && consumer.credit >= 1) this.#stalled.add(consumer);
+        break;
+      }
+      const fitting = Math.max(Math.floor(bytesLeft / Math.max(run.size, 1)), grants.length === 0 ? 1 : 0);
+      if (fitting === 0) break;
+      const taken = Math.min(left, fitting, run.last - run.first + 1);
+      run.last = run.first + taken - 1;
+      const grant = this.#acquire(consumer, run, token, false);
+      grants.push(grant);
+      left -= taken;
+      bytesLeft -= taken * run.size;
+      groupsLeft -= Number(grant.opensGroup);
     }
-    const run = this.state.first('ready', priority, offset);
-    if (run?.priority === priority) run.first = Math.max(run.first, offset);
-    return run;
+    return grants;
   }
 
-  /** The next messages that `consumer` may get. Expired and filtered messages before them are finished on the way. */
-  #nextFor(consumer: MachineConsumer, count: number): Run | null {
-    const { selector } = consumer.options;
-    for (;;) {
-      const run = this.#nextReady(consumer.searchFrom[0], consumer.searchFrom[1]);
-      if (run === null) return null;
-      const expired = run.expiresAt !== 0 && run.expiresAt <= this.#environment.wallNow();
-      if (!expired && selector === undefined && this.#filter === null) return run;
-      if (this.interrupted) return null;
-      const verdict = expired ? 'expired' : this.#examine(run, selector, count);
-      if (verdict === 'unknown') return null;
-      if (verdict === 'wanted') return run;
-      this.#steps -= expired ? 1 : run.last - run.first + 1;
-      if (verdict === 'expired') this.#transitions.deadLetter(run, 'expired');
-      else if (verdict === 'filtered') this.#transitions.force(run, 'done', 'filtered');
-      else if (this.policy.order === 'strict') return null;
-      else consumer.searchFrom = [run.priority, run.last + 1];
-    }
-  }
-
-  /** Judges the first message of `run`, and cuts `run` to the messages with the same verdict. */
-  #examine(run: Run, selector: HeaderTest | undefined, count: number): 'unknown' | 'filtered' | 'unwanted' | 'wanted' {
-    const judge = (offset: number): 'unknown' | 'filtered' | 'unwanted' | 'wanted' => {
-      const headers = this.#environment.headers?.(run.location, offset) ?? null;
-      if (headers === null) return 'unknown';
-      if (this.#filter?.(headers) === false) return 'filtered';
-      return selector?.(headers) === false ? 'unwanted' : 'wanted';
-    };
-    const verdict = judge(run.first);
-    const limit = Math.min(run.last, run.first + (verdict === 'wanted' ? count : this.#steps) - 1);
-    run.last = run.first;
-    if (verdict !== 'unknown') while (run.last < limit && judge(run.last + 1) === verdict) run.last += 1;
-    return verdict;
-  }
-
-  #acquire(consumer: MachineConsumer, run: Run, token: number): Grant {
-    const { first, last, priority, location } = run;
-    const { holder } = consumer.options;
-    const lockMs = run.lockMs || (consumer.options.lockMs ?? this.policy.lockMs);
+  #acquire(consumer: MachineConsumer, run: Run, token: number, isSuspect: boolean): Grant {
+    const { first, last, priority, location, size, requeues } = run;
+    const { owner, options } = consumer;
+    const lockMs = run.lockMs || (options.lockMs ?? this.policy.lockMs);
     const deadline = this.#environment.now() + lockMs;
+    const { groups } = this.#selection;
+    const opensGroup = groups !== null && run.key !== 0 && groups.ownerOf(run.key) === undefined;
+    const { holder } = options;
     this.#transitions.record({
       first,
       last,
@@ -454,8 +556,12 @@ export class SubscriptionMachine extends SubscriptionView {
       mark: token,
       priority: null,
       holder,
+      uncounted: undefined,
     });
-    this.locks.set(first, last, { token, owner: hashOf(holder), consumer, durationMs: lockMs, deadline });
-    return { first, last, token, attempts: run.attempts + 1, priority, lockMs, location, size: run.size };
+    const expiry = expiryOf(consumer);
+    this.locks.set(first, last, { token, owner, consumer, durationMs: lockMs, deadline, isInGrace: false, expiry });
+    consumer.tookSuspect = isSuspect;
+    const attempts = run.attempts + 1;
+    return { first, last, token, attempts, priority, lockMs, location, size, requeues, isSuspect, opensGroup };
   }
 }

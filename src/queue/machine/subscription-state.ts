@@ -7,7 +7,17 @@
 import { present } from '../../../raft/index.ts';
 import { Pager, Table } from '../index-store/index.ts';
 import type { Decoder, Encoder, TableRoot } from '../index-store/index.ts';
-import { CAUSE_CODES, hashOf, historyAfter, plainRun, rowOf, RUN_WIDTH, runOf, STATE_CODES } from './run.ts';
+import {
+  CAUSE_CODES,
+  hashOf,
+  historyAfter,
+  plainRun,
+  rowOf,
+  RUN_WIDTH,
+  runOf,
+  STATE_CODES,
+  UNCOUNTED_MAX,
+} from './run.ts';
 import type { Run } from './run.ts';
 import { CAUSES, DEFAULT_PRIORITY, MESSAGE_STATES } from './types.ts';
 import type { Change, MessageState } from './types.ts';
@@ -24,8 +34,11 @@ export interface Totals {
   /** The highest token or position in line so far. */
   sequence: number;
   readonly events: number[];
+  /** From {@link FORWARDED_BASE} on: the forwarded messages by the cause of forwarding. Older releases only carry those along. */
   readonly finished: number[];
 }
+
+export const FORWARDED_BASE = 32;
 
 export function writeTotals(encoder: Encoder, totals: Totals): void {
   encoder.number(totals.sequence);
@@ -48,13 +61,23 @@ function canExpire(run: Run): boolean {
 }
 
 function increase(counters: number[], at: number, amount: number): void {
+  while (counters.length < at) counters.push(0);
   counters[at] = (counters[at] ?? 0) + amount;
+}
+
+function countAttempt(run: Run, { state, cause, uncounted }: Change): void {
+  if (state === 'acquired') run.attempts += 1;
+  else if (uncounted === 'requeued' && run.requeues < UNCOUNTED_MAX) run.requeues += 1;
+  else if (uncounted === 'interrupted' && run.interruptions < UNCOUNTED_MAX) run.interruptions += 1;
+  else if (cause === 'returned' || uncounted !== undefined) run.attempts -= 1;
 }
 
 export class SubscriptionState {
   totals: Totals;
   /** Called when messages join the `ready` line. */
-  onReady: ((priority: number, offset: number) => void) | null = null;
+  onReady: ((run: Run) => void) | null = null;
+  /** Called after a message with a key was added (from null) or changed. */
+  onKeyed: ((run: Run, from: MessageState | null, to: MessageState | 'done') => void) | null = null;
   readonly #runs: Table;
   readonly #lines: Readonly<Record<Line, Table>>;
   /** By state code. */
@@ -165,6 +188,7 @@ export class SubscriptionState {
     }
     this.#insert(run);
     this.#account(run, 1);
+    if (run.key !== 0) this.onKeyed?.(run, null, run.state);
   }
 
   /** Changes are applied to the messages that are present; others are ignored. */
@@ -184,21 +208,24 @@ export class SubscriptionState {
         continue;
       }
       increase(this.totals.events, CAUSE_CODES[cause], next - run.first);
+      const from = run.state;
       if (state === 'done') {
         increase(this.totals.finished, CAUSE_CODES[cause], next - run.first);
+        if (cause === 'forwarded')
+          increase(this.totals.finished, FORWARDED_BASE + CAUSE_CODES[run.cause], next - run.first);
         this.#leaveKey(run);
-        continue;
+      } else {
+        countAttempt(run, change);
+        run.state = state;
+        run.cause = cause;
+        run.mark = mark;
+        run.owner = owner;
+        run.priority = change.priority ?? run.priority;
+        run.history = historyAfter(run.history, cause);
+        this.#insert(run);
+        this.#account(run, 1);
       }
-      if (state === 'acquired') run.attempts += 1;
-      else if (cause === 'returned') run.attempts -= 1;
-      run.state = state;
-      run.cause = cause;
-      run.mark = mark;
-      run.owner = owner;
-      run.priority = change.priority ?? run.priority;
-      run.history = historyAfter(run.history, cause);
-      this.#insert(run);
-      this.#account(run, 1);
+      if (run.key !== 0) this.onKeyed?.(run, from, state);
     }
   }
 
@@ -269,7 +296,7 @@ export class SubscriptionState {
 
   #offer(run: Run): void {
     this.#lines.ready.put([run.priority, run.last]);
-    this.onReady?.(run.priority, run.first);
+    this.onReady?.(run);
   }
 
   /** A finished message lets the next one with its key go. */

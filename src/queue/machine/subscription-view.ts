@@ -2,6 +2,7 @@
 import type { Locks } from './locks.ts';
 import { historyOf } from './run.ts';
 import type { Run } from './run.ts';
+import { FORWARDED_BASE } from './subscription-state.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 import { CAUSES, MESSAGE_STATES } from './types.ts';
@@ -47,6 +48,7 @@ export abstract class SubscriptionView {
       bytes: state.bytes(),
       events: byCause(state.totals.events),
       finished: byCause(state.totals.finished),
+      forwarded: byCause(state.totals.finished.slice(FORWARDED_BASE)),
       oldest: oldest === null ? null : { offset: oldest.first, appendedAt: oldest.appendedAt },
       consumers: this.consumerCount,
       pausedMs: this.pausedMs,

@@ -3,8 +3,11 @@
  *
  * Each decision is a {@link Change}. It is applied to the state at once and collected for the host to replicate.
  */
+import { backoffDelay, countDelivery, scheduledDelay } from './attempts.ts';
+import type { Ending } from './attempts.ts';
+import type { MachineConsumer } from './consumers.ts';
 import { Locks } from './locks.ts';
-import type { MachineConsumer } from './locks.ts';
+import type { Lock } from './locks.ts';
 import type { Run } from './run.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import type {
@@ -16,6 +19,7 @@ import type {
   Receipt,
   Settlement,
   SubscriptionPolicy,
+  Uncounted,
 } from './types.ts';
 
 export interface MachineClock {
@@ -25,11 +29,14 @@ export interface MachineClock {
   wallNow(): number;
   /** Tokens of a later term are higher, even if an unclean election lost the latest ones. */
   readonly term: number;
+  /** Below 2^31, and the first token of each term. It keeps the receipts of a deleted subscription from matching a new one's. */
+  readonly incarnation?: number;
 }
 
 type Range = Pick<Run, 'first' | 'last'>;
 export type Target = Change['state'];
 
+const RELEASE: Settlement = { kind: 'release' };
 const PRIORITY_MAX = 2 ** 32 - 1;
 const DELAY_MS_MAX = 2 ** 46;
 
@@ -64,7 +71,8 @@ export class Transitions {
   }
 
   nextMark(): number {
-    return Math.max(this.state.totals.sequence + 1, Math.min(this.#clock.term, 2 ** 19) * 2 ** 32);
+    const { term, incarnation = 0 } = this.#clock;
+    return Math.max(this.state.totals.sequence + 1, Math.min(term, 2 ** 19) * 2 ** 32 + incarnation);
   }
 
   record(change: Change): void {
@@ -76,6 +84,7 @@ export class Transitions {
       previous.cause === change.cause &&
       previous.mark === change.mark &&
       previous.priority === change.priority &&
+      previous.uncounted === change.uncounted &&
       previous.holder === change.holder;
     if (continues) this.#changes[this.#changes.length - 1] = { ...previous, last: change.last };
     else this.#changes.push(change);
@@ -105,12 +114,22 @@ export class Transitions {
     this.#move(range, action === 'topic' ? 'forwarding' : action === 'bury' ? 'buried' : 'done', cause);
   }
 
-  /** `cause` names a release that the holder did not ask for. */
-  settle(receipts: readonly Receipt[], settlement: Settlement, cause: Cause = 'released'): Outcome[] {
+  /** Releases messages whose consumer has gone. */
+  abandon(receipts: readonly Receipt[], ending: Ending): void {
+    this.settle(receipts, RELEASE, 'consumer-gone', ending);
+  }
+
+  /** `cause` and `ending` describe a release that the holder did not ask for. */
+  settle(
+    receipts: readonly Receipt[],
+    settlement: Settlement,
+    cause: Cause = 'released',
+    ending: Ending = 'failed',
+  ): Outcome[] {
     const outcomes: Outcome[] = [];
     const range = { first: 0, last: -1 };
     const flush = (): void => {
-      if (range.last >= range.first) this.#settleRange(range, settlement, cause);
+      if (range.last >= range.first) this.#settleRange(range, settlement, cause, ending);
       range.first = range.last + 1;
     };
     for (const { offset, token } of receipts) {
@@ -123,7 +142,12 @@ export class Transitions {
       outcomes.push('ok');
       if (settlement.kind === 'renew') {
         const durationMs = settlement.lockMs ?? lock.durationMs;
-        this.locks.set(offset, offset, { ...lock, durationMs, deadline: this.#clock.now() + durationMs });
+        this.locks.set(offset, offset, {
+          ...lock,
+          durationMs,
+          deadline: this.#clock.now() + durationMs,
+          isInGrace: false,
+        });
         continue;
       }
       this.locks.delete(offset);
@@ -138,9 +162,21 @@ export class Transitions {
   }
 
   expireLocks(): void {
-    for (const { offset } of this.locks.expired(this.#clock.now())) {
+    const expired = this.locks.expired(this.#clock.now());
+    if (expired.length === 0) return;
+    const counts = this.locks.countByOwner();
+    const hasOthers = ({ owner, consumer }: Lock): boolean =>
+      (counts.get(owner) ?? 0) > 1 || consumer?.status.holdsOthers === true;
+    const owners = new Set(expired.map(({ offset }) => this.locks.get(offset)?.owner));
+    // Also those that expire later: they may be waiting behind one of these.
+    const shared = this.locks.where((lock) => lock.expiry === 'lost' && owners.has(lock.owner) && hasOthers(lock));
+    this.locks.update(shared, () => ({ expiry: 'interrupted' }));
+    for (const { offset } of expired) {
+      const lock = this.locks.get(offset);
+      // The grace period follows a failure of the cluster, not of the consumer.
+      const ending = lock === undefined || lock.isInGrace ? 'requeued' : lock.expiry;
       this.#revoke(offset);
-      this.#settleRange({ first: offset, last: offset }, { kind: 'release' }, 'lock-expired');
+      this.#settleRange({ first: offset, last: offset }, RELEASE, 'lock-expired', ending);
     }
   }
 
@@ -153,25 +189,37 @@ export class Transitions {
     this.#revoked.set(lock.consumer, receipts);
   }
 
-  #settleRange(range: Range, settlement: Settlement, cause: Cause): void {
+  #settleRange(range: Range, settlement: Settlement, cause: Cause, ending: Ending): void {
     if (settlement.kind === 'ack') return this.#move(range, 'done', 'acked');
     if (settlement.kind === 'return') return this.#move(range, 'ready', 'returned');
     if (settlement.kind === 'reject') return this.deadLetter(range, 'rejected');
     if (settlement.kind === 'bury') return this.#move(range, 'buried', 'buried', settlement.priority);
-    const { deliveryLimit, retryScheduleMs } = this.policy;
+    const { policy } = this;
     const release = settlement.kind === 'release' ? settlement : null;
     for (const run of this.state.runs(range.first, range.last)) {
-      const scheduled = retryScheduleMs[Math.min(run.attempts, retryScheduleMs.length) - 1];
-      const delayMs = clamp((release === null ? scheduled : release.delayMs) ?? 0, DELAY_MS_MAX);
-      if (deliveryLimit !== null && run.attempts >= deliveryLimit) this.deadLetter(run, 'attempts');
-      else if (delayMs === 0) this.#move(run, 'ready', cause, release?.priority);
-      else this.#move(run, 'delayed', cause, release?.priority, Math.ceil(this.#clock.wallNow()) + delayMs);
+      const count = countDelivery(run, policy, release?.failed === false ? 'requeued' : ending);
+      if (count === 'exhausted') {
+        this.deadLetter(run, 'attempts');
+        continue;
+      }
+      const asked = release === null ? scheduledDelay(run, policy) : release.delayMs;
+      const delayMs = clamp(asked ?? 0, DELAY_MS_MAX) || backoffDelay(run, policy, count === 'requeued');
+      const dueAt = delayMs === 0 ? 0 : Math.ceil(this.#clock.wallNow()) + delayMs;
+      const uncounted = count === 'failed' ? undefined : count;
+      this.#move(run, delayMs === 0 ? 'ready' : 'delayed', cause, release?.priority, dueAt, uncounted);
     }
   }
 
-  #move({ first, last }: Range, state: Target, cause: Cause, newPriority?: number, dueAt = 0): void {
+  #move(
+    { first, last }: Range,
+    state: Target,
+    cause: Cause,
+    newPriority?: number,
+    dueAt = 0,
+    uncounted?: Uncounted,
+  ): void {
     const mark = state === 'buried' || state === 'forwarding' ? this.nextMark() : dueAt;
     const priority = newPriority === undefined ? null : clamp(newPriority, PRIORITY_MAX);
-    this.record({ first, last, state, cause, mark, priority, holder: null });
+    this.record({ first, last, state, cause, mark, priority, holder: null, uncounted });
   }
 }

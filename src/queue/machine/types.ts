@@ -38,6 +38,10 @@ export type Cause = (typeof CAUSES)[number];
 export type DeadLetterCause = Extract<Cause, 'rejected' | 'attempts' | 'expired' | 'overflow'>;
 export type ForwardCause = DeadLetterCause | Extract<Cause, 'due' | 'redrive' | 'commit'>;
 
+/** Why a delivery that ended does not count as a failed attempt (attempts.ts). Positions are stored on disk. */
+export const UNCOUNTED = ['requeued', 'interrupted'] as const;
+export type Uncounted = (typeof UNCOUNTED)[number];
+
 /** Lower numbers are delivered first. Priorities below the default count as urgent. */
 export const DEFAULT_PRIORITY = 1024;
 
@@ -56,7 +60,7 @@ export interface SubscriptionPolicy {
     readonly minMs: number;
     readonly maxMs: number;
   };
-  /** Whether the causes `requeued` and `interrupted` may be stored, which needs feature level 3. */
+  /** Whether {@link UNCOUNTED} deliveries may be stored, which needs feature level 3. */
   readonly hasRequeues?: boolean;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
   /** Used when `deadLetter` is `topic`. */
@@ -85,10 +89,15 @@ export interface Receipt {
 
 /** What a holder does with a message. */
 export type Settlement =
-  /** `mayLinger`: the commit may wait up to 5 ms for other changes. */
-  | { readonly kind: 'ack'; readonly mayLinger?: boolean }
-  /** A failed attempt: available again after `delayMs` (default 0), or dead-lettered at the delivery limit. */
-  | { readonly kind: 'release'; readonly delayMs?: number | undefined; readonly priority?: number | undefined }
+  /** `mayLinger`: the commit may wait up to 5 ms for other changes. `endsGroup`: its message group may move on. */
+  | { readonly kind: 'ack'; readonly mayLinger?: boolean; readonly endsGroup?: boolean }
+  /** Available again after `delayMs` (default 0). Unless `failed` is false, it is dead-lettered at the delivery limit. */
+  | {
+      readonly kind: 'release';
+      readonly delayMs?: number | undefined;
+      readonly priority?: number | undefined;
+      readonly failed?: boolean | undefined;
+    }
   /** Like `release`, with the delay of the retry schedule. */
   | { readonly kind: 'retry' }
   /** The consumer never started on it: ready at once, and the attempt does not count. */
@@ -142,6 +151,8 @@ export interface SubscriptionStats {
   readonly events: CauseCounts;
   /** Replicated totals: finished messages by cause. All but `acked` and `forwarded` are discards. */
   readonly finished: CauseCounts;
+  /** Replicated totals: `finished.forwarded` by the cause of forwarding. It misses what older releases forwarded. */
+  readonly forwarded?: CauseCounts;
   /** The unfinished message with the lowest offset. */
   readonly oldest: { readonly offset: number; readonly appendedAt: number } | null;
   readonly consumers: number;
@@ -160,4 +171,6 @@ export interface Change {
   readonly priority: number | null;
   /** Set when `state` is `acquired`. */
   readonly holder: string | null;
+  /** Set when the change ends a delivery that does not count. */
+  readonly uncounted?: Uncounted | undefined;
 }

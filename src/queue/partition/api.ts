@@ -4,11 +4,14 @@
  * Every call takes effect immediately, in call order. Its promise resolves once the effect is committed, or to null if
  * this node lost the partition first; the effect may then have been committed or not. No promise rejects.
  */
-import type { LogRecord, RecordHeader } from '../../../storage/batch/index.ts';
+import type { LogRecord } from '../../../storage/batch/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type {
   Change,
+  ConsumerStatus,
   ForwardCause,
+  Head,
+  MachineConsumerOptions,
   MessageInfo,
   MessageState,
   Outcome,
@@ -37,30 +40,23 @@ export interface Delivery extends Receipt, StoredMessage {
   readonly attempts: number;
   readonly priority: number;
   readonly lockMs: number;
+  /** Earlier deliveries that ended without a failure. */
+  readonly requeues: number;
+  /** It must be the only message that the consumer holds. */
+  readonly isSuspect: boolean;
+  /** The first message that this consumer gets of its message group. */
+  readonly opensGroup: boolean;
 }
 
 export interface PeekedMessage extends MessageInfo, StoredMessage {}
 
-export interface ConsumerOptions {
-  /** Unique per consumer, at most 255 bytes. Attaching again replaces the earlier consumer with this name. */
-  readonly holder: string;
-  /** Most messages held at once. Default: unlimited. */
-  readonly prefetch?: number | undefined;
-  /** Messages that may be pushed; each push uses one. Default: 0, for a consumer that calls `take`. May be Infinity. */
-  readonly credit?: number | undefined;
-  /** Overrides the policy's lock duration. A message's own duration overrides both. */
-  readonly lockMs?: number | undefined;
-  /** Messages that do not match stay queued for other consumers. */
-  readonly selector?: ((headers: readonly RecordHeader[]) => boolean) | undefined;
-  /**
-   * What the holder really holds from an earlier attachment. Its other acquisitions are released. Without this list
-   * it keeps them all.
-   */
-  readonly reclaim?: readonly Receipt[] | undefined;
+export interface ConsumerOptions extends MachineConsumerOptions {
   /** Pushed messages, once their acquisition is committed. */
   readonly onDeliveries?: ((deliveries: readonly Delivery[]) => void) | undefined;
   /** Messages that were taken away: the lock expired, or they were deleted or forwarded by offset. */
   readonly onRevoked?: ((receipts: readonly Receipt[]) => void) | undefined;
+  /** With the isolation `on-request`: pushing has stopped at a suspect. It may be called repeatedly. */
+  readonly onSuspect?: (() => void) | undefined;
   /** Not called after `detach`. `not-leader` also covers an index rebuild: attach again to the current subscription. */
   readonly onClosed?: ((reason: 'not-leader' | 'deleted' | 'replaced') => void) | undefined;
 }
@@ -76,12 +72,20 @@ export interface Consumer {
   /** Sets the credit to 0 and returns what was unused. Messages that already used credit still arrive. */
   drainCredit(): number;
   setPrefetch(prefetch: number): void;
+  setStatus(status: ConsumerStatus): void;
+  /** Becomes the holder of messages that were acquired for another consumer. Returns the receipts that are not valid. */
+  adopt(receipts: readonly Receipt[]): readonly Receipt[];
+  /** The message that `take` would acquire, ignoring filters; null if there is none or delivery is held back. */
+  head(): Head | null;
   /** Acquires up to `count` ready messages without waiting or using credit. The first may exceed `bytesMax`. */
-  take(count: number, bytesMax?: number): Promise<readonly Delivery[] | null>;
+  take(count: number, bytesMax?: number, acceptsSuspect?: boolean): Promise<readonly Delivery[] | null>;
   /** Acquires one ready, delayed or buried message. Empty if there is no such message. */
   takeOffset(offset: number): Promise<readonly Delivery[] | null>;
-  /** `release` and `return` settle what it holds. `grace` keeps that for the grace period, `keep` until the locks expire. */
-  detach(held: 'release' | 'return' | 'grace' | 'keep'): void;
+  /**
+   * `release` and `return` settle what it holds. `grace` keeps that for the grace period, `keep` until the locks expire.
+   * `release` gives the messages in `settling` the grace period.
+   */
+  detach(held: 'release' | 'return' | 'grace' | 'keep', settling?: readonly Receipt[]): void;
 }
 
 /** One subscription on one partition, at its leader, for one term. */
@@ -110,8 +114,8 @@ export interface Subscription {
   /** Delivers nothing for this long. Not replicated. */
   pause(durationMs: number): void;
 
-  /** The message that `take` would acquire, ignoring filters; null if there is none or delivery is held back. */
-  head(): { readonly priority: number; readonly offset: number } | null;
+  /** The first ready message, whichever consumer may get it; null if there is none or delivery is held back. */
+  head(): Head | null;
   stats(): SubscriptionStats;
   /** Null if it is finished. May show state that is not committed yet. */
   info(offset: number): MessageInfo | null;
@@ -209,6 +213,8 @@ export interface QueueEngine {
   subscriptions(): readonly Subscription[];
   /** Calls `listener` whenever this node starts to serve a subscription. Use `watch` and `closed` for its end. */
   onSubscription(listener: (subscription: Subscription) => void): void;
+  /** Calls `listener` whenever this node starts to lead a queue partition, before its first turn. */
+  onLeader(listener: (leader: QueueLeader) => void): void;
   /** `wants` is asked before each read of a partition's log. */
   observe(wants: (partition: Partition) => boolean, observer: QueueObserver): void;
   /** Null unless the partition is a queue partition whose state is loaded. */

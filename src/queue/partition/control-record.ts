@@ -5,7 +5,16 @@
 import { assert, present } from '../../../raft/index.ts';
 import { buildBatch, readRecords, refuseCompressed, SYNC_BARRIER } from '../../../storage/batch/index.ts';
 import { Decoder, Encoder } from '../index-store/index.ts';
-import { CAUSE_CODES, CAUSES, MESSAGE_STATES, readTotals, rowOf, runOf, writeTotals } from '../machine/index.ts';
+import {
+  CAUSE_CODES,
+  CAUSES,
+  MESSAGE_STATES,
+  readTotals,
+  rowOf,
+  runOf,
+  UNCOUNTED,
+  writeTotals,
+} from '../machine/index.ts';
 import type { Change, Run, Totals } from '../machine/index.ts';
 
 /** Version 0 and type 1000. Kafka's own types are below 10, and its clients skip those that they do not know. */
@@ -23,6 +32,8 @@ export type ControlEntry =
 
 const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy'] as const;
 const TARGETS: readonly Change['state'][] = ['done', ...MESSAGE_STATES];
+/** From feature level 3, a multiple of this is added to the cause of a delivery that does not count. */
+const UNCOUNTED_UNIT = 128;
 
 function writeChanges(encoder: Encoder, changes: readonly Change[]): void {
   encoder.number(changes.length);
@@ -32,7 +43,8 @@ function writeChanges(encoder: Encoder, changes: readonly Change[]): void {
     encoder.number(change.first - (previous?.last ?? 0));
     encoder.number(change.last - change.first);
     encoder.number(TARGETS.indexOf(change.state));
-    encoder.number(CAUSE_CODES[change.cause]);
+    const uncounted = change.uncounted === undefined ? 0 : UNCOUNTED.indexOf(change.uncounted) + 1;
+    encoder.number(CAUSE_CODES[change.cause] + UNCOUNTED_UNIT * uncounted);
     encoder.number(change.mark - (previous?.mark ?? 0));
     encoder.number(change.priority ?? -1);
     previous = change;
@@ -51,7 +63,12 @@ function readChanges(decoder: Decoder): readonly Change[] {
     const first = last + decoder.number();
     last = first + decoder.number();
     const state = present(TARGETS[decoder.number()], 'a message state');
-    const cause = present(CAUSES[decoder.number()], 'a cause');
+    const code = decoder.number();
+    const cause = present(CAUSES[code % UNCOUNTED_UNIT], 'a cause');
+    const uncounted =
+      code < UNCOUNTED_UNIT
+        ? undefined
+        : present(UNCOUNTED[Math.floor(code / UNCOUNTED_UNIT) - 1], 'an uncounted delivery');
     mark += decoder.number();
     const priority = decoder.number();
     if (state === 'acquired' && decoder.number() === 1) holder = decoder.text();
@@ -63,6 +80,7 @@ function readChanges(decoder: Decoder): readonly Change[] {
       mark,
       priority: priority < 0 ? null : priority,
       holder: state === 'acquired' ? holder : null,
+      uncounted,
     };
   });
 }

@@ -8,11 +8,12 @@ import { compileSqlFilter, compileTagFilter } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import { CAUSE_CODES, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
+import { CAUSE_CODES, hashOf, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
 import type {
   Cause,
   ForwardCause,
   Grant,
+  Head,
   HeaderTest,
   MachineConsumer,
   MessageInfo,
@@ -44,6 +45,9 @@ export interface SubscriptionHost {
 
 /** Stored bytes of messages that are acquired but not handed out yet, and the default limit of `take` and `peek`. */
 const DELIVERY_BYTES_MAX = 8 << 20;
+/** How long a new leader expires and drops nothing while waiting consumers attach: after a failover, and in a new queue. */
+const REATTACH_MS = 2000;
+const FIRST_ATTACH_MS = 100;
 const READ_AHEAD_MESSAGES = 64;
 const READ_AHEAD_BATCHES = 8;
 const READ_AHEAD_BYTES = 1 << 20;
@@ -80,6 +84,8 @@ export class LedSubscription implements Subscription {
     this.stored = stored;
     this.#machine = this.#newMachine(stored.state, policy);
     this.configure(policy);
+    const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
+    this.#machine.awaitConsumers(Math.min(policy.graceMs, hadConsumers ? REATTACH_MS : FIRST_ATTACH_MS));
   }
 
   get partition(): Partition {
@@ -125,11 +131,19 @@ export class LedSubscription implements Subscription {
         state.prefetch = prefetch;
         this.#host.schedule();
       },
-      take: (count, bytesMax = DELIVERY_BYTES_MAX) => this.#take(state, count, bytesMax),
+      setStatus: (status) => {
+        // Consumers of a lower priority may have been waiting for this one, and this one for other messages.
+        this.#changed ||= this.#machine.hasPriorities || status.skipsSuspects !== state.status.skipsSuspects;
+        this.#change((machine) => machine.setStatus(state, status));
+      },
+      adopt: (receipts) => this.#change((machine) => machine.adopt(state, receipts)),
+      head: () => this.#head(state),
+      take: (count, bytesMax = DELIVERY_BYTES_MAX, acceptsSuspect = false) =>
+        this.#take(state, count, bytesMax, acceptsSuspect),
       takeOffset: (offset) => this.#deliver(this.#change((machine) => machine.takeOffset(state, offset))),
-      detach: (held) => {
+      detach: (held, settling) => {
         if (this.#consumers.get(options.holder)?.state === state) this.#consumers.delete(options.holder);
-        this.#change((machine) => machine.detach(state, held));
+        this.#change((machine) => machine.detach(state, held, settling));
       },
     };
   }
@@ -184,7 +198,7 @@ export class LedSubscription implements Subscription {
     this.#change((machine) => machine.pause(durationMs));
   }
 
-  head(): { readonly priority: number; readonly offset: number } | null {
+  head(): Head | null {
     return this.#run((machine) => machine.head());
   }
   stats(): SubscriptionStats {
@@ -302,6 +316,7 @@ export class LedSubscription implements Subscription {
     const machine = this.#machine;
     for (const [{ options }, receipts] of machine.takeRevoked())
       this.#consumers.get(options.holder)?.options.onRevoked?.(receipts);
+    for (const { options } of machine.takeStalled()) this.#consumers.get(options.holder)?.options.onSuspect?.();
     const { state, pausedMs, consumerCount, interrupted } = machine;
     const published = state.totals.events[CAUSE_CODES.published];
     const seen = `${published} ${state.count('uncommitted')} ${pausedMs > 0} ${consumerCount}`;
@@ -315,6 +330,7 @@ export class LedSubscription implements Subscription {
     if (this.#closed) return;
     this.#closed = true;
     this.stored.state.onReady = null;
+    this.stored.state.onKeyed = null;
     this.#machine = this.#newMachine(SubscriptionState.inMemory(), this.policy);
     // Later, because the partition may be in the middle of a change.
     this.#host.clock.defer(() => {
@@ -324,11 +340,12 @@ export class LedSubscription implements Subscription {
   }
 
   #newMachine(state: SubscriptionState, policy: SubscriptionPolicy): SubscriptionMachine {
-    const { clock, term } = this.#host;
+    const { clock, term, partition } = this.#host;
     return new SubscriptionMachine(state, policy, {
       now: () => clock.now(),
       wallNow: () => clock.wallNow(),
       term,
+      incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
       headers: (location, offset) => this.#headers(location, offset),
     });
   }
@@ -339,8 +356,7 @@ export class LedSubscription implements Subscription {
     this.#loading ??=
       read?.then(() => {
         this.#loading = null;
-        this.#changed = true;
-        this.#host.schedule();
+        this.#wakeWatchers();
       }) ?? null;
     return null;
   }
@@ -364,9 +380,29 @@ export class LedSubscription implements Subscription {
     return (await this.commit(mayLinger)) ? result : null;
   }
 
-  async #take(consumer: MachineConsumer, count: number, bytesMax: number): Promise<readonly Delivery[] | null> {
+  /** A search that was cut short goes on in the next turn, which calls the watchers. */
+  #head(consumer: MachineConsumer): Head | null {
+    const head = this.#run((machine) => machine.head(consumer));
+    if (head === null && this.#machine.interrupted) this.#wakeWatchers();
+    return head;
+  }
+
+  #wakeWatchers(): void {
+    this.#changed = true;
+    this.#host.schedule();
+  }
+
+  async #take(
+    consumer: MachineConsumer,
+    count: number,
+    bytesMax: number,
+    acceptsSuspect: boolean,
+  ): Promise<readonly Delivery[] | null> {
     for (;;) {
-      const grants = this.#change((machine) => machine.take(consumer, count, bytesMax));
+      const { searchFrom } = consumer;
+      const grants = this.#change((machine) => machine.take(consumer, count, bytesMax, acceptsSuspect));
+      // What it has passed over is now free for other consumers.
+      if (consumer.searchFrom !== searchFrom) this.#wakeWatchers();
       if (grants.length > 0) return this.#deliver(grants);
       if (this.#closed) return null;
       if (this.#loading !== null) await this.#loading;
@@ -402,15 +438,27 @@ export class LedSubscription implements Subscription {
   async #load(grants: readonly Grant[]): Promise<readonly Delivery[] | null> {
     const deliveries: Delivery[] = [];
     let hasWaited = false;
-    for (const { first, last, token, attempts, priority, lockMs, location: base } of grants) {
-      const read = this.#host.reader.read(base);
+    for (const grant of grants) {
+      const { first, last, token, attempts, priority, lockMs, requeues, isSuspect, opensGroup } = grant;
+      const read = this.#host.reader.read(grant.location);
       const original = read instanceof Promise ? await read : read;
       hasWaited ||= original !== read || original === null;
       for (let offset = first; offset <= last; offset += 1) {
         const location = original ?? (await this.#locate(offset));
         if (location === null || !this.#machine.holds(offset, token)) continue;
         const { record, batch } = location.message(offset);
-        deliveries.push({ offset, token, attempts, priority, lockMs, record, batch: batch.bytes });
+        deliveries.push({
+          offset,
+          token,
+          attempts,
+          priority,
+          lockMs,
+          requeues,
+          isSuspect,
+          opensGroup,
+          record,
+          batch: batch.bytes,
+        });
       }
     }
     if (this.#closed) return null;

@@ -1,44 +1,65 @@
 /** One partition of a consumer, on the consumer's node: what it holds there, and what it has asked the leader for. */
+import { millis } from '../../../raft/index.ts';
+import type { Timer } from '../../platform/ports/index.ts';
+import { IDLE_STATUS } from '../index.ts';
 import type * as engine from '../index.ts';
 import { CONSUME } from './leader-consume.ts';
-import type { ConsumeCommand, ConsumeEvent, ConsumeRequest, RelayedDelivery } from './leader-consume.ts';
+import type { Announcement, ConsumeCommand, ConsumeEvent, ConsumeRequest, RelayedDelivery } from './leader-consume.ts';
 import type { Source } from './messages.ts';
 import type { PartitionRef } from './queue-service.ts';
-import { Attachment } from './relay/router.ts';
+import { Attachment, REQUEST_TIMEOUT_MS } from './relay/router.ts';
 import type { Router } from './relay/router.ts';
 import { ok } from './result.ts';
 import type { QueueError, Result } from './result.ts';
 import type { SettlementOwner } from './settler.ts';
 
 export interface LaneOwner {
-  onDeliveries(lane: ConsumerLane, deliveries: readonly RelayedDelivery[]): void;
+  onDeliveries(lane: ConsumerLane, deliveries: readonly RelayedDelivery[], isGrouped: boolean): void;
   onRevoked(lane: ConsumerLane, receipts: readonly engine.Receipt[]): void;
+  /** The caller of `acquire` has timed out. */
+  onUnwanted(lane: ConsumerLane, receipt: engine.Receipt): void;
   /** Its credit or what it knows of ready messages has changed. */
   onChange(): void;
   onEnd(lane: ConsumerLane, error: QueueError): void;
+  /** How long the consumer has had room; undefined if it has none. */
+  waitedMs(): number | undefined;
 }
+
+const receiptsOf = (tokens: ReadonlyMap<number, number>): engine.Receipt[] =>
+  Array.from(tokens, ([offset, token]) => ({ offset, token }));
 
 export class ConsumerLane implements SettlementOwner {
   readonly source: Source;
   readonly target: PartitionRef;
-  /** Tokens by offset of the deliveries that count against the prefetch. */
-  readonly held = new Map<number, number>();
   /** Deliveries whose settlement is not confirmed yet. They are reclaimed too, or a failover would release them. */
   readonly settling = new Set<readonly engine.Receipt[]>();
   /** False: it gets no credit, and is kept only for what it holds. */
   isActive = true;
+  /** It has returned a message of a group, so it returns those behind it too until none is under way. */
+  isReturning = false;
   /** Messages that may still arrive. */
   granted = 0;
   /** Whether the leader may have unused credit. */
   hasCredit = false;
   /** `take` commands without a response. */
   taking = 0;
-  /** Of the next ready message. Null: there is none, and the leader will announce one. */
-  priority: number | null | 'unknown' = 'unknown';
+  /** The next ready message; null while that is not known. */
+  next: Announcement | null = null;
+  readonly #router: Router;
+  readonly #request: Omit<ConsumeRequest, 'reclaim'>;
   readonly #owner: LaneOwner;
-  readonly #attachment: Attachment<ConsumeCommand, ConsumeEvent>;
+  readonly #held = new Map<number, number>();
+  /** The offsets in `held` whose locks have ended. */
+  readonly #revoked = new Set<number>();
+  /** Tokens by offset of the deliveries that it took over from another consumer. */
+  readonly #adopted = new Map<number, number>();
+  /** Deliveries whose settlement timed out, until the leader has heard of that. */
+  #unsettled: readonly engine.Receipt[] = [];
   readonly #acquiring = new Map<number, (result: Result<RelayedDelivery | null>) => void>();
-  #closed = false;
+  #attachment: Attachment<ConsumeCommand, ConsumeEvent>;
+  #status = IDLE_STATUS;
+  /** Set once it is closed. With a timer, it attaches again until a leader has taken the close. */
+  #closing: { readonly release: boolean; readonly timer: Timer | null } | null = null;
 
   constructor(
     router: Router,
@@ -48,31 +69,72 @@ export class ConsumerLane implements SettlementOwner {
   ) {
     this.source = place.source;
     this.target = place.target;
+    this.#router = router;
+    this.#request = request;
     this.#owner = owner;
-    this.#attachment = new Attachment(router, CONSUME, place.target, {
-      request: (): ConsumeRequest => ({ ...request, reclaim: this.#receipts() }),
-      onReopened: () => {
-        for (const offset of this.#acquiring.keys()) this.#attachment.send({ kind: 'acquire', offset });
-        owner.onChange();
-      },
-      onMessage: (event) => this.#onEvent(event),
-      onInterrupted: () => this.#onInterrupted(),
-      onEnd: (result) => {
-        if (result.kind === 'error' && !this.#closed) owner.onEnd(this, result);
-      },
-    });
+    this.#attachment = this.#attach();
   }
 
   get isOpen(): boolean {
     return this.#attachment.isOpen;
   }
 
-  get isUnused(): boolean {
-    return this.held.size + this.settling.size + this.granted + this.#acquiring.size === 0;
+  /** Tokens by offset of the deliveries that count against the prefetch. A redelivery replaces the delivery that it ended. */
+  get held(): ReadonlyMap<number, number> {
+    return this.#held;
   }
 
-  onSettled(): void {
-    if (!this.isActive) this.#owner.onChange();
+  get isUnused(): boolean {
+    const locked = this.#held.size - this.#revoked.size + this.#adopted.size;
+    return locked + this.settling.size + this.granted + this.#acquiring.size === 0;
+  }
+
+  has(offset: number, token: number): boolean {
+    return this.#held.get(offset) === token || this.#adopted.get(offset) === token;
+  }
+
+  isLocked({ offset, token }: engine.Receipt): boolean {
+    return this.#closing === null && this.#held.get(offset) === token && !this.#revoked.has(offset);
+  }
+
+  hold(offset: number, token: number): void {
+    this.#held.set(offset, token);
+    if (this.#revoked.size > 0) this.#revoked.delete(offset);
+  }
+
+  drop({ offset, token }: engine.Receipt): void {
+    if (this.#held.get(offset) !== token) return void this.#adopted.delete(offset);
+    this.#held.delete(offset);
+    if (this.#revoked.size > 0) this.#revoked.delete(offset);
+  }
+
+  adopt(receipt: engine.Receipt): void {
+    if (this.#held.get(receipt.offset) === receipt.token) return;
+    if (receipt.token >= (this.#adopted.get(receipt.offset) ?? 0)) this.#adopted.set(receipt.offset, receipt.token);
+    this.#attachment.send({ kind: 'adopt', receipt });
+  }
+
+  /** Attaching again makes the leader release the messages that the consumer no longer has. */
+  onSettled(failed: readonly engine.Receipt[]): void {
+    if (failed.length > 0) this.#unsettled = [...this.#unsettled, ...failed];
+    if (failed.length > 0 && this.isOpen && this.#closing === null) {
+      this.#attachment.stop();
+      this.#onInterrupted();
+      this.#attachment = this.#attach();
+      this.#onReopened();
+    }
+    if (!this.isActive || this.isReturning) this.#owner.onChange();
+  }
+
+  /** Sends the status if it has changed. */
+  report(hasRoom: boolean, holdsElsewhere: boolean, skipsSuspects: boolean): void {
+    const last = this.#status;
+    const holdsOthers = this.#held.size === 0 ? last.holdsOthers : holdsElsewhere;
+    if (last.hasRoom === hasRoom && last.holdsOthers === holdsOthers && last.skipsSuspects === skipsSuspects) return;
+    if (!this.isOpen) return;
+    if (last.skipsSuspects !== skipsSuspects) this.next = null;
+    this.#status = { hasRoom, holdsOthers, skipsSuspects };
+    this.#attachment.send({ kind: 'status', status: this.#status });
   }
 
   addCredit(count: number): void {
@@ -81,12 +143,12 @@ export class ConsumerLane implements SettlementOwner {
     this.#attachment.send({ kind: 'credit', count });
   }
 
-  /** With 0 it only takes the credit back and learns the priority. */
-  take(count: number): void {
+  /** With 0 it only takes the credit back and learns the next message. */
+  take(count: number, acceptsSuspect?: true): void {
     this.granted += count;
     this.hasCredit = false;
     this.taking += 1;
-    this.#attachment.send({ kind: 'take', count });
+    this.#attachment.send({ kind: 'take', count, acceptsSuspect });
   }
 
   /** One call per offset at a time. */
@@ -102,54 +164,106 @@ export class ConsumerLane implements SettlementOwner {
   }
 
   close(release: boolean, error: QueueError): void {
-    this.#closed = true;
+    // Without the close, the leader releases everything after the grace period, also what was to be kept or never arrived.
+    const mayHold = !this.isUnused || !this.isOpen || this.#unsettled.length > 0;
+    const { clock } = this.#router.context;
+    const timer = mayHold ? clock.setTimer(millis(REQUEST_TIMEOUT_MS), () => this.#attachment.stop()) : null;
+    this.#closing = { release, timer };
     for (const offset of this.#acquiring.keys()) this.abandonAcquire(offset, error);
-    if (!this.isOpen) return this.#attachment.stop();
-    this.#attachment.send({ kind: 'close', seen: this.#receipts().map(({ offset }) => offset), release });
+    this.#sendClose(release);
   }
 
-  #receipts(): engine.Receipt[] {
-    return [...[...this.held].map(([offset, token]) => ({ offset, token })), ...[...this.settling].flat()];
+  #attach(): Attachment<ConsumeCommand, ConsumeEvent> {
+    return new Attachment(this.#router, CONSUME, this.target, {
+      request: (): ConsumeRequest => ({
+        ...this.#request,
+        // A closed lane must not bring back a subscription that was deleted.
+        start: this.#closing === null ? this.#request.start : undefined,
+        reclaim: [...this.#locked(), ...[...this.settling].flat()],
+        unsettled: this.#unsettled,
+        waitedMs: this.#owner.waitedMs(),
+      }),
+      onReopened: () => this.#onReopened(),
+      onMessage: (event) => this.#onEvent(event),
+      onInterrupted: () => this.#onInterrupted(),
+      onEnd: (result) => {
+        this.#closing?.timer?.cancel();
+        if (result.kind === 'ok' || this.#closing !== null) return;
+        this.#closing = { release: false, timer: null };
+        for (const offset of this.#acquiring.keys()) this.abandonAcquire(offset, result);
+        this.#owner.onEnd(this, result);
+      },
+    });
+  }
+
+  #locked(): engine.Receipt[] {
+    return [...receiptsOf(this.#held), ...receiptsOf(this.#adopted)];
+  }
+
+  #sendClose(release: boolean): void {
+    const [held, settling] = [this.#locked(), [...[...this.settling].flat(), ...this.#unsettled]];
+    const seen = [...held, ...settling].map(({ offset }) => offset);
+    const holdings = { held, settling, release };
+    this.#attachment.send({ kind: 'close', seen, release: release && this.settling.size === 0, holdings });
+  }
+
+  #onReopened(): void {
+    if (this.#closing !== null) {
+      // The status is gone, so assume what dead-letters nothing.
+      this.#attachment.send({ kind: 'status', status: { ...IDLE_STATUS, holdsOthers: true } });
+      return this.#sendClose(this.#closing.release);
+    }
+    for (const offset of this.#acquiring.keys()) this.#attachment.send({ kind: 'acquire', offset });
+    this.#owner.onChange();
   }
 
   #onInterrupted(): void {
-    if (this.#closed) return this.#attachment.stop();
+    if (this.#closing?.timer === null) return this.#attachment.stop();
     this.granted = 0;
     this.taking = 0;
     this.hasCredit = false;
-    this.priority = 'unknown';
+    this.next = null;
+    this.#status = IDLE_STATUS;
     this.#owner.onChange();
   }
 
   #onEvent(event: ConsumeEvent): void {
-    if (this.#closed) return;
+    if (this.#closing !== null) return;
+    if (this.#unsettled.length > 0) this.#unsettled = [];
     switch (event.kind) {
       case 'deliveries':
         this.granted -= event.deliveries.length;
-        this.#owner.onDeliveries(this, event.deliveries);
+        this.#owner.onDeliveries(this, event.deliveries, event.isGrouped === true);
         break;
       case 'taken':
         this.granted -= event.unused;
         this.taking -= 1;
-        this.priority = event.priority;
+        this.next = event;
         break;
       case 'available':
-        this.priority = event.priority;
+        this.next = event;
         break;
       case 'acquired':
         this.#onAcquired(event.offset, event.delivery);
         break;
       case 'revoked':
-        this.#owner.onRevoked(this, event.receipts);
+        this.#onRevoked(event.receipts);
     }
     this.#owner.onChange();
   }
 
-  /** If the caller has timed out, the lock is left to expire. */
+  #onRevoked(receipts: readonly engine.Receipt[]): void {
+    for (const { offset, token } of receipts) if (this.#adopted.get(offset) === token) this.#adopted.delete(offset);
+    const own = receipts.filter(({ offset, token }) => this.#held.get(offset) === token);
+    for (const { offset } of own) this.#revoked.add(offset);
+    if (own.length > 0) this.#owner.onRevoked(this, own);
+  }
+
   #onAcquired(offset: number, delivery: RelayedDelivery | null): void {
     const resolve = this.#acquiring.get(offset);
     this.#acquiring.delete(offset);
-    if (resolve !== undefined && delivery !== null) this.held.set(offset, delivery.token);
-    resolve?.(ok(delivery));
+    if (delivery !== null) this.hold(offset, delivery.token);
+    if (resolve !== undefined) resolve(ok(delivery));
+    else if (delivery !== null) this.#owner.onUnwanted(this, delivery);
   }
 }

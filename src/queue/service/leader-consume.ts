@@ -6,6 +6,7 @@ import { millis } from '../../../raft/index.ts';
 import { compileSqlFilter } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
+import { among } from '../index.ts';
 import type * as engine from '../index.ts';
 import { LEADERSHIP_LOST, withSubscription } from './leader-calls.ts';
 import type { SubscriptionRef } from './leader-calls.ts';
@@ -15,33 +16,67 @@ import type { LeaderListener, LeaderStream, StreamHandler } from './relay/relay.
 import { OK } from './result.ts';
 
 export const CONSUME = 'consume';
-/** After a `take` that got nothing although a message is ready, as happens to a standby consumer. */
+/** After a `take` that got nothing although a message is ready. */
 const ANNOUNCE_AGAIN = millis(1000);
 
-export interface ConsumeRequest extends SubscriptionRef {
-  readonly holder: string;
-  readonly lockMs: number | undefined;
+/** A node of an older release ignores the commands and the optional fields that it does not know, and sends none of them. */
+export interface ConsumeRequest
+  extends
+    SubscriptionRef,
+    Pick<
+      engine.ConsumerOptions,
+      'holder' | 'lockMs' | 'priority' | 'requeueOnExpiry' | 'isolation' | 'unsettled' | 'waitedMs'
+    > {
   /** Checked by the consumer's node. */
   readonly selector?: string | undefined;
   readonly reclaim: readonly engine.Receipt[];
+}
+
+/** What a closing consumer has. Its other acquisitions never reached it. */
+export interface Holdings {
+  readonly held: readonly engine.Receipt[];
+  /** Their settlements are under way. */
+  readonly settling: readonly engine.Receipt[];
+  readonly release: boolean;
 }
 
 export type ConsumeCommand =
   /** Messages to push as they become ready. */
   | { readonly kind: 'credit'; readonly count: number }
   /** Up to `count` messages that are ready now. Also takes back the unused credit. */
-  | { readonly kind: 'take'; readonly count: number }
+  | { readonly kind: 'take'; readonly count: number; readonly acceptsSuspect?: boolean | undefined }
   | { readonly kind: 'acquire'; readonly offset: number }
-  /** Messages that are not among `seen` never reached the consumer. */
-  | { readonly kind: 'close'; readonly seen: readonly number[]; readonly release: boolean };
+  | { readonly kind: 'status'; readonly status: engine.ConsumerStatus }
+  | { readonly kind: 'adopt'; readonly receipt: engine.Receipt }
+  /** `seen` and `release` are `holdings` as older releases know them: offsets without tokens. */
+  | {
+      readonly kind: 'close';
+      readonly seen: readonly number[];
+      readonly release: boolean;
+      readonly holdings?: Holdings;
+    };
 
-export type RelayedDelivery = Omit<Delivery, 'source'>;
+export interface RelayedDelivery extends Omit<Delivery, 'source'> {
+  readonly isSuspect?: true | undefined;
+}
 
-/** `priority` is that of the next ready message. After a null, `available` follows as soon as there is one. */
+/** The next ready message. */
+export interface Announcement {
+  /** Null if there is none. `available` follows as soon as there is one. */
+  readonly priority: number | null;
+  readonly appendedAt?: number | undefined;
+  readonly isSuspect?: boolean | undefined;
+}
+
 export type ConsumeEvent =
-  | { readonly kind: 'deliveries'; readonly deliveries: readonly RelayedDelivery[] }
-  | { readonly kind: 'taken'; readonly unused: number; readonly priority: number | null }
-  | { readonly kind: 'available'; readonly priority: number }
+  /** `isGrouped`: the order is `group`, so the consumer must not skip any of them. */
+  | {
+      readonly kind: 'deliveries';
+      readonly deliveries: readonly RelayedDelivery[];
+      readonly isGrouped?: true | undefined;
+    }
+  | ({ readonly kind: 'taken'; readonly unused: number } & Announcement)
+  | ({ readonly kind: 'available' } & Announcement)
   | { readonly kind: 'acquired'; readonly offset: number; readonly delivery: RelayedDelivery | null }
   | { readonly kind: 'revoked'; readonly receipts: readonly engine.Receipt[] };
 
@@ -51,12 +86,19 @@ function selectorOf({ selector }: ConsumeRequest): Filter['matches'] | undefined
   return filter.kind === 'filter' ? filter.matches : () => false;
 }
 
+function announcementOf(head: engine.Head | null): Announcement {
+  return head === null
+    ? { priority: null }
+    : { priority: head.priority, appendedAt: head.appendedAt, isSuspect: head.isSuspect };
+}
+
 class RemoteConsumer implements LeaderListener<ConsumeCommand> {
   readonly #clock: Clock;
   readonly #subscription: engine.Subscription;
   readonly #stream: LeaderStream<ConsumeEvent>;
   readonly #consumer: engine.Consumer;
   #unwatch: (() => void) | null = null;
+  #hasAnnouncedSuspect = false;
   #closed = false;
 
   constructor(
@@ -69,10 +111,11 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
     this.#subscription = subscription;
     this.#stream = stream;
     this.#consumer = subscription.attach({
-      holder: request.holder,
-      lockMs: request.lockMs,
+      ...request,
       selector: selectorOf(request),
-      reclaim: request.reclaim,
+      onSuspect: () => {
+        if (!this.#hasAnnouncedSuspect) this.#hasAnnouncedSuspect = this.#announce();
+      },
       onDeliveries: (deliveries) => this.#deliver(deliveries),
       onRevoked: (receipts) => stream.send({ kind: 'revoked', receipts }),
       // The next attempt finds out whether the subscription still exists.
@@ -88,13 +131,19 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
     if (this.#closed) return;
     switch (command.kind) {
       case 'credit':
+        this.#hasAnnouncedSuspect = false;
         return this.#consumer.addCredit(command.count);
+      case 'status':
+        this.#hasAnnouncedSuspect = false;
+        return this.#consumer.setStatus(command.status);
+      case 'adopt':
+        return this.#adopt(command.receipt);
       case 'take':
-        return void this.#take(command.count);
+        return void this.#take(command.count, command.acceptsSuspect);
       case 'acquire':
         return void this.#acquire(command.offset);
       case 'close':
-        return this.#close(new Set(command.seen), command.release);
+        return this.#close(command.holdings ?? this.#holdingsOf(new Set(command.seen), command.release));
     }
   }
 
@@ -108,25 +157,34 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
     this.#unwatch?.();
   }
 
-  #close(seen: ReadonlySet<number>, release: boolean): void {
+  #adopt(receipt: engine.Receipt): void {
+    const lost = this.#consumer.adopt([receipt]);
+    if (lost.length > 0) this.#stream.send({ kind: 'revoked', receipts: lost });
+  }
+
+  #holdingsOf(seen: ReadonlySet<number>, release: boolean): Holdings {
+    return { held: this.#consumer.held().filter(({ offset }) => seen.has(offset)), settling: [], release };
+  }
+
+  #close({ held, settling, release }: Holdings): void {
     this.#consumer.drainCredit();
-    const unseen = this.#consumer.held().filter(({ offset }) => !seen.has(offset));
+    const unseen = among(this.#consumer.held(), [...held, ...settling], false);
     if (unseen.length > 0) void this.#subscription.settle(unseen, { kind: 'return' });
-    this.#consumer.detach(release ? 'release' : 'keep');
+    this.#consumer.detach(release ? 'release' : 'keep', settling);
     this.#stop();
     this.#stream.end(OK);
   }
 
-  async #take(count: number): Promise<void> {
+  async #take(count: number, acceptsSuspect = false): Promise<void> {
     const drained = this.#consumer.drainCredit();
-    const taken = count === 0 ? [] : await this.#consumer.take(count, RESPONSE_BYTES_MAX);
+    const taken = count === 0 ? [] : await this.#consumer.take(count, RESPONSE_BYTES_MAX, acceptsSuspect);
     if (taken === null || this.#closed) return this.#fail();
     this.#deliver(taken);
-    const head = this.#subscription.head();
-    const wasRefused = head !== null && count > 0 && taken.length === 0;
-    const priority = wasRefused ? null : (head?.priority ?? null);
-    this.#stream.send({ kind: 'taken', unused: drained + count - taken.length, priority });
-    if (priority === null) this.#watch(wasRefused);
+    const head = this.#consumer.head();
+    const wasRefused = head?.isSuspect === false && count > 0 && taken.length === 0;
+    const next = announcementOf(wasRefused ? null : head);
+    this.#stream.send({ kind: 'taken', unused: drained + count - taken.length, ...next });
+    if (next.priority === null) this.#watch(wasRefused);
   }
 
   #watch(wasRefused: boolean): void {
@@ -139,12 +197,14 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
     };
   }
 
-  #announce(): void {
-    const head = this.#subscription.closed ? null : this.#subscription.head();
-    if (head === null) return;
+  /** Returns whether there was a message to announce. */
+  #announce(): boolean {
+    const head = this.#subscription.closed ? null : this.#consumer.head();
+    if (head === null) return false;
     this.#unwatch?.();
     this.#unwatch = null;
-    this.#stream.send({ kind: 'available', priority: head.priority });
+    this.#stream.send({ kind: 'available', ...announcementOf(head) });
+    return true;
   }
 
   async #acquire(offset: number): Promise<void> {
@@ -159,23 +219,33 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
   }
 
   #deliver(all: readonly engine.Delivery[]): void {
+    const isGrouped = this.#subscription.policy.order === 'group' || undefined;
     let deliveries: RelayedDelivery[] = [];
     let bytes = 0;
     for (const delivery of all) {
       deliveries.push(this.#relayed(delivery));
       bytes += payloadBytes(delivery.record);
       if (bytes < RESPONSE_BYTES_MAX) continue;
-      this.#stream.send({ kind: 'deliveries', deliveries });
+      this.#stream.send({ kind: 'deliveries', deliveries, isGrouped });
       deliveries = [];
       bytes = 0;
     }
-    if (deliveries.length > 0) this.#stream.send({ kind: 'deliveries', deliveries });
+    if (deliveries.length > 0) this.#stream.send({ kind: 'deliveries', deliveries, isGrouped });
   }
 
-  #relayed({ record, token, attempts, priority, lockMs }: engine.Delivery): RelayedDelivery {
+  #relayed(delivery: engine.Delivery): RelayedDelivery {
+    const { record, token, attempts, priority, lockMs } = delivery;
     const { offset, timestamp, key, value, headers } = record;
     const partition = this.#subscription.partition.id.index;
-    return { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs };
+    const relayed = { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs };
+    if (attempts === 1 && !delivery.opensGroup) return relayed;
+    const { requeues, isSuspect, opensGroup } = delivery;
+    return {
+      ...relayed,
+      requeues: requeues || undefined,
+      isSuspect: isSuspect || undefined,
+      opensGroup: opensGroup || undefined,
+    };
   }
 }
 
@@ -187,10 +257,12 @@ export function serveConsume(
     let consumer: RemoteConsumer | null = null;
     /** What arrives while the subscription is loading; null after an abort. */
     let early: ConsumeCommand[] | null = [];
+    const openedAt = clock.now();
     withSubscription(queues(), partition, request, (found) => {
       if ('kind' in found) return stream.end(found);
       if (early === null) return;
-      consumer = new RemoteConsumer(clock, found, request, stream);
+      const waitedMs = request.waitedMs === undefined ? undefined : request.waitedMs + clock.now() - openedAt;
+      consumer = new RemoteConsumer(clock, found, { ...request, waitedMs }, stream);
       for (const command of early.splice(0)) consumer.onMessage(command);
     });
     return {

@@ -7,11 +7,13 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import type * as engine from '../index.ts';
 import { ConsumerLane } from './consumer-lane.ts';
 import type { LaneOwner } from './consumer-lane.ts';
+import { Isolation } from './isolation.ts';
 import type { RelayedDelivery } from './leader-consume.ts';
 import { outOfRange } from './limits.ts';
 import type { Delivery, MessageId, Settlement, Source, SourcedReceipt } from './messages.ts';
@@ -45,6 +47,11 @@ export type ResolveSource = (source: Source) => Result<Topic>;
 
 const isSame = (left: Source, right: Source): boolean => left.topic === right.topic && left.group === right.group;
 
+function lowest(lanes: readonly ConsumerLane[], valueOf: (lane: ConsumerLane) => number): ConsumerLane[] {
+  const least = Math.min(...lanes.map(valueOf));
+  return lanes.filter((lane) => valueOf(lane) === least);
+}
+
 export class NodeConsumer implements Consumer {
   readonly #context: ConsumerContext;
   readonly #options: ConsumerOptions;
@@ -52,6 +59,9 @@ export class NodeConsumer implements Consumer {
   #sources: readonly Source[] = [];
   /** Least recently served first. */
   readonly #lanes = new Set<ConsumerLane>();
+  readonly #isolation: Isolation;
+  /** Since when it has had room without a break. */
+  #roomSince: number | null = null;
   #prefetch: number;
   #credit: number;
   /** While it runs, nothing is taken until every lane knows its next message. */
@@ -65,6 +75,8 @@ export class NodeConsumer implements Consumer {
     this.#resolve = resolve;
     this.#prefetch = options.prefetch;
     this.#credit = options.credit ?? Infinity;
+    this.#isolation = new Isolation(context.router.context.clock, () => this.#schedule());
+    this.#noteRoom(this.#room());
     context.consumers.add(this);
   }
 
@@ -138,8 +150,16 @@ export class NodeConsumer implements Consumer {
   }
 
   forget(receipt: SourcedReceipt): void {
-    this.#holderOf(receipt)?.held.delete(receipt.offset);
+    this.#holderOf(receipt)?.drop(receipt);
     this.#schedule();
+  }
+
+  adopt(receipt: SourcedReceipt): void {
+    if (this.#closed) return;
+    const lane = this.#active().find(
+      ({ source, target }) => target.partition === receipt.partition && isSame(source, receipt.source),
+    );
+    if (outOfRange({ offset: receipt.offset }) === null) lane?.adopt({ offset: receipt.offset, token: receipt.token });
   }
 
   close(unsettled: 'release' | 'keep' = 'release'): void {
@@ -147,19 +167,21 @@ export class NodeConsumer implements Consumer {
     this.#closed = true;
     this.#context.consumers.delete(this);
     this.#probe?.cancel();
+    this.#isolation.stop();
     this.#endDrain();
     this.#context.turn.add(Phase.Consumers, () => {
+      this.#report(false, false);
       for (const lane of this.#lanes) this.#closeLane(lane, unsettled === 'release');
     });
   }
 
-  /** The leader may release everything only if that cannot overtake a settlement that is being retried. */
   #closeLane(lane: ConsumerLane, release: boolean): void {
-    const atOnce = release && lane.isOpen && lane.settling.size === 0;
-    if (release && !atOnce)
+    // A leader of an older release cannot tell settlements that are being retried from messages to release.
+    const mayBeOld = this.#context.router.context.image().featureLevel < FeatureLevel.V3;
+    if (release && mayBeOld && (!lane.isOpen || lane.settling.size > 0))
       for (const [offset, token] of lane.held)
         void this.#settle(lane, { offset, token }, { kind: 'release', delayMs: 0 });
-    lane.close(atOnce, CLOSED);
+    lane.close(release, CLOSED);
     this.#lanes.delete(lane);
   }
 
@@ -179,15 +201,14 @@ export class NodeConsumer implements Consumer {
     const { settler } = this.#context;
     const group = lane.source.group ?? QUEUE_GROUP;
     if (settlement.kind === 'renew') return settler.settle(topicId, group, receipt, settlement);
-    lane.held.delete(offset);
+    lane.drop(receipt);
     this.#schedule();
     return settler.settle(topicId, group, receipt, settlement, lane);
   }
 
   #holderOf({ source, partition, offset, token }: SourcedReceipt): ConsumerLane | null {
     for (const lane of this.#lanes)
-      if (lane.target.partition === partition && lane.held.get(offset) === token && isSame(lane.source, source))
-        return lane;
+      if (lane.target.partition === partition && lane.has(offset, token) && isSame(lane.source, source)) return lane;
     return null;
   }
 
@@ -196,8 +217,11 @@ export class NodeConsumer implements Consumer {
     for (const lane of this.#lanes)
       if (lane.target.partition === partition && lane.target.topicId === topicId && isSame(lane.source, source))
         return lane;
-    const { lockMs, start, selector } = this.#options;
-    const request = { group: source.group ?? QUEUE_GROUP, start, lockMs, selector, holder: this.#context.newHolder() };
+    const { lockMs, start, selector, priority, requeueOnExpiry, independent } = this.#options;
+    const isolation = independent === true ? 'none' : 'on-request';
+    const group = source.group ?? QUEUE_GROUP;
+    const holder = this.#context.newHolder();
+    const request = { group, start, lockMs, selector, priority, requeueOnExpiry, isolation, holder } as const;
     const lane = new ConsumerLane(
       this.#context.router,
       { source, target: { topicId, partition } },
@@ -210,15 +234,15 @@ export class NodeConsumer implements Consumer {
   }
 
   readonly #owner: LaneOwner = {
-    onDeliveries: (lane, deliveries) => this.#onDeliveries(lane, deliveries),
-    onRevoked: ({ source, target: { partition }, held }, receipts) => {
-      const own = receipts.filter(({ offset, token }) => held.get(offset) === token);
-      if (own.length > 0 && !this.#closed)
-        this.#options.onRevoked?.(own.map(({ offset, token }) => ({ source, partition, offset, token })));
+    onDeliveries: (lane, deliveries, isGrouped) => this.#onDeliveries(lane, deliveries, isGrouped),
+    waitedMs: () => (this.#roomSince === null ? undefined : this.#context.router.context.clock.now() - this.#roomSince),
+    onRevoked: ({ source, target: { partition } }, receipts) => {
+      if (!this.#closed)
+        this.#options.onRevoked?.(receipts.map(({ offset, token }) => ({ source, partition, offset, token })));
     },
+    onUnwanted: (lane, receipt) => void this.#settle(lane, receipt, RETURN),
     onChange: () => this.#schedule(),
     onEnd: (lane, error) => {
-      lane.close(false, error);
       this.#lanes.delete(lane);
       if (this.#tolerates(error)) this.#schedule();
       else this.#end(error);
@@ -226,13 +250,15 @@ export class NodeConsumer implements Consumer {
   };
 
   /** The limits may have been lowered since these were requested. */
-  #onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[]): void {
-    const room = lane.isActive && !this.#closed ? this.#room() : 0;
+  #onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[], isGrouped: boolean): void {
+    const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room() : 0;
+    if (isGrouped && relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];
     const { source } = lane;
     for (const each of relayed) {
       const { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs } = each;
-      lane.held.set(offset, token);
+      lane.hold(offset, token);
+      if (each.isSuspect === true) this.#isolation.onSuspect(lane, each);
       if (deliveries.length >= room) void this.#settle(lane, each, RETURN);
       else
         deliveries.push({
@@ -247,16 +273,33 @@ export class NodeConsumer implements Consumer {
           attempts,
           priority,
           lockMs,
+          requeues: each.requeues,
+          opensGroup: each.opensGroup,
         });
     }
     this.#credit -= deliveries.length;
     if (deliveries.length > 0) this.#options.onDeliveries(deliveries);
   }
 
-  #room(): number {
+  #held(): number {
     let held = 0;
     for (const lane of this.#lanes) held += lane.held.size;
+    return held;
+  }
+
+  #room(): number {
+    const held = this.#held();
     return Math.max(0, Math.min(this.#credit, this.#prefetch - held));
+  }
+
+  #noteRoom(room: number): void {
+    this.#roomSince = room > 0 ? (this.#roomSince ?? this.#context.router.context.clock.now()) : null;
+  }
+
+  /** Tells the leaders what they cannot see from the credit. */
+  #report(hasRoom: boolean, skipsSuspects: boolean): void {
+    const held = this.#options.independent === true ? 0 : this.#held();
+    for (const lane of this.#lanes) lane.report(hasRoom && lane.isActive, held > lane.held.size, skipsSuspects);
   }
 
   #active(): ConsumerLane[] {
@@ -264,7 +307,7 @@ export class NodeConsumer implements Consumer {
   }
 
   #startProbe(): void {
-    for (const lane of this.#lanes) lane.priority = 'unknown';
+    for (const lane of this.#lanes) lane.next = null;
     this.#probe ??= this.#context.router.context.clock.setTimer(millis(PROBE_TIMEOUT_MS), () => {
       this.#probe = null;
       this.#schedule();
@@ -277,13 +320,24 @@ export class NodeConsumer implements Consumer {
 
   readonly #dispatch = (): void => {
     if (this.#closed) return;
-    let free = Math.min(this.#room(), GRANTED_MAX);
+    let granted = 0;
+    let isReturning = false;
     for (const lane of this.#lanes) {
-      free -= lane.granted;
+      granted += lane.granted;
+      lane.isReturning &&= lane.granted + lane.settling.size > 0;
+      isReturning ||= lane.isReturning;
       if (!lane.isActive && lane.isUnused) this.#closeLane(lane, true);
     }
     const active = this.#active();
-    const pushes = active.length === 1 && this.#draining === null;
+    const phase = this.#isolation.phase(active);
+    const isHeldBack = isReturning || phase === 'clearing' || phase === 'alone';
+    const room = isHeldBack ? 0 : this.#room();
+    const free = Math.min(room, GRANTED_MAX) - granted;
+    const pushes = active.length === 1 && this.#draining === null && !isHeldBack;
+    const waitingRoom = this.#draining === null ? room : 0;
+    this.#noteRoom(waitingRoom);
+    this.#report(waitingRoom > (pushes ? GRANTED_MAX : 0), phase === 'skipping');
+    if (phase === 'clearing' && this.#room() > granted) this.#isolation.request(active, this.#held() + granted === 0);
     for (const lane of this.#lanes) if (lane.hasCredit && (free < 0 || !pushes || !lane.isActive)) lane.take(0);
     if (!pushes) return this.#pull(active, free);
     this.#probe?.cancel();
@@ -292,16 +346,16 @@ export class NodeConsumer implements Consumer {
   };
 
   #pull(active: readonly ConsumerLane[], free: number): void {
-    const isKnown = (lane: ConsumerLane): boolean => lane.priority !== 'unknown' && lane.taking === 0;
+    const isKnown = (lane: ConsumerLane): boolean => lane.next !== null && lane.taking === 0;
     // Alone, a lane need not be compared with others.
     const first = active.length === 1 ? Math.max(free, 0) : 0;
-    const unknown = active.filter((lane) => lane.isOpen && lane.priority === 'unknown' && lane.taking === 0);
+    const unknown = active.filter((lane) => lane.isOpen && lane.next === null && lane.taking === 0);
     for (const lane of unknown) lane.take(first);
     if (this.#probe !== null && !active.every(isKnown)) return;
     this.#probe?.cancel();
     this.#probe = null;
     this.#takeReady(
-      active.filter((lane) => isKnown(lane) && lane.priority !== null),
+      active.filter((lane) => isKnown(lane) && lane.next?.priority !== null && lane.next?.isSuspect !== true),
       free,
     );
     if (active.every((lane) => lane.granted === 0)) this.#endDrain();
@@ -316,8 +370,8 @@ export class NodeConsumer implements Consumer {
   }
 
   #takeReady(ready: readonly ConsumerLane[], free: number): void {
-    const best = Math.min(...ready.map(({ priority }) => Number(priority)));
-    const urgent = ready.filter(({ priority }) => priority === best);
+    let urgent = lowest(ready, ({ next }) => next?.priority ?? Infinity);
+    if (this.#options.oldestFirst === true) urgent = lowest(urgent, ({ next }) => next?.appendedAt ?? 0);
     let left = free;
     for (const [index, lane] of urgent.entries()) {
       if (left <= 0) return;

@@ -161,6 +161,8 @@ export interface Consumer {
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<Result>;
   /** Frees the place of a delivery that was settled elsewhere or whose lock has expired. */
   forget(delivery: SourcedReceipt): void;
+  /** Takes over a delivery of a consumer that has gone, outside the prefetch, so that closing this one releases it. */
+  adopt(delivery: SourcedReceipt): void;
   /** Deliveries from a source that is left out can still be settled. */
   setSources(sources: readonly Source[]): Result;
   /** Acquires one ready, delayed or buried message of any source, whatever the credit. Null if there is no such message. */

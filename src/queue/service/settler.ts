@@ -9,13 +9,15 @@ import type { Result } from './result.ts';
 
 const ACK: engine.Settlement = { kind: 'ack' };
 const LINGERING_ACK: engine.Settlement = { kind: 'ack', mayLinger: true };
+const NONE: readonly engine.Receipt[] = [];
 const STALE = queueError('stale', 'the receipt no longer holds the message: its lock has expired, or it is finished');
 
 /** Knows which of its settlements are not confirmed yet. */
 export interface SettlementOwner {
   /** By call. */
   readonly settling: Set<readonly engine.Receipt[]>;
-  onSettled(): void;
+  /** `failed`: the call timed out, and the leader may still have these messages locked. */
+  onSettled(failed: readonly engine.Receipt[]): void;
 }
 
 interface Waiting {
@@ -29,9 +31,11 @@ interface Waiting {
 }
 
 function engineSettlement(settlement: Settlement): engine.Settlement {
+  if (settlement.kind === 'ack' && settlement.endsGroup === true) return settlement;
   if (settlement.kind === 'ack') return settlement.mayLinger === true ? LINGERING_ACK : ACK;
   if (settlement.kind !== 'release') return settlement;
   if (settlement.uncounted === true) return { kind: 'return' };
+  if (settlement.failed === false) return settlement;
   return settlement.delayMs === undefined && settlement.priority === undefined ? { kind: 'retry' } : settlement;
 }
 
@@ -87,7 +91,7 @@ export class Settler {
     const result = await this.#call({ topicId, partition }, { group, runs });
     for (const [owner, receipts] of owners) {
       owner.settling.delete(receipts);
-      owner.onSettled();
+      owner.onSettled(result.kind === 'error' && result.code === 'unavailable' ? receipts : NONE);
     }
     let index = 0;
     for (const { settlement, receipts } of runs) {

@@ -80,7 +80,10 @@ export class PlainSubscription {
   attach(): ShareConsumer | null {
     if (this.#closed) return null;
     this.#attachments += 1;
-    const member: Member = { consumer: this.#machine.attach({ holder: `${this.#attachments}` }), attached: true };
+    const member: Member = {
+      consumer: this.#machine.attach({ holder: `${this.#attachments}`, isolation: 'batches' }),
+      attached: true,
+    };
     const isClosed = (): boolean => this.#closed || !member.attached;
     const { config } = this.#options;
     return {
@@ -96,6 +99,7 @@ export class PlainSubscription {
         this.#acquiring = acquired;
         return acquired;
       },
+      isAtLastAttempt: () => !isClosed() && this.#machine.head(member.consumer)?.isSuspect === true,
       acknowledge: (batches) => (isClosed() ? Promise.resolve(NOT_LEADER) : this.#acknowledge(member, batches)),
       watch: (listener) => {
         const own = (): void => listener();
@@ -113,7 +117,7 @@ export class PlainSubscription {
     for (;;) {
       const from = this.#nextOffset();
       if (this.#closed) return NOT_LEADER;
-      if (from === null || !member.attached) return NOTHING_ACQUIRED;
+      if (from === null || !member.attached || this.#machine.isIsolating(member.consumer)) return NOTHING_ACQUIRED;
       const expected = Math.min(limits.recordsMax, config().locksMax) * this.#recordBytes;
       const bytesMax = Math.min(limits.bytesMax, ACQUIRE_BYTES_MAX, READ_BYTES_MIN + expected);
       const window = await readWindow(partition, from, bytesMax, config().readCommitted);
@@ -141,10 +145,8 @@ export class PlainSubscription {
     let ready = 0;
     for (const { first, last, state } of this.#state.runs(window.from, window.end - 1))
       if (state === 'ready') ready += last - first + 1;
-    const count =
-      ready >= limits.recordsMax
-        ? limits.recordsMax
-        : ready + this.#admit(window, limits.recordsMax - ready, limits.wholeBatches);
+    const most = this.#machine.head(consumer)?.isSuspect === true ? 1 : limits.recordsMax;
+    const count = ready >= most ? most : ready + this.#admit(window, most - ready, limits.wholeBatches);
     const grants = this.#machine.take(consumer, count);
     const { acquisition, missing } = locate(grants, window);
     this.#machine.settle(missing, { kind: 'ack' });

@@ -51,11 +51,13 @@ export interface ShareConsumer {
   readonly closed: boolean;
   readonly lockMs: number;
   holdsRecords(): boolean;
+  /** Whether its next record has one delivery left, for which it must be the only record of the response (KAFKA-17541). */
+  isAtLastAttempt(): boolean;
   /** Does not wait for records. */
   acquire(limits: AcquireLimits): Promise<Acquisition | ShareError>;
   /** Applies all batches or none, at once. Resolves to null when that is committed. */
   acknowledge(batches: readonly AcknowledgementBatch[]): Promise<ShareError | null>;
-  /** Calls `listener` when records may have become available, and on closing. Returns the undo. */
+  /** Calls `listener` when records may have become available, and on closing. The member counts as waiting. Returns the undo. */
   watch(listener: () => void): () => void;
   /** Releases the records that it holds. */
   detach(): void;

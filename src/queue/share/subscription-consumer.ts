@@ -6,6 +6,7 @@
  */
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
 import type { Clock } from '../../../storage/index.ts';
+import { among, IDLE_STATUS } from '../machine/index.ts';
 import type { Receipt } from '../machine/index.ts';
 import type { Consumer, Delivery, Subscription } from '../partition/index.ts';
 import { settlementsOf } from './acknowledgements.ts';
@@ -38,7 +39,13 @@ export class SubscriptionConsumer implements ShareConsumer {
     this.#clock = clock;
     this.#lockMs = lockMs;
     // Kafka clients drop their records when the leader changes, so nothing is reclaimed.
-    this.#consumer = subscription.attach({ holder, lockMs, reclaim: [], onClosed: () => (this.#closed = true) });
+    this.#consumer = subscription.attach({
+      holder,
+      lockMs,
+      isolation: 'batches',
+      reclaim: [],
+      onClosed: () => (this.#closed = true),
+    });
   }
 
   get closed(): boolean {
@@ -53,10 +60,15 @@ export class SubscriptionConsumer implements ShareConsumer {
     return !this.closed && this.#consumer.held().length > 0;
   }
 
+  isAtLastAttempt(): boolean {
+    if (this.#unsent === null) return !this.closed && this.#consumer.head()?.isSuspect === true;
+    return this.#unsent !== 'committing' && this.#unsent[0]?.isSuspect === true;
+  }
+
   async acquire({ recordsMax, bytesMax, deadline }: AcquireLimits): Promise<Acquisition | ShareError> {
     if (this.closed) return NOT_LEADER;
     if (this.#unsent !== null) return this.#send(this.#unexpired(), recordsMax);
-    if (this.#subscription.head() === null) return NOTHING_ACQUIRED;
+    if (this.#consumer.head() === null) return NOTHING_ACQUIRED;
     this.#unsent = 'committing';
     const taken = this.#consumer.take(recordsMax, Math.min(bytesMax, ACQUIRE_BYTES_MAX));
     const deliveries = await unlessLate<readonly Delivery[] | null | 'late'>(
@@ -76,8 +88,7 @@ export class SubscriptionConsumer implements ShareConsumer {
   /** The late acquisition without the locks that have ended since; null while it is being committed. */
   #unexpired(): readonly Delivery[] | null {
     if (this.#unsent === null || this.#unsent === 'committing') return null;
-    const held = new Set(this.#consumer.held().map(({ offset }) => offset));
-    return this.#unsent.filter(({ offset }) => held.has(offset));
+    return among(this.#unsent, this.#consumer.held());
   }
 
   #send(deliveries: readonly Delivery[] | null, recordsMax: number): Acquisition | ShareError {
@@ -110,9 +121,11 @@ export class SubscriptionConsumer implements ShareConsumer {
     const own = (): void => listener();
     const unwatch = this.#subscription.watch(own);
     this.#listeners.add(own);
+    this.#consumer.setStatus({ ...IDLE_STATUS, hasRoom: true });
     return () => {
       unwatch();
       this.#listeners.delete(own);
+      if (this.#listeners.size === 0) this.#consumer.setStatus(IDLE_STATUS);
     };
   }
 

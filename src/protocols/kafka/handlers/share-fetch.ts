@@ -138,6 +138,9 @@ async function acquireRound(
     const consumer = session.attached(key, partition);
     if (consumer === null) continue;
     if (!('error' in consumer)) watch(consumer);
+    const isAlone = !('error' in consumer) && consumer.isAtLastAttempt();
+    // It comes first in the next fetch, because the partitions that gave records move to the end.
+    if (isAlone && recordsMax < request.maxRecords) break;
     const result =
       'error' in consumer ? consumer : await consumer.acquire({ recordsMax, bytesMax, wholeBatches, deadline });
     if ('error' in result || result.ranges.length > 0) fetched.push({ ...id, result });
@@ -147,6 +150,7 @@ async function acquireRound(
     bytesMax -= bytes;
     partition.traffic.fetchedBytes += bytes;
     if (session.partitions.delete(key)) session.partitions.set(key, id);
+    if (isAlone) break;
   }
   return fetched;
 }

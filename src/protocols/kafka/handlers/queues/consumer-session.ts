@@ -14,7 +14,7 @@ import type { QueueBroker } from './queue-responses.ts';
 
 /** How long a client that lost its connection has to settle its messages, or to say that it still works on them. */
 const DISCONNECT_GRACE_MS = 3000;
-/** A client that does not poll for this long gets nothing more. What it holds stays locked until the locks expire. */
+/** A client that does not poll for this long gets nothing more until it does. It keeps what it holds. */
 const IDLE_MS = 10_000;
 
 export class ConsumerSession {
@@ -25,7 +25,8 @@ export class ConsumerSession {
   #buffer: Delivery[] = [];
   #bufferedBytes = 0;
   #hasCredit = true;
-  #state: 'open' | 'draining' | 'closed' = 'open';
+  #source: Source | null = null;
+  #state: 'open' | 'idle' | 'draining' | 'closed' = 'open';
   #error: QueueError | null = null;
   #respond: (() => void) | null = null;
   /** Ends a waiting poll, or else the session. */
@@ -54,18 +55,21 @@ export class ConsumerSession {
     });
     if (opened.kind === 'error') return opened;
     this.#consumer = opened.value;
+    this.#source = source;
     this.#prefetch = prefetch;
     return OK;
   }
 
   poll(prefetch: number, maxBytes: number, waitMs: number): Promise<Result<readonly Delivery[]>> {
+    const resumed = this.#state === 'idle' ? this.#resume() : OK;
+    if (resumed.kind === 'error') return Promise.resolve(resumed);
     if (this.#state !== 'open') return Promise.resolve(ok([]));
     if (prefetch !== this.#prefetch) this.#consumer?.setPrefetch(prefetch);
     this.#prefetch = prefetch;
     return new Promise((resolve) => {
       const respond = (): void => {
         this.#respond = null;
-        this.#setTimer(IDLE_MS, () => this.close('keep'));
+        this.#setTimer(IDLE_MS, () => (this.#state === 'open' ? this.#pause('idle') : undefined));
         resolve(this.#error ?? ok(this.#take(maxBytes)));
       };
       if (this.#buffer.length > 0 || waitMs === 0) return respond();
@@ -76,11 +80,7 @@ export class ConsumerSession {
 
   /** Stops deliveries, and returns the messages that the client has not seen. */
   drain(): void {
-    if (this.#state !== 'open') return;
-    this.#state = 'draining';
-    this.#consumer?.setCredit(0);
-    this.#return(this.#buffer.splice(0));
-    this.#respond?.();
+    if (this.#state === 'open' || this.#state === 'idle') this.#pause('draining');
   }
 
   disconnected(): void {
@@ -97,6 +97,22 @@ export class ConsumerSession {
     this.#consumer?.close(unsettled);
     this.#consumer = null;
     this.#onClosed();
+  }
+
+  #pause(state: 'idle' | 'draining'): void {
+    this.#state = state;
+    this.#consumer?.setSources([]);
+    this.#return(this.#buffer.splice(0));
+    this.#bufferedBytes = 0;
+    this.#respond?.();
+  }
+
+  #resume(): Result {
+    const resumed = this.#consumer?.setSources(this.#source === null ? [] : [this.#source]) ?? OK;
+    this.#state = 'open';
+    if (resumed.kind === 'error') this.close('release');
+    this.#adjustCredit();
+    return resumed;
   }
 
   #onDeliveries(deliveries: readonly Delivery[]): void {

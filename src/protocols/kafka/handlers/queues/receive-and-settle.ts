@@ -74,13 +74,15 @@ class QueueConsumers {
           );
         const { partition, offset, token } = each;
         if (consumer === null) return queues.settle(source, each, settlement);
+        // A worker that has moved here from another node renews what it still works on.
+        if (settlement.kind === 'renew') consumer.adopt({ source, partition, offset, token });
         return consumer.settle(
           { source, partition, offset, token },
           settlement.kind === 'ack' ? WORKER_ACK : settlement,
         );
       }),
     );
-    if (request.close) session?.close('keep');
+    if (request.close && !request.untilDisconnect) session?.close('keep');
     const statuses = outcomes.map((outcome) =>
       outcome.kind === 'ok' ? NO_ERROR : statusOf(this.#broker, topic, outcome),
     );

@@ -1,0 +1,51 @@
+/**
+ * Which deliveries count towards the delivery limit.
+ *
+ * A consumer that is lost while it holds several messages may not have started most of them, and nobody knows which one stopped
+ * it. Those deliveries are *interrupted*, and no message is dead-lettered for them. A message whose interruptions and failures
+ * leave it one attempt is a *suspect*: it is delivered alone, and dead-lettered if its consumer is lost again.
+ */
+import type { Run } from './run.ts';
+import type { SubscriptionPolicy, Uncounted } from './types.ts';
+
+/** `lost`: the consumer went away or let the lock expire, and held nothing else. */
+export type Ending = 'failed' | 'lost' | Uncounted;
+
+/**
+ * Whether the next delivery of a waiting message must be alone.
+ *
+ * @param failsTogether the consumer releases whole batches, so any failure may have been a neighbour's (KAFKA-17541)
+ */
+export function isSuspect(run: Run, { deliveryLimit }: SubscriptionPolicy, failsTogether: boolean): boolean {
+  const used = run.attempts - run.requeues;
+  return deliveryLimit !== null && (failsTogether ? used : run.interruptions) > 0 && used >= deliveryLimit - 1;
+}
+
+/** How the current delivery of an acquired message counts. `exhausted`: the message is dead-lettered. */
+export function countDelivery(
+  run: Run,
+  policy: SubscriptionPolicy,
+  ending: Ending,
+): Uncounted | 'failed' | 'exhausted' {
+  const { deliveryLimit, hasRequeues = false } = policy;
+  if (ending === 'requeued' && hasRequeues) return ending;
+  if (deliveryLimit === null) return 'failed';
+  const used = run.attempts - run.requeues;
+  const wasSuspect = run.interruptions > 0 && used >= deliveryLimit;
+  if (ending === 'interrupted' && hasRequeues && !wasSuspect) return ending;
+  return (ending === 'failed' ? used - run.interruptions : used) >= deliveryLimit ? 'exhausted' : 'failed';
+}
+
+/** The delay of the retry schedule after the current delivery. */
+export function scheduledDelay(run: Run, { retryScheduleMs }: SubscriptionPolicy): number {
+  const failures = run.attempts - run.requeues - run.interruptions;
+  return retryScheduleMs[Math.min(failures, retryScheduleMs.length) - 1] ?? 0;
+}
+
+/** The linear backoff of `queue.delayed.retry` after the current delivery. */
+export function backoffDelay(run: Run, { delayedRetry }: SubscriptionPolicy, isRequeued: boolean): number {
+  if (delayedRetry === undefined) return 0;
+  const { after, minMs, maxMs } = delayedRetry;
+  if (after !== 'all' && after !== (isRequeued ? 'returned' : 'failed')) return 0;
+  return Math.min(minMs * Math.max(run.attempts - run.requeues - Number(isRequeued), 1), maxMs);
+}
