@@ -1,5 +1,6 @@
 /** The consumers of one subscription on one partition: which of them wait for messages, and which go first. */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
+import type { Locks } from './locks.ts';
 import { hashOf } from './run.ts';
 import type { Receipt } from './types.ts';
 
@@ -18,6 +19,11 @@ export interface MachineConsumerOptions {
   readonly selector?: ((headers: readonly RecordHeader[]) => boolean) | undefined;
   /** An expired lock does not count towards the delivery limit. */
   readonly requeueOnExpiry?: boolean | undefined;
+  /**
+   * With a single active consumer. `exempt`: it gets messages beside the active one. `eager`: once it is active, it does not wait for
+   * the messages of a cancelled predecessor.
+   */
+  readonly singleActive?: 'exempt' | 'eager' | undefined;
   /**
    * How it gets a suspect (attempts.ts). By default, while it holds nothing else. `batches`: the same, and it releases whole batches.
    * `on-request`: it has other partitions, and asks when it is ready. `none`: its messages fail independently, so it has no suspects.
@@ -42,9 +48,16 @@ export interface ConsumerStatus {
   readonly holdsOthers: boolean;
   /** It is busy with a suspect, and takes the messages behind other suspects. */
   readonly skipsSuspects: boolean;
+  /** It takes nothing more, and stays attached only for what it holds. */
+  readonly isCancelled: boolean;
 }
 
-export const IDLE_STATUS: ConsumerStatus = { hasRoom: false, holdsOthers: false, skipsSuspects: false };
+export const IDLE_STATUS: ConsumerStatus = {
+  hasRoom: false,
+  holdsOthers: false,
+  skipsSuspects: false,
+  isCancelled: false,
+};
 
 export interface MachineConsumer {
   readonly options: MachineConsumerOptions;
@@ -76,7 +89,7 @@ export class Consumers {
   readonly #byOwner = new Map<number, MachineConsumer>();
   readonly #wallNow: () => number;
   #prioritized = 0;
-  #first: MachineConsumer | null = null;
+  #active: MachineConsumer | null = null;
 
   constructor(wallNow: () => number) {
     this.#wallNow = wallNow;
@@ -90,12 +103,20 @@ export class Consumers {
     return this.#prioritized > 0;
   }
 
-  /** The earliest of those with the highest priority. */
-  get first(): MachineConsumer | null {
-    if (this.#first === null)
-      for (const consumer of this.#byOwner.values())
-        if (consumer.priority > (this.#first?.priority ?? -Infinity)) this.#first = consumer;
-    return this.#first;
+  /** Whether a consumer may get messages under `queue.single.active.consumer`. A new one waits for its predecessor's messages. */
+  isActive(consumer: MachineConsumer, locks: Locks): boolean {
+    const { singleActive } = consumer.options;
+    if (singleActive === 'exempt') return true;
+    this.#active ??= this.#chooseActive();
+    if (this.#active !== consumer) return false;
+    if (locks.size === consumer.heldCount) return true;
+    const isEager = singleActive === 'eager';
+    for (const other of this.#byOwner.values()) {
+      const isIgnored =
+        other === consumer || other.options.singleActive === 'exempt' || (isEager && other.status.isCancelled);
+      if (!isIgnored && other.heldCount > 0) return false;
+    }
+    return (isEager ? locks.inGrace : locks.orphans) === 0;
   }
 
   get(owner: number): MachineConsumer | undefined {
@@ -126,7 +147,7 @@ export class Consumers {
     if (earlier !== undefined) this.#forget(earlier);
     this.#byOwner.set(consumer.owner, consumer);
     if (consumer.priority !== 0) this.#prioritized += 1;
-    this.#first = null;
+    this.#active = null;
     return consumer;
   }
 
@@ -135,7 +156,13 @@ export class Consumers {
     this.#forget(consumer);
   }
 
-  /** Call it after changing a consumer's credit or status. */
+  setStatus(consumer: MachineConsumer, status: ConsumerStatus): void {
+    if (status.isCancelled !== consumer.status.isCancelled) this.#active = null;
+    consumer.status = status;
+    this.update(consumer);
+  }
+
+  /** Call it after changing a consumer's credit. */
   update(consumer: MachineConsumer): void {
     if (!this.has(consumer)) return;
     if (consumer.credit >= 1) this.credited.add(consumer);
@@ -150,10 +177,20 @@ export class Consumers {
     }
   }
 
+  /** The earliest of those with the highest priority. */
+  #chooseActive(): MachineConsumer | null {
+    let best: MachineConsumer | null = null;
+    for (const consumer of this.#byOwner.values()) {
+      const isCandidate = consumer.options.singleActive !== 'exempt' && !consumer.status.isCancelled;
+      if (isCandidate && consumer.priority > (best?.priority ?? -Infinity)) best = consumer;
+    }
+    return best;
+  }
+
   #forget(consumer: MachineConsumer): void {
     this.credited.delete(consumer);
     this.waiting.delete(consumer);
     if (consumer.priority !== 0) this.#prioritized -= 1;
-    this.#first = null;
+    this.#active = null;
   }
 }

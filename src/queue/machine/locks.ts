@@ -35,6 +35,7 @@ export class Locks {
   readonly #byOffset = new Map<number, Lock>();
   #nextScan = Infinity;
   #orphans = 0;
+  #inGrace = 0;
 
   get size(): number {
     return this.#byOffset.size;
@@ -43,6 +44,10 @@ export class Locks {
   /** How many locks have no consumer. */
   get orphans(): number {
     return this.#orphans;
+  }
+
+  get inGrace(): number {
+    return this.#inGrace;
   }
 
   get nextScan(): number {
@@ -102,6 +107,7 @@ export class Locks {
 
   #count(lock: Lock | undefined, amount: number): void {
     if (lock === undefined) return;
+    if (lock.isInGrace) this.#inGrace += amount;
     if (lock.consumer === null) this.#orphans += amount;
     else lock.consumer.heldCount += amount;
   }

@@ -183,8 +183,7 @@ export class SubscriptionMachine extends SubscriptionView {
 
   setStatus(consumer: MachineConsumer, status: ConsumerStatus): void {
     if (consumer.status.skipsSuspects && !status.skipsSuspects) this.#selection.restart(consumer);
-    consumer.status = status;
-    this.#consumers.update(consumer);
+    this.#consumers.setStatus(consumer, status);
   }
 
   held(consumer: MachineConsumer): readonly Receipt[] {
@@ -489,12 +488,7 @@ export class SubscriptionMachine extends SubscriptionView {
 
   #roomFor(consumer: MachineConsumer): number {
     if (!this.#consumers.has(consumer) || this.isIsolating(consumer)) return 0;
-    // A new active consumer waits until its predecessor's messages are back.
-    if (
-      this.policy.singleActiveConsumer &&
-      (this.#consumers.first !== consumer || this.locks.size > consumer.heldCount)
-    )
-      return 0;
+    if (this.policy.singleActiveConsumer && !this.#consumers.isActive(consumer, this.locks)) return 0;
     return Math.min(this.#room(), consumer.prefetch - consumer.heldCount);
   }
 

@@ -132,8 +132,10 @@ export class LedSubscription implements Subscription {
         this.#host.schedule();
       },
       setStatus: (status) => {
-        // Consumers of a lower priority may have been waiting for this one, and this one for other messages.
-        this.#changed ||= this.#machine.hasPriorities || status.skipsSuspects !== state.status.skipsSuspects;
+        // Consumers of a lower priority or on standby may have been waiting for this one, and this one for other messages.
+        const { skipsSuspects, isCancelled } = state.status;
+        this.#changed ||=
+          this.#machine.hasPriorities || status.skipsSuspects !== skipsSuspects || status.isCancelled !== isCancelled;
         this.#change((machine) => machine.setStatus(state, status));
       },
       adopt: (receipts) => this.#change((machine) => machine.adopt(state, receipts)),

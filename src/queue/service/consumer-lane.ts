@@ -130,10 +130,11 @@ export class ConsumerLane implements SettlementOwner {
   report(hasRoom: boolean, holdsElsewhere: boolean, skipsSuspects: boolean): void {
     const last = this.#status;
     const holdsOthers = this.#held.size === 0 ? last.holdsOthers : holdsElsewhere;
-    if (last.hasRoom === hasRoom && last.holdsOthers === holdsOthers && last.skipsSuspects === skipsSuspects) return;
-    if (!this.isOpen) return;
+    const isCancelled = !this.isActive;
+    const isSame = last.hasRoom === hasRoom && last.holdsOthers === holdsOthers && last.skipsSuspects === skipsSuspects;
+    if ((isSame && last.isCancelled === isCancelled) || !this.isOpen) return;
     if (last.skipsSuspects !== skipsSuspects) this.next = null;
-    this.#status = { hasRoom, holdsOthers, skipsSuspects };
+    this.#status = { hasRoom, holdsOthers, skipsSuspects, isCancelled };
     this.#attachment.send({ kind: 'status', status: this.#status });
   }
 

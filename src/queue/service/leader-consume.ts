@@ -25,7 +25,7 @@ export interface ConsumeRequest
     SubscriptionRef,
     Pick<
       engine.ConsumerOptions,
-      'holder' | 'lockMs' | 'priority' | 'requeueOnExpiry' | 'isolation' | 'unsettled' | 'waitedMs'
+      'holder' | 'lockMs' | 'priority' | 'requeueOnExpiry' | 'isolation' | 'singleActive' | 'unsettled' | 'waitedMs'
     > {
   /** Checked by the consumer's node. */
   readonly selector?: string | undefined;

@@ -217,11 +217,21 @@ export class NodeConsumer implements Consumer {
     for (const lane of this.#lanes)
       if (lane.target.partition === partition && lane.target.topicId === topicId && isSame(lane.source, source))
         return lane;
-    const { lockMs, start, selector, priority, requeueOnExpiry, independent } = this.#options;
+    const { lockMs, start, selector, priority, requeueOnExpiry, singleActive, independent } = this.#options;
     const isolation = independent === true ? 'none' : 'on-request';
     const group = source.group ?? QUEUE_GROUP;
     const holder = this.#context.newHolder();
-    const request = { group, start, lockMs, selector, priority, requeueOnExpiry, isolation, holder } as const;
+    const request = {
+      group,
+      start,
+      lockMs,
+      selector,
+      priority,
+      requeueOnExpiry,
+      singleActive,
+      isolation,
+      holder,
+    } as const;
     const lane = new ConsumerLane(
       this.#context.router,
       { source, target: { topicId, partition } },
