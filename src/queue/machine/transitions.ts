@@ -190,7 +190,8 @@ export class Transitions {
   }
 
   #settleRange(range: Range, settlement: Settlement, cause: Cause, ending: Ending): void {
-    if (settlement.kind === 'ack') return this.#move(range, 'done', 'acked');
+    if (settlement.kind === 'ack')
+      return this.#move(range, 'done', settlement.filtered === true ? 'filtered' : 'acked');
     if (settlement.kind === 'return') return this.#move(range, 'ready', 'returned');
     if (settlement.kind === 'reject') return this.deadLetter(range, 'rejected');
     if (settlement.kind === 'bury') return this.#move(range, 'buried', 'buried', settlement.priority);

@@ -90,7 +90,7 @@ export interface Receipt {
 /** What a holder does with a message. */
 export type Settlement =
   /** `mayLinger`: the commit may wait up to 5 ms for other changes. `endsGroup`: its message group may move on. */
-  | { readonly kind: 'ack'; readonly mayLinger?: boolean; readonly endsGroup?: boolean }
+  | { readonly kind: 'ack'; readonly mayLinger?: boolean; readonly endsGroup?: boolean; readonly filtered?: boolean }
   /** Available again after `delayMs` (default 0). Unless `failed` is false, it is dead-lettered at the delivery limit. */
   | {
       readonly kind: 'release';

@@ -64,6 +64,8 @@ export type Settlement =
       readonly mayLinger?: boolean;
       /** With `queue.order=group`: the next message of the group may go to another consumer. */
       readonly endsGroup?: boolean;
+      /** The subscription's own filter has skipped it: it is counted as `filtered`, not as `acked`. */
+      readonly filtered?: boolean;
     }
   /** Without `delayMs` and `priority` the retry schedule applies. */
   | {

@@ -31,7 +31,7 @@ interface Waiting {
 }
 
 function engineSettlement(settlement: Settlement): engine.Settlement {
-  if (settlement.kind === 'ack' && settlement.endsGroup === true) return settlement;
+  if (settlement.kind === 'ack' && (settlement.endsGroup === true || settlement.filtered === true)) return settlement;
   if (settlement.kind === 'ack') return settlement.mayLinger === true ? LINGERING_ACK : ACK;
   if (settlement.kind !== 'release') return settlement;
   if (settlement.uncounted === true) return { kind: 'return' };
