@@ -14,6 +14,10 @@ export interface ChangeRouting {
   readonly ifUnused?: boolean;
   /** Deleting a queue: only this one (see `queueInstance`), and not a later one of the same name. */
   readonly instance?: string;
+  /** Deleting a queue: refuse if it has more partitions than were sealed. Older controllers ignore it. */
+  readonly partitions?: number;
+  /** Deleting a temporary queue: keep it if its node has returned. Older controllers ignore it. */
+  readonly ifUnreachable?: boolean;
 }
 
 export interface RoutingRefusal {

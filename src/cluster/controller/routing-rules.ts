@@ -79,9 +79,7 @@ export function judgeRouting(image: MetadataImage, command: ChangeRouting): Rout
     case 'declare-queue':
       return judgeQueue(image, change.queue, command.ifMissing === true);
     case 'delete-queue':
-      return command.instance !== undefined && queueInstance(image, change.topic) === command.instance
-        ? 'apply'
-        : 'unchanged';
+      return judgeQueueDeletion(image, change.topic, command);
     case 'bind':
     case 'unbind':
       return judgeBinding(image, change.kind, change.binding);
@@ -155,6 +153,16 @@ function judgeExchangeDeletion(
   if (!image.routing.exchanges.has(key)) return 'unchanged';
   return ifUnused && image.routing.bySource.has(key)
     ? refuse('conflict', `exchange '${name}' in vhost '${vhost}' in use`)
+    : 'apply';
+}
+
+function judgeQueueDeletion(image: MetadataImage, topic: string, command: ChangeRouting): RoutingVerdict {
+  const { instance, partitions = Infinity, ifUnreachable } = command;
+  if (instance === undefined || queueInstance(image, topic) !== instance) return 'unchanged';
+  const home = image.routing.queues.get(topic)?.home;
+  if (home) return ifUnreachable === true && isReachable(image, home) ? 'unchanged' : 'apply';
+  return (image.topicsById.get(instance)?.partitions.length ?? 0) > partitions
+    ? refuse('conflict', `topic ${topic} got new partitions during its deletion`)
     : 'apply';
 }
 

@@ -49,7 +49,9 @@ export class AbandonedQueues {
 
   async #remove(): Promise<void> {
     const deletions = this.#abandoned().flatMap(({ topic, home }) =>
-      home === null ? [] : [this.#writer.apply({ kind: 'delete-queue', topic }, { instance: homeInstance(home) })],
+      home === null
+        ? []
+        : [this.#writer.apply({ kind: 'delete-queue', topic }, { instance: homeInstance(home), ifUnreachable: true })],
     );
     await Promise.all(deletions);
     if (!this.#context.queues.leaders.closed) this.#watch();

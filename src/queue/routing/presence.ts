@@ -16,12 +16,15 @@ export class Presence {
   onLost: ((error: QueueError) => void) | null = null;
   readonly #router: Router;
   readonly #attachment: Attachment<null, null>;
+  readonly #settled: () => unknown;
   readonly #ended: Promise<void>;
   #timer: Timer;
   #state: 'open' | 'leaving' | 'ended' = 'open';
 
-  constructor(router: Router, topicId: string, exclusive: boolean) {
+  /** `settled` resolves after the session's settlements so far. A rejection must reach the queue before it is deleted. */
+  constructor(router: Router, topicId: string, exclusive: boolean, settled: () => unknown = () => null) {
     this.#router = router;
+    this.#settled = settled;
     let onJoined = (_result: Result): void => undefined;
     let onEnded = (): void => undefined;
     this.joined = new Promise((resolve) => {
@@ -38,7 +41,7 @@ export class Presence {
       {
         request: () => exclusive,
         onReopened: () => {
-          if (this.#state === 'leaving') this.#attachment.send(null);
+          if (this.#state === 'leaving') void this.#sendLeave();
         },
         onMessage: () => {
           if (this.#state === 'open') this.#timer.cancel();
@@ -63,8 +66,13 @@ export class Presence {
     this.#state = 'leaving';
     this.#timer.cancel();
     this.#timer = this.#giveUpAfter(LEAVE_TIMEOUT_MS);
-    this.#attachment.send(null);
+    void this.#sendLeave();
     return this.#ended;
+  }
+
+  async #sendLeave(): Promise<void> {
+    await this.#settled();
+    this.#attachment.send(null);
   }
 
   #giveUpAfter(timeoutMs: number): Timer {

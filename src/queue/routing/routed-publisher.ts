@@ -24,10 +24,11 @@ type Payload = Pick<NewMessage, 'key' | 'value'>;
 /** A queue that was deleted meanwhile refuses nothing. */
 export const isRefusal = (result: Result<unknown>): boolean => result.kind === 'error' && result.code !== 'not-found';
 
+/** `not-found` only if every target was deleted meanwhile. */
 function all(sent: readonly Sent[]): Sent {
-  return (
-    (sent.length === 1 ? sent[0] : undefined) ?? Promise.all(sent).then((results) => results.find(isRefusal) ?? OK)
-  );
+  const combine = (results: readonly Result<unknown>[]): Result<unknown> =>
+    results.find(isRefusal) ?? results.find(({ kind }) => kind === 'ok') ?? results[0] ?? OK;
+  return (sent.length === 1 ? sent[0] : undefined) ?? Promise.all(sent).then(combine);
 }
 
 export class RoutedPublisher {
@@ -84,13 +85,13 @@ export class RoutedPublisher {
     const held = holders.map((exchange) =>
       this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)]),
     );
-    return all([...held, this.#send({ targets, headers, priority }, message)]);
+    return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message)]);
   }
 
   /** For copies whose publisher is not waiting, so a refusal can only be counted. */
   sendUnconfirmed(rerouted: Rerouted, payload: Payload): void {
     void this.#send(rerouted, payload).then((result) => {
-      if (result.kind === 'error') this.#local.totals.discard('undeliverable');
+      if (isRefusal(result)) this.#local.totals.discard('undeliverable');
     });
   }
 

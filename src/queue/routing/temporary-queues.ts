@@ -9,7 +9,7 @@ import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, QueueHome, RoutingTable } from '../../cluster/metadata/routing/index.ts';
 import type { Filter } from '../../message/index.ts';
 import { sleep } from '../forwarding/context.ts';
-import { OK, ok } from '../service/index.ts';
+import { ok, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
 import type { QueueCounts } from './api.ts';
@@ -32,6 +32,7 @@ export interface OwnedQueue {
   readonly siblings: Map<string, OwnedQueue>;
 }
 
+const GONE = queueError('not-found', 'the queue has been deleted');
 const NO_COUNTS: QueueCounts = { messages: 0, unacknowledged: 0, consumers: 0 };
 
 export class TemporaryQueues {
@@ -106,15 +107,15 @@ export class TemporaryQueues {
     return this.#deleteEntry(owned.entry.topic, owned.entry.home);
   }
 
-  /** A queue that no longer exists drops the message. */
+  /** A queue that no longer exists drops the message. `not-found`: none of them exists. */
   readonly enqueue = (addresses: readonly string[], message: NewMessage): Result => {
-    let result = OK;
+    let result: Result | null = null;
     for (const address of addresses) {
       const enqueued = (this.#owned.get(address)?.queue ?? this.#replies.get(address))?.enqueue(message);
       if (enqueued === undefined) this.totals.discard('undeliverable');
-      else if (enqueued.kind === 'error') result = enqueued;
+      else if (enqueued.kind === 'error' || result === null) result = enqueued;
     }
-    return result;
+    return result ?? GONE;
   };
 
   counts(home: QueueHome): Promise<Result<QueueCounts>> {

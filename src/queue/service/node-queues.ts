@@ -10,6 +10,7 @@ import type { Caller, Security } from '../../security/index.ts';
 import type { QueueEngine } from '../index.ts';
 import { CallerQueues } from './caller-queues.ts';
 import type { ServiceParts } from './caller-queues.ts';
+import { ForwardingWait } from './forwarding-wait.ts';
 import { defineSubscriptionCalls } from './leader-calls.ts';
 import { CONSUME, serveConsume } from './leader-consume.ts';
 import { PUBLISH, servePublish } from './leader-publish.ts';
@@ -21,6 +22,9 @@ import { EndOfTurn } from './relay/end-of-turn.ts';
 import { Relay } from './relay/relay.ts';
 import { Router } from './relay/router.ts';
 import { Settler } from './settler.ts';
+
+/** Starts the holder names of routing's consumers, which a queue's keeper counts by itself. */
+export const ROUTED_HOLDER = 'routed.';
 
 export interface NodeQueuesOptions extends AdminContext, Pick<PublisherOptions, 'producerId' | 'batchBytesDefault'> {
   readonly self: NodeId;
@@ -38,6 +42,7 @@ export class NodeQueues implements QueueService {
   readonly relay: Relay;
   readonly leaders: Router;
   readonly internal: Queues;
+  readonly forwardingWait: ForwardingWait;
   readonly #security: Security;
   readonly #parts: ServiceParts;
   #seen: MetadataImage | null = null;
@@ -55,10 +60,11 @@ export class NodeQueues implements QueueService {
       partition: ({ topicId, partition }) => hosting.partition(topicId, partition),
     });
     transport.onRoom((node) => this.relay.onRoom(node));
-    this.relay.serve(PUBLISH, servePublish);
+    this.relay.serve(PUBLISH, servePublish(engine));
     this.relay.serve(CONSUME, serveConsume(ports.clock, engine));
     const router = new Router({ self, clock: ports.clock, relay: this.relay, image });
     this.leaders = router;
+    this.forwardingWait = new ForwardingWait(router, engine, ports.log);
     const calls = defineSubscriptionCalls(router, engine);
     let holders = 0;
     this.#parts = {
@@ -74,10 +80,11 @@ export class NodeQueues implements QueueService {
     this.internal = new CallerQueues(this.#parts, null);
   }
 
-  as(caller: Caller, request: string): Queues {
+  as(caller: Caller, request: string, holderPrefix = ''): Queues {
     const { authorizer, audit } = this.#security;
     const parts: ServiceParts = {
       ...this.#parts,
+      newHolder: () => holderPrefix + this.#parts.newHolder(),
       audit: (operation, topic) => audit.change(caller, request, { change: `${operation} queue ${topic}` }),
     };
     return new CallerQueues(parts, new RequestAccess(authorizer, caller, request));

@@ -6,9 +6,11 @@ import { millis } from '../../../raft/index.ts';
 import { buildBatch } from '../../../storage/batch/index.ts';
 import type { NewRecord } from '../../../storage/batch/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
+import { BatchLimit } from './batch-limit.ts';
 import { PUBLISH } from './leader-publish.ts';
 import type { BatchOutcome } from './leader-publish.ts';
 import type { MessageId } from './messages.ts';
+import type { BufferShare, PublishBuffer } from './publish-buffer.ts';
 import type { PartitionRef } from './queue-service.ts';
 import { Phase } from './relay/end-of-turn.ts';
 import type { EndOfTurn } from './relay/end-of-turn.ts';
@@ -22,6 +24,10 @@ const IN_FLIGHT_MAX = 5;
 const EPOCH_MAX = 32_767;
 const SEQUENCE_LIMIT = 2 ** 31;
 const ID_RETRY_MS = 100;
+/** Longer than a failover takes, so that a failover pauses publishers and refuses nothing. */
+const STALL_MS = 5000;
+/** Heap that a waiting message takes besides its bytes. */
+const PENDING_OVERHEAD = 256;
 
 export interface PendingRecord extends NewRecord {
   /** Upper bound of its encoded size. */
@@ -36,13 +42,15 @@ interface Batch {
   inDoubt: boolean;
 }
 
+type Refused = Extract<BatchOutcome, { kind: 'refused' }>;
+
 export interface PublisherContext {
   readonly router: Router;
   readonly turn: EndOfTurn;
   /** Null if the controller did not respond. */
   readonly producerId: () => Promise<number | null>;
   readonly batchBytes: (target: PartitionRef) => number;
-  readonly onFreed: (bytes: number, count: number) => void;
+  readonly buffer: PublishBuffer;
 }
 
 export class PartitionPublisher {
@@ -51,6 +59,10 @@ export class PartitionPublisher {
   #attachment: Attachment<Uint8Array, BatchOutcome> | null = null;
   #queued: PendingRecord[] = [];
   readonly #inFlight: Batch[] = [];
+  readonly #share: BufferShare = { bytes: 0, isStalled: false };
+  readonly #limit = new BatchLimit();
+  /** Lowered when the leader's size limit turns out to be below this node's. */
+  #bytesMax = Infinity;
   #producer: { readonly id: number; readonly epoch: number } | 'requested' | null = null;
   #sequence = 0;
   #deadline: Timer | null = null;
@@ -63,7 +75,15 @@ export class PartitionPublisher {
   }
 
   add(record: PendingRecord): void {
-    if (this.#isIdle()) this.#noteProgress();
+    const { buffer } = this.#context;
+    const refusal = buffer.refuse(this.#share, this.#reason);
+    if (refusal !== null) return record.resolve(refusal);
+    buffer.add(this.#share, record.bytes + PENDING_OVERHEAD);
+    if (this.#isIdle()) {
+      this.#noteProgress();
+      this.#limit.reset();
+      this.#bytesMax = Infinity;
+    }
     this.#queued.push(record);
     if (this.#deadline === null) this.#watchDeadline();
     if (this.#queued.length === 1) this.#context.turn.add(Phase.Requests, this.#flush);
@@ -110,8 +130,11 @@ export class PartitionPublisher {
   }
 
   #nextBatch(): Batch {
-    let room = this.#context.batchBytes(this.#target);
-    const count = this.#queued.findIndex((record, index) => (room -= record.bytes) < 0 && index > 0);
+    let room = Math.min(this.#context.batchBytes(this.#target), this.#bytesMax);
+    const countMax = this.#limit.next();
+    const count = this.#queued.findIndex(
+      (record, index) => ((room -= record.bytes) < 0 && index > 0) || index >= countMax,
+    );
     const records = this.#queued.splice(0, count < 0 ? this.#queued.length : count);
     const batch = { records, baseSequence: this.#sequence, inDoubt: false };
     this.#sequence = (this.#sequence + records.length) % SEQUENCE_LIMIT;
@@ -129,6 +152,7 @@ export class PartitionPublisher {
     const batch = this.#inFlight.shift();
     if (batch === undefined) return;
     this.#noteProgress();
+    this.#context.buffer.setStalled(this.#share, false);
     this.#context.turn.add(Phase.Requests, this.#flush);
     if (outcome.kind === 'refused') return this.#onRefused(batch, outcome);
     const { partition } = this.#target;
@@ -136,18 +160,37 @@ export class PartitionPublisher {
   }
 
   /** One bad record must not fail the others, which may be another client's. What may be in the log is never sent as new. */
-  #onRefused(refused: Batch, { error, records: faulty }: Extract<BatchOutcome, { kind: 'refused' }>): void {
-    const isFaulty = (_record: PendingRecord, index: number): boolean => faulty.length === 0 || faulty.includes(index);
-    const rest = { ...refused, records: refused.records.filter((record, index) => !isFaulty(record, index)) };
-    const later = [rest, ...this.#inFlight.splice(0)];
-    const doubt = queueError('unavailable', `the outcome is unknown after a retry: ${error.message}`);
-    // A batch with a bad record was never appended; any other refusal can follow an attempt that succeeded.
-    const wasNeverAppended = faulty.length > 0 || !refused.inDoubt;
-    this.#finish(refused.records.filter(isFaulty), () => (wasNeverAppended ? error : doubt));
-    const records = later.flatMap((batch) => batch.records);
-    if (wasNeverAppended) this.#queued = [...records, ...this.#queued];
-    else this.#finish(records, () => doubt);
+  #onRefused(refused: Batch, outcome: Refused): void {
+    const { error } = outcome;
+    const later = this.#inFlight.splice(0).flatMap((batch) => batch.records);
+    // A batch with a bad record or a fit was never appended; any other refusal can follow an attempt that succeeded.
+    if (refused.inDoubt && outcome.records.length === 0 && outcome.fit === undefined) {
+      const doubt = queueError('unavailable', `the outcome is unknown after a retry: ${error.message}`);
+      this.#finish([...refused.records, ...later], () => doubt);
+    } else {
+      const isFaulty = this.#split(refused, outcome);
+      this.#finish(
+        refused.records.filter((_record, index) => isFaulty(index)),
+        () => error,
+      );
+      this.#queued = [...refused.records.filter((_record, index) => !isFaulty(index)), ...later, ...this.#queued];
+    }
     this.#restart();
+  }
+
+  /** Tells which records of a refused batch fail. If none does, the next batch is smaller. */
+  #split({ records }: Batch, { error, records: faulty, fit }: Refused): (index: number) => boolean {
+    if (fit?.fits === true) {
+      this.#limit.lower(fit.count);
+      return () => false;
+    }
+    if (error.code === 'too-large' && records.length > 1) {
+      this.#bytesMax = records.reduce((sum, { bytes }) => sum + bytes, 0) / 2;
+      return () => false;
+    }
+    this.#limit.reset();
+    const listed = new Set(faulty);
+    return (index) => (listed.size > 0 ? listed.has(index) : index < (fit?.count ?? Infinity));
   }
 
   #failAll(error: QueueError): void {
@@ -175,7 +218,7 @@ export class PartitionPublisher {
       bytes += record.bytes;
       record.resolve(resultOf(index));
     }
-    this.#context.onFreed(bytes, records.length);
+    this.#context.buffer.add(this.#share, -bytes - records.length * PENDING_OVERHEAD);
   }
 
   #noteProgress(): void {
@@ -185,10 +228,12 @@ export class PartitionPublisher {
 
   #watchDeadline(): void {
     const { clock } = this.#context.router.context;
-    const left = this.#progressAt + REQUEST_TIMEOUT_MS - clock.now();
+    const waited = clock.now() - this.#progressAt;
     this.#deadline = null;
     if (this.#isIdle()) return;
-    if (left <= 0) return this.#failAll(timedOut(REQUEST_TIMEOUT_MS, this.#reason));
+    if (waited >= STALL_MS) this.#context.buffer.setStalled(this.#share, true);
+    if (waited >= REQUEST_TIMEOUT_MS) return this.#failAll(timedOut(REQUEST_TIMEOUT_MS, this.#reason));
+    const left = Math.min(STALL_MS - (waited % STALL_MS), REQUEST_TIMEOUT_MS - waited);
     this.#deadline = clock.setTimer(millis(left), () => this.#watchDeadline());
   }
 }

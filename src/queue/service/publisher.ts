@@ -1,10 +1,12 @@
-/** Publishing for all connections of a node: chooses the partition, checks the size and bounds the unconfirmed bytes. */
+/** Publishing for all connections of a node: chooses the partition and checks the size. */
 import { integerOf, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
+import { MESSAGE_BYTES_MAX } from '../partition/publish-check.ts';
 import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
 import type { PublisherContext } from './partition-publisher.ts';
+import { PublishBuffer } from './publish-buffer.ts';
 import { queueError } from './result.ts';
 import type { Result } from './result.ts';
 
@@ -13,13 +15,6 @@ const BATCH_BYTES_TARGET = 512 << 10;
 const BATCH_OVERHEAD = 61;
 const RECORD_OVERHEAD = 32;
 const HEADER_OVERHEAD = 10;
-/** Whatever the topic allows, a batch must fit into a peer frame. */
-const MESSAGE_BYTES_MAX = 32 << 20;
-/** Heap that a waiting message takes besides its bytes. */
-const PENDING_OVERHEAD = 256;
-/** Listeners stop reading at the first; publishes are refused at the second. */
-const BUFFER_BYTES_PAUSE = 32 << 20;
-const BUFFER_BYTES_MAX = 128 << 20;
 
 export interface PublisherOptions extends Pick<PublisherContext, 'router' | 'turn' | 'producerId'> {
   /** The node's `message.max.bytes`. */
@@ -45,15 +40,13 @@ export class Publisher {
   readonly #options: PublisherOptions;
   readonly #context: PublisherContext;
   readonly #topics = new Map<string, TopicPublishers>();
-  #buffered = 0;
-  #room: { readonly promise: Promise<void>; readonly resolve: () => void } | null = null;
 
   constructor(options: PublisherOptions) {
     this.#options = options;
     this.#context = {
       ...options,
       batchBytes: ({ topicId }) => Math.min(BATCH_BYTES_TARGET, this.#batchBytesMax(topicId) - BATCH_OVERHEAD),
-      onFreed: (bytes, count) => this.#onFreed(bytes + count * PENDING_OVERHEAD),
+      buffer: new PublishBuffer(),
     };
   }
 
@@ -66,21 +59,13 @@ export class Publisher {
     const publisher =
       publishers.partitions.get(partition) ?? new PartitionPublisher(this.#context, { topicId: topic.id, partition });
     publishers.partitions.set(partition, publisher);
-    this.#buffered += bytes + PENDING_OVERHEAD;
     const { key = null, value, headers = [] } = message;
     const timestamp = Math.floor(this.#options.router.context.clock.wallNow());
     return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, resolve }));
   }
 
   backpressure(): Promise<void> | null {
-    if (this.#buffered < BUFFER_BYTES_PAUSE) return null;
-    if (this.#room !== null) return this.#room.promise;
-    let resolve = (): void => undefined;
-    const promise = new Promise<void>((done) => {
-      resolve = done;
-    });
-    this.#room = { promise, resolve };
-    return promise;
+    return this.#context.buffer.backpressure();
   }
 
   onImage(image: MetadataImage): void {
@@ -99,9 +84,7 @@ export class Publisher {
         'too-large',
         `a message of ${bytes + BATCH_OVERHEAD} bytes exceeds max.message.bytes (${bytesMax})`,
       );
-    return this.#buffered < BUFFER_BYTES_MAX
-      ? null
-      : queueError('full', 'the publish buffer of the node is full; retry later');
+    return null;
   }
 
   #publishersOf(topicId: string): TopicPublishers {
@@ -144,12 +127,5 @@ export class Publisher {
       });
     }
     return publishers.rotation;
-  }
-
-  #onFreed(bytes: number): void {
-    this.#buffered -= bytes;
-    if (this.#buffered > BUFFER_BYTES_PAUSE / 2) return;
-    this.#room?.resolve();
-    this.#room = null;
   }
 }

@@ -1,0 +1,144 @@
+/** Limits and checks apply to each published message, whatever the batch in which it travels. */
+import { expect, it } from 'vitest';
+import { startCluster } from '../../chaos/testing.ts';
+import { MESSAGE_BYTES_MAX, refuseMessages } from '../../src/queue/partition/publish-check.ts';
+import type { Result } from '../../src/queue/service/index.ts';
+import { buildBatch } from '../../storage/batch/index.ts';
+import { Rig, text } from './forwarding-rig.ts';
+import { tell } from './story.ts';
+
+const numbers = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index));
+const repeat = (count: number, code: string): string[] => Array.from({ length: count }, () => code);
+const codeOf = (result: Result<unknown>): string => (result.kind === 'ok' ? 'ok' : result.code);
+const codes = async (rig: Rig, sent: readonly Promise<Result<unknown>>[]): Promise<string[]> =>
+  (await rig.stage.wait(Promise.all(sent))).map(codeOf);
+
+it('a queue takes as many messages of a burst as its limits allow, in order and once', () =>
+  tell({}, async (stage) => {
+    const rig = new Rig(stage);
+    await rig.queue('count', { 'queue.max.length': '100' });
+    const burst = numbers(150).map((value) => rig.send('count', value));
+    expect(await codes(rig, burst)).toEqual([...repeat(100, 'ok'), ...repeat(50, 'full')]);
+    expect(await rig.values('count')).toEqual(numbers(100));
+
+    await rig.queue('bytes', { 'queue.max.bytes': '1000' });
+    const mixed = ['a', 'x'.repeat(2000), 'b', 'x'.repeat(500), 'x'.repeat(500), 'c'];
+    const sent = mixed.map((value) => rig.send('bytes', value));
+    expect(await codes(rig, sent)).toEqual(['ok', 'full', 'ok', 'ok', 'full', 'ok']);
+  }));
+
+it('messages that a waiting consumer takes do not count against the limit', () =>
+  tell({}, async (stage) => {
+    const rig = new Rig(stage);
+    await rig.queue('q', { 'queue.max.length': '2' });
+    const got: string[] = [];
+    rig.queues.consume({
+      sources: [{ topic: 'q' }],
+      prefetch: 40,
+      onDeliveries: (deliveries) => got.push(...deliveries.map(({ value }) => text(value))),
+      onEnd: () => undefined,
+    });
+    await stage.cluster.run(200);
+    const burst = numbers(60).map((value) => rig.send('q', value));
+    expect(await codes(rig, burst)).toEqual([...repeat(42, 'ok'), ...repeat(18, 'full')]);
+    expect(got).toEqual(numbers(40));
+  }));
+
+it('a leader change in the middle of a split burst stores no message twice and loses no confirmed one', () =>
+  tell({}, async (stage) => {
+    const rig = new Rig(stage);
+    const { cluster } = stage;
+    for (const afterMs of [0, 1, 2, 4]) {
+      const name = `q${afterMs}`;
+      await rig.queue(name, { 'queue.max.length': '21' });
+      const leader = cluster.leader(name, 0) ?? 0;
+      const { internal } = rig.node((leader % 3) + 1).queues;
+      await rig.ok(internal.publish(name, { value: Buffer.from('first') }));
+      const burst = numbers(30).map((value) => internal.publish(name, { value: Buffer.from(value) }));
+      await cluster.run(afterMs);
+      cluster.kill(leader);
+      const results = await codes(rig, burst);
+      expect(results.slice(0, 20)).toEqual(repeat(20, 'ok'));
+      await cluster.run(100);
+      expect(await rig.values(name)).toEqual(['first', ...numbers(20)]);
+      cluster.startDead();
+      await cluster.untilReady();
+    }
+  }));
+
+it('a delay that retention would cut short is refused, and only on a topic that has retention', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const rig = new Rig(stage);
+    await rig.queue('topic', { 'queue.mode': 'subscriptions', 'retention.ms': '3600000' });
+    await rig.queue('queue', { 'retention.ms': '3600000' });
+    const sent = [
+      rig.send('topic', 'soon', { delay: '59m' }),
+      rig.send('topic', 'late', { delay: '2h' }),
+      rig.send('topic', 'late', { deliverAt: Math.floor(rig.node().options.ports.clock.wallNow()) + 7_200_000 }),
+      rig.send('topic', 'now'),
+      rig.send('queue', 'late', { delay: '2h' }),
+    ];
+    expect(await codes(rig, sent)).toEqual(['ok', 'invalid', 'invalid', 'ok', 'ok']);
+    expect(await sent[1]).toMatchObject({ message: expect.stringContaining('retention.ms (3600000)') });
+    expect(await rig.values('topic')).toEqual(['soon', 'now']);
+  }));
+
+it('a message is measured uncompressed', () => {
+  const settings = { log: { delete: false } } as Parameters<typeof refuseMessages>[1];
+  const refusalOf = (...sizes: number[]) => {
+    const records = sizes.map((size) => ({ key: null, value: Buffer.alloc(size), timestamp: 0 }));
+    return refuseMessages(buildBatch({ records, compression: 'gzip' }), settings, 0)?.kind;
+  };
+  expect([refusalOf(1, MESSAGE_BYTES_MAX), refusalOf(MESSAGE_BYTES_MAX - 100, 200)]).toEqual(['too-large', undefined]);
+});
+
+it('a queue without a leader pauses publishers only as long as a failover could take', () =>
+  tell({}, async (stage) => {
+    const rig = new Rig(stage);
+    const { cluster } = stage;
+    await rig.queue('down', {}, { replicationFactor: 1 });
+    const home = cluster.leader('down', 0) ?? 0;
+    cluster.kill(home);
+    await cluster.until(() => rig.node().image().brokers.get(home)?.fenced === true, 10_000, 'fencing');
+    await rig.queue('up', {}, { replicationFactor: 2 });
+    const large = { value: Buffer.alloc(1_000_000) };
+    const waiting: Promise<Result<unknown>>[] = [];
+    while (rig.queues.backpressure() === null) waiting.push(rig.queues.publish('down', large));
+    await cluster.run(5100);
+    expect(rig.queues.backpressure()).toBeNull();
+    expect(await codes(rig, [rig.queues.publish('down', large), rig.send('up', 'a')])).toEqual(['unavailable', 'ok']);
+    expect(new Set(await codes(rig, waiting))).toEqual(new Set(['unavailable']));
+    cluster.startDead();
+    await rig.ok(rig.send('down', 'back'));
+  }));
+
+it('the client fails only the messages that are at fault', async () => {
+  const cluster = await startCluster({ nodes: 1, clock: 'virtual', seed: 1 });
+  const client = cluster.connect();
+  const outcomes = async (sent: readonly Promise<unknown>[]): Promise<string[]> =>
+    (await cluster.until(Promise.allSettled(sent))).map((each) =>
+      each.status === 'fulfilled' ? 'ok' : each.reason.code,
+    );
+  const limited = await cluster.until(client.queue('limited', { maxLength: 100 }));
+  expect(await outcomes(numbers(150).map((value) => limited.send(value)))).toEqual([
+    ...repeat(100, 'ok'),
+    ...repeat(50, 'POLICY_VIOLATION'),
+  ]);
+
+  const orders = await cluster.until(client.fanout('orders'));
+  const all = await cluster.until(orders.subscribe('all'));
+  await cluster.until(orders.send('first'));
+  const large = 'x'.repeat(400_000);
+  const sent = [
+    orders.send('a'),
+    orders.send('late', { delay: '10d' }),
+    orders.send('b'),
+    orders.send(large),
+    orders.send(large.repeat(3)),
+    orders.send(large),
+    orders.send('c'),
+  ];
+  expect(await outcomes(sent)).toEqual(['ok', 'INVALID_RECORD', 'ok', 'ok', 'MESSAGE_TOO_LARGE', 'ok', 'ok']);
+  const received = await cluster.until(all.receive({ max: 10, wait: '1s' }));
+  expect(received.map((message) => message.text().slice(0, 5))).toEqual(['first', 'a', 'b', 'xxxxx', 'xxxxx', 'c']);
+});
