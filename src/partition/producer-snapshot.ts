@@ -2,7 +2,8 @@
  * The producer state as bytes: what `ReplicaLog.saveState` keeps, JSON.
  *
  * ```
- *  { "version": 2, "producers": [[id, epoch, batches, lastTimestamp, coordinatorTerm, openFrom] …], "aborted": [entry …] }
+ *  { "version": 2, "producers": [[id, epoch, batches, lastTimestamp, coordinatorTerm, openFrom, end] …], "aborted": [entry …] }
+ *  without `end`                    written by 0.3.0 or earlier
  *  with "forwards": [mark …]       if forwarded batches are unsettled
  *  [[id, epoch, batches] …]         before transactions: nothing was open, nothing aborted
  * ```
@@ -22,6 +23,7 @@ type Row = readonly [
   lastTimestamp: number,
   coordinatorTerm: number | null,
   openFrom: number | null,
+  end?: number | undefined,
 ];
 interface Saved {
   readonly version: number;
@@ -30,9 +32,14 @@ interface Saved {
   readonly forwards?: readonly ForwardMark[];
 }
 
+export interface SavedProducer extends Producer {
+  /** End offset of its newest batch or marker. */
+  readonly end?: number | undefined;
+}
+
 export interface ProducerSnapshot {
   /** From the producer that wrote longest ago to the newest. */
-  readonly producers: ReadonlyMap<number, Producer>;
+  readonly producers: ReadonlyMap<number, SavedProducer>;
   readonly aborted: readonly AbortedEntry[];
   readonly forwards?: readonly ForwardMark[];
 }
@@ -40,13 +47,14 @@ export interface ProducerSnapshot {
 export function encodeProducers({ producers, aborted, forwards = [] }: ProducerSnapshot): Uint8Array {
   const saved: Saved = {
     version: VERSION,
-    producers: [...producers].map(([id, { producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom }]) => [
+    producers: [...producers].map(([id, { producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end }]) => [
       id,
       producerEpoch,
       batches,
       lastTimestamp,
       coordinatorTerm,
       openFrom,
+      end,
     ]),
     aborted,
     ...(forwards.length === 0 ? {} : { forwards }),
@@ -60,7 +68,7 @@ export function decodeProducers(bytes: Uint8Array): ProducerSnapshot {
   if (isFirst(saved)) return { producers: new Map(saved.map(fromFirst)), aborted: [] };
   assert(saved.version === VERSION, () => `saved producer state of version ${saved.version}`);
   const producers = saved.producers.map(
-    ([id, producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom]): [number, Producer] => [
+    ([id, producerEpoch, batches, lastTimestamp, coordinatorTerm, openFrom, end]): [number, SavedProducer] => [
       id,
       {
         producerEpoch,
@@ -68,6 +76,7 @@ export function decodeProducers(bytes: Uint8Array): ProducerSnapshot {
         lastTimestamp,
         coordinatorTerm,
         openFrom: openFrom === null ? null : toOffset(openFrom),
+        ...(typeof end === 'number' ? { end } : {}),
       },
     ],
   );

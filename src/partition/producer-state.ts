@@ -27,6 +27,8 @@ export interface DescribedProducer extends Producer {
 interface SeenProducer extends Producer {
   /** Monotonic instant at which its newest batch was taken in by this process. */
   readonly seenAt: number;
+  /** End offset of its newest batch or marker. */
+  readonly end: number;
 }
 
 /** Batches that a producer may have in flight, and that are remembered for duplicates (KIP-98: five). */
@@ -148,6 +150,7 @@ export class ProducerState {
       coordinatorTerm: known?.coordinatorTerm ?? null,
       openFrom: begins ? toOffset(base) : open,
       seenAt: now,
+      end: batch.end,
     });
     if (begins) this.#transactions.begin(producerId, toOffset(base));
   }
@@ -163,6 +166,7 @@ export class ProducerState {
       coordinatorTerm: marker.coordinatorTerm ?? known?.coordinatorTerm ?? null,
       openFrom: committed === null ? open : null,
       seenAt: now,
+      end: marker.markerOffset + 1,
     });
     if (open === null || committed === null) return;
     const markerOffset = toOffset(marker.markerOffset);
@@ -193,12 +197,23 @@ export class ProducerState {
   /**
    * Forgets producers of which this process has seen nothing since `before` (monotonic), but none with an open transaction.
    * Timestamps of batches do not count: clients choose them, and a wall clock may leap.
+   * Returns the end offset of the newest batch of those that it forgot, or 0.
    */
-  expire(before: number): void {
-    for (const [producerId, { seenAt, openFrom }] of this.#producers) {
-      if (seenAt >= before) return;
-      if (openFrom === null) this.#producers.delete(producerId);
+  expire(before: number): number {
+    let expiredEnd = 0;
+    for (const [producerId, { seenAt, openFrom, end }] of this.#producers) {
+      if (seenAt >= before) break;
+      if (openFrom !== null) continue;
+      this.#producers.delete(producerId);
+      expiredEnd = Math.max(expiredEnd, end);
     }
+    return expiredEnd;
+  }
+
+  /** Forgets the producers that wrote nothing at or above `offset`, but none with an open transaction. */
+  expireBelow(offset: number): void {
+    for (const [producerId, { openFrom, end }] of this.#producers)
+      if (end <= offset && openFrom === null) this.#producers.delete(producerId);
   }
 
   clear(): void {
@@ -218,12 +233,13 @@ export class ProducerState {
     });
   }
 
-  /** Replaces everything by what `encode` gave; all count as seen `now`. */
-  restore(state: Uint8Array, now: number): void {
+  /** Replaces everything by what `encode` gave; all count as seen `now`. `savedAt` is the offset that the state covers. */
+  restore(state: Uint8Array, now: number, savedAt = Number.MAX_SAFE_INTEGER): void {
     this.clear();
     const saved = decodeProducers(state);
     for (const mark of saved.forwards ?? []) this.forwards.apply(mark);
-    for (const [producerId, producer] of saved.producers) this.#producers.set(producerId, { ...producer, seenAt: now });
+    for (const [producerId, producer] of saved.producers)
+      this.#producers.set(producerId, { ...producer, end: producer.end ?? savedAt, seenAt: now });
     const open = [...saved.producers].flatMap(([id, { openFrom }]) =>
       openFrom === null ? [] : [[id, openFrom] as const],
     );
@@ -234,7 +250,7 @@ export class ProducerState {
   /** For requests, status and comparison in tests; ascending by producer id. */
   describe(): readonly DescribedProducer[] {
     return [...this.#producers]
-      .map(([producerId, { seenAt: _seenAt, ...producer }]) => ({
+      .map(([producerId, { seenAt: _seenAt, end: _end, ...producer }]) => ({
         producerId,
         lastSequence: producer.batches.at(-1)?.lastSequence ?? -1,
         ...producer,

@@ -11,7 +11,7 @@
  * the log's end; a cut makes it stop, and nothing that it still reads is applied. A leader serves writes only when the
  * state covers its log (docs/internals/replication.md); those who wait go in the order in which they came, before any that comes later.
  */
-import { byteCount } from '../../raft/index.ts';
+import { byteCount, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
 import type { BatchRun, ReplicaLog, StoredBatch } from '../../storage/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
@@ -19,6 +19,9 @@ import { producerEntryOf } from './producer-entry.ts';
 import { ProducerState } from './producer-state.ts';
 
 const STATE_NAME = 'producers';
+/** Saved at the offset below which producers have expired. The log does not say when a batch was appended, so a replay needs it. */
+const EXPIRED_NAME = 'producers-expired';
+const EXPIRED_STATE = Buffer.from('{}');
 const READ_BYTES = byteCount(1 << 20);
 /** Bytes of log after which the state is saved again: bounds what a restart has to read. */
 const SAVE_EVERY_BYTES = 64 << 20;
@@ -44,6 +47,9 @@ export class ProducerTracker {
   #waiting: (() => void)[] = [];
   #releasing = false;
   #bytesSinceSave = 0;
+  /** Producers have expired below the first offset, and that is saved below the second. */
+  #expiredEnd = 0;
+  #savedExpiredEnd = 0;
 
   constructor(options: TrackerOptions) {
     this.#options = options;
@@ -79,7 +85,7 @@ export class ProducerTracker {
       this.#apply(bytes, now);
       this.#bytesSinceSave += bytes.length;
     }
-    this.state.expire(now - this.#options.expirationMs());
+    this.#expire(now);
     this.state.aborted.trim(this.#options.log().logStart);
     const last = batches.at(-1);
     const log = this.#options.log();
@@ -92,6 +98,8 @@ export class ProducerTracker {
   /** The log was opened, cut or reset: begin anew. */
   rebuild(): void {
     this.#rebuild += 1;
+    this.#expiredEnd = 0;
+    this.#savedExpiredEnd = 0;
     const log = this.#options.log();
     if (log.logEnd === log.logStart) {
       this.state.clear();
@@ -107,13 +115,25 @@ export class ProducerTracker {
     this.#become('failed');
   }
 
+  #expire(now: number): void {
+    this.#expiredEnd = Math.max(this.#expiredEnd, this.state.expire(now - this.#options.expirationMs()));
+    if (this.#expiredEnd === this.#savedExpiredEnd) return;
+    // A truncation would drop a state above the high watermark.
+    const log = this.#options.log();
+    const end = Math.min(this.#expiredEnd, this.#options.highWatermark(), log.logEnd);
+    if (end <= this.#savedExpiredEnd) return;
+    this.#savedExpiredEnd = end;
+    log.saveState(EXPIRED_NAME, offset(end), EXPIRED_STATE);
+  }
+
   async #replay(rebuild: number): Promise<void> {
     const log = this.#options.log();
     try {
       const saved = await log.loadState(STATE_NAME, log.logEnd);
+      const expired = await log.loadState(EXPIRED_NAME, log.logEnd);
       if (rebuild !== this.#rebuild) return;
       this.state.clear();
-      if (saved !== null) this.state.restore(saved.state, this.#options.now());
+      if (saved !== null) this.state.restore(saved.state, this.#options.now(), saved.end);
       let at: Offset = saved?.end ?? log.logStart;
       while (at < log.logEnd) {
         const run = await log.read(at, { end: log.logEnd, bytesMax: READ_BYTES, atLeastOne: true });
@@ -128,6 +148,9 @@ export class ProducerTracker {
         }
         run.release();
       }
+      this.#savedExpiredEnd = expired?.end ?? 0;
+      this.#expiredEnd = this.#savedExpiredEnd;
+      this.state.expireBelow(this.#expiredEnd);
     } catch (error) {
       // The log reports the failure itself, and its replica is taken offline: nothing is served from this state.
       if (rebuild !== this.#rebuild) return;
