@@ -1,6 +1,7 @@
 /** What forwarding needs from its node, and the messages that pass between a source and a target. */
 import { millis } from '../../../raft/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
 import type { QueueEngine } from '../index.ts';
 import type { PartitionRef, QueueService, Result } from '../service/index.ts';
@@ -21,14 +22,18 @@ export interface AppendRequest {
   readonly targetTerm: number;
   readonly batch: Uint8Array;
   readonly hasKeylessRecord: boolean;
+  /** What counts against the target's size limit. Default: the whole batch. */
+  readonly checkedBytes?: number | undefined;
+  /** The target refuses the batch if a length limit leaves room for only a part. Otherwise it takes all or waits. */
+  readonly maySplit?: boolean;
 }
 
 export type AppendResponse =
   /** Committed, now or earlier. */
   | { readonly kind: 'appended' }
   | { readonly kind: 'other-term'; readonly term: number }
-  /** The batch is not in the log and never will be. `bytesMax` is the target's limit for a batch. */
-  | { readonly kind: 'refused'; readonly reason: string; readonly bytesMax?: number };
+  /** The batch is not in the log and never will be. `bytesMax` is the target's limit for a batch, `room` the messages that fit. */
+  | { readonly kind: 'refused'; readonly reason: string; readonly bytesMax?: number; readonly room?: number };
 
 export interface SourceContext extends ForwardingContext {
   readonly append: (target: PartitionRef, request: AppendRequest, timeoutMs: number) => Promise<Result<AppendResponse>>;
@@ -39,6 +44,10 @@ export interface SourceContext extends ForwardingContext {
 /** An image that merely lags behind `metadataOffset` proves nothing. */
 export function wasDeleted(image: MetadataImage, topicId: string, metadataOffset: number): boolean {
   return image.end >= metadataOffset && !image.topicsById.has(topicId);
+}
+
+export function hasBacklogs(image: MetadataImage): boolean {
+  return image.featureLevel >= FeatureLevel.V3;
 }
 
 export function sleep(clock: Clock, durationMs: number): Promise<void> {

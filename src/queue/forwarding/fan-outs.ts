@@ -1,21 +1,30 @@
 /**
  * The progress of messages that an exchange forwards to any number of topics. A message is finished once every topic has its copy.
  * Until then a note records each copy, and commits with the deletion of its intent, so a later leader sends only the missing ones.
+ * A message that has to wait for its remaining copies is parked, and its backlog replaces these notes.
  */
 import type { Subscription } from '../index.ts';
+import type { PartitionRef } from '../service/index.ts';
+import type { Owed } from './backlogs.ts';
 
+/** Its maps are by topic id. */
 interface Progress {
-  /** Target ids that lack a copy. Null: not routed in this term yet. */
-  missing: Set<string> | null;
-  readonly inLane: Set<string>;
+  /** The targets that lack a copy. Null: not routed in this term yet. */
+  missing: Map<string, PartitionRef> | null;
+  readonly inLane: Map<string, PartitionRef>;
   /** Those with a note. */
   readonly done: Set<string>;
+  copied: boolean;
   refused: boolean;
+  /** See `ExchangeRoute`. */
+  keepUnrouted: boolean;
   /** Its share of the limit on notes. */
   reserved: number;
 }
 
-export type FanOutResult = 'forwarded' | 'refused';
+/** `unrouted`: its targets were deleted before any had a copy, and it must be routed again. */
+export type FanOutResult = 'forwarded' | 'refused' | 'unrouted';
+export type CopyOutcome = 'appended' | 'refused' | 'deleted';
 
 const PREFIX = 'copied/';
 /** About 1 MiB of notes. */
@@ -34,33 +43,40 @@ export class FanOuts {
       const [, offset, target = ''] = key.split('/');
       const progress = this.#progressOf(Number(offset));
       progress.done.add(target);
+      progress.copied = true;
       progress.refused ||= note[0] === 1;
       this.#reserve(progress, progress.done.size);
     }
+  }
+
+  /** Whether `begin` refuses new messages. */
+  get blocked(): boolean {
+    return this.#blocked;
   }
 
   has(offset: number): boolean {
     return this.#open.has(offset);
   }
 
-  /** An inherited intent holds the message. */
-  resume(offset: number, target: string): void {
-    this.#progressOf(offset).inLane.add(target);
-  }
-
-  /** Returns the targets to send to now. Null: too many messages are under way; see `unblock`. */
-  begin(offset: number, targets: readonly string[]): readonly string[] | null {
+  /** Returns the targets that are in no lane yet. Null: too many messages are under way; see `unblock`. */
+  begin(
+    offset: number,
+    targets: readonly PartitionRef[],
+    parked: Owed | null,
+    keepUnrouted: boolean,
+  ): readonly PartitionRef[] | null {
     if (targets.length > 1 && !this.#open.has(offset)) {
       this.#blocked ||= this.#reserved + targets.length > NOTES_MAX;
       if (this.#blocked) return null;
     }
     const progress = this.#progressOf(offset);
-    const missing = targets.filter((target) => !progress.done.has(target));
-    const fresh = missing.filter((target) => !progress.inLane.has(target));
-    progress.missing = new Set(missing);
-    for (const target of fresh) progress.inLane.add(target);
+    const missing = targets.filter(({ topicId }) => !progress.done.has(topicId));
+    progress.missing = new Map(missing.map((target) => [target.topicId, target]));
+    progress.copied ||= parked?.copied === true;
+    progress.refused ||= parked?.refused === true;
+    progress.keepUnrouted = keepUnrouted;
     if (targets.length > 1) this.#reserve(progress, targets.length);
-    return fresh;
+    return missing.filter(({ topicId }) => !progress.inLane.has(topicId));
   }
 
   /** True once after `begin` refused a message, when there is room again. */
@@ -70,37 +86,62 @@ export class FanOuts {
     return hasRoom;
   }
 
-  /** The lane gave the message back. */
-  postpone(offset: number, target: string): void {
-    const progress = this.#open.get(offset);
-    progress?.inLane.delete(target);
-    if (progress?.inLane.size === 0 && progress.done.size === 0) this.forget(offset);
+  enterLane(offset: number, target: PartitionRef, keepUnrouted: boolean): void {
+    const progress = this.#progressOf(offset);
+    progress.inLane.set(target.topicId, target);
+    progress.keepUnrouted = keepUnrouted;
   }
 
-  finish(offset: number, target: string, refused: boolean): void {
+  /** The lane gave the message back. */
+  leaveLane(offset: number, { topicId }: PartitionRef): void {
+    this.#open.get(offset)?.inLane.delete(topicId);
+  }
+
+  finish(offset: number, topicId: string, outcome: CopyOutcome): void {
     const progress = this.#progressOf(offset);
-    progress.inLane.delete(target);
-    progress.missing?.delete(target);
-    progress.refused ||= refused;
+    progress.inLane.delete(topicId);
+    progress.missing?.delete(topicId);
+    if (outcome === 'deleted' && progress.keepUnrouted) return;
+    progress.copied = true;
+    progress.refused ||= outcome === 'refused';
     if (this.result(offset) !== null) return;
-    progress.done.add(target);
-    this.#subscription.putNote(`${PREFIX}${offset}/${target}`, Uint8Array.of(Number(refused)));
+    progress.done.add(topicId);
+    this.#subscription.putNote(`${PREFIX}${offset}/${topicId}`, Uint8Array.of(Number(outcome === 'refused')));
   }
 
   /** Null while a copy is missing. */
   result(offset: number): FanOutResult | null {
     const progress = this.#open.get(offset);
     if (progress?.missing?.size !== 0 || progress.inLane.size > 0) return null;
+    if (progress.keepUnrouted && !progress.copied) return 'unrouted';
     return progress.refused ? 'refused' : 'forwarded';
+  }
+
+  /** What an incomplete message waits for. Null while a lane that is not stalled has it. */
+  waitingFor(offset: number, isStalled: (lane: PartitionRef) => boolean): Owed | null {
+    const { missing, inLane, copied, refused } = this.#progressOf(offset);
+    for (const lane of inLane.values()) if (!isStalled(lane)) return null;
+    return missing && { lanes: [...new Map([...missing, ...inLane]).values()], copied, refused };
+  }
+
+  /** Frees what a waiting message does not need. If it was parked, call this in the same synchronous block. */
+  suspend(offset: number, isParked: boolean): void {
+    const progress = this.#progressOf(offset);
+    if (isParked) this.#deleteNotes(offset, progress);
+    if (progress.inLane.size === 0 && progress.done.size === 0) this.forget(offset);
   }
 
   /** Call in the same synchronous block that settles the message. */
   forget(offset: number): void {
     const progress = this.#open.get(offset);
-    if (progress === undefined) return;
-    for (const target of progress.done) this.#subscription.putNote(`${PREFIX}${offset}/${target}`, null);
-    this.#reserve(progress, 0);
+    if (progress !== undefined) this.#deleteNotes(offset, progress);
     this.#open.delete(offset);
+  }
+
+  #deleteNotes(offset: number, progress: Progress): void {
+    for (const target of progress.done) this.#subscription.putNote(`${PREFIX}${offset}/${target}`, null);
+    progress.done.clear();
+    this.#reserve(progress, 0);
   }
 
   #reserve(progress: Progress, notes: number): void {
@@ -111,9 +152,11 @@ export class FanOuts {
   #progressOf(offset: number): Progress {
     const progress = this.#open.get(offset) ?? {
       missing: null,
-      inLane: new Set(),
+      inLane: new Map(),
       done: new Set(),
+      copied: false,
       refused: false,
+      keepUnrouted: false,
       reserved: 0,
     };
     this.#open.set(offset, progress);

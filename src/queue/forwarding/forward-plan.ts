@@ -12,7 +12,7 @@ import {
 } from '../../message/index.ts';
 import type { Origin } from '../../message/index.ts';
 import { unwrapHalf } from '../half/half-record.ts';
-import { QUEUE_GROUP } from '../index.ts';
+import { PATH_MAX, QUEUE_GROUP } from '../index.ts';
 import type { MessageInfo, SubscriptionPolicy } from '../machine/index.ts';
 
 export interface ForwardSource {
@@ -41,6 +41,8 @@ export type Route = Destination | { readonly kind: 'cycle' } | { readonly kind: 
 /** Where an exchange sends a message. */
 export interface ExchangeRoute {
   readonly topics: readonly string[];
+  /** Without a target, the message waits for one instead of being dropped. */
+  readonly keepUnrouted: boolean;
   headersFor(topic: string): readonly RecordHeader[];
   /** Sends the copies for temporary queues, without waiting. Null if there are none. */
   readonly sendTemporary: (() => void) | null;
@@ -53,9 +55,7 @@ export type ExchangeRouter = (
   carried: () => readonly RecordHeader[],
 ) => ExchangeRoute | null;
 
-/** Topics that a message may leave in a row without a consumer or an operator acting on it. */
-const PATH_MAX = 16;
-/** The causes that involve neither, and so could repeat forever. */
+/** The causes that involve neither a consumer nor an operator, and so could repeat forever. */
 const AUTOMATIC: readonly string[] = ['expired', 'overflow', 'due'];
 
 const SPENT: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEADERS.delayLevel, HEADERS.ttl];

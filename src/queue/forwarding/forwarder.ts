@@ -1,8 +1,7 @@
 /**
  * Routes the forwarding messages of one subscription into lanes, for one term.
  *
- * Memory is bounded by a window of waiting bytes. Messages for a stalled lane or a pending topic are postponed: only the lowest of
- * their offsets is remembered, and the subscription is scanned from there when the obstacle is gone.
+ * Memory is bounded by a window of waiting bytes. A message that a lane cannot take now leaves memory: see intake.ts.
  */
 import { present } from '../../../raft/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
@@ -10,29 +9,27 @@ import type { Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import type { PeekedMessage, Subscription } from '../index.ts';
 import type { PartitionRef } from '../service/index.ts';
+import type { Owed } from './backlogs.ts';
+import { hasBacklogs } from './context.ts';
 import type { SourceContext } from './context.ts';
 import { FanOuts } from './fan-outs.ts';
 import { forwardedHeaders, routeOf } from './forward-plan.ts';
 import type { ExchangeRoute, ForwardSource } from './forward-plan.ts';
+import { Intake, PAGE_MESSAGES } from './intake.ts';
 import { allIntents, intentKey } from './intent.ts';
 import { Lane } from './lane.ts';
-import type { LaneOwner, Outgoing } from './lane.ts';
+import type { LaneOwner } from './lane.ts';
+import { outgoing } from './outgoing.ts';
+import type { Outgoing } from './outgoing.ts';
 import { TargetTopics } from './target-topics.ts';
 
-const PAGE_MESSAGES = 1000;
 const PAGE_BYTES = 1 << 20;
 const WINDOW_BYTES = 4 << 20;
 /** Keeps the intents of many stalled lanes within the limit on notes. */
 const HELD_MAX = 100_000;
 const EXCHANGE_TARGETS_MAX = 1000;
 /** Stands for all temporary queues among the targets of a message. */
-const TEMPORARY = 'temporary';
-/** More than the lengths and deltas of a record, and the lengths of a header, can take. */
-const RECORD_OVERHEAD = 32;
-const HEADER_OVERHEAD = 8;
-
-/** A view would keep its whole batch in memory. */
-const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && Buffer.from(bytes);
+const TEMPORARY: PartitionRef = { topicId: 'temporary', partition: 0 };
 
 export class Forwarder implements LaneOwner {
   readonly context: SourceContext;
@@ -40,15 +37,14 @@ export class Forwarder implements LaneOwner {
   readonly term: number;
   readonly #topics: TargetTopics;
   readonly #fanOuts: FanOuts;
+  readonly #intake: Intake;
   readonly #lanes = new Map<string, Lane>();
-  /** Offsets in a lane or in {@link #unread}. */
+  /** Offsets that are in {@link #unread}, or in the lane of every target that lacks their copy. */
   readonly #held = new Set<number>();
   #unread: readonly number[] = [];
-  #postponedFrom = Infinity;
-  #scanFrom = Infinity;
   #running = true;
   #rotation = 0;
-  #lastRefusal = '';
+  #lastWarning = '';
 
   constructor(context: SourceContext, subscription: Subscription) {
     this.context = context;
@@ -60,20 +56,22 @@ export class Forwarder implements LaneOwner {
       return (source?.reassignment?.target ?? source?.replicas)?.length;
     };
     this.#fanOuts = new FanOuts(subscription);
+    this.#intake = new Intake(context, subscription, () => this.#wake());
     this.#topics = new TargetTopics(context, replicationFactor, () => this.onProgress(true));
   }
 
   async start(): Promise<void> {
     this.subscription.watch(() => this.#wake());
+    const fanOuts = new Set<number>();
     for (const intent of allIntents(this.subscription)) {
-      for (const offset of intent.offsets) this.#held.add(offset);
       const messages = await this.subscription.peek(intent.offsets, Infinity);
       if (messages === null) return;
-      this.#lane(intent.target).resume(
-        intent,
-        messages.map((message) => this.#inherited(message, intent.target)),
-      );
+      const copies = messages.map((message) => this.#inherit(message, intent.target));
+      for (const { offset } of messages) if (this.#fanOuts.has(offset)) fanOuts.add(offset);
+      this.#lane(intent.target).resume(intent, copies);
     }
+    // A message from an exchange is routed again, because it may have other targets than those of its intents.
+    this.#unread = [...fanOuts];
     this.#running = false;
     this.#wake();
   }
@@ -84,34 +82,48 @@ export class Forwarder implements LaneOwner {
     if (others.length > 0 && refusal !== null) this.#bury(others, refusal);
     else if (others.length > 0) this.#settle(others, 'forwarded');
     // An exchange owes nothing to a queue that was deleted.
-    const isRefused = refusal !== null && this.context.image().topicsById.has(topicId);
-    if (isRefused && copies.length > 0) this.#logRefusal(copies, refusal);
-    for (const offset of copies) this.#fanOuts.finish(offset, topicId, isRefused);
-    this.#settleComplete(copies);
+    const isDeleted = !this.context.image().topicsById.has(topicId);
+    const outcome = refusal === null ? 'appended' : isDeleted ? 'deleted' : 'refused';
+    if (refusal !== null && !isDeleted && copies.length > 0) this.#logRefusal(copies, refusal);
+    for (const offset of copies) this.#fanOuts.finish(offset, topicId, outcome);
+    this.#review(copies);
   }
 
-  postpone(offsets: readonly number[], target: PartitionRef | null): void {
+  giveBack(offsets: readonly number[], target: PartitionRef): void {
     for (const offset of offsets) {
-      if (target !== null) this.#fanOuts.postpone(offset, target.topicId);
-      this.#held.delete(offset);
-      this.#postponedFrom = Math.min(this.#postponedFrom, offset);
+      this.#owe(offset);
+      if (this.#fanOuts.has(offset)) this.#fanOuts.leaveLane(offset, target);
+      else this.#intake.park(offset, { lanes: [target], copied: false, refused: false });
     }
+    this.onStalled(offsets);
+  }
+
+  onStalled(offsets: readonly number[]): void {
+    this.#review(offsets.filter((offset) => this.#fanOuts.has(offset)));
   }
 
   onProgress(recovered: boolean): void {
-    if (this.#fanOuts.unblock() || recovered) {
-      this.#scanFrom = Math.min(this.#scanFrom, this.#postponedFrom);
-      this.#postponedFrom = Infinity;
-    }
+    if (this.#fanOuts.unblock() || recovered) this.#intake.retry();
     this.#wake();
   }
 
-  #logRefusal(offsets: readonly number[], reason: string): void {
-    if (reason === this.#lastRefusal) return;
+  /** A lane did not keep the message, so it has to be read again. */
+  #owe(offset: number): void {
+    this.#held.delete(offset);
+    if (!hasBacklogs(this.context.image())) this.#intake.postpone(offset);
+  }
+
+  #warn(line: string, offset: number, reason: string): void {
+    if (reason === this.#lastWarning) return;
     const { topic, partition, group } = this.#source();
-    const fields = { topic, partition, group, offset: offsets[0] ?? -1, reason };
-    this.context.log.log('warn', 'cannot forward a message; it is buried', fields);
-    this.#lastRefusal = reason;
+    this.context.log.log('warn', line, { topic, partition, group, offset, reason });
+    this.#lastWarning = reason;
+  }
+
+  #logRefusal([offset = -1]: readonly number[], reason: string): void {
+    const isOrdered = this.subscription.policy.order !== 'none';
+    const effect = isOrdered ? ', and holds back the messages ordered behind it until it is kicked or deleted' : '';
+    this.#warn(`cannot forward a message; it is buried${effect}`, offset, reason);
   }
 
   #bury(offsets: readonly number[], reason: string): void {
@@ -119,11 +131,24 @@ export class Forwarder implements LaneOwner {
     this.#settle(offsets, 'refused');
   }
 
-  #settleComplete(copies: readonly number[]): void {
-    for (const result of ['forwarded', 'refused'] as const) {
-      const complete = copies.filter((offset) => this.#fanOuts.result(offset) === result);
-      if (complete.length > 0) this.#settle(complete, result);
+  /** Settles the fan-outs that are complete, and parks those that only wait. */
+  #review(copies: readonly number[]): void {
+    const complete = { forwarded: [] as number[], refused: [] as number[], unrouted: [] as number[] };
+    for (const offset of copies) {
+      const result = this.#fanOuts.result(offset);
+      if (result === null) {
+        const owed = this.#fanOuts.waitingFor(offset, (target) => this.#lane(target).stalled);
+        if (owed !== null) this.#fanOuts.suspend(offset, this.#intake.park(offset, owed));
+      } else complete[result].push(offset);
     }
+    for (const result of ['forwarded', 'refused'] as const)
+      if (complete[result].length > 0) this.#settle(complete[result], result);
+    for (const offset of complete.unrouted) {
+      this.#held.delete(offset);
+      this.#fanOuts.forget(offset);
+      this.#intake.postpone(offset);
+    }
+    if (complete.unrouted.length > 0) this.#intake.retry();
   }
 
   #settle(offsets: readonly number[], result: 'forwarded' | 'dropped' | 'refused'): void {
@@ -131,7 +156,7 @@ export class Forwarder implements LaneOwner {
       this.#held.delete(offset);
       this.#fanOuts.forget(offset);
     }
-    void this.subscription.settleForwarded(offsets, result);
+    this.#intake.backlogs.moving(offsets, () => void this.subscription.settleForwarded(offsets, result));
   }
 
   #wake(): void {
@@ -151,11 +176,14 @@ export class Forwarder implements LaneOwner {
   /** Whether there are messages to read, and room for them. */
   #fill(): boolean {
     if (this.subscription.closed || this.#held.size >= HELD_MAX) return false;
-    let waitingBytes = 0;
-    for (const lane of this.#lanes.values()) waitingBytes += lane.waitingBytes;
-    if (waitingBytes >= WINDOW_BYTES) return false;
+    let [waitingBytes, isSending] = [0, false];
+    for (const lane of this.#lanes.values()) {
+      waitingBytes += lane.waitingBytes;
+      isSending ||= !lane.idle && !lane.stalled;
+    }
+    if (waitingBytes >= WINDOW_BYTES || (isSending && this.#fanOuts.blocked)) return false;
     while (this.#unread.length === 0) {
-      const offsets = this.#nextOffsets();
+      const offsets = this.#intake.next((laneKeys) => this.#roomIn(laneKeys));
       if (offsets.length === 0) return false;
       this.#unread = offsets.filter((offset) => !this.#held.has(offset));
       for (const offset of this.#unread) this.#held.add(offset);
@@ -163,11 +191,9 @@ export class Forwarder implements LaneOwner {
     return true;
   }
 
-  #nextOffsets(): readonly number[] {
-    const scanned =
-      this.#scanFrom === Infinity ? [] : this.subscription.list('forwarding', this.#scanFrom, PAGE_MESSAGES);
-    this.#scanFrom = (scanned.at(-1)?.offset ?? Infinity) + 1;
-    return (scanned.length > 0 ? scanned : this.subscription.takeForwarding(PAGE_MESSAGES)).map(({ offset }) => offset);
+  #roomIn(laneKeys: readonly string[]): number {
+    if (laneKeys.length === 0) return PAGE_MESSAGES;
+    return Math.max(...laneKeys.map((key) => this.#lanes.get(key)?.room ?? PAGE_MESSAGES));
   }
 
   /** `messages` is a prefix of the unread ones, without those that are gone. */
@@ -188,57 +214,99 @@ export class Forwarder implements LaneOwner {
 
   #route(message: PeekedMessage): void {
     const { offset } = message;
+    const parked = this.#intake.backlogs.owed(offset);
     const routed = this.#exchangeRoute(message);
-    if (routed !== null || this.#fanOuts.has(offset)) return this.#fanOut(message, routed);
+    if (routed !== null || this.#isFanOut(offset)) return this.#fanOut(message, routed, parked);
     const route = routeOf(this.#source(), message);
     if (route.kind === 'cycle') return this.#settle([offset], 'dropped');
     if (route.kind === 'refused') return this.#bury([offset], route.reason);
     const topic = this.#topics.resolve(route);
-    if (topic === 'pending') return this.postpone([offset], null);
+    if (topic === 'pending') return this.#intake.postpone(offset);
     if ('refusal' in topic) return this.#bury([offset], topic.refusal);
+    const target = this.#targetIn(topic, route.partition, message, parked);
+    if (!this.#accepts(target, parked)) return this.giveBack([offset], target);
     this.#held.add(offset);
-    const partition = this.#partitionOf(topic, route.partition, message.record.key);
-    this.#lane({ topicId: topic.id, partition }).add(this.#outgoing(message, this.#carried(message)));
+    this.#lane(target).add(this.#outgoing(message, target, null));
   }
 
   /** Without a route, the exchange was removed meanwhile, and the message ends with the copies that are under way. */
-  #fanOut(message: PeekedMessage, route: ExchangeRoute | null): void {
-    const { offset, record } = message;
+  #fanOut(message: PeekedMessage, route: ExchangeRoute | null, parked: Owed | null): void {
+    const { offset } = message;
     // Its last lane may have finished it while it was being read.
     if (this.subscription.info(offset)?.state !== 'forwarding') return;
-    const { topicsByName, topicsById } = this.context.image();
-    const ids = route?.topics.flatMap((name) => topicsByName.get(name)?.id ?? []) ?? [];
-    const targets = route?.sendTemporary ? [TEMPORARY, ...ids] : ids;
-    if (!this.#fanOuts.has(offset)) {
-      if (targets.length === 0) return this.#settle([offset], 'dropped');
-      if (ids.length > EXCHANGE_TARGETS_MAX)
+    const targets = this.#targetsOf(message, route, parked);
+    if (!this.#isFanOut(offset)) {
+      if (targets.length === 0) return this.#unroutable(offset, route);
+      if (targets.filter((target) => target !== TEMPORARY).length > EXCHANGE_TARGETS_MAX)
         return this.#bury([offset], `it matches more than ${EXCHANGE_TARGETS_MAX} queues`);
     }
-    const fresh = this.#fanOuts.begin(offset, targets.slice(0, EXCHANGE_TARGETS_MAX + 1));
-    if (fresh === null) return this.postpone([offset], null);
+    const keepUnrouted = route?.keepUnrouted === true;
+    const fresh = this.#fanOuts.begin(offset, targets.slice(0, EXCHANGE_TARGETS_MAX + 1), parked, keepUnrouted);
+    if (fresh === null) return this.#intake.postpone(offset);
     this.#held.add(offset);
-    for (const topicId of fresh) {
-      const topic = topicsById.get(topicId);
-      if (topic === undefined || route === null) {
+    for (const target of fresh) {
+      if (target === TEMPORARY) {
         route?.sendTemporary?.();
-        this.#fanOuts.finish(offset, topicId, false);
-      } else {
-        const partition = this.#partitionOf(topic, null, record.key);
-        this.#lane({ topicId, partition }).add(this.#outgoing(message, route.headersFor(topic.name)));
-      }
+        this.#fanOuts.finish(offset, target.topicId, 'appended');
+      } else if (this.#accepts(target, parked)) {
+        this.#fanOuts.enterLane(offset, target, keepUnrouted);
+        this.#lane(target).add(this.#outgoing(message, target, route));
+      } else this.#owe(offset);
     }
-    this.#settleComplete([offset]);
+    this.#review([offset]);
   }
 
-  /** A message from an exchange is routed again, because it may have other targets than that of its intent. */
-  #inherited(message: PeekedMessage, { topicId }: PartitionRef): Outgoing {
+  #isFanOut(offset: number): boolean {
+    return this.#fanOuts.has(offset) || this.#intake.backlogs.owed(offset)?.copied === true;
+  }
+
+  #unroutable(offset: number, route: ExchangeRoute | null): void {
+    if (route?.keepUnrouted !== true) return this.#settle([offset], 'dropped');
+    this.#warn('dead letters are kept until they have a route', offset, 'the dead-letter exchange reaches no queue');
+    this.#intake.parkUnrouted(offset);
+  }
+
+  #targetsOf(message: PeekedMessage, route: ExchangeRoute | null, parked: Owed | null): readonly PartitionRef[] {
+    const { topicsByName, topicsById } = this.context.image();
+    if (parked?.copied === true) return parked.lanes.filter(({ topicId }) => topicsById.has(topicId));
+    const topics = route?.topics.flatMap((name) => topicsByName.get(name) ?? []) ?? [];
+    const targets = topics.map((topic) => this.#targetIn(topic, null, message, parked));
+    return route?.sendTemporary ? [TEMPORARY, ...targets] : targets;
+  }
+
+  /** By key as Kafka's clients choose it. Messages without a key share a partition for one page. */
+  #targetIn(
+    { id, partitions }: Topic,
+    index: number | null,
+    message: PeekedMessage,
+    parked: Owed | null,
+  ): PartitionRef {
+    const { key } = message.record;
+    const earlier = parked?.lanes.find(({ topicId }) => topicId === id);
+    if (earlier !== undefined) return earlier;
+    if (index !== null && index < partitions.length) return { topicId: id, partition: index };
+    const partition = key === null ? this.#rotation % partitions.length : partitionOfKey(key, partitions.length);
+    return { topicId: id, partition };
+  }
+
+  /** A message that was never parked queues behind the lane's backlog. */
+  #accepts(target: PartitionRef, parked: Owed | null): boolean {
+    const lane = this.#lane(target);
+    return (parked !== null || !this.#intake.backlogs.hasUnread(lane.key)) && lane.accepts();
+  }
+
+  #inherit(message: PeekedMessage, target: PartitionRef): Outgoing {
     const route = this.#exchangeRoute(message);
-    if (route !== null || this.#fanOuts.has(message.offset)) {
-      this.#fanOuts.resume(message.offset, topicId);
-      this.#held.delete(message.offset);
-    }
-    const topic = this.context.image().topicsById.get(topicId)?.name ?? '';
-    return this.#outgoing(message, route?.headersFor(topic) ?? this.#carried(message));
+    this.#held.add(message.offset);
+    if (route !== null || this.#isFanOut(message.offset))
+      this.#fanOuts.enterLane(message.offset, target, route?.keepUnrouted === true);
+    return this.#outgoing(message, target, route);
+  }
+
+  #outgoing(message: PeekedMessage, { topicId }: PartitionRef, route: ExchangeRoute | null): Outgoing {
+    const image = this.context.image();
+    const headers = route?.headersFor(image.topicsById.get(topicId)?.name ?? '') ?? this.#carried(message);
+    return outgoing(image, topicId, message, headers);
   }
 
   #exchangeRoute(message: PeekedMessage): ExchangeRoute | null {
@@ -247,12 +315,6 @@ export class Forwarder implements LaneOwner {
 
   #carried(message: PeekedMessage): readonly RecordHeader[] {
     return forwardedHeaders(this.#source(), message, this.context.clock.wallNow());
-  }
-
-  /** By key as Kafka's clients choose it. Messages without a key share a partition for one page. */
-  #partitionOf({ partitions: { length } }: Topic, partition: number | null, key: Uint8Array | null): number {
-    if (partition !== null && partition < length) return partition;
-    return key === null ? this.#rotation % length : partitionOfKey(key, length);
   }
 
   #lane(target: PartitionRef): Lane {
@@ -265,15 +327,5 @@ export class Forwarder implements LaneOwner {
   #source(): ForwardSource {
     const { partition, group, policy } = this.subscription;
     return { topic: partition.id.topic, partition: partition.id.index, group, policy };
-  }
-
-  #outgoing(message: PeekedMessage, headers: readonly RecordHeader[]): Outgoing {
-    const { key, value } = message.record;
-    const bytes = headers.reduce(
-      (sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0) + HEADER_OVERHEAD,
-      (key?.length ?? 0) + (value?.length ?? 0) + RECORD_OVERHEAD,
-    );
-    const copies = headers.map((header) => ({ key: header.key, value: copy(header.value) }));
-    return { offset: message.offset, record: { key: copy(key), value: copy(value), headers: copies }, bytes };
   }
 }

@@ -8,23 +8,15 @@
  * ```
  * Until the target has appended or definitely refused a batch, the lane sends nothing else.
  */
-import type { NewRecord } from '../../../storage/batch/index.ts';
 import { buildForwardedBatch } from '../../message/index.ts';
+import { messageBytes } from '../index.ts';
 import type { Subscription } from '../index.ts';
 import type { PartitionRef } from '../service/index.ts';
-import { sleep, wasDeleted } from './context.ts';
-import type { AppendResponse, SourceContext } from './context.ts';
+import { hasBacklogs, sleep, wasDeleted } from './context.ts';
+import type { AppendRequest, AppendResponse, SourceContext } from './context.ts';
 import { encodeIntent, intentKey } from './intent.ts';
 import type { Intent } from './intent.ts';
-
-export interface Outgoing {
-  readonly offset: number;
-  readonly record: Omit<NewRecord, 'timestamp'>;
-  /** Not less than its size in a batch. */
-  readonly bytes: number;
-  /** Its batch was refused. Sent by itself, it takes no other message down with it. */
-  readonly alone?: boolean;
-}
+import type { Outgoing } from './outgoing.ts';
 
 export interface LaneOwner {
   readonly context: SourceContext;
@@ -32,12 +24,19 @@ export interface LaneOwner {
   readonly term: number;
   /** These messages have left the lane: settled, or to be routed again. */
   finish(offsets: readonly number[], refusal: string | null, target: PartitionRef): void;
-  postpone(offsets: readonly number[], target: PartitionRef): void;
+  giveBack(offsets: readonly number[], target: PartitionRef): void;
+  /** The lane has to keep these messages, and may do so for long. */
+  onStalled(offsets: readonly number[]): void;
+  /** `recovered`: the lane accepts messages again. */
   onProgress(recovered: boolean): void;
 }
 
 const BATCH_MESSAGES_MAX = 1000;
 const BATCH_BYTES_MAX = 512 * 1024;
+/** What any topic can take, because a batch must fit into a frame between nodes. */
+const MESSAGE_BYTES_MAX = 32 << 20;
+/** Messages that may wait, however little room the target has. */
+const WAITING_MIN = 32;
 /** Room for the batch header and the forward id. */
 const BATCH_OVERHEAD = 512;
 /** After this long without a response, the lane gives back its waiting messages, so that they hold up no other lane. */
@@ -45,19 +44,31 @@ const STALL_MS = 1000;
 const CALL_TIMEOUT_MS = 10_000;
 const RETRY_MS = 100;
 
+/** A larger batch that exceeds the target's limit is split, so only a single message needs an exception. */
+function checkedBytes([message, ...others]: readonly Outgoing[]): number | undefined {
+  if (message === undefined || others.length > 0) return undefined;
+  return message.anySize ? 0 : messageBytes(message.record);
+}
+
 export class Lane {
   readonly #owner: LaneOwner;
   readonly target: PartitionRef;
+  readonly key: string;
   #waiting: Outgoing[] = [];
   #waitingBytes = 0;
   #targetTerm = -1;
   #batchBytesMax = BATCH_BYTES_MAX;
+  /** Follows the room in a queue that is nearly full. */
+  #batchMessagesMax = BATCH_MESSAGES_MAX;
   #busy = false;
   #stalled = false;
+  /** It has turned a message away, and accepts none until it has sent a batch. */
+  #refusing = false;
 
   constructor(owner: LaneOwner, target: PartitionRef) {
     this.#owner = owner;
     this.target = target;
+    this.key = intentKey(target);
   }
 
   get waitingBytes(): number {
@@ -68,8 +79,24 @@ export class Lane {
     return !this.#busy && this.#waiting.length === 0;
   }
 
+  get stalled(): boolean {
+    return this.#stalled;
+  }
+
+  /** How many messages it wants from a backlog. */
+  get room(): number {
+    const wanted = Math.max(this.#batchMessagesMax, WAITING_MIN / 2);
+    return this.#refusing || this.#waiting.length >= wanted ? 0 : wanted;
+  }
+
+  /** Ask before `add`. After a no, `onProgress` reports when to try again. */
+  accepts(): boolean {
+    const isLimited = this.#batchMessagesMax < BATCH_MESSAGES_MAX;
+    this.#refusing ||= isLimited && this.#waiting.length >= Math.max(2 * this.#batchMessagesMax, WAITING_MIN);
+    return !this.#refusing;
+  }
+
   add(message: Outgoing): void {
-    if (this.#stalled) return this.#owner.postpone([message.offset], this.target);
     this.#waiting.push(message);
     this.#waitingBytes += message.bytes;
   }
@@ -105,8 +132,12 @@ export class Lane {
 
   #takeBatch(): readonly Outgoing[] {
     let [count, bytes] = [0, 0];
+    const { topicId, partition } = this.target;
+    // A batch stays in memory until the target has a leader again.
+    const isLeaderless = this.#owner.context.image().topicsById.get(topicId)?.partitions[partition]?.leader === null;
+    const countMax = isLeaderless ? 1 : this.#batchMessagesMax;
     for (const message of this.#waiting) {
-      if (count > 0 && (count === BATCH_MESSAGES_MAX || bytes + message.bytes > this.#batchBytesMax)) break;
+      if (count > 0 && (count === countMax || bytes + message.bytes > this.#batchBytesMax)) break;
       count += 1;
       bytes += message.bytes;
       if (message.alone === true) break;
@@ -118,13 +149,25 @@ export class Lane {
   async #forward(intent: Intent, messages: readonly Outgoing[]): Promise<void> {
     const response = await this.#send(intent, messages);
     if (response === null) return;
-    if (response.kind !== 'refused') this.#owner.finish(intent.offsets, null, this.target);
+    this.#stalled = false;
+    if (response.kind !== 'refused') {
+      if (messages.length === this.#batchMessagesMax)
+        this.#batchMessagesMax = Math.min(2 * messages.length, BATCH_MESSAGES_MAX);
+      this.#owner.finish(intent.offsets, null, this.target);
+    } else if (response.room !== undefined) this.#shrink(messages, response.room);
     else if (messages.length === 1) this.#owner.finish(intent.offsets, response.reason, this.target);
     else this.#split(messages, response.bytesMax ?? Infinity);
-    this.#owner.subscription.putNote(intentKey(this.target), null);
-    const recovered = this.#stalled;
-    this.#stalled = false;
+    this.#owner.subscription.putNote(this.key, null);
+    const recovered = this.#refusing && this.#waiting.length <= this.#batchMessagesMax;
+    if (recovered) this.#refusing = false;
     this.#owner.onProgress(recovered);
+  }
+
+  /** Queues a batch again that a nearly full queue refused, and gives back what would wait for long. */
+  #shrink(messages: readonly Outgoing[], room: number): void {
+    this.#batchMessagesMax = Math.max(room, 1);
+    this.#waiting.unshift(...messages);
+    this.#giveBackFrom(Math.max(2 * room, WAITING_MIN));
   }
 
   /** Queues a refused batch again: in smaller batches if it was too large, otherwise one by one. */
@@ -151,7 +194,7 @@ export class Lane {
       } else if (response !== null && response.kind !== 'other-term') {
         return response;
       } else {
-        this.#stall();
+        this.#stall(intent);
         await sleep(context.clock, RETRY_MS);
       }
     }
@@ -159,7 +202,7 @@ export class Lane {
 
   #commit(intent: Intent): Promise<boolean> {
     const { subscription } = this.#owner;
-    subscription.putNote(intentKey(this.target), encodeIntent({ ...intent, targetTerm: this.#targetTerm }));
+    subscription.putNote(this.key, encodeIntent({ ...intent, targetTerm: this.#targetTerm }));
     return subscription.commit();
   }
 
@@ -176,20 +219,35 @@ export class Lane {
       id,
       messages.map(({ record: { key, value, headers = [] } }) => ({ key, value, headers, timestamp })),
     );
-    const hasKeylessRecord = messages.some(({ record }) => record.key === null);
-    const request = { targetTerm: this.#targetTerm, batch, hasKeylessRecord };
+    if (batch.length > MESSAGE_BYTES_MAX)
+      return {
+        kind: 'refused',
+        reason: `its copy has ${batch.length} bytes, and no topic accepts more than ${MESSAGE_BYTES_MAX}`,
+      };
+    const request: AppendRequest = {
+      targetTerm: this.#targetTerm,
+      batch,
+      hasKeylessRecord: messages.some(({ record }) => record.key === null),
+      checkedBytes: checkedBytes(messages),
+      maySplit: hasBacklogs(context.image()),
+    };
     const result = await context.append(target, request, this.#stalled ? CALL_TIMEOUT_MS : STALL_MS);
     return result.kind === 'ok' ? result.value : null;
   }
 
-  #stall(): void {
+  #stall({ offsets }: Intent): void {
+    if (this.#stalled) return;
     this.#stalled = true;
-    this.#owner.postpone(
-      this.#waiting.map(({ offset }) => offset),
-      this.target,
-    );
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    this.#refusing = true;
+    this.#giveBackFrom(0);
+    this.#owner.onStalled(offsets);
     this.#owner.onProgress(false);
+  }
+
+  #giveBackFrom(index: number): void {
+    const offsets = this.#waiting.splice(index).map(({ offset }) => offset);
+    this.#waitingBytes = this.#waiting.reduce((sum, { bytes }) => sum + bytes, 0);
+    this.#refusing ||= offsets.length > 0;
+    this.#owner.giveBack(offsets, this.target);
   }
 }

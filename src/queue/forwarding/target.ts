@@ -9,6 +9,7 @@ import { readBatchHeader, stampTimestamp } from '../../../storage/batch/index.ts
 import { forwardSource, isAfter, readForwardId } from '../../message/index.ts';
 import type { ForwardId } from '../../message/index.ts';
 import type { Leading, Partition } from '../../partition/index.ts';
+import { bytesMaxOf } from '../index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
 import type { AppendRequest, AppendResponse, ForwardingContext } from './context.ts';
@@ -19,21 +20,20 @@ const FULL = queueError('full', 'the target queue is at its length limit');
 
 type TargetContext = Pick<ForwardingContext, 'clock' | 'engine'>;
 
+type Refused = Extract<AppendResponse, { readonly kind: 'refused' }>;
+
 interface Refusal {
   readonly id: ForwardId;
-  readonly reason: string;
+  readonly response: Refused;
 }
 
-function bytesMaxOf({ settings: { admission } }: Partition): number {
-  return Math.min(admission.batchBytesMax, admission.segmentBytesMax);
-}
-
-function reasonToRefuse(partition: Partition, { batch, hasKeylessRecord }: AppendRequest): string | null {
-  const { id, settings } = partition;
-  const bytesMax = bytesMaxOf(partition);
-  if (batch.length > bytesMax)
-    return `topic ${id.topic} accepts at most ${bytesMax} bytes; raise its max.message.bytes`;
-  return settings.admission.keyRequired && hasKeylessRecord ? `topic ${id.topic} is compacted and needs a key` : null;
+function refuseContent({ id, settings }: Partition, request: AppendRequest): Refused | null {
+  const bytesMax = bytesMaxOf(settings);
+  const refused = (reason: string): Refused => ({ kind: 'refused', reason, bytesMax });
+  if ((request.checkedBytes ?? request.batch.length) > bytesMax)
+    return refused(`topic ${id.topic} accepts at most ${bytesMax} bytes; raise its max.message.bytes`);
+  const lacksKey = settings.admission.keyRequired && request.hasKeylessRecord;
+  return lacksKey ? refused(`topic ${id.topic} is compacted and needs a key`) : null;
 }
 
 export class ForwardTarget {
@@ -57,8 +57,12 @@ export class ForwardTarget {
         return partition.whenCommitted(offset(mark.end), (result) =>
           resolve(result === 'reached' ? APPENDED : NOT_READY),
         );
-      const reason = this.#refusal(leading, id, reasonToRefuse(partition, request));
-      if (reason !== null) return resolve(ok({ kind: 'refused', reason, bytesMax: bytesMaxOf(partition) }));
+      const refused = this.#refusal(
+        leading,
+        id,
+        refuseContent(partition, request) ?? this.#refuseLength(partition, request),
+      );
+      if (refused !== null) return resolve(ok(refused));
       if (this.#isFullQueue(partition)) return resolve(FULL);
       partition.produce(this.#stamped(partition, request.batch), 'all', { internal: true }, ({ kind }) =>
         resolve(kind === 'acknowledged' ? APPENDED : NOT_READY),
@@ -66,16 +70,26 @@ export class ForwardTarget {
     });
   }
 
-  #refusal(leading: Leading, id: ForwardId, reason: string | null): string | null {
+  #refusal(leading: Leading, id: ForwardId, response: Refused | null): Refused | null {
     const refusals = this.#refusals.get(leading) ?? new Map<string, Refusal>();
     this.#refusals.set(leading, refusals);
     const earlier = refusals.get(forwardSource(id));
-    if (earlier !== undefined && !isAfter(id, earlier.id)) return earlier.reason;
-    if (reason !== null) refusals.set(forwardSource(id), { id, reason });
-    return reason;
+    if (earlier !== undefined && !isAfter(id, earlier.id)) return earlier.response;
+    if (response !== null) refusals.set(forwardSource(id), { id, response });
+    return response;
   }
 
-  /** A batch is accepted while one message would be, because it may be larger than the limit itself. */
+  /** A batch is appended whole, so its source has to send a smaller one if only a part fits. */
+  #refuseLength(partition: Partition, { batch, maySplit }: AppendRequest): Refused | null {
+    const { recordCount } = readBatchHeader(batch);
+    const leader = this.#context.engine.leader(partition);
+    if (maySplit !== true || recordCount === 1 || leader?.isFull(recordCount, batch.length) !== true) return null;
+    let room = 0;
+    while (room + 1 < recordCount && !leader.isFull(room + 1, ((room + 1) * batch.length) / recordCount)) room += 1;
+    return { kind: 'refused', reason: FULL.message, room };
+  }
+
+  /** Without regard to the size of the message, which may exceed `queue.max.bytes` by itself. */
   #isFullQueue(partition: Partition): boolean {
     return this.#context.engine.leader(partition)?.isFull() ?? false;
   }

@@ -22,7 +22,7 @@ const REASONS: Readonly<Record<string, Death['reason']>> = {
 function reroute(
   { context, routes }: NodeParts,
   ...[source, { cause, record }, carried]: Parameters<ExchangeRouter>
-): Rerouted | null {
+): (Rerouted & { readonly keepUnrouted?: boolean }) | null {
   const { routing, topicsByName } = context.image();
   if (source.topic === DELAYED_TOPIC && topicsByName.get(DELAYED_TOPIC)?.internal === true)
     return routeHeld(routes, carried());
@@ -38,17 +38,19 @@ function reroute(
   };
   // A policy may have removed the exchange after the message died.
   const dropped = source.policy.deadLetter === 'drop' ? { targets: [], headers: carried(), priority: undefined } : null;
-  return routeDeadLetter(routes, dying, carried()) ?? dropped;
+  const routed = routeDeadLetter(routes, dying, carried());
+  return routed === null ? dropped : { ...routed, keepUnrouted: dying.settings.deadLetterAtLeastOnce };
 }
 
 export function exchangeRouter(parts: NodeParts): ExchangeRouter {
   return (source, message, carried) => {
     const rerouted = reroute(parts, source, message, carried);
     if (rerouted === null) return null;
-    const { targets, headers, priority } = rerouted;
+    const { targets, headers, priority, keepUnrouted = false } = rerouted;
     const temporary = targets.filter((target) => target.temporary !== null);
     return {
       topics: targets.filter((target) => target.temporary === null).map(({ topic }) => topic),
+      keepUnrouted,
       headersFor: (topic) =>
         priority === undefined
           ? headers

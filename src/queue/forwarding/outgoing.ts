@@ -1,0 +1,46 @@
+/** A message's copy for one target, as it waits in a lane. */
+import type { NewRecord, RecordHeader } from '../../../storage/batch/index.ts';
+import { queueMode } from '../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { PeekedMessage } from '../index.ts';
+
+export interface Outgoing {
+  readonly offset: number;
+  readonly record: Omit<NewRecord, 'timestamp'>;
+  /** Not less than its size in a batch. */
+  readonly bytes: number;
+  /** The target's size limit does not apply. */
+  readonly anySize: boolean;
+  /** Its batch was refused. Sent by itself, it takes no other message down with it. */
+  readonly alone?: boolean;
+}
+
+/** More than the lengths and deltas of a record, and the lengths of a header, can take. */
+const RECORD_OVERHEAD = 32;
+const HEADER_OVERHEAD = 8;
+
+/** A view would keep its whole batch in memory. */
+const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && Buffer.from(bytes);
+
+/** A queue takes back its own messages. It takes any dead letter too, unless it was created with a size limit for that purpose. */
+function takesAnySize(image: MetadataImage, topicId: string, cause: PeekedMessage['cause']): boolean {
+  if (cause === 'due' || cause === 'commit') return false;
+  const topic = image.topicsById.get(topicId);
+  if (topic === undefined || queueMode(topic) === null) return false;
+  return cause === 'redrive' || !topic.configs.has('max.message.bytes') || image.routing.queues.has(topic.name);
+}
+
+export function outgoing(
+  image: MetadataImage,
+  topicId: string,
+  { offset, cause, record: { key, value } }: PeekedMessage,
+  headers: readonly RecordHeader[],
+): Outgoing {
+  const bytes = headers.reduce(
+    (sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0) + HEADER_OVERHEAD,
+    (key?.length ?? 0) + (value?.length ?? 0) + RECORD_OVERHEAD,
+  );
+  const copies = headers.map((header) => ({ key: header.key, value: copy(header.value) }));
+  const record = { key: copy(key), value: copy(value), headers: copies };
+  return { offset, record, bytes, anySize: takesAnySize(image, topicId, cause) };
+}
