@@ -9,7 +9,7 @@ import { violated } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';
 
 export interface LedgerPolicy {
-  readonly order: 'none' | 'key' | 'strict';
+  readonly order: 'none' | 'key' | 'group' | 'strict';
   readonly deliveryLimit: number | null;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
   /** Above it, the next ready messages are dead-lettered. */
@@ -43,6 +43,9 @@ export interface LedgerMessage {
   priority: number;
   dueAt: number;
   attempts: number;
+  /** The attempts that ended without a failure, and those that were lost together with other messages. */
+  requeues: number;
+  interruptions: number;
   /** The offset of the batch that stores it now. */
   location: number;
   /** Why it is or was being forwarded; null if it is not. */
@@ -94,6 +97,8 @@ export class QueueLedger {
       priority,
       dueAt: timestamp + delay,
       attempts: 0,
+      requeues: 0,
+      interruptions: 0,
       location,
       forwardCause: null,
       copies: new Map(),
@@ -137,16 +142,22 @@ export class QueueLedger {
         );
       if (message.attempts !== run.attempts)
         violated('Q6', `${where} has ${run.attempts} attempts of ${message.name}, but ${message.attempts} were made`);
+      if (message.requeues !== run.requeues || message.interruptions !== run.interruptions)
+        violated(
+          'Q6',
+          `${where} has ${run.requeues} requeues and ${run.interruptions} interruptions of ${message.name}, but there were ${message.requeues} and ${message.interruptions}`,
+        );
       return message;
     });
   }
 
-  /** The earlier unfinished message that this one has to wait for. */
-  blocker(message: LedgerMessage): LedgerMessage | null {
+  /** The earlier unfinished message that this one has to wait for, if it is to go to `holder`. */
+  blocker(message: LedgerMessage, holder: string | null = null): LedgerMessage | null {
     const { order } = this.#policy;
-    if (order === 'none' || (order === 'key' && message.key === null)) return null;
+    if (order === 'none' || (order !== 'strict' && message.key === null)) return null;
     for (const earlier of this.unfinished) {
       if (earlier === message) break;
+      if (order === 'group' && earlier.state === 'acquired' && earlier.acquisitions.at(-1)?.holder === holder) continue;
       if (order === 'strict' || earlier.key === message.key) return earlier;
     }
     return null;
@@ -159,11 +170,11 @@ export class QueueLedger {
     if (state !== 'ready') violated('Q3', `${holder} acquired ${name} while it was ${state} (${last?.holder})`);
     if (last !== undefined && token <= last.token)
       violated('Q3', `${name} was acquired with token ${token} after token ${last.token}`);
-    const blocker = this.blocker(message);
+    const blocker = this.blocker(message, holder);
     if (blocker !== null) violated('Q7', `${name} was acquired while ${blocker.name} was ${blocker.state}`);
     for (const other of this.unfinished) {
       if (other.offset > this.#indexed) break;
-      if (other.state === 'ready' && isFirst(other, message) && this.blocker(other) === null)
+      if (other.state === 'ready' && isFirst(other, message) && this.#isForAnyone(other))
         violated(
           'Q8',
           `${name} with priority ${message.priority} was acquired before ${other.name} with priority ${other.priority}`,
@@ -174,7 +185,29 @@ export class QueueLedger {
     acquisitions.push({ token, holder: holder ?? '', attempts, endedBy: null, received: false, requested: new Set() });
   }
 
-  #checkCause(message: LedgerMessage, { state, cause }: Change, time: number): void {
+  /** A consumer may pass over a suspect, and over a message group that is pinned to another one. */
+  #isForAnyone(message: LedgerMessage): boolean {
+    const { order, deliveryLimit } = this.#policy;
+    const isSuspect =
+      message.interruptions > 0 && message.attempts - message.requeues + 1 >= (deliveryLimit ?? Infinity);
+    return !isSuspect && (order !== 'group' || message.key === null) && this.blocker(message) === null;
+  }
+
+  /** The holder's own failures count alone. A lost consumer counts with the interruptions, unless it is the first loss at the limit. */
+  #checkFailure(message: LedgerMessage, { state, cause, uncounted }: Change, held: Acquisition | undefined): void {
+    const { name, attempts, requeues, interruptions } = message;
+    const isAtLimit =
+      attempts - requeues - (cause === 'released' ? interruptions : 0) >= (this.#policy.deliveryLimit ?? Infinity);
+    if (cause === 'released' && uncounted !== undefined && held?.requested.has('requeue') !== true)
+      violated('Q6', `a failure of ${name} was not counted (${uncounted})`);
+    if (isAtLimit && (uncounted === undefined || (uncounted === 'interrupted' && interruptions > 0)))
+      violated('Q6', `${name} became ${state} (${cause}) after ${attempts} attempts, the delivery limit`);
+    if (uncounted === 'requeued') message.requeues += 1;
+    if (uncounted === 'interrupted') message.interruptions += 1;
+  }
+
+  #checkCause(message: LedgerMessage, change: Change, time: number): void {
+    const { state, cause } = change;
     const { name, dueAt } = message;
     const held = message.state === 'acquired' ? message.acquisitions.at(-1) : undefined;
     if (held !== undefined) held.endedBy = cause;
@@ -185,8 +218,7 @@ export class QueueLedger {
     if (cause === 'commit' && !this.committed.has(message.offset)) violated('Q10', `nobody asked to commit ${name}`);
     if (cause === 'due' && message.state === 'delayed' && time < dueAt)
       violated('Q4', `${name} became ${state} ${dueAt - time} ms before it was due`);
-    if (FAILURES.includes(cause) && message.attempts >= (this.#policy.deliveryLimit ?? Infinity))
-      violated('Q6', `${name} became ${state} (${cause}) after ${message.attempts} attempts, the delivery limit`);
+    if (FAILURES.includes(cause)) this.#checkFailure(message, change, held);
     const isDeadLetter = this.#isDeadLetter(message, cause, time);
     if (isDeadLetter === false || (isDeadLetter === true && state !== DEAD_LETTER_STATES[this.#policy.deadLetter]))
       violated(
@@ -199,10 +231,10 @@ export class QueueLedger {
   }
 
   /** Whether the message deserves to be dead-lettered for this cause; null if the cause is of another kind. */
-  #isDeadLetter({ attempts, expiresAt }: LedgerMessage, cause: Cause, time: number): boolean | null {
+  #isDeadLetter({ attempts, requeues, expiresAt }: LedgerMessage, cause: Cause, time: number): boolean | null {
     const { deliveryLimit, lengthMax } = this.#policy;
     if (cause === 'rejected') return true;
-    if (cause === 'attempts') return attempts >= (deliveryLimit ?? Infinity);
+    if (cause === 'attempts') return attempts - requeues >= (deliveryLimit ?? Infinity);
     if (cause === 'expired') return time >= expiresAt;
     if (cause !== 'overflow') return null;
     const waiting = [...this.unfinished].filter(({ state }) => state === 'ready' || state === 'delayed');

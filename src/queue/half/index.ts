@@ -148,7 +148,7 @@ export class HalfMessages {
     }
     const received = await this.#context.queues.internal.receive(
       { topic: half.name },
-      { max: options.max, waitMs: options.waitMs },
+      { max: options.max, waitMs: options.waitMs, independent: true },
     );
     if (received.kind === 'error') return received;
     return ok(
