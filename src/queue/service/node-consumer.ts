@@ -92,6 +92,7 @@ export class NodeConsumer implements Consumer {
     for (const lane of this.#lanes) lane.isActive = false;
     for (const { source, topic } of wanted)
       for (const { index } of topic.partitions) this.#laneFor(source, topic.id, index).isActive = true;
+    if (this.#options.oldestFirst === true && this.#credit > 0 && this.#active().length > 1) this.#startProbe();
     this.#schedule();
     return OK;
   }
