@@ -257,6 +257,17 @@ describe('message groups', () => {
     expect(rig.take(b)).toMatchObject([{ offset: 2, opensGroup: true }]);
   });
 
+  it('frees the idle groups of a cancelled consumer', () => {
+    const rig = new Rig(GROUPS);
+    const [a, b] = ['a', 'b'].map((holder) => rig.machine.attach({ holder }));
+    rig.publish('xy');
+    rig.machine.settle(rig.take(a).slice(0, 1), ACK);
+    rig.publish('xy');
+    expect(rig.take(b)).toEqual([]);
+    rig.machine.setStatus(a, { ...IDLE_STATUS, isCancelled: true });
+    expect(offsetsOf(rig.take(b))).toEqual([2]);
+  });
+
   it('moves a group on at a message that the selector refuses', () => {
     const rig = new Rig(GROUPS);
     const picky = rig.machine.attach({ holder: 'picky', credit: 9, selector: ([offset]) => offset !== 1 });
@@ -350,6 +361,19 @@ describe('waiting consumers', () => {
     rig.machine.setStatus(consumer, IDLE_STATUS);
     rig.turn();
     expect(rig.inState('ready')).toHaveLength(left);
+  });
+
+  it.each([
+    [500, [0, 1, 2]],
+    [5, [2]],
+  ])('get the surplus from a new leader only if they have waited for it (%i ms)', (waitedMs, expected) => {
+    const rig = new Rig({ 'queue.max.length': '1', 'queue.overflow': 'drop-head' });
+    rig.machine.awaitConsumers(100, 100);
+    rig.publish('...');
+    rig.turn();
+    rig.turn(50);
+    rig.machine.attach({ holder: 'a', credit: 9, waitedMs });
+    expect(rig.turn()).toEqual({ a: expected });
   });
 
   it('do not get what expired before they waited, came back late, or was due too late', () => {

@@ -103,6 +103,13 @@ export class Consumers {
     return this.#prioritized > 0;
   }
 
+  /** Of the consumer that has waited longest. */
+  get waitingSince(): number {
+    let since = Infinity;
+    for (const { waitingSince } of this.waiting) since = Math.min(since, waitingSince);
+    return since;
+  }
+
   /** Whether a consumer may get messages under `queue.single.active.consumer`. A new one waits for its predecessor's messages. */
   isActive(consumer: MachineConsumer, locks: Locks): boolean {
     const { singleActive } = consumer.options;

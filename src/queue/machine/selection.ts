@@ -49,7 +49,7 @@ export class Selection {
     if (policy.order !== 'group') this.#groups = null;
     else
       this.#groups ??= new MessageGroups(state, {
-        isAttached: (owner) => this.#consumers.get(owner) !== undefined,
+        isAttached: (owner) => this.#consumers.get(owner)?.status.isCancelled === false,
         onUnpinned: (head) => this.#onReady(head),
       });
     state.onKeyed = this.#groups?.onChange.bind(this.#groups) ?? null;

@@ -64,7 +64,9 @@ export class SubscriptionMachine extends SubscriptionView {
   readonly #selection: Selection;
   readonly #stalled = new Set<MachineConsumer>();
   #pausedUntil = -Infinity;
-  #awaitedUntil = -Infinity;
+  #awaitedUntil = { expiry: -Infinity, overflow: -Infinity };
+  /** The wall time since which the length limit has been exceeded; Infinity if it is not. */
+  #overflowSince = Infinity;
   /** Expired or surplus messages are being kept for a consumer. */
   #isSparing = false;
   #forwardingFrom: readonly [mark: number, offset: number] = FIRST_UNPARKED;
@@ -109,9 +111,10 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#selection.configure();
   }
 
-  /** Expires and drops nothing for this long, so that the consumers of an earlier leader can attach. */
-  awaitConsumers(durationMs: number): void {
-    this.#awaitedUntil = this.#environment.now() + durationMs;
+  /** Puts off expiry and `drop-head` for so long, so that consumers that are waiting elsewhere can attach. */
+  awaitConsumers(expiryMs: number, overflowMs: number): void {
+    const now = this.#environment.now();
+    this.#awaitedUntil = { expiry: now + expiryMs, overflow: now + overflowMs };
   }
 
   pause(durationMs: number): void {
@@ -183,7 +186,9 @@ export class SubscriptionMachine extends SubscriptionView {
 
   setStatus(consumer: MachineConsumer, status: ConsumerStatus): void {
     if (consumer.status.skipsSuspects && !status.skipsSuspects) this.#selection.restart(consumer);
+    const isCancelling = status.isCancelled && !consumer.status.isCancelled;
     this.#consumers.setStatus(consumer, status);
+    if (isCancelling) this.#selection.groups?.onDetached(consumer.owner);
   }
 
   held(consumer: MachineConsumer): readonly Receipt[] {
@@ -301,7 +306,7 @@ export class SubscriptionMachine extends SubscriptionView {
    */
   take(consumer: MachineConsumer, count: number, bytesMax = Infinity, acceptsSuspect = false): Grant[] {
     if (this.#isOutranked(consumer)) return [];
-    if (this.#isSparing && !this.#consumers.waiting.has(consumer) && !this.#isBacklogged()) this.#dropHead();
+    this.#dropForLatecomers();
     return this.#take(consumer, count, bytesMax, acceptsSuspect, Infinity);
   }
 
@@ -317,10 +322,11 @@ export class SubscriptionMachine extends SubscriptionView {
   dispatch(bytesMax = Infinity): Push[] {
     const pushes: Push[] = [];
     const { credited } = this.#consumers;
+    if (credited.size > 0) this.#dropForLatecomers();
     const isGrouped = this.#selection.groups !== null;
     let bytesLeft = bytesMax;
     const hasReady = (): boolean => (isGrouped ? this.state.count('ready') > 0 : this.state.lowest('ready') < Infinity);
-    for (let before = -1; pushes.length > before && credited.size > 0 && hasReady();) {
+    for (let before = -1; pushes.length > before && credited.size > 0 && this.#room() > 0 && hasReady();) {
       before = pushes.length;
       for (const able of this.#tiers()) {
         const share = Math.max(1, Math.floor(Math.min(this.state.count('ready'), this.#room()) / able.length));
@@ -362,7 +368,7 @@ export class SubscriptionMachine extends SubscriptionView {
         else this.#transitions.force(run, 'ready', 'due');
       },
     );
-    if (this.#room() <= 0 || (this.#consumers.waiting.size === 0 && !this.#isAwaiting())) this.#expire(wallNow);
+    if (this.#room() <= 0 || (this.#consumers.waiting.size === 0 && !this.#isAwaiting('expiry'))) this.#expire(wallNow);
     if (this.policy.forwardTopic === null || this.pausedMs > 0) return;
     // Messages stay revocable until the forwarder has taken the earlier ones.
     if (state.first('forwarding', ...this.#forwardingFrom) !== null) return;
@@ -404,18 +410,22 @@ export class SubscriptionMachine extends SubscriptionView {
     const wallNow = this.#environment.wallNow();
     const overflows = this.policy.overflow === 'drop-head' && this.exceedsLimit(0, 0);
     this.#isSparing = false;
+    this.#overflowSince = overflows ? Math.min(this.#overflowSince, wallNow) : Infinity;
     if (!overflows && this.state.lowest('expiring') > wallNow) return;
-    const isAwaiting = this.#isAwaiting() && this.#room() > 0;
-    this.#isSparing = isAwaiting || this.#isBacklogged();
-    if (isAwaiting) return;
-    let end = wallNow;
-    if (this.#isSparing) for (const { waitingSince } of this.#consumers.waiting) end = Math.min(end, waitingSince - 1);
-    this.#expire(end);
-    if (!this.#isSparing) this.#dropHead();
+    const isBacklogged = this.#isBacklogged();
+    const isAwaiting = this.#isAwaiting('expiry');
+    this.#isSparing = isBacklogged || isAwaiting;
+    if (!isAwaiting) this.#expire(isBacklogged ? Math.min(wallNow, this.#consumers.waitingSince - 1) : wallNow);
+    if (!isBacklogged && !this.#isAwaiting('overflow')) this.#dropHead();
   }
 
-  #isAwaiting(): boolean {
-    return this.#environment.now() < this.#awaitedUntil;
+  /** A consumer that began to wait after the queue had overflowed gets only what fits. */
+  #dropForLatecomers(): void {
+    if (this.#overflowSince < Infinity && this.#overflowSince < this.#consumers.waitingSince) this.#dropHead();
+  }
+
+  #isAwaiting(action: 'expiry' | 'overflow'): boolean {
+    return this.#environment.now() < this.#awaitedUntil[action] && this.#room() > 0;
   }
 
   /** Whether a waiting consumer above this priority has yet to get a ready message. */
@@ -441,6 +451,7 @@ export class SubscriptionMachine extends SubscriptionView {
 
   #dropHead(): void {
     const { lengthMax, bytesMax, overflow } = this.policy;
+    this.#overflowSince = Infinity;
     if (overflow !== 'drop-head') return;
     this.#drain(
       () => (this.exceedsLimit(0, 0) ? this.state.first('ready') : null),

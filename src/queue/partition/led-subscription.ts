@@ -45,7 +45,7 @@ export interface SubscriptionHost {
 
 /** Stored bytes of messages that are acquired but not handed out yet, and the default limit of `take` and `peek`. */
 const DELIVERY_BYTES_MAX = 8 << 20;
-/** How long a new leader expires and drops nothing while waiting consumers attach: after a failover, and in a new queue. */
+/** How long a new leader expires and drops nothing while waiting consumers attach. A new queue only puts off expiry. */
 const REATTACH_MS = 2000;
 const FIRST_ATTACH_MS = 100;
 const READ_AHEAD_MESSAGES = 64;
@@ -85,7 +85,8 @@ export class LedSubscription implements Subscription {
     this.#machine = this.#newMachine(stored.state, policy);
     this.configure(policy);
     const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
-    this.#machine.awaitConsumers(Math.min(policy.graceMs, hadConsumers ? REATTACH_MS : FIRST_ATTACH_MS));
+    const reattachMs = hadConsumers ? Math.min(policy.graceMs, REATTACH_MS) : 0;
+    this.#machine.awaitConsumers(Math.max(reattachMs, FIRST_ATTACH_MS), reattachMs);
   }
 
   get partition(): Partition {
