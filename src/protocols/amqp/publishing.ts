@@ -139,6 +139,7 @@ export class Publishing {
       exchange,
       routingKey,
     });
-    output.content(id, properties, body);
+    const headers = properties.headers && new Map([...properties.headers].filter(([name]) => name !== 'BCC'));
+    output.content(id, { ...properties, headers }, body);
   }
 }

@@ -1,0 +1,96 @@
+/**
+ * Keeps a sequence clear of the differences that docs/amqp.md lists. It decides from what the client has done and seen, and never from
+ * the outcome that is about to be compared.
+ */
+import type { Held } from './observed-channel.ts';
+import type { QueueOptions, Step } from './steps.ts';
+
+interface KnownQueue {
+  readonly options: QueueOptions;
+  /** Messages in the order of their first deliveries. */
+  readonly seen: string[];
+  /** Requeued and not delivered again. */
+  requeued: string[];
+}
+
+const isQuorum = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'quorum';
+const retriesLater = (options?: QueueOptions): boolean => options?.arguments['x-delayed-retry-type'] !== undefined;
+/** A dead letter that comes back is a new message. */
+const idOf = ({ message }: Held): string =>
+  `${message.content.toString()} ${message.properties.headers?.['x-death']?.map(({ count }) => count).join() ?? ''}`;
+
+export class ListedDifferences {
+  readonly #queues = new Map<string, KnownQueue>();
+  #hasPriorities = false;
+
+  get queues(): readonly string[] {
+    return [...this.#queues.keys()].sort();
+  }
+
+  onDeclared(name: string, options: QueueOptions): void {
+    if (!this.#queues.has(name)) this.#queues.set(name, { options, seen: [], requeued: [] });
+  }
+
+  onDeleted(name: string): void {
+    this.#queues.delete(name);
+  }
+
+  onDelivered(held: Held): void {
+    const queue = this.#queues.get(held.queue);
+    const id = idOf(held);
+    if (queue === undefined) return;
+    if (!queue.seen.includes(id)) queue.seen.push(id);
+    queue.requeued = queue.requeued.filter((each) => each !== id);
+  }
+
+  /** Consumers get different priorities, because the order in which equal ones take turns is not defined. */
+  consumerArguments(queue: string, channel: number): object {
+    const options = this.#queues.get(queue)?.options;
+    return options?.arguments['x-single-active-consumer'] === true && !isQuorum(options)
+      ? {}
+      : { 'x-priority': channel };
+  }
+
+  countsConsumers(queue: string): boolean {
+    return !isQuorum(this.#queues.get(queue)?.options);
+  }
+
+  /** Whether RabbitMQ refuses or ignores something that Flotilla honours. */
+  skips(step: Step): boolean {
+    const options = 'queue' in step ? this.#queues.get(step.queue)?.options : undefined;
+    const isSingle = options?.arguments['x-single-active-consumer'] === true;
+    if (step.op === 'declare') return options !== undefined && (retriesLater(options) || retriesLater(step));
+    if (step.op === 'delete') return isQuorum(options) && (step.ifEmpty === true || step.ifUnused === true);
+    if (step.op === 'consume') return step.exclusive === true && (isQuorum(options) || isSingle);
+    return step.op === 'get' && isSingle && isQuorum(options);
+  }
+
+  /** RabbitMQ drops a requeued message from a full queue even if a consumer could take it. */
+  dropsRequeued(requeued: readonly Held[], consumed: readonly string[]): boolean {
+    return requeued.some(({ queue }) => {
+      const given = this.#queues.get(queue)?.options.arguments ?? {};
+      const hasLimit = 'x-max-length' in given || 'x-max-length-bytes' in given;
+      return consumed.includes(queue) && hasLimit && given['x-overflow'] !== 'reject-publish';
+    });
+  }
+
+  /**
+   * Whether a quorum queue's order may differ after this step. RabbitMQ delivers requeued messages first and in the order of their
+   * return, while Flotilla puts each back in its place.
+   */
+  reorders(step: Step, requeued: readonly Held[]): boolean {
+    if (step.op === 'publish' && step.options['priority'] !== undefined) this.#hasPriorities = true;
+    let mayDiffer = false;
+    for (const [name, queue] of this.#queues) {
+      if (!isQuorum(queue.options)) continue;
+      const own = requeued.filter((held) => held.queue === name);
+      queue.requeued.push(...own.map(idOf));
+      const places = queue.requeued.map((id) => queue.seen.indexOf(id));
+      mayDiffer ||=
+        own.some(({ holder }) => holder !== own[0]?.holder) ||
+        places.some((place, index) => place < (places[index - 1] ?? 0)) ||
+        (this.#hasPriorities && places.length > 0);
+    }
+    return mayDiffer;
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * `npm run generated:amqp`: compares Flotilla with the RabbitMQ 4.3 at `RABBITMQ_URL` on generated sequences of operations.
+ * See `../../generated.ts` for the options.
+ */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from 'amqplib';
+import type { ChannelModel } from 'amqplib';
+import { RealCluster } from '../../../test/e2e/real-cluster.ts';
+import { runGenerated } from '../../generated.ts';
+import { runSequence, untilExpected, untilStable } from './run.ts';
+import { sequences } from './steps.ts';
+import type { Step } from './steps.ts';
+
+const PATIENCE_MS = 100;
+
+const url = process.env['RABBITMQ_URL'];
+if (url === undefined) {
+  console.error('set RABBITMQ_URL to a RabbitMQ 4.3 for testing, such as amqp://guest:guest@127.0.0.1:5672');
+  process.exit(2);
+}
+
+const open = (address: string): Promise<ChannelModel> => connect(address, { noDelay: true });
+const newPrefix = (): string => `g${randomBytes(6).toString('hex')}.`;
+
+await runGenerated<Step>({
+  server: 'RabbitMQ',
+  sequences,
+  casesFile: join(process.cwd(), 'interop', 'amqp', 'generated', 'cases.json'),
+  concurrency: 16,
+  isolated: true,
+  start: async () => {
+    const rabbit = await open(url);
+    const channel = await rabbit.createConfirmChannel();
+    const queue = `${newPrefix()}barrier`;
+    await channel.assertQueue(queue, { arguments: { 'x-queue-type': 'quorum', 'x-max-length': 1 } });
+    // The quorum queues of a node share one write-ahead log, so this confirm follows their earlier commands.
+    const barrier = (): Promise<unknown> =>
+      new Promise((resolve) => void channel.sendToQueue(queue, Buffer.alloc(0), {}, resolve));
+    const cluster = await RealCluster.create({ nodes: 3, args: ['--protocols', 'amqp'] });
+    const addresses = (await cluster.up()).nodes.map(({ amqp = '' }) => `amqp://${amqp}`);
+    const patient = untilStable(() => sleep(PATIENCE_MS));
+    return {
+      reference: async (steps) => runSequence(await open(url), newPrefix(), steps, untilStable(barrier)),
+      patientReference: async (steps) => runSequence(await open(url), newPrefix(), steps, patient),
+      flotilla: async (steps, expected) => {
+        const connection = await open(addresses[steps.length % addresses.length] ?? '');
+        return runSequence(connection, newPrefix(), steps, untilExpected(expected, sleep), expected);
+      },
+      close: async () => {
+        await cluster.close();
+        await channel.deleteQueue(queue);
+        await rabbit.close();
+      },
+    };
+  },
+});
