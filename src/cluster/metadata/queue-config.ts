@@ -140,6 +140,12 @@ export const QUEUE_CONFIGS: readonly ConfigDefinition[] = [
     '-1',
     'Maximum bytes of ready and delayed messages per partition; -1 means unlimited.',
   ),
+  config(
+    'queue.max.bytes.counted',
+    choice('stored', 'values'),
+    'stored',
+    'What queue.max.bytes counts: stored bytes, with headers and batch overhead, or only the values of the messages.',
+  ),
   config('queue.max.length', limit, '-1', 'Maximum ready and delayed messages per partition; -1 means unlimited.'),
   config(
     'queue.overflow',
@@ -172,6 +178,7 @@ export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, lev
   for (const [key, value] of configs) {
     const isNew =
       key.startsWith('queue.delayed.retry') ||
+      key === 'queue.max.bytes.counted' ||
       (key === 'queue.order' && value === 'group') ||
       (key === 'queue.lock.ms' && Number(value) > INT32_MAX);
     if (isNew) return `${key}=${value} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;

@@ -32,6 +32,8 @@ export interface Run {
   location: number;
   /** Stored bytes per message. */
   size: number;
+  /** Bytes of each message's value, if the subscription's limit counts those. Otherwise 0. */
+  valueSize: number;
 }
 
 export const RUN_WIDTH = 15;
@@ -39,6 +41,8 @@ export const RUN_WIDTH = 15;
 export const UNCOUNTED_MAX = 2 ** 21 - 1;
 const INTERRUPTIONS_UNIT = 2 ** 10;
 const REQUEUES_UNIT = 2 ** 31;
+/** Both sizes are below this, and share a column. */
+const SIZE_BASE = 2 ** 26;
 
 export function codesOf<Name extends string>(names: readonly Name[]): Readonly<Record<Name, number>> {
   return Object.fromEntries(names.map((name, code) => [name, code])) as Record<Name, number>;
@@ -71,13 +75,15 @@ export function rowOf(run: Run): Row {
     run.expiresAt,
     run.lockMs,
     run.location,
-    run.size,
+    run.size + run.valueSize * SIZE_BASE,
   ];
 }
 
 export function runOf(row: Row): Run {
   const last = row[0] ?? 0;
   const codes = row[3] ?? 0;
+  const sizes = row[14] ?? 0;
+  const valueSize = sizes < SIZE_BASE ? 0 : Math.floor(sizes / SIZE_BASE);
   return {
     first: last - (row[2] ?? 0),
     last,
@@ -95,7 +101,8 @@ export function runOf(row: Row): Run {
     expiresAt: row[11] ?? 0,
     lockMs: row[12] ?? 0,
     location: row[13] ?? 0,
-    size: row[14] ?? 0,
+    size: sizes - valueSize * SIZE_BASE,
+    valueSize,
   };
 }
 

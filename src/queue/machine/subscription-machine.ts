@@ -352,7 +352,11 @@ export class SubscriptionMachine extends SubscriptionView {
   exceedsLimit(count: number, bytes: number): boolean {
     const { lengthMax, bytesMax } = this.policy;
     if (lengthMax !== null && this.state.count('ready') + this.state.count('delayed') + count > lengthMax) return true;
-    return bytesMax !== null && this.state.bytes(WAITING) + bytes > bytesMax;
+    return bytesMax !== null && this.#waitingBytes() + bytes > bytesMax;
+  }
+
+  #waitingBytes(): number {
+    return this.policy.countsValueBytes === true ? this.state.waitingValueBytes : this.state.bytes(WAITING);
   }
 
   /** Expires locks and makes due messages ready. It expires messages unless `dispatch` may find a consumer for them. */
@@ -457,7 +461,8 @@ export class SubscriptionMachine extends SubscriptionView {
       () => (this.exceedsLimit(0, 0) ? this.state.first('ready') : null),
       (run) => {
         const byLength = this.state.count('ready') + this.state.count('delayed') - (lengthMax ?? Infinity);
-        const byBytes = Math.ceil((this.state.bytes(WAITING) - (bytesMax ?? Infinity)) / Math.max(run.size, 1));
+        const size = this.policy.countsValueBytes === true ? run.valueSize : run.size;
+        const byBytes = Math.ceil((this.#waitingBytes() - (bytesMax ?? Infinity)) / Math.max(size, 1));
         run.last = Math.min(run.last, run.first + Math.max(byLength, byBytes) - 1);
         this.#transitions.deadLetter(run, 'overflow');
       },

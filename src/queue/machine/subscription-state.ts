@@ -60,6 +60,9 @@ function canExpire(run: Run): boolean {
   return run.expiresAt !== 0 && (run.state === 'ready' || run.state === 'delayed');
 }
 
+/** Follows the states in the byte counters, once it is used. */
+const WAITING_VALUES = MESSAGE_STATES.length;
+
 function increase(counters: number[], at: number, amount: number): void {
   while (counters.length < at) counters.push(0);
   counters[at] = (counters[at] ?? 0) + amount;
@@ -123,6 +126,11 @@ export class SubscriptionState {
   /** Stored bytes of the messages in these states. */
   bytes(states: readonly MessageState[] = MESSAGE_STATES): number {
     return states.reduce((sum, state) => sum + (this.#bytes[STATE_CODES[state]] ?? 0), 0);
+  }
+
+  /** The sum of `valueSize` over ready and delayed messages. */
+  get waitingValueBytes(): number {
+    return this.#bytes[WAITING_VALUES] ?? 0;
   }
 
   get urgent(): number {
@@ -311,6 +319,8 @@ export class SubscriptionState {
     const count = sign * (run.last - run.first + 1);
     increase(this.#counts, STATE_CODES[run.state], count);
     increase(this.#bytes, STATE_CODES[run.state], count * run.size);
+    if (run.valueSize > 0 && (run.state === 'ready' || run.state === 'delayed'))
+      increase(this.#bytes, WAITING_VALUES, count * run.valueSize);
     if (run.state === 'ready' && run.priority < DEFAULT_PRIORITY) this.#urgent += count;
   }
 }

@@ -71,6 +71,8 @@ export interface SubscriptionPolicy {
   /** Limits on the ready and delayed messages of one partition. */
   readonly lengthMax: number | null;
   readonly bytesMax: number | null;
+  /** `bytesMax` counts the messages' values instead of their stored size. */
+  readonly countsValueBytes?: boolean;
   readonly overflow: 'reject' | 'drop-head';
   /** Acquired messages per partition. */
   readonly inFlightMax: number;

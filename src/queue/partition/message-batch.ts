@@ -21,6 +21,8 @@ import { orderKeyOf, readAttributes } from '../message/index.ts';
 export interface IndexShape {
   readonly keyed: boolean;
   readonly ttlMs: number | null;
+  /** Runs have a `valueSize`. */
+  readonly sized?: boolean;
 }
 
 /** The batches of a log read, as views. */
@@ -45,7 +47,8 @@ function canMerge(run: Run, next: Run): boolean {
     run.mark === next.mark &&
     run.priority === next.priority &&
     run.expiresAt === next.expiresAt &&
-    run.lockMs === next.lockMs
+    run.lockMs === next.lockMs &&
+    run.valueSize === next.valueSize
   );
 }
 
@@ -123,7 +126,8 @@ export class MessageBatch {
       run.location = baseOffset;
       return run;
     };
-    if (!shape.keyed && this.isPlain()) return [newRun(baseOffset, baseOffset + lastOffsetDelta, expiry)];
+    if (!shape.keyed && shape.sized !== true && this.isPlain())
+      return [newRun(baseOffset, baseOffset + lastOffsetDelta, expiry)];
     const runs: Run[] = [];
     for (const record of this.records) {
       const { dueAt, priority, expiresAt, lockMs, onlyGroup } = readAttributes(record.headers, appendedAt);
@@ -132,6 +136,7 @@ export class MessageBatch {
       const key = shape.keyed ? orderKeyOf(record) : null;
       run.key = key === null ? 0 : hashOf(key);
       run.priority = priority;
+      if (shape.sized === true) run.valueSize = record.value?.length ?? 0;
       run.lockMs = Math.ceil(lockMs ?? 0);
       if (dueAt !== null && dueAt > appendedAt) {
         run.state = 'delayed';

@@ -45,6 +45,13 @@ export interface Checkpoint {
   readonly writes: PageWrites;
 }
 
+const flagsOf = ({ keyed, sized = false }: IndexShape): number => Number(keyed) + 2 * Number(sized);
+const shapeOfFlags = (flags: number, ttlMs: number | null): IndexShape => ({
+  keyed: flags % 2 === 1,
+  sized: flags >= 2,
+  ttlMs,
+});
+
 export class PartitionState {
   readonly pager: Pager;
   /** By id. */
@@ -78,7 +85,7 @@ export class PartitionState {
       id: decoder.number(),
       group: decoder.text(),
       start: decoder.number(),
-      shape: { keyed: decoder.number() === 1, ttlMs: optional() },
+      shape: shapeOfFlags(decoder.number(), optional()),
       cursor: optional(),
       writtenEnd: decoder.number(),
       state: new SubscriptionState(loaded.pager, decoder),
@@ -101,8 +108,7 @@ export class PartitionState {
     for (const { id, group, start, shape, cursor, writtenEnd, state, notes } of this.subscriptions.values()) {
       encoder.number(id);
       encoder.text(group);
-      for (const value of [start, Number(shape.keyed), shape.ttlMs ?? -1, cursor ?? -1, writtenEnd])
-        encoder.number(value);
+      for (const value of [start, flagsOf(shape), shape.ttlMs ?? -1, cursor ?? -1, writtenEnd]) encoder.number(value);
       state.save(encoder);
       encoder.number(notes.size);
       for (const [key, value] of notes) {
@@ -218,12 +224,13 @@ function applyCopy(subscription: StoredSubscription, batch: Uint8Array, runs: re
       state.relocate(run.first, run.last, location, run.size);
       continue;
     }
-    // This replay began after the original. The key and the expiry follow this index's shape, not the leader's.
+    // This replay began after the original. The key, expiry and value size follow this index's shape, not the leader's.
     derived ??= new MessageBatch(batch).runs(shape, null);
     for (let part = derived[at]; part !== undefined && part.first <= run.last; part = derived[at]) {
       const first = Math.max(part.first, run.first);
       const last = Math.min(part.last, run.last);
-      if (first <= last) state.restore({ ...run, first, last, location, key: part.key, expiresAt: part.expiresAt });
+      const { key, expiresAt, valueSize } = part;
+      if (first <= last) state.restore({ ...run, first, last, location, key, expiresAt, valueSize });
       if (part.last > run.last) break;
       at += 1;
     }

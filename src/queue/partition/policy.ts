@@ -41,6 +41,7 @@ export function subscriptionPolicy(
     ttlMs: limit('queue.ttl.ms'),
     lengthMax: limit('queue.max.length'),
     bytesMax: limit('queue.max.bytes'),
+    countsValueBytes: text('queue.max.bytes.counted') === 'values',
     overflow: text('queue.overflow') as SubscriptionPolicy['overflow'],
     inFlightMax: integerOf(text('queue.max.in.flight')),
     order: text('queue.order') as SubscriptionPolicy['order'],

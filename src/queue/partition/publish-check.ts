@@ -47,13 +47,22 @@ export function refuseMessages(
 }
 
 /** Where to split a batch of several messages that exceeds a length limit. */
-export function batchFit(bytes: Uint8Array, isFull: (count: number, bytes: number) => boolean): BatchFit {
-  const sizes = messageSizes(new MessageBatch(bytes));
-  const firstThatFits = sizes.findIndex((size) => !isFull(1, BATCH_HEADER_BYTES + size));
+export function batchFit(
+  bytes: Uint8Array,
+  countsValues: boolean,
+  isFull: (count: number, bytes: number) => boolean,
+): BatchFit {
+  const sizes = countsValues ? valueSizes(bytes) : messageSizes(new MessageBatch(bytes));
+  const overhead = countsValues ? 0 : BATCH_HEADER_BYTES;
+  const firstThatFits = sizes.findIndex((size) => !isFull(1, overhead + size));
   if (firstThatFits !== 0) return { fits: false, count: firstThatFits < 0 ? sizes.length : firstThatFits };
-  let total = BATCH_HEADER_BYTES;
+  let total = overhead;
   const count = sizes.findIndex((size, index) => isFull(index + 1, (total += size)));
   return { fits: true, count: count < 0 ? sizes.length - 1 : count };
+}
+
+export function valueSizes(bytes: Uint8Array): readonly number[] {
+  return new MessageBatch(bytes).records.map(({ value }) => value?.length ?? 0);
 }
 
 /** Each message's share of the stored batch, without the batch header. */

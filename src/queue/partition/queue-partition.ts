@@ -26,7 +26,7 @@ import type { MessageCache } from './message-reader.ts';
 import { PartitionLeader } from './partition-leader.ts';
 import { PartitionState } from './partition-state.ts';
 import type { Checkpoint, PartitionStateOptions, StoredSubscription } from './partition-state.ts';
-import { batchFit, refuseMessages } from './publish-check.ts';
+import { batchFit, refuseMessages, valueSizes } from './publish-check.ts';
 import { PublishGate } from './publish-gate.ts';
 import { Reclaimer } from './reclaimer.ts';
 
@@ -129,7 +129,7 @@ export class QueuePartition implements QueueHooks {
       if (loaded === null) return;
       for (const { id, group, start, shape } of [...loaded.state.subscriptions.values()]) {
         const wanted = this.#shapeOf(group);
-        if (wanted.keyed === shape.keyed && wanted.ttlMs === shape.ttlMs) continue;
+        if (wanted.keyed === shape.keyed && wanted.sized === shape.sized && wanted.ttlMs === shape.ttlMs) continue;
         if (this.#leader?.flush() === false) return this.#reload(null);
         this.#leader?.stopServing(group, 'not-leader');
         loaded.state.subscribe(id, group, start);
@@ -204,8 +204,10 @@ export class QueuePartition implements QueueHooks {
   #refuseLength(batch: Uint8Array, count: number): PartitionRefusal | null {
     if (this.#leader?.hasLengthLimit !== true) return null;
     this.#guard(() => this.#follow());
+    const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
+    const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
     const fullOf = (): LedSubscription | undefined =>
-      this.#leader?.subscriptions().find((subscription) => subscription.isFull(count, batch.length));
+      this.#leader?.subscriptions().find((subscription) => subscription.isFull(count, size));
     if (fullOf() === undefined) return null;
     // Waiting consumers first take what has been appended in this turn.
     this.#guard(() => this.#turn());
@@ -213,7 +215,7 @@ export class QueuePartition implements QueueHooks {
     if (full === undefined) return null;
     const limits = `queue.max.length=${full.policy.lengthMax ?? -1}, queue.max.bytes=${full.policy.bytesMax ?? -1}`;
     const reason = `the queue is full (${limits}): consume messages or raise the limit`;
-    const fit = count === 1 ? null : batchFit(batch, (messages, bytes) => leader.isFull(messages, bytes));
+    const fit = count === 1 ? null : batchFit(batch, countsValues, (messages, bytes) => leader.isFull(messages, bytes));
     return { kind: 'queue-full', reason, fit };
   }
 
@@ -224,8 +226,8 @@ export class QueuePartition implements QueueHooks {
   }
 
   #shapeOf(group: string): IndexShape {
-    const { order, ttlMs } = this.#options.policyOf(group);
-    return { keyed: order === 'key' || order === 'group', ttlMs };
+    const { order, ttlMs, countsValueBytes: sized = false } = this.#options.policyOf(group);
+    return { keyed: order === 'key' || order === 'group', sized, ttlMs };
   }
 
   #guard(action: () => void): void {

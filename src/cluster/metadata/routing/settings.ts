@@ -157,13 +157,18 @@ export function queueSettings(table: RoutingTable, queue: DeclaredQueue): QueueS
   return settingsOf(queue.arguments, policyOfQueue(table, queue)?.definition ?? {});
 }
 
-/** Feature level 2 accepted the arguments behind these and ignored them. */
-function level3Configs({ delayedRetry, graceMs }: QueueSettings): Readonly<Record<string, string | number | null>> {
+/** Feature level 2 counts stored bytes, and ignores the arguments behind the others. */
+function level3Configs({
+  delayedRetry,
+  graceMs,
+  bytesMax,
+}: QueueSettings): Readonly<Record<string, string | number | null>> {
   return {
     'queue.delayed.retry': delayedRetry?.type ?? null,
     'queue.delayed.retry.min.ms': delayedRetry?.minMs ?? null,
     'queue.delayed.retry.max.ms': delayedRetry?.maxMs ?? null,
     'queue.failover.grace.ms': graceMs,
+    'queue.max.bytes.counted': bytesMax === null ? null : 'values',
   };
 }
 
