@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-/** The last release that supports only feature level 1. */
-export const LEVEL_ONE_RELEASE = 'dc40bbc';
+/** The commit of each release, from feature level 1 on. */
+export const RELEASES = ['dc40bbc', '6705bef3'];
 export const CURRENT_BUILD = process.cwd();
 
 export const programOf = (build: string): string => join(build, 'dist/bin/flotilla.js');

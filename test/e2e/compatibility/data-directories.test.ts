@@ -6,6 +6,7 @@ import { expect, it } from 'vitest';
 import { CURRENT_BUILD } from './builds.ts';
 import { verifyLevel2Sample } from './level-2-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
+import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
 
 const folder = join(import.meta.dirname, '../../fixtures/data-directories');
@@ -13,10 +14,16 @@ const folder = join(import.meta.dirname, '../../fixtures/data-directories');
 it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) =>
   withMixedCluster(async (cluster) => {
     execFileSync('tar', ['-xzf', join(folder, archive), '-C', cluster.directory]);
+    const hasQueues = archive.includes('-queues-');
+    cluster.servesAllProtocols = hasQueues;
     await cluster.startAll(CURRENT_BUILD);
     await verifySample(cluster.brokers);
     const featureLevel = Number(archive.split('-')[1]);
     if (featureLevel >= 2) await verifyLevel2Sample(cluster.brokers);
     expect(await cluster.status()).toMatchObject({ featureLevel, uncleanElections: 0 });
+    if (!hasQueues) return;
+    // One archive of each level is read at that level, and the other after an upgrade.
+    if (archive.includes('-clean')) await cluster.succeeding(CURRENT_BUILD)('cluster upgrade');
+    await verifyQueueSample(cluster, CURRENT_BUILD);
   }),
 );

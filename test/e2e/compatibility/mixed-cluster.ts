@@ -26,6 +26,10 @@ const SETTINGS = {
   'transaction.max.timeout.ms': 2 ** 31 - 1,
 };
 
+/** The first release knows none of these. Ports are given by their distance from the Kafka port. */
+const PROTOCOL_PORTS = { beanstalk: 200, amqp: 250, stomp: 300, rocketmq: 255, 'rocketmq.grpc': 305 };
+const LEVEL_2_SETTINGS = { protocols: 'all', authorizer: true, 'super.users': 'User:ANONYMOUS' };
+
 interface NodeProcess {
   readonly child: ChildProcess;
   readonly exited: Promise<number | null>;
@@ -35,6 +39,8 @@ interface NodeProcess {
 export class MixedCluster {
   readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-compatibility-'));
   readonly nodes = new Map<number, NodeProcess>();
+  /** Set it before the nodes start. */
+  servesAllProtocols = false;
   readonly #basePort: number;
 
   constructor(basePort: number) {
@@ -45,10 +51,19 @@ export class MixedCluster {
     return NODES.map((id) => `127.0.0.1:${this.#ports(id)['kafka.port']}`);
   }
 
+  address(id: number, protocol: string): string {
+    return `127.0.0.1:${this.#ports(id)['kafka.port'] + PROTOCOL_PORTS[protocol]}`;
+  }
+
   start(id: number, build: string, dataDirectory = `node-${id}`): NodeProcess {
     const voters = NODES.map((voter) => `${voter}@127.0.0.1:${this.#ports(voter)['peer.port']}`).join();
     const own = { 'node.id': id, 'data.dir': join(this.directory, dataDirectory), voters, ...this.#ports(id) };
-    const flags = Object.entries({ ...SETTINGS, ...own }).flatMap(([key, value]) => ['-X', `${key}=${value}`]);
+    const protocolPorts = Object.keys(PROTOCOL_PORTS).map((name) => [
+      `${name}.port`,
+      this.address(id, name).split(':')[1],
+    ]);
+    const more = this.servesAllProtocols ? { ...LEVEL_2_SETTINGS, ...Object.fromEntries(protocolPorts) } : {};
+    const flags = Object.entries({ ...SETTINGS, ...more, ...own }).flatMap(([key, value]) => ['-X', `${key}=${value}`]);
     const child = startCommand(['node', ...flags], { program: programOf(build) });
     const node = { child, log: '', exited: new Promise<number | null>((resolve) => child.on('close', resolve)) };
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (node.log += text));
@@ -84,9 +99,18 @@ export class MixedCluster {
     return (await this.#get(id, '/v1/status')).json();
   }
 
-  cli(build: string, line: string): Promise<CommandResult> {
+  cli(build: string, line: string, input = ''): Promise<CommandResult> {
     const args = [...line.split(' '), '-b', this.brokers.join()];
-    return runCommand(args, { program: programOf(build), milliseconds: TIMEOUT_MS });
+    return runCommand(args, { program: programOf(build), milliseconds: TIMEOUT_MS, input });
+  }
+
+  /** Runs commands that must succeed, and returns their output. */
+  succeeding(build: string): (line: string, input?: string) => Promise<string> {
+    return async (line, input) => {
+      const { code, stdout, stderr } = await this.cli(build, line, input);
+      assert.equal(code, 0, `${line}: ${stdout}${stderr}`);
+      return stdout;
+    };
   }
 
   #get(id: number, path: string): Promise<Response> {

@@ -1,17 +1,21 @@
 /**
- * `npm run upgrade -- [commit or built directory]`: upgrades a cluster from the level 1 release under load, downgrades it,
+ * `npm run upgrade -- [commit or built directory]`: upgrades a cluster from a release (default: the last) under load, downgrades it,
  * upgrades it again and raises the feature level. Every acknowledged record must be read back in order.
  */
 import assert from 'node:assert/strict';
+import { THIS_SOFTWARE } from '../../../src/platform/feature-level/index.ts';
 import { until, within } from '../deadline.ts';
 import { complaints, NumberedProducer } from '../numbered-producer.ts';
 import { readAll } from '../stock-client.ts';
-import { CURRENT_BUILD, LEVEL_ONE_RELEASE, resolveBuild } from './builds.ts';
+import { CURRENT_BUILD, RELEASES, resolveBuild } from './builds.ts';
 import { NODES, TIMEOUT_MS, withMixedCluster } from './mixed-cluster.ts';
 import type { MixedCluster } from './mixed-cluster.ts';
+import { QueueLoad } from './queue-load.ts';
+import { verifyQueueSample, writeQueueSample } from './queue-sample.ts';
 import { verifySample, writeSample } from './sample-data.ts';
 
-const release = resolveBuild(process.argv[2] ?? LEVEL_ONE_RELEASE);
+const release = resolveBuild(process.argv[2] ?? RELEASES.at(-1));
+const NEWEST = THIS_SOFTWARE.maxLevel;
 const PARTITIONS = 3;
 
 async function expectCli(
@@ -50,25 +54,32 @@ async function expectReleaseRefused(cluster: MixedCluster): Promise<void> {
   await cluster.stop(3, 'SIGTERM');
   const downgraded = cluster.start(3, release);
   assert.equal(await within('the old build exits', TIMEOUT_MS, downgraded.exited), 65);
-  assert.match(downgraded.log, /has format 2/);
+  assert.match(downgraded.log, new RegExp(`has format ${NEWEST}`));
   const empty = cluster.start(3, release, 'empty');
   await until('the handshake is refused', TIMEOUT_MS, () => empty.log.includes('install a newer Flotilla on node 3'));
   await cluster.stop(3, 'SIGKILL');
   cluster.start(3, CURRENT_BUILD);
   await cluster.healthy();
-  console.log('the old build is refused at level 2');
+  console.log(`the old build is refused at level ${NEWEST}`);
 }
 
+let level = 0;
 await withMixedCluster(async (cluster) => {
   for (const id of NODES) cluster.start(id, id === 3 ? release : CURRENT_BUILD);
   await cluster.healthy();
-  assert.equal((await cluster.status()).featureLevel, 1);
-  console.log('a cluster with one old founder starts at level 1');
+  level = (await cluster.status()).featureLevel;
+  assert.ok(level < NEWEST);
+  console.log(`a cluster with one old founder starts at level ${level}`);
 });
 
 await withMixedCluster(async (cluster) => {
+  const hasQueues = level >= 2;
+  const oldLevels = level === 1 ? 'level 1' : `levels 1 to ${level}`;
+  cluster.servesAllProtocols = hasQueues;
   await cluster.startAll(release);
   await writeSample(cluster.brokers);
+  if (hasQueues) await writeQueueSample(cluster, release);
+  const queueLoad = hasQueues ? new QueueLoad(cluster) : null;
   const load = await startLoad(cluster);
   const roll = async (ids: readonly number[], build: string, signal: NodeJS.Signals): Promise<void> => {
     for (const id of ids) {
@@ -76,13 +87,14 @@ await withMixedCluster(async (cluster) => {
       cluster.start(id, build);
       await cluster.healthy();
       for (const producer of load.values()) await producer.progress(50, TIMEOUT_MS);
+      await queueLoad?.progress(100);
       console.log(`node ${id}: ${signal}, restarted on the ${build === release ? 'old' : 'new'} build`);
     }
   };
   for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-    await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 65, /supports only level 1/);
+    await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 65, new RegExp(`supports only ${oldLevels}`));
     await roll([1, 2], CURRENT_BUILD, signal);
-    await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 65, /node 3 supports only level 1/);
+    await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 65, new RegExp(`node 3 supports only ${oldLevels}`));
     for (const build of [release, CURRENT_BUILD]) await expectCli(cluster, build, 'cluster status', 0);
     await roll([3], CURRENT_BUILD, signal);
     await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade --dry-run', 0);
@@ -91,12 +103,14 @@ await withMixedCluster(async (cluster) => {
     await expectCli(cluster, CURRENT_BUILD, 'cluster status', 0);
   }
   await roll(NODES, CURRENT_BUILD, 'SIGTERM');
-  await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 0, /from 1 to 2/);
+  await expectCli(cluster, CURRENT_BUILD, 'cluster upgrade', 0, new RegExp(`from ${level} to ${NEWEST}`));
   await roll(NODES, CURRENT_BUILD, 'SIGKILL');
   await expectReleaseRefused(cluster);
   await verifyLoad(cluster, load);
+  await queueLoad?.verify();
   await verifySample(cluster.brokers);
+  if (hasQueues) await verifyQueueSample(cluster, CURRENT_BUILD);
   const { featureLevel, uncleanElections } = await cluster.status();
-  assert.deepEqual({ featureLevel, uncleanElections }, { featureLevel: 2, uncleanElections: 0 });
+  assert.deepEqual({ featureLevel, uncleanElections }, { featureLevel: NEWEST, uncleanElections: 0 });
   console.log((await cluster.cli(CURRENT_BUILD, 'cluster status')).stdout);
 });

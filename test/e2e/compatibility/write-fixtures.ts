@@ -1,10 +1,11 @@
-/** `npm run upgrade:fixtures -- [commit or built directory]`: archives the data directories that a build writes. */
+/** `npm run upgrade:fixtures -- [commit or built directory]`: archives the data directories that a build of level 2 or later writes. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { CURRENT_BUILD, resolveBuild } from './builds.ts';
 import { writeLevel2Sample } from './level-2-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
+import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
 
 const build = resolveBuild(process.argv[2] ?? CURRENT_BUILD);
@@ -16,18 +17,20 @@ for (const [ending, signal] of [
   ['killed', 'SIGKILL'],
 ] as const) {
   await withMixedCluster(async (cluster) => {
+    cluster.servesAllProtocols = true;
     await cluster.startAll(build);
     await writeSample(cluster.brokers);
     await cluster.healthy();
-    const { featureLevel = 1 } = await cluster.status();
-    if (featureLevel >= 2) await writeLevel2Sample(cluster.brokers);
+    const { featureLevel } = await cluster.status();
+    await writeLevel2Sample(cluster.brokers);
+    await writeQueueSample(cluster, build);
     for (const code of await cluster.stopAll(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
     const files = readdirSync(cluster.directory, { recursive: true, encoding: 'utf8' });
     assert.ok(
       files.some((file) => /@metadata\/.*\.snapshot$/.test(file)),
       'no metadata snapshot was taken',
     );
-    const archive = `${folder}/format-${featureLevel}-${ending}.tar.gz`;
+    const archive = `${folder}/format-${featureLevel}-queues-${ending}.tar.gz`;
     execFileSync('tar', [
       '--numeric-owner',
       '-czf',
