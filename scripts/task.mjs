@@ -1,0 +1,57 @@
+/**
+ * `npm run task -- NAME [arguments]`: the long-running checks and measurements that are not part of `npm test`.
+ * It builds what the task needs and runs its TypeScript entry. Each task is also an npm script of the same name.
+ */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+
+/** What to build first (`all`, only the `bin` bundles, or `none`), the entry with its arguments, and a description. */
+const TASKS = {
+  'backup-restore': ['bin', 'test/e2e/operations/backup-restore.ts', 'test both backup procedures'],
+  bench: ['all', 'bench/main.ts', 'measure throughput, latency and scale'],
+  'chaos:damage': ['bin', 'chaos/main.ts damage', "damage real nodes' data directories"],
+  'console:bench': ['bin', 'bench/console.ts', 'time the console'],
+  'deploy:check': ['bin', 'test/e2e/deploy/check-settings.ts', 'start nodes with the settings in deploy/'],
+  'failover:amqp': ['bin', 'interop/amqp/failover.ts', 'kill nodes under AMQP load'],
+  'failover:rocketmq': ['bin', 'interop/rocketmq/failover.ts', 'kill nodes under RocketMQ load'],
+  'failover:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/failover.ts', 'kill nodes under RocketMQ gRPC load'],
+  'failover:stomp': ['bin', 'interop/stomp/failover.ts', 'kill nodes under STOMP load'],
+  fuzz: ['none', 'fuzz/main.ts', 'fuzz the decoders'],
+  'generated:amqp': ['bin', 'interop/amqp/generated/main.ts', 'compare generated AMQP sequences with RabbitMQ'],
+  interop: ['bin', 'interop/main.ts', 'compare stock clients with the real servers'],
+  'interop:amqp': ['bin', 'interop/amqp/main.ts', 'compare the AMQP clients'],
+  'interop:beanstalk': ['bin', 'interop/beanstalk/main.ts', 'compare the beanstalkd clients'],
+  'interop:rocketmq': ['bin', 'interop/rocketmq/main.ts', 'compare the RocketMQ clients'],
+  'interop:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/main.ts', 'compare the RocketMQ gRPC clients'],
+  'interop:stomp': ['bin', 'interop/stomp/main.ts', 'compare the STOMP clients'],
+  'monitoring:check': ['bin', 'test/e2e/deploy/check-monitoring.ts', 'check the alert rules and the dashboard'],
+  'replace-nodes': ['bin', 'test/e2e/operations/replace-nodes.ts', 'replace three real nodes under load'],
+  saturation: ['bin', 'bench/saturation.ts', 'write beside busy processes and expect no leader change'],
+  'testing:runners': ['all', 'test/e2e/testing/test-runners.ts', 'use flotilla/testing under other test runners'],
+  'testing:start-stop': ['bin', 'test/e2e/testing/start-stop.ts', 'start and stop many test clusters'],
+  'tls:migrate': ['bin', 'test/e2e/operations/migrate-to-tls.ts', 'move a running cluster to TLS'],
+  upgrade: ['bin', 'test/e2e/compatibility/rolling-upgrade.ts', 'upgrade and downgrade a released cluster under load'],
+  'upgrade:api': ['all', 'test/e2e/compatibility/write-public-api.ts', "add a build's public API to the snapshot"],
+  'upgrade:fixtures': [
+    'bin',
+    'test/e2e/compatibility/write-fixtures.ts',
+    'archive the data directories that a build writes',
+  ],
+};
+
+const [name = '--help', ...rest] = process.argv.slice(2);
+if (!Object.hasOwn(TASKS, name)) {
+  const asked = name === '--help' || name === '-h';
+  const lines = Object.entries(TASKS).map(([task, [, , description]]) => `  ${task.padEnd(24)}${description}`);
+  if (!asked) console.error(`unknown task ${name}`);
+  console.log(`usage: npm run task -- NAME [arguments]\n\n${lines.join('\n')}`);
+  process.exit(asked ? 0 : 64);
+}
+
+const [needs, entry] = TASKS[name];
+if (needs !== 'none') {
+  const args = [join(import.meta.dirname, 'build.mjs'), '--if-stale', ...(needs === 'bin' ? ['--bin'] : [])];
+  if (spawnSync(process.execPath, args, { stdio: 'inherit' }).status !== 0) process.exit(1);
+}
+process.argv = [process.execPath, 'run.mjs', ...entry.split(' '), ...rest];
+await import('./run.mjs');
