@@ -109,6 +109,7 @@ export class Client {
   }
 
   async cleanUp(): Promise<void> {
+    for (const { channel, isClosed } of this.#channels.values()) if (!isClosed) await channel.close();
     const probe = await this.probe();
     for (const queue of [...QUEUES, DEAD_QUEUE]) await probe.deleteQueue(this.#named(queue));
     for (const exchange of EXCHANGES) await probe.deleteExchange(this.#named(exchange));

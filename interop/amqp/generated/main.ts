@@ -28,7 +28,7 @@ await runGenerated<Step>({
   server: 'RabbitMQ',
   sequences,
   casesFile: join(process.cwd(), 'interop', 'amqp', 'generated', 'cases.json'),
-  concurrency: 16,
+  concurrency: 32,
   isolated: true,
   start: async () => {
     const rabbit = await open(url);

@@ -6,6 +6,9 @@ const METHODS = { confirm: [85, 10], tx: [90, 10], commit: [90, 20], rollback: [
 
 type RawChannel = Channel & { rpc(method: number, fields: object, reply: number): Promise<unknown> };
 
+/** RabbitMQ keeps these from the previous queue on some dead letters. */
+const INHERITED = ['redelivered', 'x-acquired-count', 'x-delivery-count'];
+
 export interface Held {
   readonly message: Message;
   readonly queue: string;
@@ -13,11 +16,11 @@ export interface Held {
   readonly holder: string;
 }
 
-/** Without the tags and the times of deaths. RabbitMQ keeps the `redelivered` flag of some dead letters, so that is left out too. */
+/** Without the tags and the times of deaths. */
 export function shown({ content, fields, properties }: Message): unknown {
   const { deliveryTag: _tag, consumerTag: _consumer, ...envelope } = fields;
   const text = JSON.stringify({ body: content.toString(), ...envelope, ...properties }, (key, value: unknown) =>
-    key === 'time' || (key === 'redelivered' && properties.headers?.['x-death'] !== undefined) ? undefined : value,
+    key === 'time' || (INHERITED.includes(key) && properties.headers?.['x-death'] !== undefined) ? undefined : value,
   );
   return JSON.parse(text);
 }

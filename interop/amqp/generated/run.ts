@@ -30,9 +30,15 @@ export async function runSequence(
     }
     return outcomes.push(client.anonymous(await client.drain()));
   };
-  await client.start();
-  await run();
-  await client.cleanUp();
+  // The calls in progress reject too.
+  connection.on('error', (error: Error) => outcomes.push(`the connection failed: ${error.message}`));
+  try {
+    await client.start();
+    await run();
+    await client.cleanUp();
+  } catch (error) {
+    outcomes.push(`${prefix} failed: ${String(error)}`);
+  }
   return outcomes;
 }
 

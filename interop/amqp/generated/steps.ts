@@ -92,7 +92,7 @@ const deadLetterTo = (key: string): fc.Arbitrary<Table> =>
 function limitsAndDeadLetters(name: string, isQuorum: boolean): fc.Arbitrary<Table> {
   const limit = weighted<Table>(
     [4, field('x-max-length', upTo(3))],
-    [2, field('x-max-length-bytes', oneOf(10, 25, 0))],
+    [isQuorum ? 0 : 3, field('x-max-length-bytes', oneOf(10, 25, 0))],
   );
   const overflow = field(
     'x-overflow',

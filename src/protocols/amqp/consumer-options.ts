@@ -4,7 +4,7 @@ import type { ConsumeOptions, LockOptions, QueueTraits } from '../../queue/routi
 import type { Fields } from './codec/methods.ts';
 
 export interface ConsumerOptions {
-  readonly options: LockOptions & Pick<ConsumeOptions, 'priority'>;
+  readonly options: LockOptions & Pick<ConsumeOptions, 'priority' | 'singleActive'>;
   /** What happens instead, by option. */
   readonly ignored: ReadonlyMap<string, string>;
 }
@@ -17,7 +17,7 @@ export function lockOptions({ isQuorum, hasNoTimeout }: QueueTraits): LockOption
 }
 
 export function consumerOptions(method: Fields<'basic.consume'>, traits: QueueTraits): ConsumerOptions {
-  let options: ConsumerOptions['options'] = lockOptions(traits);
+  let options: ConsumerOptions['options'] = { ...lockOptions(traits), singleActive: 'eager' };
   const ignored = new Map<string, string>();
   if (method.noLocal) ignored.set('no-local', 'the consumer also gets what its own connection publishes');
   for (const [name, { value }] of method.arguments) {

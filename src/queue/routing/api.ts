@@ -191,6 +191,8 @@ export interface ConsumeOptions {
   readonly requeueOnExpiry?: boolean;
   /** Consumers with a lower one get messages only while this one has no room. Default 0. */
   readonly priority?: number;
+  /** As in the queue service's `ConsumerOptions`. */
+  readonly singleActive?: 'exempt' | 'eager';
   /** `attempts > 1` means redelivered. `readEnvelope` gives the exchange, the routing key and the deaths. */
   onDeliveries(deliveries: readonly Delivery[]): void;
   /** Locks that expired or were lost. They keep their place in the prefetch until they are settled. */

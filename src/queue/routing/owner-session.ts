@@ -242,7 +242,14 @@ export class OwnerSession implements api.Session {
     if (status.value.messages === 0 || this.#closed) return OK;
     const deliveries: Delivery[] = [];
     const onDeliveries = (taken: readonly Delivery[]): void => void deliveries.push(...taken);
-    const options = { ...lock, prefetch: 1, credit: 1, onDeliveries, onEnd: () => undefined };
+    const options = {
+      ...lock,
+      singleActive: 'exempt' as const,
+      prefetch: 1,
+      credit: 1,
+      onDeliveries,
+      onEnd: () => undefined,
+    };
     const started =
       found.kind === 'temporary'
         ? ok(this.#takeOne(found.owned.queue, options))
