@@ -441,10 +441,11 @@ export class ClusterNode implements NodeServices {
 
   /** How handlers and the node itself ask the controller. */
   commands(): CommandPort {
-    return {
+    const direct: CommandPort = {
       submit: (command, timeout) =>
         this.#client.ask(command, timeout, command.kind === 'allocate-producer-ids' ? 'repeatable' : 'once'),
     };
+    return { submit: (command, timeout) => this.queues.forwardingWait.submit(direct, command, timeout) };
   }
 
   #voterIds(): readonly NodeId[] {

@@ -6,6 +6,7 @@ import { RequestAccess } from '../../security/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type { ExchangeRouter } from '../forwarding/index.ts';
 import { ok } from '../service/index.ts';
+import { ROUTED_HOLDER } from '../service/node-queues.ts';
 import { AbandonedQueues } from './abandoned-queues.ts';
 import type { Owner, Routing, RoutingService, RoutingUsage } from './api.ts';
 import { CallerRouting } from './caller-routing.ts';
@@ -70,7 +71,7 @@ export class NodeRouting implements RoutingService {
     const parts: CallerParts = {
       ...this.#parts,
       access: new RequestAccess(security.authorizer, caller, request),
-      queues: queues.as(caller, request),
+      queues: queues.as(caller, request, ROUTED_HOLDER),
       audit: (change) => security.audit.change(caller, request, { change }),
       ignore: (options, type, vhost, name) => {
         for (const each of options) onIgnored({ ...each, protocol, resource: `${type} '${name}' in vhost '${vhost}'` });

@@ -188,7 +188,9 @@ export class OwnerSession implements api.Session {
     }
     const found = findQueue(this.#parts, name, 'read');
     if (found.kind !== 'replicated') return found.kind === 'error' ? found : this.#attach(found.owned.queue, options);
-    const presence = new Presence(this.#parts.context.queues.leaders, found.topic.id, options.exclusive === true);
+    const presence = new Presence(this.#parts.context.queues.leaders, found.topic.id, options.exclusive === true, () =>
+      this.#settling.get(found.topic.name),
+    );
     const joined = await presence.joined;
     const started =
       joined.kind === 'error' ? this.#explain(name, joined) : this.#start(name, found.topic.name, presence, options);

@@ -44,7 +44,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
   }
 
   take(message: Kept): void {
-    const { offset, timestamp, key, value, headers, attempts, requeues, priority } = message;
+    const { offset, timestamp, key, value, headers, attempts, requeues, token, priority } = message;
     const { source } = this.#queue;
     this.#held.set(offset, message);
     this.#credit -= 1;
@@ -55,7 +55,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
       key,
       value,
       headers,
-      token: attempts,
+      token,
       attempts,
       requeues,
       priority,
@@ -78,7 +78,7 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
 
   settle({ offset, token }: SourcedReceipt, settlement: Settlement): Promise<RoutingResult> {
     const message = this.#held.get(offset);
-    if (message?.attempts !== token) return this.#queue.ended ? SETTLED : Promise.resolve(STALE);
+    if (message?.token !== token) return this.#queue.ended ? SETTLED : Promise.resolve(STALE);
     if (settlement.kind === 'renew') return SETTLED;
     this.#held.delete(offset);
     this.#queue.settle(message, settlement);

@@ -26,6 +26,8 @@ export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'v
   attempts: number;
   /** Deliveries that ended without a failure. */
   requeues: number;
+  /** Of its latest delivery. Unlike `attempts`, it never goes back. */
+  token: number;
 }
 
 export interface Recipient {
@@ -148,6 +150,7 @@ export class TemporaryQueue {
       dueAt: dueAt ?? 0,
       attempts: 0,
       requeues: 0,
+      token: 0,
     });
     if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
       this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
@@ -302,6 +305,7 @@ export class TemporaryQueue {
     const [consumer] = index < 0 ? [] : able.splice(index, 1);
     if (consumer === undefined) return false;
     message.attempts += 1;
+    message.token += 1;
     this.#unacknowledged += 1;
     consumer.take(message);
     if (consumer.room > 0) able.push(consumer);
