@@ -129,7 +129,8 @@ it('keeps one state per group, and counts what retention removes', async () => {
 
     cluster.kill(rig.leaderNode);
     await rig.untilLeader();
-    expect(await cluster.wait(rig.leader.unsubscribe('late'))).toBe(true);
+    const { registry } = cluster.node(rig.leaderNode).node.queueEngine;
+    expect(await cluster.wait(registry.unsubscribe(rig.leader, 'late'))).toBe(true);
     expect(rig.leader.groups()).toEqual(['early']);
     cluster.startDead();
     await expectEqualReplicas(rig);

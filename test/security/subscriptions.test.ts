@@ -1,0 +1,72 @@
+/** Nobody can make the broker move the messages of a subscription unless they may read them and write them. */
+import { beforeAll, expect, it } from 'vitest';
+import { errorCode } from '../../src/kafka-wire/index.ts';
+import { acl, errorsIn, SaslCluster } from './sasl-cluster.ts';
+
+const ALICE = { principal: 'User:alice', host: '127.0.0.1' };
+const READ = [acl('read', 'topic', 'news'), acl('read', 'group', '*')];
+const ALTER = acl('alter-configs', 'group', '*');
+const BOX = acl('write', 'topic', 'box');
+
+let cluster;
+const queues = () => cluster.node(1).node.queues;
+const subscribe = (topic, group, configs) =>
+  cluster.wait(queues().as(ALICE, 'test').subscribe({ topic, group }, 'latest', configs));
+const groupConfig = (resourceName, name, value) => ({
+  resources: [{ resourceType: 32, resourceName, configs: [{ name, value, configOperation: 0 }] }],
+});
+
+beforeAll(async () => {
+  cluster = await SaslCluster.start();
+  await cluster.topic('box');
+  const configs = [{ name: 'queue.mode', value: 'subscriptions' }];
+  await cluster.asAdmin('createTopics', {
+    topics: ['news', 'salaries'].map((name) => ({
+      name,
+      numPartitions: 1,
+      replicationFactor: -1,
+      assignments: [],
+      configs,
+    })),
+  });
+  await cluster.run(200);
+  await cluster.wait(queues().internal.subscribe({ topic: 'salaries', group: 'payroll' }, 'latest'));
+});
+
+it.each([
+  ['queue.dead.letter.topic', 'box'],
+  ['queue.dead.letter', 'drop'],
+  ['queue.ttl.ms', '1'],
+  ['queue.delivery.limit', '1'],
+])('%s of a group needs read on its topics', async (key, value) => {
+  const set = async () =>
+    errorsIn(await cluster.alice.ask('incrementalAlterConfigs', groupConfig('payroll', key, value)));
+  await cluster.setAcls([...READ, ALTER, BOX]);
+  expect(await set()).toEqual([errorCode('TOPIC_AUTHORIZATION_FAILED')]);
+  expect(await subscribe('salaries', 'payroll', { [key]: value })).toMatchObject({ code: 'denied' });
+  await cluster.setAcls([...READ, ALTER, BOX, acl('read', 'topic', 'salaries')]);
+  expect(await set()).toEqual([]);
+});
+
+it('the configs of a subscription need alter-configs on the group, and write on the dead-letter topic', async () => {
+  const configs = { 'queue.dead.letter.topic': 'box' };
+  for (const [acls, missing] of [
+    [[BOX], 'alter-configs permission on group g'],
+    [[ALTER], 'write permission on topic box'],
+  ]) {
+    await cluster.setAcls([...READ, ...acls]);
+    expect((await subscribe('news', 'g', configs)).message).toContain(missing);
+  }
+  await cluster.setAcls([...READ, ALTER, BOX]);
+  expect(await subscribe('news', 'g', configs)).toMatchObject({ kind: 'ok' });
+  await cluster.setAcls(READ);
+  expect(await subscribe('news', 'g', configs)).toMatchObject({ kind: 'ok' });
+  expect(await subscribe('news', 'g', { 'queue.dead.letter.topic': null })).toMatchObject({ code: 'denied' });
+});
+
+it("a reader may ask for the values of the group's configs", async () => {
+  await cluster.asAdmin('incrementalAlterConfigs', groupConfig('set', 'queue.lock.ms', '5000'));
+  await cluster.setAcls(READ);
+  expect(await subscribe('news', 'set', { 'queue.lock.ms': '5000' })).toMatchObject({ kind: 'ok' });
+  expect(await subscribe('news', 'set', { 'queue.lock.ms': '6000' })).toMatchObject({ code: 'denied' });
+});
