@@ -10,6 +10,19 @@ const MESSAGES_MAX = 10_000;
 const withGroup = (command: Command): Command =>
   command.option('-g, --group <group>', 'the subscription of this group, on a topic with subscriptions');
 
+function withPolicy(command: Command): Command {
+  return command
+    .option('--retry <delays>', 'comma-separated delays after each failure (default: 16 steps from 10s to 2h)')
+    .option(
+      '--max-attempts <count>',
+      'deliveries before dead-lettering (default: one more than --retry has steps)',
+      wholeNumber('--max-attempts', 1, INT32_MAX),
+    )
+    .option('--lock <duration>', 'how long a consumer may hold a message without renewing it (default 30s)')
+    .option('--ttl <duration>', 'dead-letter messages that wait longer than this')
+    .option('--order-by <order>', 'none (default), key or strict', choice('--order-by', ['none', 'key', 'strict']));
+}
+
 function onQueue(parent: Command, name: string, description: string): Command {
   return common(parent.command(name).description(description).argument('<queue>'));
 }
@@ -26,16 +39,8 @@ function addQueueAdmin(queue: Command, on: On): void {
       '-r, --replication-factor <count>',
       'replicas per partition (default: 3, or the number of nodes if lower)',
       wholeNumber('--replication-factor', 1, 32),
-    )
-    .option('--retry <delays>', 'comma-separated delays after each failure (default: 16 steps from 10s to 2h)')
-    .option(
-      '--max-attempts <count>',
-      'deliveries before dead-lettering (default: one more than --retry has steps)',
-      wholeNumber('--max-attempts', 1, INT32_MAX),
-    )
-    .option('--lock <duration>', 'how long a consumer may hold a message without renewing it (default 30s)')
-    .option('--ttl <duration>', 'dead-letter messages that wait longer than this')
-    .option('--order-by <order>', 'none (default), key or strict', choice('--order-by', ['none', 'key', 'strict']))
+    );
+  withPolicy(create)
     .option('--subscriptions', 'give each subscribed group its own copy of the messages')
     .option('-c, --config <key=value>', 'set a topic config (repeatable)', gather)
     .option('--if-not-exists', 'succeed if the queue already exists');
@@ -44,8 +49,9 @@ function addQueueAdmin(queue: Command, on: On): void {
   on(common(queue.command('list').description('list queues and subscriptions with their counts')), async (context) =>
     (await load()).listQueues(context),
   );
-  on(onQueue(queue, 'describe', 'show the policy, counts and discards of a queue'), async (context, [name = '']) =>
-    (await load()).describeQueue(context, name),
+  on(
+    onQueue(queue, 'describe', 'show the policy and counts of a queue, and where its messages went'),
+    async (context, [name = '']) => (await load()).describeQueue(context, name),
   );
   const purge = withGroup(onQueue(queue, 'purge', 'discard all ready, delayed and buried messages'));
   on(purge, async (context, [name = ''], options) => (await load()).purgeQueue(context, name, options));
@@ -55,6 +61,33 @@ function addQueueAdmin(queue: Command, on: On): void {
   on(kick, async (context, [name = ''], options) => (await load()).kickQueue(context, name, options));
   const remove = withGroup(onQueue(queue, 'delete', 'delete a queue or one subscription, with its messages'));
   on(remove, async (context, [name = ''], options) => (await load()).deleteQueue(context, name, options));
+}
+
+function addSubscribe(queue: Command, on: On): void {
+  const subscribe = common(
+    queue
+      .command('subscribe')
+      .description("create a group's subscription, or change its filter and policy")
+      .argument('<topic>'),
+  )
+    .option('-g, --group <group>', 'the group that subscribes (required)')
+    .option(
+      '--from <position>',
+      'where a new subscription starts: earliest (default) or latest',
+      choice('--from', ['earliest', 'latest']),
+    )
+    .option('--tag <tag>', 'only messages with this tag (repeatable)', gather)
+    .option('--where <condition>', 'only messages whose headers match this SQL-92 condition');
+  withPolicy(subscribe)
+    .option('-c, --config <key=value>', 'set a queue.* config of this subscription (repeatable)', gather)
+    .option('--unset <key>', "remove a config, so that the group's or the topic's applies (repeatable)", gather);
+  examples(subscribe, [
+    'queue subscribe orders -g billing --tag paid --max-attempts 5',
+    'queue subscribe orders -g billing --unset queue.filter.tags',
+  ]);
+  on(subscribe, async (context, [name = ''], options) =>
+    (await import('./commands/queue.ts')).subscribeGroup(context, name, options),
+  );
 }
 
 function addQueueMessages(queue: Command, on: On): void {
@@ -136,6 +169,7 @@ function addLookupCommands(message: Command, on: On): void {
 export function addQueueCommands(program: Command, on: On): void {
   const queue = program.command('queue').description('manage work queues, and send and receive messages');
   addQueueAdmin(queue, on);
+  addSubscribe(queue, on);
   addQueueMessages(queue, on);
   addDeadLetterCommands(program.command('dlq').description('inspect and redrive dead letters'), on);
   addLookupCommands(program.command('message').description('find and trace the messages of a queue'), on);

@@ -10,6 +10,8 @@ export { readPlacement } from './placement.ts';
 export type { PlacedPartition, Placement } from './placement.ts';
 export { offsetsAt, positionOrNull, rangesOf, WHOLE_LOG } from './positions.ts';
 export type { Bounds, Isolation, OffsetRange, Position } from './positions.ts';
+export { queueAccounting } from './queue-accounting.ts';
+export type { QueueAccounting, QueueTotals } from './queue-accounting.ts';
 export { GROUP_REASONS, PARTITION_REASONS } from './reasons.ts';
 export { bytesJson, recordFromJson, recordJson } from './record-json.ts';
 export type { RecordJson } from './record-json.ts';

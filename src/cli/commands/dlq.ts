@@ -23,7 +23,9 @@ const PROGRESS_INTERVAL_MS = 2000;
 
 export async function listDeadLetterQueues(context: CliContext): Promise<void> {
   const queues = await new QueueAdmin(context.access.kafka).list();
-  const configured = new Set(queues.map(({ configs }) => configs['queue.dead.letter.topic']));
+  const configured = new Set(
+    queues.flatMap((queue) => [queue, ...queue.subscriptions]).map(({ configs }) => configs['queue.dead.letter.topic']),
+  );
   const items = queues
     .filter(({ name, mode }) => mode === 'queue' && (name.endsWith('.dlq') || configured.has(name)))
     .map(({ name, subscriptions: [counts] }) => ({

@@ -87,6 +87,7 @@ export async function receiveFromQueue(context: CliContext, name: string, option
   const isDocument = context.format === 'json' || context.format === 'yaml';
   if (isDocument && follow)
     throw new CliError(EXIT.usage, `-o ${context.format} cannot be used with --follow; use -o jsonl`);
+  if (follow && options.wait !== undefined) context.note('flotilla: --wait is ignored: --follow waits until Ctrl-C');
   const waitMs = follow ? Infinity : durationOption('--wait', options.wait ?? '0');
   const source = await requireSource(context, name, options);
   const { kafka } = context.access;

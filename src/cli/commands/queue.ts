@@ -1,6 +1,15 @@
-/** `flotilla queue create | list | describe | purge | kick | delete`. */
-import { createIfMissing, policyConfigs, QueueAdmin, sourceName } from '../../client/index.ts';
+/** `flotilla queue create | subscribe | list | describe | purge | kick | delete`. */
+import {
+  createIfMissing,
+  ignoredLayout,
+  overriddenConfigs,
+  policyConfigs,
+  QueueAdmin,
+  sourceName,
+} from '../../client/index.ts';
 import type { QueueDescription, QueueSource, SubscriptionCounts } from '../../client/index.ts';
+import { queueAccounting } from '../../operations/index.ts';
+import type { QueueAccounting } from '../../operations/index.ts';
 import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -15,17 +24,27 @@ export interface GroupOption {
   readonly group?: string;
 }
 
-export interface CreateQueueOptions {
-  readonly partitions?: number;
-  readonly replicationFactor?: number;
+interface PolicyFlags {
   readonly retry?: string;
   readonly maxAttempts?: number;
   readonly lock?: string;
   readonly ttl?: string;
   readonly orderBy?: 'none' | 'key' | 'strict';
-  readonly subscriptions?: boolean;
   readonly config?: readonly string[];
+}
+
+export interface CreateQueueOptions extends PolicyFlags {
+  readonly partitions?: number;
+  readonly replicationFactor?: number;
+  readonly subscriptions?: boolean;
   readonly ifNotExists?: boolean;
+}
+
+export interface SubscribeOptions extends PolicyFlags, GroupOption {
+  readonly from?: 'earliest' | 'latest';
+  readonly tag?: readonly string[];
+  readonly where?: string;
+  readonly unset?: readonly string[];
 }
 
 const COUNT_HEADERS = ['ready', 'delayed', 'acquired', 'buried', 'consumers', 'oldest'];
@@ -60,20 +79,20 @@ export async function requireSource(context: CliContext, topic: string, { group 
   return { topic, group };
 }
 
+function policyOf({ retry, maxAttempts, lock, ttl, orderBy }: PolicyFlags): Record<string, string> {
+  return policyConfigs({
+    ...(retry !== undefined && { retry: retry.split(',').map((step) => durationOption('--retry', step)) }),
+    ...(maxAttempts !== undefined && { maxAttempts }),
+    ...(lock !== undefined && { lock: durationOption('--lock', lock) }),
+    ...(ttl !== undefined && { ttl: durationOption('--ttl', ttl) }),
+    ...(orderBy !== undefined && { orderBy }),
+  });
+}
+
 export async function createQueue(context: CliContext, name: string, options: CreateQueueOptions): Promise<void> {
-  const { retry, maxAttempts, lock, ttl, orderBy } = options;
   const mode = options.subscriptions === true ? 'subscriptions' : 'queue';
-  const configs = {
-    ...policyConfigs({
-      ...(retry !== undefined && { retry: retry.split(',').map((step) => durationOption('--retry', step)) }),
-      ...(maxAttempts !== undefined && { maxAttempts }),
-      ...(lock !== undefined && { lock: durationOption('--lock', lock) }),
-      ...(ttl !== undefined && { ttl: durationOption('--ttl', ttl) }),
-      ...(orderBy !== undefined && { orderBy }),
-    }),
-    ...configValues(options.config ?? [], '--config'),
-    'queue.mode': mode,
-  };
+  const [policy, given] = [policyOf(options), configValues(options.config ?? [], '--config')];
+  const configs = { ...policy, ...given, 'queue.mode': mode };
   requireConfigKeys('topic', Object.keys(configs));
   const { kafka } = context.access;
   const topic = {
@@ -90,6 +109,21 @@ export async function createQueue(context: CliContext, name: string, options: Cr
       `${name} already exists with queue.mode=${found.mode}`,
       'choose another name, or change its policy with `flotilla config set topic`',
     );
+  const layout = { name, partitions: options.partitions ?? null, replicationFactor: topic.replicationFactor };
+  const unapplied = Object.entries(configs).filter(
+    ([key, value]) => key.startsWith('queue.') && key !== 'queue.mode' && found.configs[key] !== value,
+  );
+  const warnings = [
+    ...overriddenConfigs(policy, given),
+    ...overriddenConfigs(given, { 'queue.mode': mode }),
+    ...(created ? [] : await ignoredLayout(kafka, layout)),
+    ...(created
+      ? []
+      : unapplied.map(
+          ([key, value]) => `${key}=${value} is ignored: ${name} exists; see \`flotilla config set topic\``,
+        )),
+  ];
+  for (const warning of warnings) context.note(`flotilla: ${printable(warning)}`);
   await show(context, {
     value: { name, mode, partitions: found.partitions, configs: found.configs, created },
     table: () => (created ? `created queue ${name}` : `queue ${name} already exists`),
@@ -116,16 +150,37 @@ export async function listQueues(context: CliContext): Promise<void> {
   });
 }
 
+function accountingOf(counts: SubscriptionCounts): QueueAccounting {
+  const { ready, delayed, acquired, buried, forwarding, uncommitted } = counts;
+  return queueAccounting({ ...counts, states: { ready, delayed, acquired, buried, forwarding, uncommitted } });
+}
+
+function withAccounting(found: QueueDescription): object {
+  return { ...found, subscriptions: found.subscriptions.map((each) => ({ ...each, accounting: accountingOf(each) })) };
+}
+
+function accountingFacts(accounting: QueueAccounting): readonly (readonly [string, Cell])[] {
+  const { confirmed, acknowledged, moved, deadLettered, dropped, droppedByCause, pending } = accounting;
+  const causes = Object.entries(droppedByCause).map(([cause, count]) => `${count} ${cause}`);
+  return [
+    ['confirmed', confirmed],
+    ['= acknowledged', moved === 0 ? acknowledged : `${acknowledged} (${moved} moved to another topic)`],
+    ['+ dead-lettered', deadLettered],
+    ['+ dropped', dropped === 0 ? 0 : `${dropped} (${causes.join(', ')})`],
+    ['+ pending', pending],
+  ];
+}
+
 function subscriptionText(counts: SubscriptionCounts): string {
   const cells = countCells(counts);
-  const finished = Object.entries(counts.finished).map(([cause, count]) => `${count} ${cause}`);
   return facts([
     ...(counts.group === null ? [] : [['group', counts.group] as const]),
+    ...Object.entries(counts.configs),
     ...COUNT_HEADERS.map((header, at) => [header, cells[at] ?? null] as const),
     ['forwarding', counts.forwarding],
     ['size', bytesText(counts.bytes)],
     ['deliveries', counts.events['delivered'] ?? 0],
-    ['finished', finished.length === 0 ? 0 : finished.join(', ')],
+    ...accountingFacts(accountingOf(counts)),
   ]);
 }
 
@@ -138,7 +193,10 @@ export async function describeQueue(context: CliContext, name: string): Promise<
     ['partitions', found.partitions],
     ...Object.entries(found.configs),
   ]);
-  await show(context, { value: found, table: () => [head, ...found.subscriptions.map(subscriptionText)].join('\n\n') });
+  await show(context, {
+    value: withAccounting(found),
+    table: () => [head, ...found.subscriptions.map(subscriptionText)].join('\n\n'),
+  });
 }
 
 function showChange(context: CliContext, source: QueueSource, value: object, text: string): Promise<void> {
@@ -146,6 +204,21 @@ function showChange(context: CliContext, source: QueueSource, value: object, tex
     value: { name: source.topic, group: source.group ?? null, ...value },
     table: () => printable(`${text} ${sourceName(source)}`),
   });
+}
+
+export async function subscribeGroup(context: CliContext, name: string, options: SubscribeOptions): Promise<void> {
+  const { from = 'earliest', tag, where, unset = [] } = options;
+  const filters = policyConfigs({ ...(tag !== undefined && { tags: tag }), ...(where !== undefined && { where }) });
+  const entries = [
+    ...Object.entries({ ...policyOf(options), ...filters }),
+    ...Object.entries(configValues(options.config ?? [], '--config')),
+    ...unset.map((key) => [key, null] as const),
+  ];
+  const twice = entries.find(([key], at) => entries.findIndex(([other]) => other === key) !== at);
+  if (twice !== undefined) throw new CliError(EXIT.usage, `two options set ${twice[0]}: leave one out`);
+  const source = await requireSource(context, name, options);
+  await new QueueAdmin(context.access.kafka).subscribe(source, from, Object.fromEntries(entries));
+  await showChange(context, source, { subscribed: true }, 'subscribed to');
 }
 
 export async function purgeQueue(context: CliContext, name: string, options: GroupOption): Promise<void> {

@@ -13,6 +13,7 @@ import { DeadLetters, Messages } from './queue-messages.tsx';
 import type { Source } from './queue-messages.tsx';
 import { MessageTrace } from './queue-trace.tsx';
 import { ageOf, STATES } from './queues.tsx';
+import { Subscribe, SubscriptionConfigs, Unsubscribe } from './subscription.tsx';
 import { TopicConfigs } from './topic-configs.tsx';
 import { DeleteTopic, headersOf } from './topic.tsx';
 
@@ -62,13 +63,30 @@ function Purge({ topic, group }: Source): VNode {
   );
 }
 
+function Accounting(props: Api<'Accounting'>): VNode {
+  const { confirmed, acknowledged, moved, deadLettered, dropped, droppedByCause, pending } = props;
+  const causes = Object.entries(droppedByCause).map(([cause, each]) => `${count(each)} ${cause}`);
+  return (
+    <div class="stats" role="group" aria-label="Accounting">
+      <Stat label="Confirmed" value={count(confirmed)} note="in total" />
+      <Stat
+        label="= Acknowledged"
+        value={count(acknowledged)}
+        note={moved === 0 ? 'by consumers' : `${count(moved)} moved to another topic`}
+      />
+      <Stat label="+ Dead-lettered" value={count(deadLettered)} note="to the dead-letter queue" />
+      <Stat label="+ Dropped" value={count(dropped)} note={causes.join(', ') || 'none'} />
+      <Stat label="+ Pending" value={count(pending)} note="unfinished" />
+    </div>
+  );
+}
+
 function Overview({ topic, counts }: { topic: string; counts: Api<'Subscription'> }): VNode {
-  const { group, finished } = counts;
+  const { group, accounting } = counts;
   const wanted = usePlace().query['state'];
   const state = STATES.find((each) => each === wanted) ?? 'ready';
   const id = `${topic} ${group}`;
-  const all = Object.values(finished).reduce((sum, each) => sum + each, 0);
-  const acked = finished['acked'] ?? 0;
+  const { acknowledged, deadLettered, dropped } = accounting;
   return (
     <>
       <div class="columns">
@@ -85,7 +103,7 @@ function Overview({ topic, counts }: { topic: string; counts: Api<'Subscription'
             id={`finished ${id}`}
             sample={counts}
             format={short}
-            values={{ acknowledged: acked, 'forwarded or discarded': all - acked }}
+            values={{ acknowledged, 'dead-lettered': deadLettered, dropped }}
           />
         </Card>
       </div>
@@ -125,8 +143,8 @@ function Subscription({
           note="until kicked"
         />
         <Stat label="Oldest" value={ageOf(counts)} note={`${bytes(counts.bytes)} unfinished`} />
-        <Stat label="Acknowledged" value={count(counts.finished['acked'] ?? 0)} note="in total" />
       </div>
+      <Accounting {...counts.accounting} />
       <Tabs base={['queues', topic]} query={{ group }} tabs={TABS} current={tab} />
       {tab === 'messages' && <Overview topic={topic} counts={counts} />}
       {tab === 'timers' && (
@@ -136,6 +154,9 @@ function Subscription({
       )}
       {tab === 'dead-letters' && <DeadLetters topic={counts.deadLetterQueue} />}
       {tab === 'trace' && <MessageTrace queue={queue} />}
+      {tab === 'policy' && group !== null && (
+        <SubscriptionConfigs topic={topic} group={group} configs={counts.configs} />
+      )}
       {tab === 'policy' && <TopicConfigs topic={topic} prefix="queue." />}
     </>
   );
@@ -167,6 +188,8 @@ export function QueuePage({ name, tab = 'messages' }: { name: string; tab: strin
             <DeleteTopic topic={name} list="queues" />
           </>
         )}
+        {counts?.group != null && <Unsubscribe topic={name} group={counts.group} />}
+        {live.data?.mode === 'subscriptions' && <Subscribe topic={name} />}
         {counts && <Purge topic={name} group={counts.group} />}
         {live.data && <Publish topic={name} />}
       </Heading>

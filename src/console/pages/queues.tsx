@@ -58,7 +58,7 @@ const COLUMNS: readonly Column<Row>[] = [
   })),
   { title: 'Oldest', kind: 'number', cell: ({ counts }) => ageOf(counts) },
   { title: 'Consumers', kind: 'number', cell: ({ counts }) => count(counts?.consumers) },
-  { title: 'Acknowledged', kind: 'number', cell: ({ counts }) => count(counts && (counts.finished['acked'] ?? 0)) },
+  { title: 'Acknowledged', kind: 'number', cell: ({ counts }) => count(counts?.accounting.acknowledged) },
 ];
 
 function rowsOf(queue: Api<'Queue'>): readonly Row[] {

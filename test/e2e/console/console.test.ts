@@ -119,6 +119,27 @@ describe('a local cluster', () => {
     expect((await receive()).value).toBe('poison');
   });
 
+  it('subscribes a group with a filter, accounts for its messages, and unsubscribes it', async () => {
+    await api('POST', 'queues', { name: 'news', configs: { 'queue.mode': 'subscriptions' } });
+    await visit('queues/news');
+    const configs = { Group: HOSTILE_GROUP, 'Configs, one key=value per line': 'queue.filter.tags=sport' };
+    await act('Subscribe', configs, 'Subscribe');
+    await see('Subscribed');
+    for (const tag of ['weather', 'sport', 'sport', 'sport', 'sport'])
+      await api('POST', `queues/news/messages?tag=${tag}`, { records: [{ value: tag }] });
+    const group = `group=${encodeURIComponent(HOSTILE_GROUP)}`;
+    for (const action of ['ack', 'ack', 'reject']) {
+      const [{ receipt }] = (await api('POST', `queues/news/receive?wait=30s&${group}`)).messages;
+      await api('POST', `queues/news/settle?${group}`, { receipts: [receipt], action });
+    }
+    const terms = { Confirmed: '5', Acknowledged: '2', 'Dead-lettered': '1', Dropped: '1 filtered', Pending: '1' };
+    for (const [name, text] of Object.entries(terms)) await see(text, page.getByRole('group', { name }));
+    await visit('queues/news/policy');
+    await see('sport', page.getByRole('region', { name: 'This subscription' }));
+    await act('Unsubscribe', {}, 'Delete it');
+    await see('No group has subscribed yet.');
+  });
+
   it('is driven by keyboard, and asks before it deletes', async () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.keyboard.press('Control+k');

@@ -60,7 +60,7 @@ async function serve(
       ...services,
       ...call,
       query,
-      body: await bodyOf(endpoint, call),
+      body: await bodyOf(endpoint, services, call),
       kafka,
     });
     if (typeof result === 'function') {
@@ -83,9 +83,16 @@ async function serve(
   }
 }
 
-async function bodyOf({ body, rawBody }: Endpoint, { request }: RouteCall): Promise<unknown> {
-  if (body === undefined) return null;
+async function bodyOf(endpoint: Endpoint, { node }: ApiServices, { request }: RouteCall): Promise<unknown> {
+  const { method, path, query, body, rawBody } = endpoint;
+  if (body === undefined && (method !== 'POST' || query === undefined)) return null;
   const bytes = await readBytes(request);
+  if (body === undefined) {
+    const effect = 'this route takes its options as query parameters';
+    if (!/^\s*(\{\s*\})?$/.test(bytes.toString().trim()))
+      node.ignoredOptions.report({ protocol: 'http', option: 'request body', resource: `${method} ${path}`, effect });
+    return null;
+  }
   const isJson = /^application\/json\b/i.test(request.headers['content-type'] ?? '');
   return isJson || rawBody === undefined ? parseBody(body, bytes) : rawBody(bytes);
 }

@@ -1,4 +1,5 @@
 /** Calls the node's queue service as the HTTP caller: within its quotas, and with errors as HTTP statuses. */
+import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { QueueErrorCode, Queues, Result, Source } from '../../../queue/service/index.ts';
 import { acquireAll, QuotaAccount, userName } from '../../../security/index.ts';
 import type { Cost } from '../../../security/index.ts';
@@ -30,6 +31,13 @@ export function requestName({ request }: ApiCall): string {
 export function sourceOf(call: ApiCall<{ readonly group?: string }>): Source {
   const { group } = call.query;
   return { topic: call.param('topic'), ...(group !== undefined && { group }) };
+}
+
+/** Refuses the request unless its topic is a queue or has subscriptions. */
+export function requireQueue(call: ApiCall, queues: Queues): void {
+  const name = call.param('topic');
+  const topic = call.node.image().topicsByName.get(name);
+  if (topic === undefined || queueMode(topic) !== 'subscriptions') valueOf(queues.describe(name));
 }
 
 export function accountOf({ node, caller }: ApiCall): QuotaAccount {

@@ -25,6 +25,7 @@ import { demand } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
 import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-definitions.ts';
 import { withUnits } from './topics.ts';
+import { exportSubscriptions, subscriptionStep } from './subscription-definitions.ts';
 import { unsupportedSteps } from './unsupported-definitions.ts';
 
 function failureOf(work: Promise<unknown>): Promise<string | null> {
@@ -78,6 +79,10 @@ const exportAll = endpoint({
         }))
         .filter(({ name }) => !routing.queues.has(name)),
       groups: sorted(groupConfigs).map(([name, configs]) => ({ name, configs: configsOf('group', name, configs) })),
+      ...exportSubscriptions(
+        call,
+        topics.map(([, topic]) => topic),
+      ),
       acls: aclsOf(call),
       ...exportRouting(call),
     };
@@ -169,6 +174,7 @@ function plan(call: ApiCall<{ readonly vhost?: string }, Static<typeof Definitio
     topics.map((topic) => topicStep(call, topic)),
     ...new RoutingImport(call, call.body, call.query.vhost).stages(),
     groups.map(({ name, configs }) => configStep(call, ['group', name], image.groupConfigs.get(name), configs)),
+    (call.body.subscriptions ?? []).map((subscription) => subscriptionStep(call, subscription)),
     ...['deny', 'allow'].map((kind) =>
       entries.filter(({ permission }) => permission === kind).map((acl) => aclStep(call, acl)),
     ),

@@ -11,7 +11,7 @@ import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { accountOf, QUEUE_STATUS, queuesOf, requestName, sourceOf, valueOf } from '../queue-calls.ts';
+import { accountOf, QUEUE_STATUS, queuesOf, requestName, requireQueue, sourceOf, valueOf } from '../queue-calls.ts';
 import * as schemas from '../schemas/index.ts';
 import { Count, Done, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
 import { hasEnded } from '../sessions.ts';
@@ -79,7 +79,7 @@ const publish = endpoint({
   returns: schemas.Produced,
   handle(call) {
     const { key = null, ...options } = call.query;
-    valueOf(call.node.queues.as(call.caller, requestName(call)).describe(call.param('topic')));
+    requireQueue(call, call.node.queues.as(call.caller, requestName(call)));
     const headers = Object.entries(options).map(([name, value]) =>
       textHeader(HEADERS[name as keyof typeof options], value),
     );

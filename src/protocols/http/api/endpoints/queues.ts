@@ -1,19 +1,22 @@
-/** Endpoints that list, describe, create and purge queues and subscriptions. */
+/** Endpoints that list, describe, create, delete and purge queues and subscriptions. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { millis } from '../../../../../raft/index.ts';
-import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
+import { QUEUE_MODE, queueMode, subscriptionConfigs } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
+import { configValue, queueAccounting } from '../../../../operations/index.ts';
+import { QUEUE_GROUP, subscriptionPolicy } from '../../../../queue/index.ts';
 import type { Counts, Queues as QueueService } from '../../../../queue/service/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { queuesOf, sourceOf, valueOf } from '../queue-calls.ts';
+import { queuesOf, requireQueue, sourceOf, valueOf } from '../queue-calls.ts';
 import {
   Count,
   Done,
   input,
+  Name,
   NewTopic,
   Page,
   Queue,
@@ -29,32 +32,43 @@ const COUNTS_TIMEOUT = millis(2000);
 const SUBSCRIPTIONS_MAX = 100;
 
 function deadLetterQueue({ node, allows }: ApiCall, topic: Topic, group: string | null): string | null {
-  const { groupConfigs, topicsByName } = node.image();
-  const key = 'queue.dead.letter.topic';
-  const name =
-    groupConfigs.get(group ?? '')?.get(key) ||
-    topic.configs.get(key) ||
-    [topic.name, group ?? [], 'dlq'].flat().join('.');
-  return topicsByName.has(name) && allows('describe', 'topic', name) ? name : null;
+  const image = node.image();
+  const name = subscriptionPolicy(image, topic, group ?? QUEUE_GROUP).deadLetterTopic;
+  return image.topicsByName.has(name) && allows('describe', 'topic', name) ? name : null;
 }
 
-function total(partitions: readonly Counts[]): Omit<Static<typeof Subscription>, 'group' | 'deadLetterQueue'> {
-  const sum = (of: (counts: Counts) => number): number => partitions.reduce((all, each) => all + of(each), 0);
-  const inState = (state: keyof Counts['counts']): number => sum(({ counts }) => counts[state]);
-  const finished: Record<string, number> = {};
-  for (const [cause, count] of partitions.flatMap((each) => Object.entries(each.finished)))
-    if (count > 0) finished[cause] = (finished[cause] ?? 0) + count;
+/** Zeros are left out. */
+function sumByName(parts: readonly (Readonly<Record<string, number>> | undefined)[]): Record<string, number> {
+  const sums: Record<string, number> = {};
+  for (const [name, count] of parts.flatMap((each) => Object.entries(each ?? {})))
+    if (count > 0) sums[name] = (sums[name] ?? 0) + count;
+  return sums;
+}
+
+function total(
+  partitions: readonly Counts[],
+): Omit<Static<typeof Subscription>, 'group' | 'deadLetterQueue' | 'configs'> {
+  const sum = (field: 'counts' | 'events' | 'finished' | 'forwarded'): Record<string, number> =>
+    sumByName(partitions.map((each) => each[field]));
+  const totals = {
+    states: sum('counts'),
+    events: sum('events'),
+    finished: sum('finished'),
+    forwarded: sum('forwarded'),
+  };
+  const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = totals.states;
   const times = partitions.flatMap(({ oldest }) => oldest?.appendedAt ?? []);
   return {
-    ready: inState('ready'),
-    delayed: inState('delayed'),
-    acquired: inState('acquired'),
-    buried: inState('buried'),
-    forwarding: inState('forwarding'),
-    bytes: sum(({ bytes }) => bytes),
+    ready,
+    delayed,
+    acquired,
+    buried,
+    forwarding,
+    bytes: partitions.reduce((all, { bytes }) => all + bytes, 0),
     consumers: Math.max(0, ...partitions.map(({ consumers }) => consumers)),
     oldestTime: times.length === 0 ? null : Math.min(...times),
-    finished,
+    finished: totals.finished,
+    accounting: queueAccounting(totals),
   };
 }
 
@@ -70,6 +84,7 @@ async function subscriptionsOf(
     group,
     ...total(valueOf(await queues.counts({ topic: topic.name, ...(group !== null && { group }) }))),
     deadLetterQueue: deadLetterQueue(call, topic, group),
+    configs: Object.fromEntries(subscriptionConfigs(topic, group ?? QUEUE_GROUP)),
   }));
   return Promise.all(rows);
 }
@@ -98,17 +113,18 @@ function describeQueue(call: ApiCall, queues: QueueService, topic: Topic): Promi
 const list = endpoint({
   method: 'GET',
   path: '/queues',
-  summary: 'List queues with their counts by state',
+  summary: 'List queues and topics with subscriptions, with their counts by state',
   requires: 'filtered',
   needs: 'nothing; it lists the queues with describe',
   query: input({ search: Search, ...Page }),
   returns: Queues,
   async handle(call) {
     const queues = await queuesOf(call);
-    const all = queues
-      .list()
-      .filter(({ topic }) => topic.toLowerCase().includes(call.query.search.toLowerCase()))
-      .flatMap(({ topic }) => call.node.image().topicsByName.get(topic) ?? []);
+    const search = call.query.search.toLowerCase();
+    const all = [...call.node.image().topicsByName.values()]
+      .filter((topic) => queueMode(topic) !== null && topic.name.toLowerCase().includes(search))
+      .filter(({ name }) => call.allows('describe', 'topic', name))
+      .sort((left, right) => (left.name < right.name ? -1 : 1));
     return {
       total: all.length,
       queues: await Promise.all(pageOf(all, call.query).map((topic) => describeQueue(call, queues, topic))),
@@ -119,12 +135,12 @@ const list = endpoint({
 const describe = endpoint({
   method: 'GET',
   path: '/queues/:topic',
-  summary: 'Counts of a queue by state',
+  summary: 'Counts of a queue or of each subscription, and where the messages went',
   requires: onTopic('describe'),
   returns: Queue,
   async handle(call) {
     const queues = await queuesOf(call);
-    valueOf(queues.describe(call.param('topic')));
+    requireQueue(call, queues);
     return describeQueue(call, queues, topicOf(call));
   },
 });
@@ -144,14 +160,33 @@ const create = endpoint({
 const subscribe = endpoint({
   method: 'POST',
   path: '/queues/:topic/subscriptions',
-  summary: 'Subscribe a group to a topic with queue.mode=subscriptions',
+  summary: "Create a group's subscription, or change its queue.* configs",
   requires: onTopic('read'),
+  needs: 'read on the topic and the group; to change configs, alter-configs on the group',
   audited: true,
   body: Subscribe,
   returns: Done,
   async handle(call) {
-    const { group, from = 'latest' } = call.body;
-    valueOf(await (await queuesOf(call)).subscribe({ topic: call.param('topic'), group }, from));
+    const { group, from = 'latest', configs = {} } = call.body;
+    const changes = Object.fromEntries(
+      Object.entries(configs).map(([key, text]) => [key, text === null ? null : configValue(key, text)]),
+    );
+    valueOf(await (await queuesOf(call)).subscribe({ topic: call.param('topic'), group }, from, changes));
+    return { ok: true } as const;
+  },
+});
+
+const unsubscribe = endpoint({
+  method: 'DELETE',
+  path: '/queues/:topic/subscriptions',
+  summary: 'Delete a subscription with its unfinished messages and its configs',
+  requires: onTopic('describe'),
+  needs: 'describe on the topic, and delete on the group',
+  audited: true,
+  query: input({ group: Name }),
+  returns: Done,
+  async handle(call) {
+    valueOf(await (await queuesOf(call)).unsubscribe({ topic: call.param('topic'), group: call.query.group }));
     return { ok: true } as const;
   },
 });
@@ -167,4 +202,4 @@ const purge = endpoint({
   handle: async (call) => ({ purged: valueOf(await (await queuesOf(call)).purge(sourceOf(call))) }),
 });
 
-export const QUEUE_ENDPOINTS = [list, create, describe, subscribe, purge];
+export const QUEUE_ENDPOINTS = [list, create, describe, subscribe, unsubscribe, purge];

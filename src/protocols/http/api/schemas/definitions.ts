@@ -18,6 +18,13 @@ export const AclEntry = input({
   permission: oneOf(PERMISSIONS),
 });
 
+export const SubscriptionEntry = input({
+  topic: Name,
+  group: Name,
+  from: Type.Optional(oneOf(['earliest', 'latest'], { description: 'Default: earliest.' })),
+  configs: Type.Optional(Configs),
+});
+
 const Flag = Type.Optional(Type.Boolean());
 const Text = Type.String({ maxLength: 1024 });
 const Arguments = Type.Optional(
@@ -79,6 +86,7 @@ export const Definitions = input({
     Type.Array(NewTopic, { ...ITEMS, description: 'A queue is a topic with the config queue.mode.' }),
   ),
   groups: Type.Optional(Type.Array(input({ name: Name, configs: Configs }), ITEMS)),
+  subscriptions: Type.Optional(Type.Array(SubscriptionEntry, ITEMS)),
   acls: Type.Optional(Type.Array(AclEntry, ITEMS)),
   vhosts: Type.Optional(Type.Array(ROUTING_ITEMS.vhosts, ITEMS)),
   policies: Type.Optional(Type.Array(ROUTING_ITEMS.policies, ITEMS)),
@@ -111,6 +119,7 @@ export const Imported = Type.Object({
         'cluster',
         'topic',
         'group',
+        'subscription',
         'acl',
         'vhost',
         'policy',

@@ -1,6 +1,6 @@
 /** Schemas of queues, their counts, messages, settlements and traces. */
 import { Type } from '@sinclair/typebox';
-import { Count, input, Name, nullable, oneOf, Time } from './parts.ts';
+import { ConfigChanges, Count, input, Name, nullable, oneOf, Time } from './parts.ts';
 import { StoredRecord } from './topics.ts';
 
 export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried'] as const;
@@ -10,6 +10,19 @@ export const SubscriptionGroup = Type.Optional(
   Type.String({ description: 'The subscription, on a topic with queue.mode=subscriptions.' }),
 );
 export const MessageId = input({ partition: Count, offset: Count });
+
+export const Accounting = Type.Object(
+  {
+    confirmed: Count,
+    acknowledged: Count,
+    moved: Type.Integer({ description: 'The part of acknowledged that the broker moved on: timers and redrives.' }),
+    deadLettered: Count,
+    dropped: Count,
+    droppedByCause: Type.Record(Type.String(), Count),
+    pending: Count,
+  },
+  { description: 'confirmed = acknowledged + deadLettered + dropped + pending' },
+);
 
 export const Subscription = Type.Object({
   group: nullable(Type.String(), 'Null for a queue.'),
@@ -23,6 +36,8 @@ export const Subscription = Type.Object({
   oldestTime: nullable(Time, 'When the oldest unfinished message was appended.'),
   finished: Type.Record(Type.String(), Count, { description: 'Totals by cause.' }),
   deadLetterQueue: nullable(Type.String(), 'Null until it exists.'),
+  accounting: Accounting,
+  configs: Type.Record(Type.String(), Type.String(), { description: 'Those of this subscription alone.' }),
 });
 
 export const Queue = Type.Object({
@@ -88,6 +103,7 @@ export const Redriven = Type.Object({
 export const Subscribe = input({
   group: Name,
   from: Type.Optional(oneOf(['earliest', 'latest'], { description: 'Default: latest.' })),
+  configs: Type.Optional(ConfigChanges),
 });
 
 export const Found = Type.Object({

@@ -1,6 +1,6 @@
 /** QueueDescribe and QueuePeek: what queues exist, their counts, and their unfinished messages. */
 import { millis } from '../../../../../raft/index.ts';
-import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
+import { QUEUE_MODE, queueMode, subscriptionConfigs } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
@@ -25,8 +25,8 @@ function named(counts: Readonly<Record<string, number>>): Subscription['states']
   return Object.entries(counts).flatMap(([name, count]) => (count === 0 ? [] : { name, count }));
 }
 
-function subscriptionOf(group: string, partitions: readonly Counts[]): Subscription {
-  const { counts, events, finished, bytes, consumers, oldestAppendedAt } = sumStats(partitions);
+function subscriptionOf(topic: Topic, group: string, partitions: readonly Counts[]): Subscription {
+  const { counts, events, finished, forwarded, bytes, consumers, oldestAppendedAt } = sumStats(partitions);
   const oldestTimestamp = oldestAppendedAt ?? -1;
   return {
     group,
@@ -36,6 +36,8 @@ function subscriptionOf(group: string, partitions: readonly Counts[]): Subscript
     bytes,
     consumers,
     oldestTimestamp,
+    forwarded: named(forwarded),
+    configs: [...subscriptionConfigs(topic, group)].map(([name, value]) => ({ name, value })),
   };
 }
 
@@ -45,8 +47,9 @@ async function subscriptionsOf(queues: Queues, topic: Topic): Promise<Result<rea
   const subscriptions: Subscription[] = [];
   for (const group of groups.value) {
     const counts = await queues.counts(sourceOf({ topic: topic.name, group }));
+    if (counts.kind === 'error' && group !== '' && counts.code === 'not-found') continue;
     if (counts.kind === 'error') return counts;
-    subscriptions.push(subscriptionOf(group, counts.value));
+    subscriptions.push(subscriptionOf(topic, group, counts.value));
   }
   return ok(subscriptions);
 }

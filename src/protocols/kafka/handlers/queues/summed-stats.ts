@@ -2,6 +2,7 @@
 import type { SubscriptionStats } from '../../../../queue/index.ts';
 
 export interface SummedStats extends Pick<SubscriptionStats, 'counts' | 'events' | 'finished' | 'bytes' | 'consumers'> {
+  readonly forwarded: Readonly<Record<string, number>>;
   readonly oldestAppendedAt: number | null;
 }
 
@@ -17,6 +18,7 @@ export function sumStats(partitions: readonly SubscriptionStats[]): SummedStats 
     counts: sumByName(partitions.map(({ counts }) => counts)),
     events: sumByName(partitions.map(({ events }) => events)),
     finished: sumByName(partitions.map(({ finished }) => finished)),
+    forwarded: sumByName(partitions.map(({ forwarded }) => forwarded ?? {})),
     bytes: partitions.reduce((sum, { bytes }) => sum + bytes, 0),
     // A consumer attaches to every partition.
     consumers: partitions.reduce((most, { consumers }) => Math.max(most, consumers), 0),

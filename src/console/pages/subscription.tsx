@@ -1,0 +1,104 @@
+/** Creates and deletes the subscription of a group, and shows and changes its own configs. */
+import type { VNode } from 'preact';
+import { Card } from '../parts/basics.tsx';
+import { Action, Field, pairsOf } from '../parts/dialog.tsx';
+import type { Fields } from '../parts/dialog.tsx';
+import { Table } from '../parts/table.tsx';
+import { apiUrl, request } from '../state/api.ts';
+import { clipped, visible } from '../state/format.ts';
+
+interface Pair {
+  readonly topic: string;
+  readonly group: string;
+}
+
+const CONFIGS_LABEL = 'Configs, one key=value per line';
+const CONFIGS_HINT = 'queue.filter.tags=paid\nqueue.delivery.limit=5';
+
+const configsOf = (fields: Fields): Record<string, string> => Object.fromEntries(pairsOf('Configs', fields('configs')));
+
+function subscribe(topic: string, body: object): Promise<unknown> {
+  return request(apiUrl(['queues', topic, 'subscriptions']), { method: 'POST', body });
+}
+
+export function Subscribe({ topic }: Pick<Pair, 'topic'>): VNode {
+  const save = async (fields: Fields): Promise<string> => {
+    const group = fields('group');
+    await subscribe(topic, {
+      group,
+      from: fields('earliest') === '' ? 'latest' : 'earliest',
+      configs: configsOf(fields),
+    });
+    return `Subscribed ${group}`;
+  };
+  return (
+    <Action label="Subscribe" title={`Subscribe to ${topic}`} submit="Subscribe" onSubmit={save}>
+      <Field label="Group" name="group" required />
+      <Field label={CONFIGS_LABEL} name="configs" type="lines" hint={CONFIGS_HINT} />
+      <label class="toggle">
+        <input type="checkbox" name="earliest" />
+        Include the messages that are already stored
+      </label>
+    </Action>
+  );
+}
+
+export function Unsubscribe({ topic, group }: Pair): VNode {
+  const remove = async (): Promise<string> => {
+    await request(apiUrl(['queues', topic, 'subscriptions'], { group }), { method: 'DELETE' });
+    return `Unsubscribed ${group}`;
+  };
+  return (
+    <Action
+      label="Unsubscribe"
+      title={`Unsubscribe ${group} from ${topic}`}
+      danger
+      submit="Delete it"
+      onSubmit={remove}
+    >
+      <p>This deletes the subscription with its unfinished messages and its configs. It cannot be undone.</p>
+    </Action>
+  );
+}
+
+export function SubscriptionConfigs({
+  topic,
+  group,
+  configs,
+}: Pair & { configs: Readonly<Record<string, string>> }): VNode {
+  const change = async (changes: Readonly<Record<string, string | null>>): Promise<string> => {
+    await subscribe(topic, { group, configs: changes });
+    return `Changed the subscription of ${group}`;
+  };
+  const set = (
+    <Action label="Set" title={`Configs of ${group}`} submit="Save" onSubmit={(fields) => change(configsOf(fields))}>
+      <Field label={CONFIGS_LABEL} name="configs" type="lines" hint={CONFIGS_HINT} />
+    </Action>
+  );
+  const remove = (key: string): VNode => (
+    <Action label="Remove" title={key} submit="Remove" onSubmit={() => change({ [key]: null })}>
+      <p>The value of the group applies instead, or else that of the topic.</p>
+    </Action>
+  );
+  return (
+    <Card title="This subscription" actions={set}>
+      <Table
+        rows={Object.entries(configs)}
+        keyOf={([key]) => key}
+        empty="It has no configs of its own. Those of the group apply, then those of the topic."
+        columns={[
+          { title: 'Config', kind: 'wide', cell: ([key]) => <span class="mono">{key}</span> },
+          {
+            title: 'Value',
+            cell: ([, value]) => (
+              <bdi class="mono" title={visible(value)}>
+                {clipped(value, 80)}
+              </bdi>
+            ),
+          },
+          { title: '', cell: ([key]) => remove(key) },
+        ]}
+      />
+    </Card>
+  );
+}
