@@ -163,7 +163,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     const find = (): StoredSubscription | undefined =>
       [...this.state.subscriptions.values()].find((each) => each.group === group);
     const stored = find();
-    const isForwarded = (): boolean => (this.subscription(group)?.stored.state.count('forwarding') ?? 0) === 0;
+    const isForwarded = (): boolean => !this.isForwarding(group);
     if (!isForwarded()) await this.until(isForwarded, FORWARDING_WAIT_MS);
     if (stored !== undefined && stored.id === find()?.id && !this.#closed) {
       this.stopServing(group, 'deleted');
@@ -172,6 +172,21 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
       this.flush();
     }
     return (await this.commit()) ? stored !== undefined : null;
+  }
+
+  isForwarding(group: string): boolean {
+    const subscription = this.subscription(group);
+    if (subscription === null) return false;
+    const {
+      policy,
+      stored: { state },
+    } = subscription;
+    if (state.count('forwarding') > 0) return true;
+    if (policy.deadLetter !== 'topic') return false;
+    // A new leader puts off expiry and overflow for a moment, until its consumers are back.
+    const isOverlong = state.count('ready') + state.count('delayed') > (policy.lengthMax ?? Infinity);
+    const overflows = policy.overflow === 'drop-head' && isOverlong && state.count('ready') > 0;
+    return overflows || state.lowest('expiring') <= this.clock.wallNow();
   }
 
   setSeal(seal: Uint8Array | null, stored: boolean): boolean {

@@ -10,6 +10,8 @@ export interface SealableLeader {
   readonly closed: boolean;
   /** Whether every subscription is served and has seen the whole log. */
   readonly isCurrent: boolean;
+  /** Whether messages of the subscription are being forwarded, or are overdue for it. */
+  isForwarding(group: string): boolean;
   /** Null unless it is sealed. May not be committed yet. */
   readonly seal: Uint8Array | null;
   /**

@@ -5,53 +5,66 @@
 import { millis } from '../../../raft/index.ts';
 import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue } from '../../cluster/metadata/routing/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { Subscription } from '../index.ts';
+import { queueError } from '../service/index.ts';
+import type { QueueError } from '../service/index.ts';
 import { LEADERSHIP_LOST } from '../service/leader-calls.ts';
+import { ROUTED_HOLDER } from '../service/node-queues.ts';
 import type { LeaderStream } from '../service/relay/relay.ts';
 import type { QueueCounts } from './api.ts';
 import { TIMER_MAX_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
-import type { TableWriter } from './table-writer.ts';
+import { IN_USE } from './deletion-check.ts';
+import type { QueueDeletions } from './queue-deletions.ts';
 
 /** Replicated, so that a later leader knows that the queue has had a consumer. */
 const CONSUMED_NOTE = 'routing/consumed';
-const LEADER_NOTE = 'routing/leader';
 const RETRY_DELETION_MS = 1000;
+const MAY_BE_IN_USE = queueError('unavailable', 'consumers may still be reconnecting (queue.failover.grace.ms)');
 
 export class QueueKeeper {
   readonly #context: RoutingContext;
-  readonly #writer: TableWriter;
+  readonly #deletions: QueueDeletions;
   readonly #subscription: Subscription;
   /** The value says whether the consumer is exclusive. */
   readonly #consumers = new Map<LeaderStream, boolean>();
   #usedAt: number;
   /** Until then, a consumer whose stream broke may return. */
-  #graceUntil = 0;
+  #graceUntil: number;
+  #retryAt = 0;
   #timer: Timer | null = null;
   #deletion: Promise<void> | null = null;
+  /** Null unless the queue can be deleted automatically. */
+  #hadOtherConsumers: boolean | null = null;
+  #hasWarned = false;
 
-  constructor(context: RoutingContext, writer: TableWriter, subscription: Subscription) {
+  /** `takenOverAt`: when the subscription replaced an earlier one, whose consumers are now attaching again. */
+  constructor(context: RoutingContext, deletions: QueueDeletions, subscription: Subscription, takenOverAt: number) {
     this.#context = context;
-    this.#writer = writer;
+    this.#deletions = deletions;
     this.#subscription = subscription;
     this.#usedAt = context.ports.clock.now();
-    this.#graceUntil = subscription.notes.has(CONSUMED_NOTE) ? this.#usedAt + subscription.policy.graceMs : 0;
+    this.#graceUntil = takenOverAt + subscription.policy.graceMs;
     subscription.watch(() => {
-      if (!subscription.closed) return;
+      if (!subscription.closed) return this.#onChange();
       this.#timer?.cancel();
       for (const stream of this.#consumers.keys()) stream.end(LEADERSHIP_LOST);
     });
   }
 
-  /** Not null while the queue is being deleted. */
-  get deletion(): Promise<void> | null {
-    return this.#deletion;
-  }
-
   counts(): QueueCounts {
     const { ready, acquired } = this.#subscription.stats().counts;
-    return { messages: ready, unacknowledged: acquired, consumers: this.#consumers.size };
+    // Other consumers attach to every partition.
+    const others = this.#subscription.partition.id.index === 0 ? this.#otherConsumers() : 0;
+    return { messages: ready, unacknowledged: acquired, consumers: this.#consumers.size + others };
+  }
+
+  /** Null if the partition is certain to have no consumer. */
+  refuseUse(): QueueError | null {
+    if (this.#isInUse()) return IN_USE;
+    return this.#context.ports.clock.now() < this.#graceUntil ? MAY_BE_IN_USE : null;
   }
 
   touch(): void {
@@ -83,12 +96,31 @@ export class QueueKeeper {
   review(): void {
     const { clock } = this.#context.ports;
     this.#timer?.cancel();
-    const wait = this.#deletion === null ? this.#deletionDueAt() - clock.now() : Infinity;
+    const entry = this.#entry();
+    const isAutomatic = entry !== undefined && (entry.autoDelete || this.#expiresMs(entry) !== null);
+    this.#hadOtherConsumers = isAutomatic ? this.#otherConsumers() > 0 : null;
+    const wait = this.#deletion === null ? Math.max(this.#deletionDueAt(), this.#retryAt) - clock.now() : Infinity;
     if (wait <= 0) this.#deletion = this.#delete();
     else if (wait < Infinity) this.#timer = clock.setTimer(millis(Math.min(wait, TIMER_MAX_MS)), () => this.#onTimer());
   }
 
-  /** Consumers of other protocols attach to the engine only. */
+  /** Consumers of other protocols attach to the engine only. Below feature level 3, old nodes' AMQP consumers look like them. */
+  #otherConsumers(): number {
+    if (this.#context.image().featureLevel < FeatureLevel.V3) return 0;
+    return this.#subscription.holders().filter((holder) => !holder.startsWith(ROUTED_HOLDER)).length;
+  }
+
+  #isInUse(): boolean {
+    return this.#consumers.size > 0 || this.#otherConsumers() > 0;
+  }
+
+  #onChange(): void {
+    if (this.#hadOtherConsumers === null || this.#hadOtherConsumers === this.#otherConsumers() > 0) return;
+    this.touch();
+    this.review();
+  }
+
+  /** A cancelled consumer stays attached while it holds messages. */
   #onTimer(): void {
     if (this.#subscription.stats().consumers > 0) this.touch();
     this.review();
@@ -101,22 +133,28 @@ export class QueueKeeper {
     return entry?.home === null ? entry : undefined;
   }
 
-  #deletionDueAt(): number {
-    const entry = this.#entry();
-    if (entry === undefined || this.#subscription.closed || this.#consumers.size > 0) return Infinity;
-    if (entry.autoDelete && this.#subscription.notes.has(CONSUMED_NOTE)) return this.#graceUntil;
-    const { expiresMs } = queueSettings(this.#context.image().routing, entry);
-    return Math.max(this.#graceUntil, this.#usedAt + (expiresMs ?? Infinity));
+  #expiresMs(entry: DeclaredQueue): number | null {
+    return queueSettings(this.#context.image().routing, entry).expiresMs;
   }
 
-  /** It commits a note first, because a deposed leader sees no consumers either. */
+  #deletionDueAt(): number {
+    const entry = this.#entry();
+    if (entry === undefined || this.#subscription.closed || this.#isInUse()) return Infinity;
+    if (entry.autoDelete && this.#subscription.notes.has(CONSUMED_NOTE)) return this.#graceUntil;
+    return Math.max(this.#graceUntil, this.#usedAt + (this.#expiresMs(entry) ?? Infinity));
+  }
+
   async #delete(): Promise<void> {
-    const { topic, topicId } = this.#subscription.partition.id;
-    this.#subscription.putNote(LEADER_NOTE, Uint8Array.of(1));
-    if (await this.#subscription.commit())
-      await this.#writer.apply({ kind: 'delete-queue', topic }, { instance: topicId });
+    const { clock, log } = this.#context.ports;
+    const { partition } = this.#subscription;
+    const isDue = (): boolean => this.#deletionDueAt() <= clock.now();
+    const result = await this.#deletions.deleteUnused(partition, () => (isDue() ? null : IN_USE));
     this.#deletion = null;
-    this.#graceUntil = this.#context.ports.clock.now() + RETRY_DELETION_MS;
+    if (isDue()) this.#retryAt = clock.now() + RETRY_DELETION_MS;
+    if (result.kind === 'error' && result.code === 'conflict' && isDue() && !this.#hasWarned) {
+      this.#hasWarned = true;
+      log.log('warn', 'automatic queue deletion is postponed', { topic: partition.id.topic, reason: result.message });
+    }
     this.review();
   }
 }

@@ -10,28 +10,32 @@ import { withSubscription } from '../service/leader-calls.ts';
 import type { LeaderListener, LeaderStream } from '../service/relay/relay.ts';
 import type { QueueCounts } from './api.ts';
 import type { RoutingContext } from './context.ts';
+import { QueueDeletions } from './queue-deletions.ts';
 import { QueueKeeper } from './queue-keeper.ts';
 import type { TableWriter } from './table-writer.ts';
 
 /** A stream that stays open while a consumer exists. The keeper confirms it with a message, and the consumer leaves with one. */
 export const PRESENCE = 'routing-presence';
 const IN_EXCLUSIVE_USE = queueError('conflict', 'in exclusive use');
-/** The retry finds out whether the queue is gone. */
-const BEING_DELETED = queueError('unavailable', 'the queue is being deleted');
 
 export class QueueKeepers {
+  readonly deletions: QueueDeletions;
   readonly #context: RoutingContext;
-  readonly #writer: TableWriter;
   readonly #keepers = new WeakMap<Subscription, QueueKeeper>();
+  readonly #takenOverAt = new WeakMap<Subscription, number>();
+  readonly #served = new WeakSet<Partition>();
   readonly #status: (target: PartitionRef, isUse: boolean) => Promise<Result<QueueCounts>>;
 
   constructor(context: RoutingContext, writer: TableWriter) {
     this.#context = context;
-    this.#writer = writer;
+    this.deletions = new QueueDeletions(context, writer, (subscription) => this.#keeperOf(subscription).refuseUse());
     const { relay, leaders } = context.queues;
     relay.serve(PRESENCE, (partition, exclusive: boolean, stream) => this.#servePresence(partition, exclusive, stream));
     this.#status = leaders.define('routing-status', (partition, isUse: boolean) => this.#serveStatus(partition, isUse));
-    context.engine.onSubscription((subscription) => this.#review(subscription));
+    context.engine.onSubscription((subscription) => {
+      this.#takeOver(subscription);
+      this.#review(subscription);
+    });
   }
 
   /** `isUse` restarts `x-expires`. */
@@ -58,18 +62,28 @@ export class QueueKeepers {
     this.#keeperOf(subscription).review();
   }
 
+  /** When the subscription replaced an earlier one. Minus infinity for a new queue, which no consumer is returning to. */
+  #takeOver(subscription: Subscription): number {
+    const { partition } = subscription;
+    const isNew = partition.leading?.term === 1 && !this.#served.has(partition);
+    const time = this.#takenOverAt.get(subscription) ?? (isNew ? -Infinity : this.#context.ports.clock.now());
+    this.#takenOverAt.set(subscription, time);
+    this.#served.add(partition);
+    return time;
+  }
+
   #keeperOf(subscription: Subscription): QueueKeeper {
-    const keeper = this.#keepers.get(subscription) ?? new QueueKeeper(this.#context, this.#writer, subscription);
+    const keeper =
+      this.#keepers.get(subscription) ??
+      new QueueKeeper(this.#context, this.deletions, subscription, this.#takeOver(subscription));
     this.#keepers.set(subscription, keeper);
     return keeper;
   }
 
   #withKeeper(partition: Partition, use: (keeper: QueueKeeper | QueueError) => void): void {
-    withSubscription(this.#context.engine, partition, { group: QUEUE_GROUP }, (found) => {
-      if ('kind' in found) return use(found);
-      const keeper = this.#keeperOf(found);
-      use(keeper.deletion === null ? keeper : BEING_DELETED);
-    });
+    withSubscription(this.#context.engine, partition, { group: QUEUE_GROUP }, (found) =>
+      use('kind' in found ? found : this.#keeperOf(found)),
+    );
   }
 
   #serveStatus(partition: Partition, isUse: boolean): Promise<Result<QueueCounts>> {

@@ -9,6 +9,8 @@ import { deniedForwarding } from '../../security/index.ts';
 import type { Operation } from '../../security/index.ts';
 import { ok } from '../service/index.ts';
 import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } from './api.ts';
+import { IN_USE, NOT_EMPTY } from './deletion-check.ts';
+import type { Conditions } from './deletion-check.ts';
 import { DIRECT_REPLY, exchangeResource, queueResource, replyNode, topicOfQueue } from './names.ts';
 import { denied, deniedCreation } from './parts.ts';
 import type { OwnerParts } from './parts.ts';
@@ -193,18 +195,40 @@ export async function deleteQueue(
   const found = findQueue(parts, name, 'delete');
   const status = await statusOf(parts, name, found);
   if (status.kind === 'error') return status.code === 'not-found' ? ok(0) : status;
-  const { messages, consumers } = status.value;
-  const obstacle = options.ifUnused && consumers > 0 ? 'in use' : options.ifEmpty && messages > 0 ? 'not empty' : null;
-  if (obstacle !== null) return routingError('conflict', `queue '${name}' in vhost '${parts.vhost}' ${obstacle}`);
   if (found.kind === 'error') return found;
-  const [topic, instance] =
-    found.kind === 'replicated'
-      ? [found.topic.name, found.topic.id]
-      : [found.owned.entry.topic, homeInstance(found.owned.entry.home)];
-  const deleted = await parts.writer.apply({ kind: 'delete-queue', topic }, { instance });
-  if (deleted.kind === 'error') return deleted;
-  if (deleted.value && found.kind === 'replicated') parts.audit(`delete queue ${topic}`);
-  return ok(messages);
+  const { ifEmpty = false, ifUnused = false } = options;
+  const { messages, consumers } = found.kind === 'temporary' ? found.owned.queue.counts() : status.value;
+  const obstacle = ifUnused && consumers > 0 ? IN_USE : ifEmpty && messages > 0 ? NOT_EMPTY : null;
+  const deleted = obstacle ?? (await remove(parts, found, { ifEmpty, ifUnused }));
+  if (deleted.kind === 'ok') return ok(deleted.value ?? messages);
+  return deleted.code === 'conflict'
+    ? routingError('conflict', `queue '${name}' in vhost '${parts.vhost}' ${deleted.message}`)
+    : deleted;
+}
+
+/** Resolves to the number of ready messages, if it knows that better than the caller. */
+async function remove(
+  parts: OwnerParts,
+  found: FoundQueue,
+  conditions: Conditions,
+): Promise<RoutingResult<number | null>> {
+  const isConditional = conditions.ifEmpty || conditions.ifUnused;
+  const apply = async (topic: string, instance: string): Promise<RoutingResult<null>> => {
+    const applied = await parts.writer.apply({ kind: 'delete-queue', topic }, { instance });
+    return applied.kind === 'ok' ? ok(null) : applied;
+  };
+  if (found.kind === 'temporary') {
+    const { entry } = found.owned;
+    // It ends in the same step as the check, before its entry is removed.
+    if (isConditional) void parts.temporaries.delete(found.owned);
+    return apply(entry.topic, homeInstance(entry.home));
+  }
+  const { topic } = found;
+  const deleted = await (isConditional
+    ? parts.keepers.deletions.delete(topic, conditions)
+    : apply(topic.name, topic.id));
+  if (deleted.kind === 'ok') parts.audit(`delete queue ${topic.name}`);
+  return deleted;
 }
 
 export async function purgeQueue(parts: OwnerParts, name: string): Promise<RoutingResult<number>> {

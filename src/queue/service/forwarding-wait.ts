@@ -39,7 +39,7 @@ async function serveWait(engine: QueueEngine, partition: Partition, waitMs: numb
   const leader = await engine.whenLeader(partition);
   if (leader === null) return LEADERSHIP_LOST;
   const count = (): number => leader.subscriptions().reduce((sum, each) => sum + each.stats().counts.forwarding, 0);
-  await leader.until(() => count() === 0, waitMs);
+  await leader.until(() => !leader.groups().some((group) => leader.isForwarding(group)), waitMs);
   return leader.closed ? LEADERSHIP_LOST : ok(count());
 }
 

@@ -12,6 +12,8 @@ import type { QueueError } from './result.ts';
 export const PUBLISH = 'publish';
 /** Batches are checked like those of this Produce version. */
 const PRODUCE_VERSION = 11;
+/** Refusals after which the publisher splits the batch. */
+const LIMITS: readonly ProduceOutcome['kind'][] = ['queue-full', 'too-large', 'larger-than-segment'];
 
 export type BatchOutcome =
   | { readonly kind: 'committed'; readonly base: number }
@@ -20,8 +22,10 @@ export type BatchOutcome =
       readonly error: QueueError;
       /** The indexes of those at fault; empty if it is the whole batch. */
       readonly records: readonly number[];
-      /** From a full queue, which thereby promises that no earlier attempt was appended. Older nodes neither send nor read it. */
-      readonly fit?: BatchFit | undefined;
+      /** Set by a full queue. Older nodes neither send nor read this field and the next. */
+      readonly fit?: BatchFit | null;
+      /** No earlier attempt with this batch was appended either. */
+      readonly isFinal?: boolean;
     };
 
 export function errorOfRefusal(refusal: PartitionRefusal): QueueError {
@@ -42,21 +46,23 @@ async function isLogFinal(partition: Partition, queues: QueueEngine): Promise<bo
   return (await queues.leader(partition)?.confirmLeadership()) === true;
 }
 
-function report(stream: LeaderStream<BatchOutcome>, outcome: ProduceOutcome): void {
+type Outcome = ProduceOutcome & { readonly isFinal?: boolean };
+
+function report(stream: LeaderStream<BatchOutcome>, outcome: Outcome): void {
   if (outcome.kind === 'acknowledged') return stream.send({ kind: 'committed', base: outcome.base });
   const error = errorOfRefusal(outcome);
   if (error.code === 'unavailable') return stream.end(error);
   const records = 'records' in outcome ? outcome.records : [];
-  const fit = outcome.kind === 'queue-full' ? (outcome.fit ?? { fits: false, count: 1 }) : undefined;
-  stream.send({ kind: 'refused', error, records, fit });
+  const fit = outcome.kind === 'queue-full' ? outcome.fit : null;
+  stream.send({ kind: 'refused', error, records, fit, isFinal: outcome.isFinal === true });
 }
 
 export function servePublish(queues: () => QueueEngine): StreamHandler<null, Uint8Array, BatchOutcome> {
   return (partition, _request, stream) => {
-    const waiting: { outcome: ProduceOutcome | null }[] = [];
+    const waiting: { outcome: Outcome | null }[] = [];
     let hasFailed = false;
     const origin = { internal: false, version: PRODUCE_VERSION, isWithdrawn: () => hasFailed } as const;
-    const finish = (slot: (typeof waiting)[number], result: ProduceOutcome): void => {
+    const finish = (slot: (typeof waiting)[number], result: Outcome): void => {
       slot.outcome = result;
       for (let outcome = waiting[0]?.outcome; outcome; outcome = waiting[0]?.outcome) {
         waiting.shift();
@@ -69,10 +75,8 @@ export function servePublish(queues: () => QueueEngine): StreamHandler<null, Uin
         waiting.push(slot);
         partition.produce(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 'all', origin, (outcome) => {
           hasFailed ||= outcome.kind !== 'acknowledged';
-          if (outcome.kind !== 'queue-full') return finish(slot, outcome);
-          void isLogFinal(partition, queues()).then((isFinal) =>
-            finish(slot, isFinal ? outcome : partition.notServing()),
-          );
+          if (!LIMITS.includes(outcome.kind)) return finish(slot, outcome);
+          void isLogFinal(partition, queues()).then((isFinal) => finish(slot, { ...outcome, isFinal }));
         });
       },
       onAbort: () => {

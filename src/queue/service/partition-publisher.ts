@@ -163,8 +163,8 @@ export class PartitionPublisher {
   #onRefused(refused: Batch, outcome: Refused): void {
     const { error } = outcome;
     const later = this.#inFlight.splice(0).flatMap((batch) => batch.records);
-    // A batch with a bad record or a fit was never appended; any other refusal can follow an attempt that succeeded.
-    if (refused.inDoubt && outcome.records.length === 0 && outcome.fit === undefined) {
+    // A batch with a bad record was never appended. Any other refusal, unless it is final, can follow an attempt that succeeded.
+    if (refused.inDoubt && outcome.records.length === 0 && outcome.isFinal !== true) {
       const doubt = queueError('unavailable', `the outcome is unknown after a retry: ${error.message}`);
       this.#finish([...refused.records, ...later], () => doubt);
     } else {
