@@ -3,6 +3,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import { topicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Hosting } from '../../partition/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { PeerTransport } from '../../replication/peer/index.ts';
 import { RequestAccess } from '../../security/index.ts';
@@ -57,6 +58,7 @@ export class NodeQueues implements QueueService {
       transport,
       turn,
       sink: ports.log,
+      mayFragment: () => image().featureLevel >= FeatureLevel.V3,
       partition: ({ topicId, partition }) => hosting.partition(topicId, partition),
     });
     transport.onRoom((node) => this.relay.onRoom(node));

@@ -7,9 +7,9 @@ import type { Partition } from '../../../partition/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import type { PartitionRef } from '../queue-service.ts';
 import { queueError } from '../result.ts';
-import type { Result } from '../result.ts';
+import type { QueueError, Result } from '../result.ts';
 import { Link, postReset, RESET } from './link.ts';
-import type { EnvelopeHeader, Item, LinkContext } from './link.ts';
+import type { EnvelopeHeader, Item, LinkContext, WireItem } from './link.ts';
 import { readValues } from './value-codec.ts';
 
 export interface CallerListener {
@@ -50,6 +50,11 @@ export interface RelayOptions extends Omit<LinkContext, 'loopback'> {
 interface Session<Listener> {
   readonly link: Link;
   readonly streams: Map<number, Listener>;
+}
+
+function tooLarge(bytes: number): QueueError {
+  const remedy = "connect to the partition's leader, or run `flotilla cluster upgrade`";
+  return queueError('too-large', `a message of ${bytes} bytes cannot be relayed below feature level 3: ${remedy}`);
 }
 
 export class Relay {
@@ -94,7 +99,7 @@ export class Relay {
   onPost(from: NodeId, body: Uint8Array): void {
     const [header, ...items] = readValues(body) ?? [];
     if (typeof header === 'object' && header !== null)
-      return this.#receive(from, header as EnvelopeHeader, items as Item[]);
+      return this.#receive(from, header as EnvelopeHeader, items as WireItem[]);
     this.#options.sink.log('error', 'malformed queue relay envelope', { peer: from });
     this.onDisconnected(from);
   }
@@ -122,9 +127,40 @@ export class Relay {
 
   #call(node: NodeId): Session<CallerListener> {
     const id = { from: 'caller', session: `${this.#options.incarnation}.${this.#nextId}` } as const;
-    const session = { link: new Link(this.#context, node, id, () => this.#endCalling(node)), streams: new Map() };
+    const streams = new Map<number, CallerListener>();
+    const link: Link = new Link(this.#context, node, id, {
+      onBroken: () => this.#endCalling(node),
+      onOversized: (stream, bytes) => {
+        const listener = streams.get(stream);
+        streams.delete(stream);
+        link.forget(stream);
+        link.send({ kind: 'abort', stream });
+        listener?.onEnd(tooLarge(bytes));
+      },
+    });
+    const session = { link, streams };
     this.#calling.set(node, session);
     return session;
+  }
+
+  #answer(node: NodeId, session: string): void {
+    const streams = new Map<number, LeaderListener<never> | null>();
+    const link: Link = new Link(
+      this.#context,
+      node,
+      { from: 'leader', session },
+      {
+        onBroken: () => this.#endServing(node),
+        onOversized: (stream, bytes) => {
+          const listener = streams.get(stream);
+          streams.delete(stream);
+          link.forget(stream);
+          link.send({ kind: 'end', stream, result: tooLarge(bytes) });
+          listener?.onAbort();
+        },
+      },
+    );
+    this.#serving.set(node, { link, streams });
   }
 
   #endCalling(node: NodeId): void {
@@ -154,11 +190,12 @@ export class Relay {
     }
   }
 
-  #receive(node: NodeId, header: EnvelopeHeader, items: readonly Item[]): void {
-    if (header.from === 'caller') return this.#receiveFromCaller(node, header, items);
+  #receive(node: NodeId, header: EnvelopeHeader, received: readonly WireItem[]): void {
+    if (header.from === 'caller') return this.#receiveFromCaller(node, header, received);
     const session = this.#calling.get(node);
     if (session?.link.session !== header.session) return this.#refuse(node, 'caller', header);
-    if (!session.link.accepts(header.sequence)) return this.#endCalling(node);
+    const items = session.link.accepts(header.sequence) ? session.link.assemble(received) : null;
+    if (items === null) return this.#endCalling(node);
     for (const item of items) {
       const listener = session.streams.get(item.stream);
       if (item.kind === 'data') listener?.onMessage(item.body);
@@ -168,18 +205,15 @@ export class Relay {
     }
   }
 
-  #receiveFromCaller(node: NodeId, header: EnvelopeHeader, items: readonly Item[]): void {
+  #receiveFromCaller(node: NodeId, header: EnvelopeHeader, received: readonly WireItem[]): void {
     if (header.sequence === 0) {
       this.#endServing(node);
-      const id = { from: 'leader', session: header.session } as const;
-      this.#serving.set(node, {
-        link: new Link(this.#context, node, id, () => this.#endServing(node)),
-        streams: new Map(),
-      });
+      this.#answer(node, header.session);
     }
     const session = this.#serving.get(node);
     if (session?.link.session !== header.session) return this.#refuse(node, 'leader', header);
-    if (!session.link.accepts(header.sequence)) return this.#endServing(node);
+    const items = session.link.accepts(header.sequence) ? session.link.assemble(received) : null;
+    if (items === null) return this.#endServing(node);
     for (const item of items) {
       const listener = session.streams.get(item.stream);
       if (item.kind === 'open') this.#accept(session, item);
