@@ -29,6 +29,11 @@ const NOTE_BYTES_MAX = 1 << 20;
 
 export const NO_ROUTE: Owed = { lanes: [], copied: false, refused: false };
 
+export function hasBacklog({ notes }: Subscription): boolean {
+  for (const key of notes.keys()) if (key.startsWith(PREFIX)) return true;
+  return false;
+}
+
 function noteOf({ lanes, copied, refused }: Owed): string {
   const refs = lanes.map(({ topicId, partition }) => `${topicId}/${partition}`);
   return `${Number(copied)} ${Number(refused)} ${refs.sort().join(' ')}`.trimEnd();

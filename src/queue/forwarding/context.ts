@@ -46,7 +46,7 @@ export function wasDeleted(image: MetadataImage, topicId: string, metadataOffset
   return image.end >= metadataOffset && !image.topicsById.has(topicId);
 }
 
-export function hasBacklogs(image: MetadataImage): boolean {
+export function mayPark(image: MetadataImage): boolean {
   return image.featureLevel >= FeatureLevel.V3;
 }
 

@@ -10,7 +10,7 @@ import { partitionOfKey } from '../../kafka-wire/index.ts';
 import type { PeekedMessage, Subscription } from '../index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import type { Owed } from './backlogs.ts';
-import { hasBacklogs } from './context.ts';
+import { mayPark } from './context.ts';
 import type { SourceContext } from './context.ts';
 import { FanOuts } from './fan-outs.ts';
 import { forwardedHeaders, routeOf } from './forward-plan.ts';
@@ -110,7 +110,7 @@ export class Forwarder implements LaneOwner {
   /** A lane did not keep the message, so it has to be read again. */
   #owe(offset: number): void {
     this.#held.delete(offset);
-    if (!hasBacklogs(this.context.image())) this.#intake.postpone(offset);
+    if (!mayPark(this.context.image())) this.#intake.postpone(offset);
   }
 
   #warn(line: string, offset: number, reason: string): void {

@@ -9,7 +9,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Subscription } from '../index.ts';
 import { Backlogs, NO_ROUTE } from './backlogs.ts';
 import type { Owed } from './backlogs.ts';
-import { hasBacklogs } from './context.ts';
+import { mayPark } from './context.ts';
 import type { ForwardingContext } from './context.ts';
 
 export const PAGE_MESSAGES = 1000;
@@ -48,7 +48,7 @@ export class Intake {
 
   /** Returns false if the message had to be postponed instead. */
   park(offset: number, owed: Owed): boolean {
-    if (hasBacklogs(this.#context.image()) && this.backlogs.park(offset, owed)) return true;
+    if (mayPark(this.#context.image()) && this.backlogs.park(offset, owed)) return true;
     this.#unparked += 1;
     this.postpone(offset);
     this.#watchMetadata();
@@ -87,7 +87,7 @@ export class Intake {
     this.#context.clock.setTimer(millis(CHECK_MS), () => {
       if (this.#subscription.closed) return;
       const image = this.#context.image();
-      const mayHelp = (this.#unrouted > 0 && image !== seen) || (this.#unparked > 0 && hasBacklogs(image));
+      const mayHelp = (this.#unrouted > 0 && image !== seen) || (this.#unparked > 0 && mayPark(image));
       const isDue = mayHelp && waitedMs >= Math.min(this.#unrouted + this.#unparked, RETRY_MS_MAX);
       const isWaiting = this.#unrouted > 0 || this.#hasPostponed;
       if (isWaiting && !isDue && image.featureLevel === seen.featureLevel)

@@ -12,7 +12,7 @@ import { buildForwardedBatch } from '../../message/index.ts';
 import { messageBytes } from '../index.ts';
 import type { Subscription } from '../index.ts';
 import type { PartitionRef } from '../service/index.ts';
-import { hasBacklogs, sleep, wasDeleted } from './context.ts';
+import { mayPark, sleep, wasDeleted } from './context.ts';
 import type { AppendRequest, AppendResponse, SourceContext } from './context.ts';
 import { encodeIntent, intentKey } from './intent.ts';
 import type { Intent } from './intent.ts';
@@ -229,7 +229,7 @@ export class Lane {
       batch,
       hasKeylessRecord: messages.some(({ record }) => record.key === null),
       checkedBytes: checkedBytes(messages),
-      maySplit: hasBacklogs(context.image()),
+      maySplit: mayPark(context.image()),
     };
     const result = await context.append(target, request, this.#stalled ? CALL_TIMEOUT_MS : STALL_MS);
     return result.kind === 'ok' ? result.value : null;

@@ -110,7 +110,10 @@ export class HalfMessages {
     if (target.kind === 'error') return target;
     const invalid = invalidMessage(target.value, message, options, clock.wallNow());
     if (invalid !== null) return invalid;
-    const refusal = engine.forwardCheck.refuseMessage(topic, { ...message, key: message.key ?? null });
+    const payload = { ...message, key: message.key ?? null };
+    const refusal =
+      engine.forwardCheck.refuseMessage(topic, payload) ??
+      engine.forwardCheck.refuseDelay(target.value, payload, clock.wallNow());
     if (refusal !== null) return queueError(refusal.code, refusal.message);
     const half = await this.#ensure(name.value);
     if (half.kind === 'error') return half;

@@ -4,11 +4,13 @@
  */
 import { BATCH_HEADER_SIZE } from '../../../storage/batch/index.ts';
 import type { NewRecord } from '../../../storage/batch/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import { HEADERS } from '../../message/index.ts';
+import { queueMode } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { dueTime, HEADERS, readOptions } from '../../message/index.ts';
 import { partitionSettings } from '../../partition/index.ts';
 import type { NodeTopicDefaults, PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
+import { delayBeyondRetention } from './publish-check.ts';
 
 export type Payload = Pick<NewRecord, 'key' | 'value' | 'headers'>;
 
@@ -69,6 +71,17 @@ export class ForwardCheck {
   /** Why topic `name` would refuse this message once it is forwarded there. */
   refuseMessage(name: string, message: Payload): ForwardRefusal | null {
     return this.#cachedTest(name)(message);
+  }
+
+  /** For a message that keeps its delay headers when it is forwarded to `topic`. */
+  refuseDelay(topic: Topic, { headers = [] }: Payload, wallNow: number): ForwardRefusal | null {
+    if (headers.length === 0 || queueMode(topic) === null) return null;
+    const dueAt = dueTime(readOptions(headers).options, wallNow);
+    const reason =
+      dueAt === null
+        ? null
+        : delayBeyondRetention(partitionSettings(this.#image(), topic, this.#defaults), dueAt - wallNow);
+    return reason === null ? null : invalid(reason);
   }
 
   /** For a batch that is published to a queue. Null unless `queue.forward.topic` would refuse one of its records. */

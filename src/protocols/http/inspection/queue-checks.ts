@@ -1,0 +1,43 @@
+/** The check of `flotilla doctor` for confirmed messages that are stuck in the queues that a node leads. */
+import type { Finding } from '../../../operations/index.ts';
+import { hasBacklog } from '../../../queue/forwarding/index.ts';
+import { QUEUE_GROUP } from '../../../queue/index.ts';
+import type { QueueEngine, Subscription } from '../../../queue/index.ts';
+
+type Result = Omit<Finding, 'check' | 'node'>;
+
+const FINDINGS_MAX = 20;
+/** The buried messages of a subscription that are searched for a refused one. */
+const SEARCHED_MAX = 1000;
+
+function findingsOf(subscription: Subscription): readonly Result[] {
+  const { partition, group, policy } = subscription;
+  const { buried, forwarding } = subscription.stats().counts;
+  const name = `${partition.id.topic}-${partition.id.index}${group === QUEUE_GROUP ? '' : `, group ${group}`}`;
+  const findings: Result[] = [];
+  const warn = (problem: string, fix: string): void =>
+    void findings.push({ severity: 'warning', message: `${name}: ${problem}`, fix });
+  if (subscription.next('buried', SEARCHED_MAX).some(({ cause }) => cause === 'refused'))
+    warn(
+      `messages are buried because their target refused them (${buried} buried)`,
+      "correct the target (this node's log has the reason), then run `flotilla queue kick`",
+    );
+  if (buried > 0 && policy.order !== 'none')
+    warn(
+      `buried messages hold back those ordered behind them (${buried} buried)`,
+      'kick them with `flotilla queue kick`, or delete them',
+    );
+  if (hasBacklog(subscription))
+    warn(
+      `messages wait for a target that is full, unavailable or not bound (${forwarding} forwarding)`,
+      'consume from the target, raise its length limit, or bind a queue to the dead-letter exchange',
+    );
+  return findings;
+}
+
+export function stuckMessages(engine: QueueEngine): readonly Result[] {
+  const findings: Result[] = [];
+  for (const subscription of engine.subscriptions())
+    if (findings.length < FINDINGS_MAX) findings.push(...findingsOf(subscription));
+  return findings;
+}
