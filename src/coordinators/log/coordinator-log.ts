@@ -42,6 +42,20 @@ function markerOf(batch: Uint8Array, header: BatchHeader): LogMarker | null {
   return { ...transactionOf(header), committed: type === 'commit' };
 }
 
+function batchOf(
+  records: readonly KeyValueRecord[],
+  timestamp: number,
+  transaction: BatchTransaction | null,
+  synced: boolean,
+): Buffer {
+  const batch = buildBatch({
+    records: records.map(({ key, value }) => ({ key, value, timestamp })),
+    ...(synced ? { producer: SYNC_BARRIER } : {}),
+    ...(transaction === null ? {} : transactional(transaction)),
+  });
+  return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+}
+
 export function coordinatorLog(partition: Partition, term: Term, termStart: Offset): PartitionLog {
   const leads = (): boolean => partition.leading?.term === term;
 
@@ -53,12 +67,7 @@ export function coordinatorLog(partition: Partition, term: Term, termStart: Offs
     synced = false,
   ): AppendResult => {
     if (!leads() || !partition.producers.ready) return { kind: 'refused', reason: 'not-leader' };
-    const batch = buildBatch({
-      records: records.map(({ key, value }) => ({ key, value, timestamp })),
-      ...(synced ? { producer: SYNC_BARRIER } : {}),
-      ...(transaction === null ? {} : transactional(transaction)),
-    });
-    const bytes = Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+    const bytes = batchOf(records, timestamp, transaction, synced);
     const answer: { refused: AppendRefusal | null; returned: boolean } = { refused: null, returned: false };
     partition.produce(bytes, 'all', { internal: true }, (outcome) => {
       if (answer.returned) settled(outcome.kind === 'acknowledged' ? 'committed' : 'lost');
