@@ -9,20 +9,18 @@ import type { Step } from './steps.ts';
 type StepOf<Op extends Step['op']> = Step & { readonly op: Op };
 
 const NOT_FOUND = 404;
-const SKIPPED = 'skipped';
+export const SKIPPED = 'skipped';
 const BODY_BYTES = 8;
-
-const isClosure = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && typeof error.code === 'number';
 
 export class Client {
   readonly #listed = new ListedDifferences();
   /** By the current step. */
   #requeued: Held[] = [];
+  #hasClosed = false;
   readonly #connection: ChannelModel;
   readonly #prefix: string;
   readonly #channels = new Map<number, ObservedChannel>();
-  #probe: ObservedChannel | null = null;
+  readonly #probes = new Map<string, ObservedChannel>();
   #nextId = 0;
 
   /** `prefix` replaces the `N.` of names. */
@@ -32,14 +30,16 @@ export class Client {
   }
 
   async start(): Promise<void> {
-    await (await this.probe()).assertQueue(this.#named(DEAD_QUEUE));
+    await (await this.#probe()).assertQueue(this.#named(DEAD_QUEUE));
     this.#listed.onDeclared(this.#named(DEAD_QUEUE), { arguments: {} });
   }
 
-  /** A channel that no step uses. */
-  async probe(): Promise<Channel> {
-    if (this.#probe?.isClosed !== false) this.#probe = await ObservedChannel.open(this.#connection);
-    return this.#probe.channel;
+  /** A channel that no step uses. Each queue has its own, because asking for a missing queue closes it. */
+  async #probe(queue = this.#named(DEAD_QUEUE)): Promise<Channel> {
+    const known = this.#probes.get(queue);
+    const probe = known?.isClosed === false ? known : await ObservedChannel.open(this.#connection);
+    this.#probes.set(queue, probe);
+    return probe.channel;
   }
 
   /** Resolves to the response, or to the error that closed the channel. */
@@ -48,6 +48,7 @@ export class Client {
     this.#requeued = [];
     if (this.#listed.skips(step)) return SKIPPED;
     const id = this.#actor(step);
+    if ('pick' in step && (this.#channels.get(id)?.held.length ?? 0) === 0) return SKIPPED;
     const actor = await this.#channel(id);
     let result: unknown;
     try {
@@ -57,6 +58,7 @@ export class Client {
     } catch (error) {
       if (actor.error === null) throw error;
     }
+    this.#hasClosed = actor.isClosed;
     if (actor.isClosed) {
       this.#requeued.push(...actor.uncommitted.flatMap(({ held }) => held), ...actor.held);
       [actor.held, actor.uncommitted, actor.consumer] = [[], [], null];
@@ -68,17 +70,21 @@ export class Client {
   listedAfter(step: Step): string | null {
     const consumed = [...this.#channels.values()].flatMap(({ consumer }) => consumer?.queue ?? []);
     if (this.#listed.reorders(step, this.#requeued)) return 'listed: order of requeued messages';
+    if (this.#hasClosed && this.#listed.sparesNeighbours(this.#requeued))
+      return 'listed: delivery limit of a closed channel';
     return this.#listed.dropsRequeued(this.#requeued, consumed) ? 'listed: requeue at the length limit' : null;
   }
 
-  /** The queues' counts, and what the channels have received since `forgetEvents`. */
+  /** The queues' counts, and what the channels have received since `endStep`. */
   async observe(): Promise<object> {
     const queues: Record<string, readonly number[]> = {};
-    for (const name of this.#listed.queues) {
-      const counts = await this.#counts(name);
-      if (counts === null) this.#onDeleted(name);
-      else queues[name] = counts;
-    }
+    await Promise.all(
+      this.#listed.queues.map(async (name) => {
+        const counts = await this.#counts(name);
+        if (counts === null) this.#onDeleted(name);
+        else queues[name] = counts;
+      }),
+    );
     const consuming = [...this.#channels.values()].filter(({ consumer }) => consumer !== null);
     await Promise.all(consuming.map(({ channel }) => channel.checkExchange('amq.direct')));
     const received = [...this.#channels].flatMap(([id, { events, returns }]): [string, unknown][] => [
@@ -88,14 +94,15 @@ export class Client {
     return { ...queues, ...Object.fromEntries(received) };
   }
 
-  forgetEvents(): void {
+  endStep(): void {
+    this.#listed.onStepEnd();
     for (const channel of this.#channels.values()) [channel.events, channel.returns] = [[], []];
   }
 
   /** Takes all ready messages. Dead letters are sorted, because two queues may send them at once. */
   async drain(): Promise<object> {
     const left: Record<string, unknown[]> = {};
-    const probe = await this.probe();
+    const probe = await this.#probe();
     for (const queue of this.#listed.queues) {
       if (this.#listed.skips({ op: 'get', channel: 0, queue })) continue;
       const messages: Message[] = [];
@@ -110,7 +117,7 @@ export class Client {
 
   async cleanUp(): Promise<void> {
     for (const { channel, isClosed } of this.#channels.values()) if (!isClosed) await channel.close();
-    const probe = await this.probe();
+    const probe = await this.#probe();
     for (const queue of [...QUEUES, DEAD_QUEUE]) await probe.deleteQueue(this.#named(queue));
     for (const exchange of EXCHANGES) await probe.deleteExchange(this.#named(exchange));
     await this.#connection.close();
@@ -126,12 +133,12 @@ export class Client {
   }
 
   async #counts(queue: string): Promise<readonly number[] | null> {
-    const probe = await this.probe();
+    const probe = await this.#probe(queue);
     try {
       const { messageCount, consumerCount } = await probe.checkQueue(queue);
       return this.#listed.countsConsumers(queue) ? [messageCount, consumerCount] : [messageCount];
     } catch (error) {
-      if (isClosure(error) && this.#probe?.error?.[0] === NOT_FOUND) return null;
+      if (this.#probes.get(queue)?.error?.[0] === NOT_FOUND) return null;
       throw error;
     }
   }

@@ -7,10 +7,10 @@ import type { QueueOptions, Step } from './steps.ts';
 
 interface KnownQueue {
   readonly options: QueueOptions;
-  /** Messages in the order of their first deliveries. */
-  readonly seen: string[];
+  /** Each message's latest delivery, in the order of their first ones. */
+  readonly seen: Map<string, Held>;
   /** Requeued and not delivered again. */
-  requeued: string[];
+  requeued: Held[];
 }
 
 const isQuorum = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'quorum';
@@ -28,7 +28,7 @@ export class ListedDifferences {
   }
 
   onDeclared(name: string, options: QueueOptions): void {
-    if (!this.#queues.has(name)) this.#queues.set(name, { options, seen: [], requeued: [] });
+    if (!this.#queues.has(name)) this.#queues.set(name, { options, seen: new Map(), requeued: [] });
   }
 
   onDeleted(name: string): void {
@@ -36,11 +36,21 @@ export class ListedDifferences {
   }
 
   onDelivered(held: Held): void {
-    const queue = this.#queues.get(held.queue);
-    const id = idOf(held);
-    if (queue === undefined) return;
-    if (!queue.seen.includes(id)) queue.seen.push(id);
-    queue.requeued = queue.requeued.filter((each) => each !== id);
+    this.#queues.get(held.queue)?.seen.set(idOf(held), held);
+  }
+
+  /** All deliveries of a step have arrived. */
+  onStepEnd(): void {
+    for (const queue of this.#queues.values())
+      queue.requeued = queue.requeued.filter((held) => queue.seen.get(idOf(held)) === held);
+  }
+
+  /** When a channel closes with several messages, Flotilla dead-letters none of them before it has failed alone. */
+  sparesNeighbours(lost: readonly Held[]): boolean {
+    return lost.some(({ queue, holder }) => {
+      const limit = this.#queues.get(queue)?.options.arguments['x-delivery-limit'];
+      return Number(limit) >= 0 && lost.filter((other) => other.holder === holder).length > 1;
+    });
   }
 
   /** Consumers get different priorities, because the order in which equal ones take turns is not defined. */
@@ -51,6 +61,7 @@ export class ListedDifferences {
       : { 'x-priority': channel };
   }
 
+  /** The consumer count of RabbitMQ's quorum queues includes gets and cancelled consumers, and omits inactive ones. */
   countsConsumers(queue: string): boolean {
     return !isQuorum(this.#queues.get(queue)?.options);
   }
@@ -84,8 +95,8 @@ export class ListedDifferences {
     for (const [name, queue] of this.#queues) {
       if (!isQuorum(queue.options)) continue;
       const own = requeued.filter((held) => held.queue === name);
-      queue.requeued.push(...own.map(idOf));
-      const places = queue.requeued.map((id) => queue.seen.indexOf(id));
+      queue.requeued.push(...own);
+      const places = queue.requeued.map((held) => [...queue.seen.keys()].indexOf(idOf(held)));
       mayDiffer ||=
         own.some(({ holder }) => holder !== own[0]?.holder) ||
         places.some((place, index) => place < (places[index - 1] ?? 0)) ||

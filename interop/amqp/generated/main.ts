@@ -24,11 +24,22 @@ if (url === undefined) {
 const open = (address: string): Promise<ChannelModel> => connect(address, { noDelay: true });
 const newPrefix = (): string => `g${randomBytes(6).toString('hex')}.`;
 
+/** Callers that arrive while `work` runs share its next run. */
+function shared(work: () => Promise<unknown>): () => Promise<unknown> {
+  let running: Promise<unknown> = Promise.resolve();
+  let next: Promise<unknown> | null = null;
+  return () =>
+    (next ??= running.then(() => {
+      next = null;
+      return (running = work());
+    }));
+}
+
 await runGenerated<Step>({
   server: 'RabbitMQ',
   sequences,
   casesFile: join(process.cwd(), 'interop', 'amqp', 'generated', 'cases.json'),
-  concurrency: 32,
+  concurrency: 64,
   isolated: true,
   start: async () => {
     const rabbit = await open(url);
@@ -36,8 +47,9 @@ await runGenerated<Step>({
     const queue = `${newPrefix()}barrier`;
     await channel.assertQueue(queue, { arguments: { 'x-queue-type': 'quorum', 'x-max-length': 1 } });
     // The quorum queues of a node share one write-ahead log, so this confirm follows their earlier commands.
-    const barrier = (): Promise<unknown> =>
-      new Promise((resolve) => void channel.sendToQueue(queue, Buffer.alloc(0), {}, resolve));
+    const barrier = shared(
+      () => new Promise((resolve) => void channel.sendToQueue(queue, Buffer.alloc(0), {}, resolve)),
+    );
     const cluster = await RealCluster.create({ nodes: 3, args: ['--protocols', 'amqp'] });
     const addresses = (await cluster.up()).nodes.map(({ amqp = '' }) => `amqp://${amqp}`);
     const patient = untilStable(() => sleep(PATIENCE_MS));

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ChannelModel } from 'amqplib';
-import { Client } from './client.ts';
+import { Client, SKIPPED } from './client.ts';
 import type { Step } from './steps.ts';
 
 /** Resolves to the outcome of step `index`, once its effects are complete. */
@@ -22,11 +22,15 @@ export async function runSequence(
   const run = async (): Promise<unknown> => {
     for (const [index, step] of steps.entries()) {
       const result = await client.perform(step);
+      if (result === SKIPPED) {
+        outcomes.push(result);
+        continue;
+      }
       const listed = client.listedAfter(step);
       if (listed !== null) return outcomes.push(listed);
       outcomes.push(await settle(async () => client.anonymous({ result, ...(await client.observe()) }), index));
       if (expected !== undefined && !isDeepStrictEqual(outcomes[index], expected[index])) return null;
-      client.forgetEvents();
+      client.endStep();
     }
     return outcomes.push(client.anonymous(await client.drain()));
   };

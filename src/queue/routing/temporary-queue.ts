@@ -152,6 +152,8 @@ export class TemporaryQueue {
       requeues: 0,
       token: 0,
     });
+    // A waiting consumer gets it however short its TTL is.
+    if (expiresAt !== null || this.#settings?.ttlMs != null) this.#share(this.#able(), timestamp);
     if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
       this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
     return OK;
@@ -282,8 +284,7 @@ export class TemporaryQueue {
     return consumers.filter(({ room }) => room > 0);
   }
 
-  #share(able: Recipient[]): void {
-    const now = this.#host.clock.wallNow();
+  #share(able: Recipient[], now = this.#host.clock.wallNow()): void {
     const skipped: Kept[] = [];
     let seen = 0;
     for (const message of this.#ready) {
