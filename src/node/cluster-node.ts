@@ -42,7 +42,7 @@ import {
   replicationLimits,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
-import { IgnoredOptions } from '../protocols/index.ts';
+import { IgnoredOptions, reportIgnoredConfigs } from '../protocols/index.ts';
 import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
 import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { kafkaProtocol } from '../protocols/kafka/index.ts';
@@ -493,8 +493,10 @@ export class ClusterNode implements NodeServices {
     joinCluster(image, this.options.store, this.transport);
     this.controller.onApplied(image);
     if (this.#metadata !== null) this.#connectPeers(image);
+    const changes = this.#topicChanges.upTo(image);
+    reportIgnoredConfigs(this.ignoredOptions, changes);
     // Committed offsets go with their topic.
-    for (const { before, after } of this.#topicChanges.upTo(image))
+    for (const { before, after } of changes)
       if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);
     this.security.onImage(image);
     this.hosting.apply(image);

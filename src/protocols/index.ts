@@ -2,6 +2,7 @@
 export type { NodeServices, ProtocolServer, ProtocolStats, RelayedClient } from './protocol.ts';
 export { ProtocolListener } from './protocol-listener.ts';
 export type { ProtocolConnection } from './protocol-listener.ts';
+export { reportIgnoredConfigs } from './ignored-configs.ts';
 export { IgnoredOptions } from './ignored-options.ts';
 export type { IgnoredOption } from './ignored-options.ts';
 export { Admission } from './admission.ts';

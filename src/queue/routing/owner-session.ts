@@ -154,6 +154,7 @@ export class OwnerSession implements api.Session {
   async #ordered<Value>(call: () => Promise<RoutingResult<Value>>): Promise<RoutingResult<Value>> {
     await this.flush();
     if (!(await this.#parts.lease.whenCurrent())) return NO_CONTROLLER;
+    await this.#parts.temporaries.whenDeleted(this.#parts.owned);
     return this.#closed ? CLOSED : call();
   }
 

@@ -44,6 +44,8 @@ export class TemporaryQueues {
   readonly #owned = new Map<string, OwnedQueue>();
   readonly #replies = new Map<string, TemporaryQueue>();
   readonly #counts: NodeCall<string, QueueCounts>;
+  /** By owner. */
+  readonly #deletions = new WeakMap<OwnedQueue['siblings'], Promise<void>>();
   #nextId = 0;
 
   constructor(context: RoutingContext, writer: TableWriter, onDead: (dying: Dying, message: Kept) => void) {
@@ -104,7 +106,17 @@ export class TemporaryQueues {
 
   delete(owned: OwnedQueue): Promise<void> {
     this.#end(owned);
-    return this.#deleteEntry(owned.entry.topic, owned.entry.home);
+    const deleted = this.#deleteEntry(owned.entry.topic, owned.entry.home);
+    this.#deletions.set(
+      owned.siblings,
+      Promise.all([this.whenDeleted(owned.siblings), deleted]).then(() => undefined),
+    );
+    return deleted;
+  }
+
+  /** Until an ended queue's entry is gone, its owner would take it for another connection's. */
+  whenDeleted(siblings: OwnedQueue['siblings']): Promise<void> | undefined {
+    return this.#deletions.get(siblings);
   }
 
   /** A queue that no longer exists drops the message. `not-found`: none of them exists. */

@@ -6,6 +6,7 @@ import { formatAddress } from '../../../platform/ports/index.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
 import type { DiskSample } from './probes.ts';
+import { stuckMessages } from './queue-checks.ts';
 
 export interface Measurements {
   readonly disk: DiskSample;
@@ -222,6 +223,7 @@ export function checkNode(
     settings: orPassed([...voterCount(node), ...topicSettings(node)], 'no unsafe settings'),
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),
     quarantine: orPassed(quarantine(node), 'no quarantined data'),
+    queues: orPassed(stuckMessages(node.queueEngine), 'no stuck messages'),
     options: orPassed(ignoredOptions(node), 'no client has set an option that is ignored'),
   }).flatMap(([check, results]) => results.map((result) => ({ check, node: node.options.config.node, ...result })));
 }
