@@ -251,7 +251,8 @@ export class Client {
       if (message === null) actor.consumer = null;
       else this.#hold(actor, { message, queue, holder: consumerTag }, noAck);
     };
-    if (prefetch !== undefined) await actor.channel.prefetch(prefetch);
+    // RabbitMQ's quorum queues pace a consumer without acknowledgements by its prefetch, so its share would depend on timing.
+    if (noAck || prefetch !== undefined) await actor.channel.prefetch(noAck ? 0 : (prefetch ?? 0));
     await actor.channel.consume(queue, onMessage, {
       consumerTag,
       noAck,
