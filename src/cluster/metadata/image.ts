@@ -17,7 +17,6 @@ import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
-import type { TopicSubscriptions } from './subscriptions.ts';
 
 /** A registered broker. */
 export interface Broker {
@@ -94,6 +93,25 @@ export interface Partition {
   readonly reassignment?: Reassignment;
   /** Metadata offset of the last record that removed a replica. */
   readonly removedAt?: Offset;
+}
+
+/** With `on-attach`, a share group chooses the offset when its first member attaches. */
+export type SubscriptionStart = 'earliest' | 'latest' | 'on-attach';
+
+export interface TopicSubscription {
+  /** The version that created it. Tells it from an earlier subscription of the same group. */
+  readonly generation: number;
+  /** `start` applies to this many partitions. Later ones are covered from their first offset. */
+  readonly partitions: number;
+  readonly start: SubscriptionStart;
+  /** Overrides the configs of the group and of the topic. */
+  readonly configs: ReadonlyMap<string, string>;
+}
+
+export interface TopicSubscriptions {
+  /** The number of `subscription-set` records of this topic so far. */
+  readonly version: number;
+  readonly byGroup: ReadonlyMap<string, TopicSubscription>;
 }
 
 export interface Topic {

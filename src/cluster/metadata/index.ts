@@ -89,7 +89,7 @@ export {
   SUBSCRIPTIONS_PER_TOPIC_MAX,
   subscriptionsOf,
 } from './subscriptions.ts';
-export type { SubscriptionStart, TopicSubscription } from './subscriptions.ts';
+export type { SubscriptionStart, TopicSubscription } from './image.ts';
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';

@@ -4,29 +4,12 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';
-import type { Topic } from './image.ts';
+import type { SubscriptionStart, Topic, TopicSubscription, TopicSubscriptions } from './image.ts';
 
 export const SUBSCRIPTIONS_PER_TOPIC_MAX = 100;
 
-/** Positions are stored on disk. With `on-attach`, a share group chooses the offset when its first member attaches. */
-export const SUBSCRIPTION_STARTS = ['earliest', 'latest', 'on-attach'] as const;
-export type SubscriptionStart = (typeof SUBSCRIPTION_STARTS)[number];
-
-export interface TopicSubscription {
-  /** The version that created it. Tells it from an earlier subscription of the same group. */
-  readonly generation: number;
-  /** `start` applies to this many partitions. Later ones are covered from their first offset. */
-  readonly partitions: number;
-  readonly start: SubscriptionStart;
-  /** Overrides the configs of the group and of the topic. */
-  readonly configs: ReadonlyMap<string, string>;
-}
-
-export interface TopicSubscriptions {
-  /** The number of `subscription-set` records of this topic so far. */
-  readonly version: number;
-  readonly byGroup: ReadonlyMap<string, TopicSubscription>;
-}
+/** Positions are stored on disk. */
+export const SUBSCRIPTION_STARTS: readonly SubscriptionStart[] = ['earliest', 'latest', 'on-attach'];
 
 export interface SubscriptionSet {
   readonly kind: 'subscription-set';
