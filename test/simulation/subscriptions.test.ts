@@ -107,6 +107,14 @@ it.each(['fanout', 'queue'])('a running worker of a %s gets the messages of new 
   expect(seen.sort()).toEqual(KEYS.toSorted());
 });
 
+it('a share group member is assigned a new partition', async () => {
+  const { cluster, fanout, grow } = await start();
+  await fanout('t');
+  const member = await new ShareMember(cluster, 'm').join();
+  await grow('t', 2);
+  expect((await member.heartbeat()).assignment.topicPartitions).toMatchObject([{ partitions: [0, 1] }]);
+});
+
 it('covers a new partition without a consumer, so that retention is counted', async () => {
   const { cluster, fanout, run, grow, described } = await start({
     settings: { 'log.retention.check.interval.ms': 500 },
