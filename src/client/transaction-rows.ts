@@ -31,6 +31,8 @@ export class TransactionRow {
   sending = false;
   #waiting: WaitingRecord[] = [];
   #next = 0;
+  /** Lowered when the topic refuses a batch as too large. */
+  #bytesMax = Infinity;
 
   constructor(topic: string, partition: number) {
     this.topic = topic;
@@ -47,7 +49,7 @@ export class TransactionRow {
     let count = 0;
     for (const { record } of this.#waiting) {
       size += recordSize(record);
-      if (count > 0 && size > bytesMax) break;
+      if (count > 0 && size > Math.min(bytesMax, this.#bytesMax)) break;
       count += 1;
     }
     if (count === 0) return null;
@@ -60,6 +62,13 @@ export class TransactionRow {
       producer: { ...producer, baseSequence },
     });
     return { bytes, records };
+  }
+
+  /** Takes back the last batch, which was not appended. Its records leave again in smaller batches. */
+  halve({ records }: TransactionBatch): void {
+    this.#bytesMax = records.reduce((sum, { record }) => sum + recordSize(record), 0) / 2;
+    this.#waiting = [...records, ...this.#waiting];
+    this.#next = (this.#next + SEQUENCES - records.length) % SEQUENCES;
   }
 
   settle({ records }: TransactionBatch, result: { readonly baseOffset: number | null } | ClientError): void {

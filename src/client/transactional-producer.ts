@@ -195,7 +195,13 @@ export class TransactionalProducer {
           await this.#joined(open, life, `${topic}/${partition}`, add);
           row.settle(batch, { baseOffset: await this.#calls.produce(open, topic, partition, batch.bytes) });
         } catch (error) {
-          if (error instanceof ClientError) row.settle(batch, error);
+          if (!(error instanceof ClientError)) throw error;
+          const isTooLarge = error.code === 'MESSAGE_TOO_LARGE' || error.code === 'RECORD_LIST_TOO_LARGE';
+          if (isTooLarge && batch.records.length > 1) {
+            row.halve(batch);
+            continue;
+          }
+          row.settle(batch, error);
           throw error;
         }
       }

@@ -111,6 +111,7 @@ export async function produce(
   const producer = new Producer(context.access.kafka, {
     acks: options.acks === '0' ? 0 : options.acks === '1' ? 1 : 'all',
     batchBytesMax: Math.min(BATCH_BYTES, rules.batchBytesMax),
+    splitsBatches: true,
     deliveryTimeoutMs: context.timeoutMs,
     requestTimeoutMs: context.access.leaderTimeoutMs,
   });
