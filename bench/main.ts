@@ -2,7 +2,7 @@
  * `npm run bench [-- NAMES… --flush always|os|interval --secure --quick --json]`: the built product under load, as it ships.
  *
  * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3]` measures a running Kafka-compatible
- * cluster of at least three brokers instead.
+ * cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
  * client shares the machine with the servers: look at "other work", run it on a quiet machine, and compare ratios.
@@ -14,6 +14,7 @@ import { VERSION } from '../src/version.ts';
 import type { RunningCluster } from './bench-target.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
+import { amqp } from './workloads/amqp.ts';
 import { amqpScale } from './workloads/amqp-scale.ts';
 import { compaction, compactionOfAll } from './workloads/compaction.ts';
 import { endToEnd } from './workloads/end-to-end.ts';
@@ -52,6 +53,7 @@ const ALL_WORKLOADS: readonly Workload[] = [
   transactions,
   timers,
   ...QUEUE_WORKLOADS,
+  amqp,
   amqpScale,
   ...ON_REQUEST,
 ];
@@ -62,6 +64,7 @@ interface Arguments {
   readonly workloads: readonly Workload[];
   readonly flushes: readonly string[];
   readonly running: RunningCluster | null;
+  readonly amqpUrl: string | null;
   readonly quick: boolean;
   readonly json: boolean;
 }
@@ -69,6 +72,7 @@ interface Arguments {
 const OPTIONS = {
   flush: { type: 'string' },
   bootstrap: { type: 'string' },
+  amqp: { type: 'string' },
   pids: { type: 'string' },
   secure: { type: 'boolean' },
   quick: { type: 'boolean', default: false },
@@ -78,7 +82,9 @@ const OPTIONS = {
 /** The arguments, or what is wrong with them. */
 function readArguments(args: readonly string[]): Arguments | string {
   const { values, positionals: names } = parseArgs({ args: [...args], options: OPTIONS, allowPositionals: true });
-  const { flush, bootstrap, quick, json } = values;
+  const { flush, bootstrap, amqp: amqpUrl = null, quick, json } = values;
+  if (amqpUrl !== null && (bootstrap !== undefined || flush !== undefined || IS_SECURE))
+    return '--amqp excludes --bootstrap, --flush and --secure';
   if (flush !== undefined && !['always', 'os', 'interval'].includes(flush))
     return '--flush must be always, os or interval';
   if (bootstrap !== undefined && (flush !== undefined || IS_SECURE)) return '--bootstrap excludes --flush and --secure';
@@ -88,15 +94,15 @@ function readArguments(args: readonly string[]): Arguments | string {
     bootstrap === undefined
       ? null
       : { bootstrap: bootstrap.split(','), pids: values.pids?.split(',').map(Number) ?? [] };
-  const offered = running === null ? WORKLOADS : KAFKA_WORKLOADS;
+  const offered = amqpUrl !== null ? [amqp] : running === null ? WORKLOADS : KAFKA_WORKLOADS;
   const unknown = names.find((name) => offered.every((workload) => workload.name !== name));
   if (unknown !== undefined)
     return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(14)}${about}`).join('\n')}`;
   const workloads = offered.filter((workload) =>
     names.length === 0 ? !ON_REQUEST.includes(workload) : names.includes(workload.name),
   );
-  const flushes = running === null ? FLUSHES : ['unknown'];
-  return { workloads, flushes: flush === undefined ? flushes : [flush], running, quick, json };
+  const flushes = running === null && amqpUrl === null ? FLUSHES : ['unknown'];
+  return { workloads, flushes: flush === undefined ? flushes : [flush], running, amqpUrl, quick, json };
 }
 
 function commit(): string {

@@ -13,4 +13,6 @@ export interface WorkloadOptions {
   readonly quick: boolean;
   /** Null: the workload starts a cluster. */
   readonly running: RunningCluster | null;
+  /** Of a running AMQP broker; null: the workload starts a cluster. */
+  readonly amqpUrl: string | null;
 }
