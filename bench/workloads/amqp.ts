@@ -24,7 +24,9 @@ function publish({ publisher, queue }: Rig, number = 0): Promise<void> {
   const body = Buffer.alloc(BODY_BYTES);
   body.writeUInt32BE(number);
   return new Promise((resolve, reject) => {
-    publisher.sendToQueue(queue, body, { persistent: true }, (error: Error | null) => (error ? reject(error) : resolve()));
+    publisher.sendToQueue(queue, body, { persistent: true }, (error: Error | null) =>
+      error ? reject(error) : resolve(),
+    );
   });
 }
 

@@ -62,6 +62,7 @@ import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster, peerAddresses, transportOptions } from './peer-wiring.ts';
+import { ProtocolGate } from './protocol-gate.ts';
 import { loadProtocol } from './protocol-servers.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discovery.ts';
@@ -106,6 +107,7 @@ export class ClusterNode implements NodeServices {
   readonly #voters: VoterReconciler;
   readonly #calls: PeerCalls;
   readonly protocols: Record<string, ProtocolServer>;
+  readonly #gate: ProtocolGate;
   /** The bound port of each protocol. */
   readonly #boundPorts = new Map<string, number>();
   #metadata: MetadataGroup | null = null;
@@ -189,6 +191,7 @@ export class ClusterNode implements NodeServices {
     this.messages = this.#makeMessages();
     this.server = kafkaProtocol(this, this.#calls, producerIds);
     this.protocols = { kafka: this.server };
+    this.#gate = new ProtocolGate(ports, config.timing.brokerSession, this.protocols);
     this.maintenance = new LogMaintenance(options, image, this);
   }
 
@@ -532,6 +535,7 @@ export class ClusterNode implements NodeServices {
   #onLifecycle(state: LifecycleState): void {
     this.options.ports.log.log('info', 'broker state', { state });
     this.#serving = state === 'serving';
+    this.#gate.onState(state);
     if (this.#serving) this.#discovery.stop();
     if (state === 'superseded') this.options.onEnd({ kind: 'superseded' });
     this.#maybeReady(this.image());

@@ -7,7 +7,7 @@ import type { NodeServices, ProtocolServer, ProtocolStats } from './protocol.ts'
 
 export interface ProtocolConnection extends ConnectionHandler {
   onHalfClose(): void;
-  /** The node is stopping: release what the client holds and close. */
+  /** The node is stopping or fenced: release what the client holds and close. */
   shutDown(): void;
 }
 
@@ -22,6 +22,7 @@ export class ProtocolListener implements ProtocolServer {
   readonly #connections = new Set<ProtocolConnection>();
   readonly #byAddress = new Map<string, number>();
   #listener: Listener | null = null;
+  #isAvailable = true;
 
   constructor(
     node: NodeServices,
@@ -42,8 +43,13 @@ export class ProtocolListener implements ProtocolServer {
 
   async stop(): Promise<void> {
     const closed = this.#listener?.close();
-    for (const connection of [...this.#connections]) connection.shutDown();
+    this.setAvailable(false);
     await closed;
+  }
+
+  setAvailable(isAvailable: boolean): void {
+    this.#isAvailable = isAvailable;
+    if (!isAvailable) for (const connection of [...this.#connections]) connection.shutDown();
   }
 
   #exceededLimit(address: string): string | null {
@@ -66,12 +72,10 @@ export class ProtocolListener implements ProtocolServer {
     const { remote } = connection;
     const address = remote.slice(0, remote.lastIndexOf(':'));
     const limit = this.#exceededLimit(address);
-    if (limit !== null) {
-      this.#log.log('warn', 'connection closed: connection limit reached', {
-        protocol: this.#config.name,
-        remote,
-        limit,
-      });
+    if (limit !== null || !this.#isAvailable) {
+      const fields = { protocol: this.#config.name, remote };
+      if (limit === null) this.#log.log('warn', 'connection closed: this node is fenced', fields);
+      else this.#log.log('warn', 'connection closed: connection limit reached', { ...fields, limit });
       this.stats.refused += 1;
       connection.destroy();
       return REFUSED;

@@ -68,6 +68,8 @@ export interface ProtocolServer {
   readonly stats?: ProtocolStats;
   /** Resolves with the bound port. Rejects with `ListenError`. */
   start(): Promise<number>;
+  /** While false, connections are closed. Absent if the protocol's clients find other nodes by themselves. */
+  setAvailable?(isAvailable: boolean): void;
   /** Called after leaderships have moved away and before partitions close. */
   stop(): Promise<void>;
 }

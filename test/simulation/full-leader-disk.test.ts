@@ -1,6 +1,7 @@
 /** One full disk stops nothing that another replica can do. */
 import { describe, expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
+import { createServer } from '../../src/protocols/beanstalk/index.ts';
 
 const RESERVE = 64 << 20;
 const FREE = { 'no free byte': 0, 'less than the reserve': RESERVE - 1, 'too little for a queue': RESERVE + (8 << 20) };
@@ -77,4 +78,31 @@ it('a leadership returns to its preferred node only when that has space again', 
   await publish(preferred[1], 0);
   await cluster.pass(25_000);
   expect(leaders()).toEqual(preferred);
+});
+
+it('a node that cannot store metadata sends its queue clients away until it can', async () => {
+  const { cluster, publish } = await startQueue('isr');
+  const { simulation } = cluster;
+  const full = (cluster.controller() % 3) + 1;
+  const { node } = simulation.node(full);
+  const [config] = simulation.config(full, ['protocols=beanstalk']).protocols;
+  node.protocols.beanstalk = createServer(node, config);
+  await cluster.until(node.protocols.beanstalk.start());
+  const { network } = simulation.clientPorts();
+  const connect = async () => {
+    const client = { isOpen: true };
+    const handler = { onData() {}, onDrain() {}, onClose: () => (client.isOpen = false) };
+    network.connect(`node${full}`, config.port, () => handler, handler.onClose);
+    await cluster.pass(100);
+    return client;
+  };
+  const first = await connect();
+  expect(first.isOpen).toBe(true);
+  simulation.machine(full).disk.inject({ operation: 'write', error: 'full', times: Infinity });
+  await publish(cluster.controller(), 0);
+  await cluster.until(() => !first.isOpen, 10_000);
+  expect((await connect()).isOpen).toBe(false);
+  simulation.machine(full).disk.faults.clear();
+  await cluster.pass(5000);
+  expect((await connect()).isOpen).toBe(true);
 });

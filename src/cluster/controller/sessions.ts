@@ -85,7 +85,9 @@ export class Sessions {
   isStuck(broker: Broker, now: Millis): boolean {
     const session = this.#sessionOf(broker.node, broker.incarnation);
     if (broker.node === this.#self || session === null) return false;
-    return session.lastSignAt - session.appliedAt >= this.#stuckTimeout && !this.isSilent(broker, now);
+    // A full disk is not a slow one: waiting for it would only hold up the node's clients.
+    const timeout = session.lowOnSpace === true ? STUCK_TIMEOUTS * this.#timeout : this.#stuckTimeout;
+    return session.lastSignAt - session.appliedAt >= timeout && !this.isSilent(broker, now);
   }
 
   /** Null: never heard from in this life. */

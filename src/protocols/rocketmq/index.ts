@@ -10,6 +10,7 @@ export function createServer(node: NodeServices, config: ProtocolConfig): Protoc
   const listener = new ProtocolListener(node, config, (socket, stats) => new RemotingConnection(broker, socket, stats));
   return {
     stats: listener.stats,
+    setAvailable: (isAvailable) => listener.setAvailable(isAvailable),
     start: async () => {
       await broker.accessKeys?.start();
       return listener.start();

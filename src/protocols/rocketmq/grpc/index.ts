@@ -25,6 +25,7 @@ export function createServer(node: NodeServices, config: ProtocolConfig): Protoc
   );
   return {
     stats: listener.stats,
+    setAvailable: (isAvailable) => listener.setAvailable(isAvailable),
     start: async () => {
       await keys?.start();
       return listener.start();
