@@ -128,11 +128,11 @@ export class StompConnection implements ProtocolConnection {
   #fail({ message }: Refusal, receipt?: string): void {
     if (this.#state === 'closed') return;
     this.#logFault(message);
-    const body = Buffer.from(message);
+    // As in ActiveMQ, there is no content-length. With one, stompit throws where its caller cannot catch it.
+    const body = Buffer.from(message.replaceAll('\0', '%00'));
     const headers: Header[] = [
       ['message', message],
       ['content-type', 'text/plain'],
-      ['content-length', String(body.length)],
     ];
     if (receipt !== undefined) headers.push(['receipt-id', receipt]);
     if (this.#session === null) headers.push(['version', VERSIONS.join(',')]);
@@ -237,6 +237,8 @@ export class StompConnection implements ProtocolConnection {
       ['server', `Flotilla/${VERSION}`],
       ['session', Buffer.from(node.options.ports.random.bytes(12)).toString('base64url')],
     ];
+    const requestId = headers.get('request-id');
+    if (requestId !== undefined) connected.push(['response-id', requestId]);
     this.#write({ command: 'CONNECTED', headers: connected });
     return DONE;
   }

@@ -13,8 +13,11 @@ import type { Frame, Header, Refusal, Version } from './frame.ts';
 const FLAGS = 'stomp-flags';
 /** The exact `expires`, which `flotilla-ttl` only approximates. */
 const EXPIRES = 'stomp-expires';
+/** The producer's `timestamp`. */
+const TIMESTAMP = 'stomp-timestamp';
 const DELAY = 'AMQ_SCHEDULED_DELAY';
-const GROUP = 'JMSXGroupID';
+export const GROUP = 'JMSXGroupID';
+const FIRST_OF_GROUP = 'JMSXGroupFirstForConsumer';
 const UNSUPPORTED = ['AMQ_SCHEDULED_PERIOD', 'AMQ_SCHEDULED_REPEAT', 'AMQ_SCHEDULED_CRON', 'transformation'];
 
 const RECORD_PREFIX = 'record-';
@@ -26,7 +29,17 @@ const FRAME_HEADERS: ReadonlySet<string> = new Set(
 );
 /** Shown in another form, or of no use to a consumer. */
 const HIDDEN: ReadonlySet<string> = new Set([
-  ...[FLAGS, EXPIRES, 'message-id', HEADERS.priority, HEADERS.ttl, HEADERS.delay, HEADERS.deliverAt],
+  ...[
+    FLAGS,
+    EXPIRES,
+    TIMESTAMP,
+    FIRST_OF_GROUP,
+    'message-id',
+    HEADERS.priority,
+    HEADERS.ttl,
+    HEADERS.delay,
+    HEADERS.deliverAt,
+  ],
   ...[HEADERS.delayLevel, HEADERS.orderKey, HEADERS.forwardId, HEADERS.forwardPath],
 ]);
 
@@ -60,11 +73,14 @@ export function recordOf(frame: Frame, replyTo: string | null, now: number): Omi
   const headers = deliveryOptions(frame, now);
   if (!Array.isArray(headers)) return headers;
   for (const [name, value] of frame.headers) {
-    if (FRAME_HEADERS.has(name) || name === KEY || name === FLAGS || name === EXPIRES) continue;
+    if (FRAME_HEADERS.has(name) || name === KEY || name === FLAGS || name === EXPIRES || name === TIMESTAMP) continue;
     const inner = name.startsWith(RECORD_PREFIX) ? name.slice(RECORD_PREFIX.length) : '';
     headers.push(textHeader(FRAME_HEADERS.has(inner) ? inner : name, name === 'reply-to' ? (replyTo ?? value) : value));
   }
-  const isText = !frame.headers.has('content-length');
+  const timestamp = wholeNumber(frame.headers.get('timestamp') ?? '', Number.MAX_SAFE_INTEGER);
+  if (timestamp !== null) headers.push(textHeader(TIMESTAMP, timestamp));
+  const type = frame.headers.get('amq-msg-type');
+  const isText = type === 'text' || (type !== 'bytes' && !frame.headers.has('content-length'));
   const flags = `${isText ? 'text ' : ''}${frame.headers.get('persistent') === 'true' ? '' : 'transient'}`.trim();
   if (flags !== '') headers.push(textHeader(FLAGS, flags));
   const invalid = message.invalidHeaders(headers, now);
@@ -73,8 +89,18 @@ export function recordOf(frame: Frame, replyTo: string | null, now: number): Omi
   return { value: frame.body, key: key === undefined ? null : Buffer.from(key), headers };
 }
 
+/** Whether its `expires` has passed. Such a message may have been sent with the shortest TTL, which a waiting consumer beats. */
+export function hasExpired(delivery: Delivery, now: number): boolean {
+  return (expiryOf(delivery) || Infinity) <= now && headerText(delivery.headers, EXPIRES) !== null;
+}
+
+/** As in ActiveMQ, a negative sequence number closes the group. */
+export function endsGroup({ headers }: Delivery): boolean {
+  return headerText(headers, 'JMSXGroupSeq')?.startsWith('-') === true;
+}
+
 /** In milliseconds since 1970; 0: never. A dead letter has no TTL, whatever it was sent with. */
-export function expiryOf({ headers, timestamp }: Delivery): number {
+function expiryOf({ headers, timestamp }: Delivery): number {
   if (!headers.some(({ key }) => key === HEADERS.ttl)) return 0;
   const { ttl } = message.readOptions(headers).options;
   const exact = wholeNumber(headerText(headers, EXPIRES) ?? '', Number.MAX_SAFE_INTEGER);
@@ -96,7 +122,7 @@ export function addMessageHeaders(frame: Header[], delivery: Delivery, id: strin
   const { headers, key, value } = delivery;
   const flags = headerText(headers, FLAGS) ?? '';
   frame.push(
-    ['timestamp', String(delivery.timestamp)],
+    ['timestamp', headerText(headers, TIMESTAMP) ?? String(delivery.timestamp)],
     ['expires', String(expiryOf(delivery))],
     ['priority', String(message.toJmsPriority(delivery.priority))],
   );
@@ -104,6 +130,7 @@ export function addMessageHeaders(frame: Header[], delivery: Delivery, id: strin
     frame.push(['content-length', String(value?.length ?? 0)]);
   if (!flags.includes('transient')) frame.push(['persistent', 'true']);
   if (delivery.attempts > 1) frame.push(['redelivered', 'true']);
+  if (delivery.opensGroup === true) frame.push([FIRST_OF_GROUP, 'true']);
   if (key !== null) frame.push(shown(KEY, key, version));
   // Of repeated headers, the last counts in a record and the first in a frame.
   for (const header of headers.toReversed()) {

@@ -1,20 +1,26 @@
 /** Creates queues on first use, with ActiveMQ's behaviour as their policy. A queue that exists keeps its own. */
+import { queueMode, topicConfig } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { topicOfQueue } from '../../queue/routing/index.ts';
 import type { RoutingResult, Session } from '../../queue/routing/index.ts';
 import { ok } from '../../queue/service/index.ts';
+import type { NodeServices } from '../index.ts';
 import { DEAD_LETTER_QUEUE, formatDestination } from './destination.ts';
 import type { Destination } from './destination.ts';
-import { refusal } from './frame.ts';
+import { quoted, refusal } from './frame.ts';
 import type { Refusal } from './frame.ts';
 
 const TEMPORARY_MAX = 1000;
 
 export class QueueCreation {
+  readonly #node: NodeServices;
   readonly #session: Session;
   readonly #vhost: string;
   /** Queue names by `temp-` destination. */
   readonly #temporary = new Map<string, string>();
 
-  constructor(session: Session, vhost: string) {
+  constructor(node: NodeServices, session: Session, vhost: string) {
+    this.#node = node;
     this.#session = session;
     this.#vhost = vhost;
   }
@@ -30,10 +36,24 @@ export class QueueCreation {
       configs: {
         ...deadLetters,
         'queue.delivery.limit': '-1',
-        'queue.order': 'key',
+        'queue.order': this.#node.image().featureLevel >= FeatureLevel.V3 ? 'group' : 'key',
         'queue.overflow': 'reject',
         ...configs,
       },
+    });
+  }
+
+  /** Reports a message group that an existing queue does not keep in order. */
+  checkGroups(queue: string): void {
+    const image = this.#node.image();
+    const topic = image.topicsByName.get(topicOfQueue(this.#node.security.crypto, this.#vhost, queue));
+    if (topic === undefined || queueMode(topic) !== 'queue' || topicConfig(image, topic, 'queue.order') !== 'none')
+      return;
+    this.#node.ignoredOptions.report({
+      protocol: 'stomp',
+      option: 'JMSXGroupID',
+      resource: `SEND ${quoted(`/queue/${queue}`)}`,
+      effect: "a group's messages go to any subscriber; set queue.order on the queue",
     });
   }
 

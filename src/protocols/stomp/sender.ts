@@ -6,7 +6,7 @@ import { hasWildcard, isTemporary, parseDestination, storedReplyTo, TOPIC_EXCHAN
 import type { Destination } from './destination.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
-import { recordOf } from './message-mapping.ts';
+import { GROUP, recordOf } from './message-mapping.ts';
 import type { QueueCreation } from './queue-creation.ts';
 import { outcomeOf, overlapping } from './step.ts';
 import type { Outcome, Step } from './step.ts';
@@ -16,6 +16,7 @@ const KNOWN_QUEUES_MAX = 1000;
 export interface Outgoing {
   readonly message: RoutedMessage;
   readonly destination: Destination;
+  readonly hasGroup: boolean;
 }
 
 export class Sender {
@@ -55,7 +56,8 @@ export class Sender {
     if ('kind' in record) return record;
     const destination = this.#resolve(named);
     const exchange = destination.kind === 'topic' ? TOPIC_EXCHANGE : '';
-    return then({ message: { ...record, exchange, routingKey: destination.name }, destination });
+    const hasGroup = Boolean(frame.headers.get(GROUP));
+    return then({ message: { ...record, exchange, routingKey: destination.name }, destination, hasGroup });
   }
 
   /** For a transaction: what would refuse the message now. */
@@ -75,7 +77,7 @@ export class Sender {
     return { kind: destination.kind === 'temp-queue' ? 'remote-temp-queue' : 'remote-temp-topic', name };
   }
 
-  async #publish({ message, destination: { kind, name } }: Outgoing): Promise<Outcome> {
+  async #publish({ message, destination: { kind, name }, hasGroup }: Outgoing): Promise<Outcome> {
     let result = await this.#session.publish(message);
     if (kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
       this.#knownQueues.delete(name);
@@ -88,6 +90,7 @@ export class Sender {
       return refusal(`destination: the queue ${quoted(name)} was deleted`);
     if (this.#knownQueues.size >= KNOWN_QUEUES_MAX) this.#knownQueues.clear();
     if (kind === 'queue') this.#knownQueues.add(name);
+    if (kind === 'queue' && hasGroup) this.#creation.checkGroups(name);
     this.#stats.published += 1;
     return result;
   }

@@ -5,10 +5,12 @@ import type { Caller } from '../../security/index.ts';
 import type { ProtocolStats } from '../index.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
+import { ignoredHeaders } from './ignored-headers.ts';
+import type { Ignored } from './ignored-headers.ts';
 import { QueueCreation } from './queue-creation.ts';
 import { Sender } from './sender.ts';
 import type { ServerState } from './server-state.ts';
-import { DONE, overlapping } from './step.ts';
+import { DONE, outcomeOf, overlapping } from './step.ts';
 import type { Step } from './step.ts';
 import { Subscriptions } from './subscriptions.ts';
 import type { Client } from './subscriptions.ts';
@@ -38,10 +40,11 @@ export class StompSession {
   static open(
     server: ServerState,
     caller: Caller,
-    { headers }: Frame,
+    frame: Frame,
     client: Client,
     stats: ProtocolStats,
   ): StompSession | Refusal {
+    const { headers } = frame;
     const routing = server.node.routing.as(caller, 'stomp');
     const named = routing.connect(headers.get('host') || '/', (error) => client.fail(error));
     const owner = named.kind === 'error' && named.code === 'not-found' ? routing.connect('/') : named;
@@ -52,13 +55,15 @@ export class StompSession {
       void owner.value.close();
       return refusal(`client-id: ${quoted(clientId ?? '')} is already connected`);
     }
-    return new StompSession(server, { caller, owner: owner.value, clientId, claim }, client, stats);
+    const session = new StompSession(server, { caller, owner: owner.value, clientId, claim }, client, stats);
+    session.#report(frame, ignoredHeaders(frame));
+    return session;
   }
 
   private constructor(server: ServerState, login: Login, client: Client, stats: ProtocolStats) {
     const { owner, clientId, claim } = login;
     const session = owner.session();
-    const creation = new QueueCreation(session, owner.vhost);
+    const creation = new QueueCreation(server.node, session, owner.vhost);
     const context = { node: server.node, session, creation, vhost: owner.vhost, clientId };
     this.#server = server;
     this.#login = login;
@@ -70,6 +75,21 @@ export class StompSession {
   }
 
   execute(frame: Frame): Step {
+    const step = this.#execute(frame);
+    const ignored = ignoredHeaders(frame);
+    if (ignored.length > 0)
+      void Promise.resolve(outcomeOf(step)).then(({ kind }) => kind === 'ok' && this.#report(frame, ignored));
+    return step;
+  }
+
+  #report({ command, headers }: Frame, ignored: readonly Ignored[]): void {
+    const destination = headers.get('destination');
+    const resource = destination === undefined ? command : `${command} ${quoted(destination)}`;
+    for (const [option, effect] of ignored)
+      this.#server.node.ignoredOptions.report({ protocol: 'stomp', option, resource, effect });
+  }
+
+  #execute(frame: Frame): Step {
     switch (frame.command) {
       case 'SEND':
         return this.#send(frame);
@@ -79,7 +99,10 @@ export class StompSession {
           frame.headers.has('receipt') || frame.headers.has('transaction') ? { kind: 'ack' } : UNAWAITED_ACK,
         );
       case 'NACK':
-        return this.#settle(frame, frame.headers.get('requeue') === 'true' ? REQUEUE : { kind: 'reject' });
+        return this.#settle(
+          frame,
+          frame.headers.get('requeue')?.toLowerCase() === 'true' ? REQUEUE : { kind: 'reject' },
+        );
       case 'SUBSCRIBE':
         return this.subscriptions.subscribe(frame);
       case 'UNSUBSCRIBE':

@@ -68,12 +68,18 @@ async function namedQueue(context: QueueContext, { destination, isExclusive }: S
   return topic === null ? { kind: 'ok', value: name } : bound(context, topicBinding(name, topic));
 }
 
-async function privateQueue(context: QueueContext, { destination, selector }: SubscriptionRequest): Promise<Found> {
+async function privateQueue(
+  context: QueueContext,
+  { destination, selector, backlogMax }: SubscriptionRequest,
+): Promise<Found> {
   const declaration = {
     name: '',
     durable: false,
     exclusive: true,
-    arguments: BACKLOG_LIMITS,
+    arguments: {
+      ...BACKLOG_LIMITS,
+      ...(backlogMax > 0 && { 'x-max-length': Math.min(backlogMax, BACKLOG_LIMITS['x-max-length']) }),
+    },
     ...(selector !== null && { selector }),
   };
   const created = await context.session.declareQueue(declaration);

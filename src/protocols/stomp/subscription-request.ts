@@ -10,7 +10,14 @@ const ACK_MODES = ['auto', 'client', 'client-individual'] as const;
 const PREFETCH_DEFAULT = 1000;
 export const PREFETCH_MAX = 65_535;
 const ID_LENGTH_MAX = 1024;
-const UNSUPPORTED_FLAGS = ['browser', 'activemq.noLocal', 'no-local', 'activemq.retroactive', 'durable'];
+const UNSUPPORTED_FLAGS = [
+  'browser',
+  'activemq.browser',
+  'activemq.noLocal',
+  'no-local',
+  'activemq.retroactive',
+  'durable',
+];
 const UNSUPPORTED_FIELDS =
   /\bJMS(?:MessageID|Timestamp|Expiration|DeliveryMode|Redelivered|Destination|ReplyTo|XDeliveryCount)\b/;
 
@@ -24,6 +31,10 @@ export interface SubscriptionRequest {
   readonly selector: string | null;
   readonly durableName: string | null;
   readonly isExclusive: boolean;
+  /** Higher first. */
+  readonly priority: number;
+  /** Waiting messages of a topic subscription that is not durable; 0: the default. */
+  readonly backlogMax: number;
 }
 
 function readSelector(header: string | undefined): string | null | Refusal {
@@ -79,9 +90,12 @@ export function readSubscription(frame: Frame, version: Version): SubscriptionRe
     return refusal(`ack: ${quoted(headers.get('ack') ?? '')} is not one of ${ACK_MODES.join(', ')}`);
   const prefetch = readPrefetch(frame);
   if (typeof prefetch !== 'number') return prefetch;
-  const selector = readSelector(headers.get('selector'));
+  const selector = readSelector(headers.get('activemq.selector') ?? headers.get('selector'));
   if (selector !== null && typeof selector !== 'string') return selector;
   const durableName = headers.get(DURABLE_NAME) ?? null;
   const isExclusive = isSet('activemq.exclusive');
-  return { id, hasId: headers.has('id'), destination, ack, prefetch, selector, durableName, isExclusive };
+  const priority = Number(/^-?\d{1,9}$/.exec(headers.get('activemq.priority') ?? headers.get('x-priority') ?? '') ?? 0);
+  const backlogMax = wholeNumber(headers.get('activemq.maximumPendingMessageLimit') ?? '', Infinity) ?? 0;
+  const hasId = headers.has('id');
+  return { id, hasId, destination, ack, prefetch, selector, durableName, isExclusive, priority, backlogMax };
 }

@@ -7,13 +7,13 @@ import type { Delivery } from '../../queue/service/index.ts';
 import { formatDestination, TOPIC_EXCHANGE } from './destination.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Header, Refusal, ServerFrame, Version } from './frame.ts';
-import { addMessageHeaders, expiryOf } from './message-mapping.ts';
+import { addMessageHeaders, endsGroup, hasExpired } from './message-mapping.ts';
 import { DONE } from './step.ts';
 import type { Outcome } from './step.ts';
 import { deleteDurable, queueOf } from './subscription-queues.ts';
 import type { QueueContext } from './subscription-queues.ts';
 import { DURABLE_NAME, readSubscription } from './subscription-request.ts';
-import { messageIdOf, REQUEUE, UNAWAITED_ACK } from './unacknowledged.ts';
+import { messageIdOf, RETURN, UNAWAITED_ACK } from './unacknowledged.ts';
 import type { Subscription, Unacknowledged } from './unacknowledged.ts';
 
 const SUBSCRIPTIONS_MAX = 1000;
@@ -70,6 +70,7 @@ export class Subscriptions {
     if (queue.kind === 'error') return queue;
     const consumer = await this.#context.session.consume(queue.value, {
       prefetch,
+      priority: request.priority,
       credit: 0,
       lockMs: LOCK_MS,
       exclusive: durableName !== null,
@@ -79,7 +80,8 @@ export class Subscriptions {
       onEnd: ({ message }) => this.#client.fail(refusal(`the subscription ${quoted(id)} has ended: ${message}`)),
     });
     if (consumer.kind === 'error') return consumer;
-    const state = { queue: queue.value, consumer: consumer.value, inTransactions: 0, isClosed: false };
+    const { isQuorum } = this.#context.session.traitsOf(queue.value);
+    const state = { queue: queue.value, isQuorum, consumer: consumer.value, inTransactions: 0, isClosed: false };
     const subscription: Subscription = { ...request, ...state, pending: new Set() };
     this.#byId.set(id, subscription);
     consumer.value.setCredit(this.#credit);
@@ -117,7 +119,7 @@ export class Subscriptions {
     const held = [...pending];
     pending.clear();
     // A message that cannot be released now is released when the connection closes.
-    await Promise.all([cancelled, this.#unacknowledged.settle(held, REQUEUE)]);
+    await Promise.all([cancelled, this.#unacknowledged.settle(held, RETURN)]);
     return destination.kind === 'topic' && durableName === null ? this.#context.session.deleteQueue(queue) : DONE;
   }
 
@@ -126,12 +128,12 @@ export class Subscriptions {
     const now = this.#clock.wallNow();
     const live: Delivery[] = [];
     for (const delivery of deliveries) {
-      // A message that had expired when it was sent has the shortest TTL, which a waiting consumer beats.
-      if ((expiryOf(delivery) || Infinity) <= now) void consumer.settle(delivery, { kind: 'reject' });
+      if (hasExpired(delivery, now)) void consumer.settle(delivery, { kind: 'reject' });
       else live.push(delivery);
     }
     const acknowledge = (): void => {
-      for (const delivery of live) void consumer.settle(delivery, UNAWAITED_ACK);
+      for (const delivery of live)
+        void consumer.settle(delivery, endsGroup(delivery) ? { ...UNAWAITED_ACK, endsGroup: true } : UNAWAITED_ACK);
     };
     const frames = live.map((delivery) => this.#frameOf(subscription, delivery));
     this.#client.deliver(frames, ack === 'auto' ? acknowledge : null);
@@ -140,11 +142,12 @@ export class Subscriptions {
   #frameOf(subscription: Subscription, delivery: Delivery): ServerFrame {
     const { version } = this.#client;
     const needsAck = subscription.ack !== 'auto';
-    const id = needsAck ? this.#unacknowledged.add(subscription, delivery) : messageIdOf(delivery);
+    const pending = needsAck ? this.#unacknowledged.add(subscription, delivery) : null;
+    const id = pending?.id ?? messageIdOf(delivery);
     const headers = destinationHeaders(subscription, delivery);
     headers.push(['message-id', id]);
     if (subscription.hasId) headers.push(['subscription', subscription.id]);
-    if (needsAck && version === '1.2') headers.push(['ack', id]);
+    if (pending !== null && version === '1.2') headers.push(['ack', pending.ackId]);
     addMessageHeaders(headers, delivery, id, version);
     return { command: 'MESSAGE', headers, ...(delivery.value !== null && { body: delivery.value }) };
   }

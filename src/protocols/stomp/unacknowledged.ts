@@ -2,12 +2,15 @@
 import { headerText } from '../../message/index.ts';
 import type { QueueConsumer } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
+import { endsGroup } from './message-mapping.ts';
 import { firstRefusal } from './step.ts';
 import type { Outcome } from './step.ts';
 import type { SubscriptionRequest } from './subscription-request.ts';
 
 export interface Subscription extends SubscriptionRequest {
   readonly queue: string;
+  /** As in RabbitMQ, NACK with `requeue` does not count towards the delivery limit of a quorum queue. */
+  readonly isQuorum: boolean;
   readonly consumer: QueueConsumer;
   /** In the order of delivery. */
   pending: Set<Pending>;
@@ -17,15 +20,21 @@ export interface Subscription extends SubscriptionRequest {
 }
 
 export interface Pending {
+  /** Its `message-id`, which a later message may have again. */
   readonly id: string;
+  /** Its `ack` header, which names only this delivery. */
+  readonly ackId: string;
+  readonly endsGroup: boolean;
   readonly sequence: number;
   readonly subscription: Subscription;
   readonly receipt: SourcedReceipt;
 }
 
 /** Nobody waits for it, so it may share a later commit. */
-export const UNAWAITED_ACK: Settlement = { kind: 'ack', mayLinger: true };
+export const UNAWAITED_ACK = { kind: 'ack', mayLinger: true } as const;
 export const REQUEUE: Settlement = { kind: 'release', delayMs: 0 };
+/** Delivered again, without counting towards the delivery limit. */
+export const RETURN: Settlement = { kind: 'release', delayMs: 0, failed: false };
 
 /** Every version and client passes these characters unchanged. */
 const PLAIN_ID = /^[!-[\]-~]{1,255}$/;
@@ -36,20 +45,28 @@ export function messageIdOf({ headers, source, partition, offset, timestamp }: D
   return own !== null && PLAIN_ID.test(own) ? own : `${source.topic}-${partition}-${offset}-${timestamp.toString(36)}`;
 }
 
+function settlementOf(pending: Pending, asked: Settlement): Settlement {
+  if (asked.kind === 'ack' && pending.endsGroup) return { ...asked, endsGroup: true };
+  return asked === REQUEUE && pending.subscription.isQuorum ? RETURN : asked;
+}
+
 export class Unacknowledged {
   readonly #byId = new Map<string, Pending>();
   #sequence = 0;
 
-  /** Returns its id, which no other unacknowledged message of the connection has. */
-  add(subscription: Subscription, delivery: Delivery): string {
+  /** No other unacknowledged message of the connection has either of its ids. */
+  add(subscription: Subscription, delivery: Delivery): Pending {
     const { source, partition, offset, token } = delivery;
     const sequence = (this.#sequence += 1);
     let id = messageIdOf(delivery);
     while (this.#byId.has(id)) id += `~${sequence}`;
-    const pending = { id, sequence, subscription, receipt: { source, partition, offset, token } };
-    this.#byId.set(id, pending);
+    let ackId = `${id}~${sequence}`;
+    while (this.#byId.has(ackId)) ackId += `~${sequence}`;
+    const receipt = { source, partition, offset, token };
+    const pending = { id, ackId, endsGroup: endsGroup(delivery), sequence, subscription, receipt };
+    this.#byId.set(id, pending).set(ackId, pending);
     subscription.pending.add(pending);
-    return id;
+    return pending;
   }
 
   /** Takes the message, and in mode `client` with `isCumulative` all before it. Empty if the id is unknown or already taken. */
@@ -77,7 +94,7 @@ export class Unacknowledged {
   /** After ABORT. As in ActiveMQ, the messages are not delivered again: the client still holds them. */
   restore(taken: readonly Pending[]): void {
     for (const each of taken) {
-      if (each.subscription.isClosed) void this.settle([each], REQUEUE);
+      if (each.subscription.isClosed) void this.settle([each], RETURN);
       else each.subscription.pending.add(each);
     }
     for (const subscription of new Set(taken.map((each) => each.subscription)))
@@ -85,9 +102,10 @@ export class Unacknowledged {
   }
 
   settle(taken: readonly Pending[], settlement: Settlement): Promise<Outcome> {
-    const settled = taken.map(({ id, subscription, receipt }) => {
-      this.#byId.delete(id);
-      return subscription.consumer.settle(receipt, settlement);
+    const settled = taken.map((pending) => {
+      this.#byId.delete(pending.id);
+      this.#byId.delete(pending.ackId);
+      return pending.subscription.consumer.settle(pending.receipt, settlementOf(pending, settlement));
     });
     return (settled.length === 1 ? settled[0] : undefined) ?? firstRefusal(settled);
   }
