@@ -9,7 +9,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import { HEADER_PREFIX, HEADERS, readOptions, textHeader } from '../../message/index.ts';
+import { DEFAULT_PRIORITY, HEADER_PREFIX, HEADERS, readOptions, textHeader } from '../../message/index.ts';
 import type { StoredMessage } from '../../queue/service/index.ts';
 
 export const PROPERTY = {
@@ -31,6 +31,7 @@ export const PROPERTY = {
   checkAfterSeconds: 'CHECK_IMMUNITY_TIME_IN_SECONDS',
   checks: 'TRANSACTION_CHECK_TIMES',
   retryTopic: 'RETRY_TOPIC',
+  priority: '_SYS_MSG_PRIORITY_',
   originId: 'ORIGIN_MESSAGE_ID',
 } as const;
 
@@ -94,6 +95,10 @@ export function toRecord(message: RocketMessage): RocketRecord {
       if (value.includes(' ') && isValid(lookup)) headers.push(lookup);
     } else if (!NOT_STORED.has(name)) headers.push(headerOf(name, value));
   }
+  const priority = message.properties.get(PROPERTY.priority);
+  // In RocketMQ a higher number is more urgent.
+  if (priority !== undefined && /^\d{1,10}$/.test(priority))
+    headers.push(textHeader(HEADERS.priority, Math.max(0, DEFAULT_PRIORITY - Number(priority))));
   headers.push(textHeader(META_HEADER, `${bornTimestamp},${flag},${reconsumeTimes},${bornHost}`));
   return { key, value: message.body, headers };
 }

@@ -10,6 +10,7 @@ import { ok, queueError } from '../../queue/service/index.ts';
 import type { MessageId, QueueError, Result } from '../../queue/service/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
+import { reportProperties } from './ignored.ts';
 import { PROPERTY, toRecord } from './message.ts';
 import type { RocketMessage, RocketRecord } from './message.ts';
 import { rocketSettings } from './settings.ts';
@@ -22,9 +23,10 @@ export function delayOfLevel(level: number): number {
   return DELAY_LEVELS_MS[Math.min(level, DELAY_LEVELS_MS.length) - 1] ?? 0;
 }
 
-/** The delay in milliseconds that the properties ask for; 0 for none. As in RocketMQ, a level overrides a timer. */
+/** The delay in milliseconds that the properties ask for; 0 for none. As in RocketMQ, a level above 0 overrides a timer. */
 export function delayOf({ properties }: RocketMessage, now: number): Result<number> {
-  const name = properties.has(PROPERTY.delayLevel) ? PROPERTY.delayLevel : TIMERS.find((each) => properties.has(each));
+  const hasLevel = !/^(0+|-\d+)$/.test(properties.get(PROPERTY.delayLevel) ?? '0');
+  const name = hasLevel ? PROPERTY.delayLevel : TIMERS.find((each) => properties.has(each));
   if (name === undefined) return ok(0);
   const text = properties.get(name) ?? '';
   if (!/^-?\d{1,18}$/.test(text)) return queueError('invalid', `property ${name} must be an integer`);
@@ -45,7 +47,7 @@ export class Sender {
   readonly messages: Messages;
   readonly #node: NodeServices;
   readonly #bodyBytesMax: number;
-  readonly #declaring = new Map<string, Promise<Result<unknown>>>();
+  readonly #declaring = new Map<string, Promise<Result<{ readonly created: boolean }>>>();
 
   /** Make one per connection. */
   constructor(node: NodeServices, caller: Caller, request: string) {
@@ -59,6 +61,7 @@ export class Sender {
    * Without a partition, the key decides. A delayed message always goes by its key, and the result is its place in the delay queue.
    */
   send(topic: Topic, partition: number | null, message: RocketMessage, delayMs = 0): Promise<Result<MessageId>> {
+    reportProperties(this.#node, topic.name, message);
     const refusal = this.#oversized(message);
     return refusal === null ? this.store(topic, partition, toRecord(message), delayMs) : Promise.resolve(refusal);
   }
@@ -80,6 +83,7 @@ export class Sender {
     partition: number | null,
     message: RocketMessage,
   ): Promise<Result<string>> {
+    reportProperties(this.#node, topic.name, message);
     const seconds = message.properties.get(PROPERTY.checkAfterSeconds) ?? '';
     const checkAfterMs = /^\d{1,8}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
     const record = { ...toRecord(message), ...(partition !== null && { partition }) };
@@ -114,6 +118,10 @@ export class Sender {
       const declared = await declaring;
       this.#declaring.delete(queue);
       if (declared.kind === 'error') return declared;
+      if (!this.#node.image().topicsByName.has(topic.name)) {
+        const deleted = declared.value.created ? await internal.delete(queue) : null;
+        return deleted?.kind === 'error' ? deleted : queueError('not-found', `topic ${topic.name} was deleted`);
+      }
     }
     if (this.#node.image().topicsByName.get(queue)?.internal !== true)
       return queueError('conflict', `the name of topic ${queue} is needed for delayed messages: delete it`);

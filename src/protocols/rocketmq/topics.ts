@@ -29,7 +29,10 @@ const RECORD_OVERHEAD_BYTES = 256 << 10;
 const SEGMENT_BYTES = 128 << 20;
 const NOT_APPLIED = queueError('unavailable', "the change is committed, but has not reached this node's metadata");
 
-type TopicCommand = Extract<Command, { readonly kind: 'create-topics' | 'create-partitions' | 'delete-topics' }>;
+type TopicCommand = Extract<
+  Command,
+  { readonly kind: 'create-topics' | 'create-partitions' | 'delete-topics' | 'alter-configs' }
+>;
 
 export class Topics {
   readonly access: RequestAccess;
@@ -110,9 +113,26 @@ export class Topics {
       () => !this.#node.image().topicsById.has(id),
     );
     const delays = this.#node.image().topicsByName.get(delayQueueOf(topic));
+    // A controller of an earlier release leaves the delay queue behind.
     return deleted.kind === 'ok' && delays?.internal === true
       ? this.#node.queues.internal.delete(delays.name)
       : deleted;
+  }
+
+  /** Sets group configs. The caller has authorized that. */
+  async configureGroup(
+    groupId: string,
+    configs: readonly { readonly key: string; readonly value: string }[],
+  ): Promise<Result> {
+    const changes = configs.map(({ key, value }) => ({ key, value, operation: 'set' as const }));
+    const resources = [{ resource: { kind: 'group', groupId }, replaceAll: false, changes }] as const;
+    const isSet = ({ key, value }: (typeof changes)[number]): boolean =>
+      this.#node.image().groupConfigs.get(groupId)?.get(key) === value;
+    return await this.#change(
+      { kind: 'alter-configs', resources, validateOnly: false },
+      `set ${configs.map(({ key, value }) => `${key} of group ${groupId} to ${value}`).join('; ')}`,
+      () => changes.every(isSet),
+    );
   }
 
   /** The names of the topics that the caller may describe. */

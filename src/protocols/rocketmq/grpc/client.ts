@@ -4,13 +4,13 @@ import type { Result } from '../../../queue/service/index.ts';
 import type { Caller, Operation } from '../../../security/index.ts';
 import { Admission } from '../../index.ts';
 import type { NodeServices, ProtocolStats } from '../../index.ts';
+import { reportIgnored, SHARED_NAMESPACE } from '../ignored.ts';
 import { Sender } from '../sender.ts';
 import { rocketSettings } from '../settings.ts';
 import { Topics } from '../topics.ts';
 import { Code, refusalOf } from './api.ts';
 import type { apache, Refusal } from './api.ts';
 
-/** Namespaces are ignored, as in RocketMQ's proxy. */
 export type Resource = apache.rocketmq.v2.Resource.$Properties | null | undefined;
 
 /** For the audit log. */
@@ -60,7 +60,10 @@ export class Client {
 
   /** Authorizes the operation. */
   topic(resource: Resource, operation: Operation): Topic | Refusal {
-    return usable(this.topics.find(resource?.name ?? '', operation));
+    const topic = this.topics.find(resource?.name ?? '', operation);
+    if (topic.kind === 'ok' && resource?.resourceNamespace)
+      reportIgnored(this.node, 'resource_namespace', `topic ${resource.name}`, SHARED_NAMESPACE);
+    return usable(topic);
   }
 
   /** These clients have no request that creates a topic, so asking for its route does. */

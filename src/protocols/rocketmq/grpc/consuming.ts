@@ -4,14 +4,14 @@
  * The invisible duration is a lock, and a receipt handle holds the lock's token. A push consumer asks for automatic renewal
  * instead, and keeps its messages while it is connected, for up to three hours.
  */
-import { compileSqlFilter, compileTagFilter } from '../../../message/index.ts';
-import type { Filter } from '../../../message/index.ts';
-import type { Delivery, Settlement } from '../../../queue/service/index.ts';
+import type { Delivery, Receipt, Result, Settlement } from '../../../queue/service/index.ts';
+import { reportIgnored } from '../ignored.ts';
 import { Code, commonStatus, isRefusal, millisOf, refusal, refusalOf, SUCCESS, timeOf, v2 } from './api.ts';
 import type { apache, Refusal, Status } from './api.ts';
 import type { Call } from './call.ts';
 import type { Client, Resource } from './client.ts';
-import { consumedBy, prepareDeadLetters, startOf } from './groups.ts';
+import { filterOf } from './filters.ts';
+import { consumedBy, prepareDeadLetters, reportGroupConfigs, startOf } from './groups.ts';
 import type { Consumed } from './groups.ts';
 import { Inbox } from './inbox.ts';
 import { writeMessage } from './message.ts';
@@ -36,30 +36,15 @@ const HANDLE = /^([^:]{1,64}):(\d{1,4}):(\d{1,15}):(\d{1,16}):(\d{1,8})$/;
 const NO_MESSAGES: Status = { code: Code.MESSAGE_NOT_FOUND, message: 'no new message' };
 const BAD_INVISIBLE = refusal(Code.ILLEGAL_INVISIBLE_TIME, 'invisible_duration must be from 1 ms to 12 h');
 
-function filterOf({ filterExpression }: ReceiveRequest): Filter | Refusal {
-  const text = filterExpression?.expression ?? '';
-  const filter =
-    filterExpression?.type === v2.FilterType.SQL
-      ? compileSqlFilter(text)
-      : compileTagFilter(
-          text
-            .split('||')
-            .filter((tag) => tag.trim() !== '')
-            .join('||'),
-        );
-  return filter.kind === 'filter'
-    ? filter
-    : refusal(Code.ILLEGAL_FILTER_EXPRESSION, `filter_expression: ${filter.reason}`);
-}
-
 function invisibleMsOf({ autoRenew, invisibleDuration }: ReceiveRequest): number | null {
   if (autoRenew) return AUTO_RENEW;
   const invisibleMs = millisOf(invisibleDuration ?? {});
   return invisibleMs > 0 && invisibleMs <= INVISIBLE_MS_MAX ? invisibleMs : null;
 }
 
-function inboxKey({ topic, source }: Consumed, invisibleMs: number): string {
-  return `${topic.id} ${invisibleMs} ${source.group ?? ''}`;
+/** Without a selector, it is the prefix of the keys of all selectors. */
+function inboxKey({ topic, group }: Consumed, invisibleMs: number, selector = ''): string {
+  return `${topic.id} ${invisibleMs} ${group} ${selector}`;
 }
 
 export class Consuming {
@@ -83,14 +68,15 @@ export class Consuming {
     if (request.batchSize < 1) return refusal(Code.BAD_REQUEST, 'batch_size must be at least 1');
     const unprepared = await prepareDeadLetters(this.#client, consumed);
     if (unprepared !== null || call.isOver) return unprepared ?? NO_MESSAGES;
-    const inbox = this.#inbox(consumed, invisibleMs);
+    const isShared = consumed.source.group === undefined;
+    const inbox = this.#inbox(consumed, invisibleMs, isShared ? filter.selector : '');
     if (isRefusal(inbox)) return inbox;
     return new Promise((resolve) => {
       const cancel = inbox.receive({
         max: Math.min(request.batchSize, BATCH_MAX),
         waitMs: Math.max(0, deadline - clock.now()),
         attemptId: request.attemptId?.slice(0, ATTEMPT_ID_LENGTH_MAX) ?? '',
-        filter,
+        filter: isShared ? null : filter,
         respond: (result) => {
           if (result.kind === 'error') return resolve(refusalOf(result));
           for (const delivery of result.value) this.#send(call, request, consumed, invisibleMs, delivery);
@@ -117,14 +103,26 @@ export class Consuming {
     return { status: commonStatus(entries), entries };
   }
 
-  /** A push consumer reports a failure this way, and the group's retry schedule then applies. The handle stays the same. */
+  /** A push consumer reports a failure this way. Without a duration, the retry schedule applies. The handle stays the same. */
   async changeInvisibleDuration(
     request: apache.rocketmq.v2.ChangeInvisibleDurationRequest,
   ): Promise<apache.rocketmq.v2.ChangeInvisibleDurationResponse.$Properties> {
     const { receiptHandle } = request;
     const lockMs = millisOf(request.invisibleDuration ?? {});
     const status = await this.#settle(request, receiptHandle, (isPush) => {
-      if (isPush) return { kind: 'release' };
+      if (isPush)
+        return {
+          kind: 'release',
+          ...(lockMs > 0 && { delayMs: lockMs }),
+          ...(request.suspend === true && { failed: false }),
+        };
+      if (request.suspend === true)
+        reportIgnored(
+          this.#client.node,
+          'suspend',
+          `group ${request.group?.name}`,
+          "a simple consumer's next delivery counts as a retry",
+        );
       return lockMs >= 0 && lockMs <= INVISIBLE_MS_MAX ? { kind: 'renew', lockMs: Math.max(lockMs, 1) } : BAD_INVISIBLE;
     });
     // The Java client replaces its handle whatever the status.
@@ -150,19 +148,22 @@ export class Consuming {
     }
   }
 
-  #inbox(consumed: Consumed, invisibleMs: number): Inbox | Refusal {
-    const key = inboxKey(consumed, invisibleMs);
+  #inbox(consumed: Consumed, invisibleMs: number, selector: string): Inbox | Refusal {
+    const key = inboxKey(consumed, invisibleMs, selector);
     const known = this.#inboxes.get(key);
     if (known?.isSpent === false) return known;
     if (known !== undefined || this.#inboxes.size >= INBOXES_MAX) this.closeIdle();
     if (this.#inboxes.size >= INBOXES_MAX)
       return refusal(
         Code.TOO_MANY_REQUESTS,
-        `a connection consumes with at most ${INBOXES_MAX} combinations of group, topic and invisible duration`,
+        `a connection consumes with at most ${INBOXES_MAX} combinations of group, topic, filter and invisible duration`,
       );
     const { node } = this.#client;
+    reportGroupConfigs(this.#client, consumed);
     const inbox = new Inbox(node.queues.internal, node.options.ports.clock, {
+      group: consumed.group,
       source: consumed.source,
+      selector,
       start: startOf(node.image(), consumed.source),
       lockMs: invisibleMs === AUTO_RENEW ? RENEWED_MS_MAX : invisibleMs,
       releasesOnClose: invisibleMs === AUTO_RENEW,
@@ -190,6 +191,15 @@ export class Consuming {
     admission.chargeDelivery(delivery.value?.length ?? 0);
   }
 
+  /** Null if no inbox of this connection holds the message. */
+  #settleHeld(keyPrefix: string, receipt: Receipt, settlement: Settlement): Promise<Result> | null {
+    let settled = this.#inboxes.get(keyPrefix)?.settle(receipt, settlement) ?? null;
+    if (settled !== null) return settled;
+    for (const [key, inbox] of this.#inboxes)
+      if (key.startsWith(keyPrefix)) settled ??= inbox.settle(receipt, settlement);
+    return settled;
+  }
+
   async #settle(
     request: { readonly group?: Resource; readonly topic?: Resource },
     handle: string,
@@ -204,7 +214,7 @@ export class Consuming {
     const settlement = settlementOf(invisibleMs === AUTO_RENEW);
     if (isRefusal(settlement)) return settlement;
     const receipt = { partition, offset, token };
-    const result = await (this.#inboxes.get(inboxKey(consumed, invisibleMs))?.settle(receipt, settlement) ??
+    const result = await (this.#settleHeld(inboxKey(consumed, invisibleMs), receipt, settlement) ??
       this.#client.node.queues.internal.settle(consumed.source, receipt, settlement));
     return result.kind === 'ok' ? SUCCESS : refusalOf(result, { 'not-found': Code.INVALID_RECEIPT_HANDLE });
   }

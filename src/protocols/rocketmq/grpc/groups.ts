@@ -1,9 +1,9 @@
 /** A consumer group as a subscription of the queue engine: what it consumes, where it starts, and where its dead letters go. */
-import { millis } from '../../../../raft/index.ts';
-import { noAnswer } from '../../../cluster/controller/index.ts';
-import { queueMode } from '../../../cluster/metadata/index.ts';
+import { queueMode, subscriptionConfigs, topicConfig } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Source, StartPosition } from '../../../queue/service/index.ts';
+import { reportIgnored } from '../ignored.ts';
 import { deadLetterTopicOf } from '../names.ts';
 import { Code, isRefusal, refusal, refusalOf } from './api.ts';
 import type { Refusal } from './api.ts';
@@ -11,10 +11,11 @@ import { REQUEST_NAME } from './client.ts';
 import type { Client, Resource } from './client.ts';
 
 const DEAD_LETTER_TOPIC = 'queue.dead.letter.topic';
-const TIMEOUT = millis(10_000);
 
 export interface Consumed {
   readonly topic: Topic;
+  /** As the client names it. On a queue it is no part of the source. */
+  readonly group: string;
   readonly source: Source;
 }
 
@@ -28,38 +29,51 @@ export function consumedBy(client: Client, group: Resource, resource: Resource):
       Code.BAD_REQUEST,
       `topic ${topic.name} cannot lease messages: create it with queue.mode=subscriptions, or use a remoting consumer`,
     );
-  return { topic, source: mode === 'queue' ? { topic: topic.name } : { topic: topic.name, group: group?.name ?? '' } };
+  const name = group?.name ?? '';
+  return { topic, group: name, source: mode === 'queue' ? { topic: topic.name } : { topic: topic.name, group: name } };
 }
 
 export function startOf(image: MetadataImage, { group = '' }: Source): StartPosition {
   return image.groupConfigs.get(group)?.get('share.auto.offset.reset') === 'latest' ? 'latest' : 'earliest';
 }
 
-function hasDeadLetterTopic(image: MetadataImage, group: string): boolean {
-  return image.groupConfigs.get(group)?.has(DEAD_LETTER_TOPIC) === true;
+/** A queue has one policy for all groups. */
+export function reportGroupConfigs({ node }: Client, { topic, source, group }: Consumed): void {
+  const image = node.image();
+  if (source.group !== undefined) return;
+  for (const [key, value] of image.groupConfigs.get(group) ?? [])
+    if (key.startsWith('queue.') && key !== DEAD_LETTER_TOPIC && value !== topicConfig(image, topic, key))
+      reportIgnored(node, key, `group ${group} on queue ${topic.name}`, "the queue's own config applies to all groups");
 }
 
-/** Makes `%DLQ%group` the group's dead-letter topic, unless the group or the topic names one. Null if there is nothing to do. */
+function hasDeadLetterTopic(image: MetadataImage, topic: Topic | undefined, group: string): boolean {
+  const scopes = [topic && subscriptionConfigs(topic, group), image.groupConfigs.get(group), topic?.configs];
+  return scopes.some((configs) => configs?.has(DEAD_LETTER_TOPIC));
+}
+
+/** Makes `%DLQ%group` the dead-letter topic of the subscription, unless it has one. Null if there is nothing to do. */
 export function prepareDeadLetters(client: Client, { topic, source }: Consumed): Promise<Refusal | null> | null {
   const { group } = source;
-  if (group === undefined || topic.configs.has(DEAD_LETTER_TOPIC) || hasDeadLetterTopic(client.node.image(), group))
-    return null;
-  return setDeadLetterTopic(client, group);
+  if (group === undefined || hasDeadLetterTopic(client.node.image(), topic, group)) return null;
+  return setDeadLetterTopic(client, { topic: topic.name, group });
 }
 
-async function setDeadLetterTopic({ node, topics, caller }: Client, groupId: string): Promise<Refusal | null> {
-  const target = await topics.ensure(deadLetterTopicOf(groupId), 'write', 1);
+async function setDeadLetterTopic({ node, topics, caller }: Client, source: Required<Source>): Promise<Refusal | null> {
+  const { topic, group } = source;
+  const target = await topics.ensure(deadLetterTopicOf(group), 'write', 1);
   if (target.kind === 'error') return refusalOf(target);
-  const changes = [{ key: DEAD_LETTER_TOPIC, operation: 'set', value: target.value.name }] as const;
-  const resources = [{ resource: { kind: 'group', groupId }, replaceAll: false, changes }] as const;
-  const outcome = await node.commands().submit({ kind: 'alter-configs', resources, validateOnly: false }, TIMEOUT);
-  if (outcome.kind !== 'answer') return refusal(Code.INTERNAL_SERVER_ERROR, noAnswer(outcome).message);
-  const [result] = outcome.answer;
-  if (result?.kind === 'refused') return refusal(Code.ILLEGAL_CONSUMER_GROUP, result.refusal.message);
-  node.security.audit.change(caller, REQUEST_NAME, {
-    change: `set ${DEAD_LETTER_TOPIC} of group ${groupId} to ${target.value.name}`,
+  const { name } = target.value;
+  // Below level 3 a subscription has no configs of its own.
+  if (node.image().featureLevel < FeatureLevel.V3) {
+    const configured = await topics.configureGroup(group, [{ key: DEAD_LETTER_TOPIC, value: name }]);
+    return configured.kind === 'ok' ? null : refusalOf(configured, { invalid: Code.ILLEGAL_CONSUMER_GROUP });
+  }
+  const subscribed = await node.queues.internal.subscribe(source, startOf(node.image(), source), {
+    [DEAD_LETTER_TOPIC]: name,
   });
-  return (await node.untilApplied((image) => hasDeadLetterTopic(image, groupId), TIMEOUT))
-    ? null
-    : refusal(Code.INTERNAL_SERVER_ERROR, "the group's configuration has not reached this node yet");
+  if (subscribed.kind === 'error') return refusalOf(subscribed);
+  node.security.audit.change(caller, REQUEST_NAME, {
+    change: `set ${DEAD_LETTER_TOPIC} of group ${group} on topic ${topic} to ${name}`,
+  });
+  return null;
 }

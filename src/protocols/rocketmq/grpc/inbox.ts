@@ -1,5 +1,5 @@
 /**
- * Serves the ReceiveMessage calls of one connection for one group, topic and invisible duration, from one consumer of the queue service.
+ * Serves the ReceiveMessage calls of one connection for one group, topic, selector and invisible duration, from one consumer of the queue service.
  *
  * The consumer has credit only while a call waits. It stays attached between calls, so its locks survive a leader change.
  */
@@ -28,7 +28,10 @@ const REMEMBERED_ATTEMPTS = 16;
 const UNSEEN: Settlement = { kind: 'release', uncounted: true };
 
 export interface InboxOptions {
+  readonly group: string;
   readonly source: Source;
+  /** For a queue, which other groups and protocols share: messages that do not match stay for them. May be empty. */
+  readonly selector: string;
   readonly start: StartPosition;
   readonly lockMs: number;
   /** For a push consumer: its messages are released when it goes away. Otherwise they stay locked. */
@@ -40,8 +43,8 @@ export interface Receive {
   readonly waitMs: number;
   /** A push consumer uses it again if it got no response. May be empty. */
   readonly attemptId: string;
-  /** Messages that do not match are finished for the whole group. The latest filter applies. */
-  readonly filter: Filter;
+  /** For the group's own subscription: messages that do not match are finished. The latest filter applies. */
+  readonly filter: Filter | null;
   /** Called once, unless the receive is cancelled. */
   readonly respond: (result: Result<readonly Delivery[]>) => void;
 }
@@ -68,13 +71,15 @@ export class Inbox {
   constructor(queues: Queues, clock: Clock, options: InboxOptions) {
     this.#clock = clock;
     this.#options = options;
-    const { source, start, lockMs } = options;
+    const { source, start, lockMs, selector } = options;
     const consumer = queues.consume({
       sources: [source],
       start,
       lockMs,
       prefetch: HELD_MAX,
       credit: 0,
+      independent: true,
+      ...(selector !== '' && { selector }),
       onDeliveries: (deliveries) => this.#onDeliveries(deliveries),
       onRevoked: (receipts) => {
         for (const receipt of receipts) this.#consumer?.forget(receipt);
@@ -94,6 +99,10 @@ export class Inbox {
   /** It can deliver no more, and a new one could. Messages that were settled over other connections still count as held. */
   get isSpent(): boolean {
     return this.#closed || this.#failure !== null || (!this.#options.releasesOnClose && this.#held.size >= HELD_MAX);
+  }
+
+  get group(): string {
+    return this.#options.group;
   }
 
   get isIdle(): boolean {
@@ -154,7 +163,7 @@ export class Inbox {
     for (const delivery of deliveries) {
       if (this.#filter?.matches(delivery.headers) !== false) this.#gathered.push(delivery);
       // If this fails, the message comes again and is skipped then.
-      else void this.#consumer?.settle(delivery, { kind: 'ack', mayLinger: true });
+      else void this.#consumer?.settle(delivery, { kind: 'ack', filtered: true, mayLinger: true });
     }
     this.#skipCredit = this.#gathered.length > 0 ? 0 : Math.min(this.#skipCredit + deliveries.length, SKIP_CREDIT_MAX);
     if (this.#missing() === 0) return this.#distribute();

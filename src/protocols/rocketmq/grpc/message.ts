@@ -12,12 +12,10 @@ import type { apache, Refusal } from './api.ts';
 type Message = apache.rocketmq.v2.Message.$Properties;
 type SystemProperties = apache.rocketmq.v2.SystemProperties.$Properties;
 
-export const PRIORITY_PROPERTY = '_SYS_MSG_PRIORITY_';
 const BORN_HOST_PROPERTY = '__BORNHOST';
 const TRACE_PROPERTY = 'TRACE_CONTEXT';
 const SYSTEM_PROPERTIES: ReadonlySet<string> = new Set([
   ...Object.values(PROPERTY),
-  PRIORITY_PROPERTY,
   BORN_HOST_PROPERTY,
   TRACE_PROPERTY,
 ]);
@@ -75,7 +73,7 @@ function propertiesOf(system: SystemProperties): readonly (readonly [string, str
     [PROPERTY.shardingKey]: system.messageGroup,
     [PROPERTY.deliverAt]: due && String(clampTime(millisOf(due))),
     [PROPERTY.checkAfterSeconds]: checkAfter && String(Math.ceil(millisOf(checkAfter) / 1000)),
-    [PRIORITY_PROPERTY]: priority?.toString(),
+    [PROPERTY.priority]: priority?.toString(),
     [BORN_HOST_PROPERTY]: system.bornHost,
     [TRACE_PROPERTY]: system.traceContext,
   }).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
@@ -94,6 +92,8 @@ export function readMessage(message: Message, { remote, now, bodyBytesMax }: Ori
   const properties = new Map([...Object.entries(user), ...propertiesOf(system)]);
   const invalid = invalidFields(system) ?? invalidProperties(Object.keys(user), properties);
   if (invalid !== null) return invalid;
+  if (v2.Encoding[system.bodyEncoding ?? 0] === undefined)
+    return refusal(Code.MESSAGE_CORRUPTED, 'body_encoding must be IDENTITY or GZIP');
   let body = message.body instanceof Uint8Array ? message.body : new Uint8Array();
   if (system.bodyEncoding === v2.Encoding.GZIP) {
     const plain = decompressBody('gzip', body, bodyBytesMax);
@@ -116,7 +116,7 @@ function integerIn(text: string | undefined, digits: number): number | null {
 function typeOf(properties: ReadonlyMap<string, string>): apache.rocketmq.v2.MessageType {
   if (properties.has(PROPERTY.deliverAt)) return v2.MessageType.DELAY;
   if (properties.has(PROPERTY.shardingKey)) return v2.MessageType.FIFO;
-  return properties.has(PRIORITY_PROPERTY) ? v2.MessageType.PRIORITY : v2.MessageType.NORMAL;
+  return properties.has(PROPERTY.priority) ? v2.MessageType.PRIORITY : v2.MessageType.NORMAL;
 }
 
 export interface Outgoing {
@@ -145,7 +145,7 @@ export function writeMessage(
       tag: properties.get(PROPERTY.tags) ?? null,
       keys: properties.get(PROPERTY.keys)?.split(' ') ?? [],
       messageGroup: properties.get(PROPERTY.shardingKey) ?? null,
-      priority: integerIn(properties.get(PRIORITY_PROPERTY), 9),
+      priority: integerIn(properties.get(PROPERTY.priority), 9),
       traceContext: properties.get(TRACE_PROPERTY) ?? null,
       // Clients disagree on how a CRC32 is written.
       bodyDigest: { type: v2.DigestType.SHA1, checksum: crypto.hash('sha1', body).toString('hex').toUpperCase() },

@@ -99,8 +99,9 @@ const BY_NAME: Readonly<Record<string, Method>> = {
   ),
   Telemetry: { request: v2.TelemetryCommand, serve: serveTelemetry },
   Heartbeat: withStatus(v2.HeartbeatRequest, () => SUCCESS),
-  NotifyClientTermination: withStatus(v2.NotifyClientTerminationRequest, ({ consuming }) => {
-    consuming.close();
+  NotifyClientTermination: withStatus(v2.NotifyClientTerminationRequest, ({ consuming }, { group }) => {
+    // Several clients of a process can share a connection.
+    consuming.close((inbox) => inbox.group === group?.name);
     return SUCCESS;
   }),
   SendMessage: single(

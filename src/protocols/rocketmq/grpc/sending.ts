@@ -5,15 +5,15 @@
  */
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { murmur2 } from '../../../kafka-wire/index.ts';
-import { DEFAULT_PRIORITY, HEADERS, textHeader } from '../../../message/index.ts';
-import { fromRecord, PROPERTY, toRecord } from '../message.ts';
+import { reportIgnored } from '../ignored.ts';
+import { fromRecord, PROPERTY } from '../message.ts';
 import type { RocketMessage } from '../message.ts';
 import { delayOf } from '../sender.ts';
 import { delayQueueOf } from '../topics.ts';
 import { Code, commonStatus, isRefusal, refusal, refusalOf, SUCCESS, v2 } from './api.ts';
 import type { apache, Refusal, Status } from './api.ts';
 import type { Client } from './client.ts';
-import { PRIORITY_PROPERTY, readMessage } from './message.ts';
+import { readMessage } from './message.ts';
 
 interface Outgoing {
   readonly message: RocketMessage;
@@ -65,17 +65,7 @@ async function store(
     if (prepared.kind === 'error') return { status: refusalOf(prepared), messageId };
     return { status: SUCCESS, messageId, transactionId: prepared.value };
   }
-  const record = toRecord(message);
-  const priority = message.properties.get(PRIORITY_PROPERTY);
-  // In RocketMQ a higher number is more urgent.
-  const urgency =
-    priority === undefined ? [] : [textHeader(HEADERS.priority, Math.max(0, DEFAULT_PRIORITY - Number(priority)))];
-  const stored = await client.sender.store(
-    topic,
-    partition,
-    { ...record, headers: [...record.headers, ...urgency] },
-    delayMs,
-  );
+  const stored = await client.sender.send(topic, partition, message, delayMs);
   if (stored.kind === 'error') return { status: refusalOf(stored), messageId };
   const { offset } = stored.value;
   const recallHandle = delayMs > 0 ? `${stored.value.partition}:${offset}:${messageId}` : '';
@@ -91,13 +81,15 @@ export async function sendMessage(
   const name = messages[0]?.topic?.name ?? '';
   if (messages.length === 0 || messages.some(({ topic }) => (topic?.name ?? '') !== name))
     return refusal(Code.MESSAGE_CORRUPTED, 'messages must have at least one entry, and all the same topic');
-  const topic = client.topic({ name }, 'write');
+  const topic = client.topic(messages[0]?.topic, 'write');
   if (isRefusal(topic)) return topic;
   const batch: Outgoing[] = [];
   let bytesLeft = client.bodyBytesMax;
   for (const given of messages) {
     const outgoing = outgoingOf(client, given, bytesLeft);
     if (isRefusal(outgoing)) return outgoing;
+    if (given.systemProperties?.bodyDigest?.checksum)
+      reportIgnored(client.node, 'body_digest', `topic ${name}`, 'the body is stored without being compared with it');
     bytesLeft -= outgoing.message.body.length;
     batch.push(outgoing);
   }

@@ -4,6 +4,7 @@ import type { NodeServices, ProtocolStats } from '../../index.ts';
 import { Sender } from '../sender.ts';
 import { Topics } from '../topics.ts';
 import type { Response } from './codes.ts';
+import { PullPositions } from './pull-positions.ts';
 
 /** The name of all its requests in the audit log. */
 export const AUDITED_AS = 'rocketmq';
@@ -24,6 +25,7 @@ export class Client {
   /** Its client id in each consumer group. */
   readonly consumerIds = new Map<string, string>();
   readonly producerGroups = new Set<string>();
+  readonly positions = new PullPositions();
   awaitedReplies = 0;
   isOpen = true;
 

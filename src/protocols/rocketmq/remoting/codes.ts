@@ -91,6 +91,7 @@ const FEATURES: readonly (readonly [name: string, codes: readonly number[]])[] =
   ['resetting offsets through the broker', [220, 222]],
   ['the name server key-value store', [100, 101, 102, 219]],
   ['broker statistics and configuration', [25, 26, 28, 202, 208, 315, 317]],
+  ['listing, deleting and bulk creation of groups', [201, 207, 225, 352]],
   ['inspecting clients', [203, 204, 307, 309]],
   ['managing users and ACLs', [50, 51, 52, 53, 54, 3001, 3002, 3003, 3004, 3005, 3006, 3007, 3008, 3009, 3010]],
 ];

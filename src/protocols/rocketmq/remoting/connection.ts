@@ -8,6 +8,7 @@ import { ANONYMOUS, callerOf } from '../../../security/index.ts';
 import type { AuthFailure, Login } from '../../../security/index.ts';
 import { Admission } from '../../index.ts';
 import type { ProtocolConnection, ProtocolStats } from '../../index.ts';
+import { reportIgnored, SHARED_NAMESPACE } from '../ignored.ts';
 import { authenticate } from './authentication.ts';
 import type { Broker } from './broker.ts';
 import { AUDITED_AS, Client } from './client.ts';
@@ -143,6 +144,7 @@ export class RemotingConnection implements ProtocolConnection {
     this.#isBinary = header.isBinary;
     const [handler, traffic] = HANDLERS.get(header.code) ?? [];
     if (!session.admission.admit(traffic === 'produce' ? body.length : (traffic ?? null))) return false;
+    if (header.fields['ns']) reportIgnored(this.#broker.node, 'ns', 'a remoting request', SHARED_NAMESPACE);
     const outcome = handler?.(this.#broker, session.client, new Request(header, body)) ?? notSupported(header.code);
     if (!(outcome instanceof Promise)) this.#respond(header, outcome);
     else {

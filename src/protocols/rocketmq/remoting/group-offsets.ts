@@ -38,7 +38,7 @@ export interface GroupOffset extends GroupQueue {
 }
 
 interface Pending {
-  readonly offsets: Map<string, GroupOffset>;
+  readonly offsets: Map<string, { readonly offset: GroupOffset; readonly topicId: string }>;
   timer: Timer | null;
   /** The last write that was started or queued. */
   last: Promise<Result>;
@@ -99,8 +99,8 @@ export class GroupOffsets {
     this.#fetch = defineCoordinatorCall(node, 'committed', (_partition, queue) => fetchHere(node, queue));
   }
 
-  /** Commits it within a second. */
-  note(offset: GroupOffset): void {
+  /** Commits it within a second, unless its topic is deleted first. */
+  note(offset: GroupOffset, topicId: string): void {
     const { group, topic, partition } = offset;
     const pending = this.#pending.get(group) ?? {
       offsets: new Map(),
@@ -109,7 +109,7 @@ export class GroupOffsets {
       isQueued: false,
     };
     this.#pending.set(group, pending);
-    pending.offsets.set(`${topic}/${partition}`, offset);
+    pending.offsets.set(`${topic}/${partition}`, { offset, topicId });
     pending.timer ??= this.#node.options.ports.clock.setTimer(COLLECT_MS, () => void this.flush(group));
   }
 
@@ -135,7 +135,10 @@ export class GroupOffsets {
   }
 
   async #write(group: string, pending: Pending): Promise<Result> {
-    const offsets = [...pending.offsets.values()];
+    const { topicsById } = this.#node.image();
+    const offsets = [...pending.offsets.values()].flatMap(({ offset, topicId }) =>
+      topicsById.has(topicId) ? offset : [],
+    );
     pending.offsets.clear();
     pending.timer?.cancel();
     pending.timer = null;

@@ -1,6 +1,7 @@
 /** Heartbeats, the members of a consumer group, and the queue locks of orderly consumers. */
 import { queueError } from '../../../../queue/service/index.ts';
 import type { QueueError } from '../../../../queue/service/index.ts';
+import { reportIgnored } from '../../ignored.ts';
 import { invalidGroup, invalidTopic } from '../../names.ts';
 import type { Broker, Handler } from '../broker.ts';
 import type { Client } from '../client.ts';
@@ -36,6 +37,7 @@ function joinConsumer(broker: Broker, client: Client, clientId: string, data: Js
   if (known === undefined && client.consumerIds.size >= GROUPS_MAX)
     return queueError('invalid', `a connection can be in at most ${GROUPS_MAX} consumer groups`);
   if (known !== undefined && known !== clientId) broker.groups.leave(group, client);
+  if (data['unitMode'] === true) reportIgnored(broker.node, 'unitMode', `group ${group}`, 'there are no units');
   client.consumerIds.set(group, clientId);
   broker.groups.join(group, clientId, client, objectsOf(data['subscriptionDataSet']).map(subscriptionOf));
   return null;

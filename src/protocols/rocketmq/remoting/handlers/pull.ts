@@ -92,7 +92,11 @@ export const pull: Handler = async (broker, client, request) => {
   if (flags & PULL_FLAG.classFilter)
     return { code: RESPONSE.notSupported, remark: 'Flotilla does not support class filters' };
   const { topic, partition } = queue.value;
-  if (committed >= 0) broker.offsets.note({ group, topic: topic.name, partition, offset: committed });
+  const isStale = client.positions.isStale({ group, topic, partition });
+  client.positions.update({ group, topic, partition });
+  if (isStale && offset > 0) return pullResponse({ status: 'moved', next: 0, start: 0, end: 0, count: 0, body: null });
+  if (committed >= 0 && !isStale)
+    broker.offsets.note({ group, topic: topic.name, partition, offset: committed }, topic.id);
   const expression = await expressionOf(broker, client, request);
   if (expression === null)
     return { code: RESPONSE.subscriptionNotExist, remark: 'no heartbeat has brought the subscription yet' };
@@ -123,6 +127,7 @@ export const queryOffset: Handler = async (broker, client, request) => {
   if (queue.kind === 'error') return errorResponse(queue);
   if (queue.value === null) return numberResponse('offset', 0);
   const { topic, partition } = queue.value;
+  client.positions.update({ group, topic, partition });
   const committed = await broker.offsets.committed({ group, topic: topic.name, partition });
   if (committed.kind === 'error') return errorResponse(committed);
   if (committed.value !== null) return numberResponse('offset', committed.value);
@@ -139,7 +144,12 @@ export const updateOffset: Handler = async (broker, client, request) => {
   const queue = request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
   if (queue.kind === 'error') return errorResponse(queue);
   if (queue.value === null || offset < 0) return SUCCESS;
-  broker.offsets.note({ group, topic: queue.value.topic.name, partition: queue.value.partition, offset });
+  const { topic, partition } = queue.value;
+  if (offset > 0 && client.positions.isStale({ group, topic, partition }))
+    return errorResponse(
+      queueError('conflict', 'commitOffset belongs to a deleted topic of this name: pull again first'),
+    );
+  broker.offsets.note({ group, topic: topic.name, partition, offset }, topic.id);
   return responseOf(await broker.offsets.flush(group));
 };
 

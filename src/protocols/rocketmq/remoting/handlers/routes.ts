@@ -7,12 +7,15 @@
 import { millis } from '../../../../../raft/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
 import type { Result } from '../../../../queue/service/index.ts';
+import { reportIgnored } from '../../ignored.ts';
 import { BROKER_NAME, CLUSTER_NAME, DEFAULT_TOPIC, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
 import { DEFAULT_QUEUES } from '../../topics.ts';
 import type { Broker, Handler } from '../broker.ts';
 import { errorResponse, jsonResponse, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
+import { applyGroupSettings } from '../group-settings.ts';
 import { textOf } from '../json.ts';
+import type { Request } from '../request.ts';
 
 const READ_WRITE = 6;
 const INHERIT = 1;
@@ -63,7 +66,32 @@ export const clusterInfo: Handler = (broker) =>
 
 export const topicList: Handler = (_broker, client) => jsonResponse({ topicList: client.topics.list() });
 
-export const createTopic: Handler = async (_broker, client, request) => {
+/** The attribute values that describe every topic, and what happens instead with any other. */
+const ATTRIBUTES: ReadonlyMap<string, readonly [value: string, effect: string]> = new Map([
+  ['message.type', ['MIXED', 'the topic accepts messages of every type']],
+  ['queue.type', ['SimpleCQ', 'batches are stored as single messages']],
+  ['cleanup.policy', ['DELETE', 'the topic is not compacted']],
+  ['reserve.time', ['-1', "the topic's retention.ms applies"]],
+]);
+
+function ignoredTopicFields(request: Request): (readonly [field: string, effect: string])[] {
+  const ignored: (readonly [string, string])[] = [];
+  const [read, write] = [request.integer('readQueueNums'), request.integer('writeQueueNums')];
+  if (read !== write)
+    ignored.push([read < write ? 'readQueueNums' : 'writeQueueNums', 'all queues are read and written']);
+  if (request.text('topicFilterType', 'SINGLE_TAG') !== 'SINGLE_TAG')
+    ignored.push(['topicFilterType', 'a message has one tag']);
+  if (request.text('topicSysFlag', '0') !== '0') ignored.push(['topicSysFlag', 'there are no units']);
+  if (request.integer('perm', READ_WRITE) !== READ_WRITE) ignored.push(['perm', 'the topic is no template for others']);
+  // `+name=value` sets an attribute and `-name` removes one.
+  for (const [, name = '', given] of request.text('attributes', '').matchAll(/(?:^|,)\+([^=,]+)=([^,]*)/g)) {
+    const [value, effect = 'it has no effect'] = ATTRIBUTES.get(name) ?? [];
+    if (given !== value) ignored.push([name, effect]);
+  }
+  return ignored;
+}
+
+export const createTopic: Handler = async ({ node }, client, request) => {
   const name = request.text('topic');
   const queues = Math.max(request.integer('readQueueNums'), request.integer('writeQueueNums'));
   const perm = request.integer('perm', READ_WRITE);
@@ -73,7 +101,10 @@ export const createTopic: Handler = async (_broker, client, request) => {
       code: RESPONSE.notSupported,
       remark: 'Flotilla does not support read-only or write-only topics: use ACLs',
     };
-  return responseOf(await client.topics.resize(name, queues));
+  const resized = await client.topics.resize(name, queues);
+  if (resized.kind === 'ok')
+    for (const [field, effect] of ignoredTopicFields(request)) reportIgnored(node, field, `topic ${name}`, effect);
+  return responseOf(resized);
 };
 
 export const deleteTopic: Handler = async (_broker, client, request) => {
@@ -84,12 +115,12 @@ export const deleteTopic: Handler = async (_broker, client, request) => {
 /** Routes follow the topics, so there is nothing to delete. */
 export const deleteRoute: Handler = () => SUCCESS;
 
-/** Groups need no creation. Consumers send their own retry limit. */
-export const createGroup: Handler = (_broker, client, request) => {
-  const config = request.json();
-  const refusal = request.fault ?? client.topics.deniedGroup(textOf(config['groupName']));
+export const createGroup: Handler = async ({ node }, client, request) => {
+  const settings = request.json();
+  const group = textOf(settings['groupName']);
+  const refusal = request.fault ?? client.topics.deniedGroup(group);
   if (refusal !== null) return errorResponse(refusal);
-  return config['consumeEnable'] === false
-    ? { code: RESPONSE.notSupported, remark: 'Flotilla does not support consumeEnable=false: use ACLs' }
-    : SUCCESS;
+  if (settings['consumeEnable'] === false)
+    return { code: RESPONSE.notSupported, remark: 'Flotilla does not support consumeEnable=false: use ACLs' };
+  return responseOf(await applyGroupSettings(node, client, group, settings));
 };

@@ -4,6 +4,7 @@ import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { QueueError, Result } from '../../../../queue/service/index.ts';
 import { decompressBody } from '../../body-compression.ts';
 import type { BodyCompression } from '../../body-compression.ts';
+import { reportIgnored } from '../../ignored.ts';
 import { PROPERTY } from '../../message.ts';
 import type { RocketMessage } from '../../message.ts';
 import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
@@ -39,6 +40,7 @@ const FULL_NAMES = {
   reconsumeTimes: 'reconsumeTimes',
   reconsumeTimesMax: 'maxReconsumeTimes',
   batch: 'batch',
+  unitMode: 'unitMode',
 };
 const COMPACT_NAMES: typeof FULL_NAMES = {
   group: 'a',
@@ -52,6 +54,7 @@ const COMPACT_NAMES: typeof FULL_NAMES = {
   reconsumeTimes: 'j',
   reconsumeTimesMax: 'l',
   batch: 'm',
+  unitMode: 'k',
 };
 
 interface Send {
@@ -68,6 +71,7 @@ interface Send {
   readonly reconsumeTimes: number;
   readonly reconsumeTimesMax: number;
   readonly isBatch: boolean;
+  readonly isUnitMode: boolean;
   /** Of a request's timeout, which the Go client gives in seconds. */
   readonly timeoutUnitMs: number;
 }
@@ -86,6 +90,7 @@ function readSend(request: Request): Send {
     reconsumeTimes: Math.max(0, request.integer(names.reconsumeTimes, 0) | 0),
     reconsumeTimesMax: request.integer(names.reconsumeTimesMax, RECONSUME_TIMES_DEFAULT),
     timeoutUnitMs: request.isFromGo ? 1000 : 1,
+    isUnitMode: request.text(names.unitMode, '') === 'true',
     isBatch: request.code === REQUEST.sendBatch || request.text(names.batch, '') === 'true',
   };
 }
@@ -200,11 +205,12 @@ function sendTo(
   if (send.queueId >= queues)
     return errorResponse(queueError('invalid', `queueId is ${send.queueId}, but the topic has ${queues} queues`));
   const partition = send.queueId < 0 ? Math.abs(send.bornTimestamp) % queues : send.queueId;
+  if (send.isUnitMode) reportIgnored(broker.node, 'unitMode', `topic ${send.topic}`, 'there are no units');
   const now = broker.clock.wallNow();
   for (const message of messages) {
     const delay = delayOf(message, now);
     if (delay.kind === 'error') return refused(delay);
-    const isHalf = message.properties.get(PROPERTY.half) === 'true';
+    const isHalf = message.properties.get(PROPERTY.half)?.toLowerCase() === 'true';
     if (send.isBatch && (isHalf || delay.value > 0)) return illegal('a batch cannot be delayed or transactional');
     if (isHalf && delay.value > 0) return illegal('a transactional message cannot be delayed');
     if (isHalf) return prepare(broker, client, { group: send.group, topic, partition }, message);
