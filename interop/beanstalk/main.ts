@@ -2,17 +2,14 @@
  * `npm run interop:beanstalk [DRIVER ...]`: runs each driver against a fresh beanstalkd and a fresh three-node cluster, and compares
  * the lines that it prints. A driver takes one address per node. `BEANSTALKD` names the program if it is not on the path.
  */
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { nodeRandom, reservePorts } from '../../src/platform/runtime/index.ts';
 import { RealCluster } from '../../test/e2e/real-cluster.ts';
 import { cache, pythonWith, succeed } from '../client.ts';
+import { requireBeanstalkd, withBeanstalkd } from './beanstalkd.ts';
 
-const BEANSTALKD = process.env['BEANSTALKD'] ?? 'beanstalkd';
 const DRIVER_MS = 120_000;
 const source = (name: string): string => join(process.cwd(), 'interop', 'beanstalk', name);
 
@@ -33,16 +30,8 @@ async function drive([program = '', ...args]: readonly string[], addresses: read
   return stdout.trimEnd().split('\n');
 }
 
-async function onBeanstalkd(command: readonly string[]): Promise<string[]> {
-  const [port] = (await reservePorts(1, '127.0.0.1', nodeRandom())).ports;
-  const server = spawn(BEANSTALKD, ['-l', '127.0.0.1', '-p', String(port)], { stdio: ['ignore', 'ignore', 'inherit'] });
-  try {
-    await once(server, 'spawn');
-    await sleep(500);
-    return await drive(command, [`127.0.0.1:${port}`, `127.0.0.1:${port}`]);
-  } finally {
-    server.kill('SIGKILL');
-  }
+function onBeanstalkd(command: readonly string[]): Promise<string[]> {
+  return withBeanstalkd((port) => drive(command, [`127.0.0.1:${port}`, `127.0.0.1:${port}`]));
 }
 
 async function onFlotilla(command: readonly string[]): Promise<string[]> {
@@ -58,7 +47,7 @@ async function onFlotilla(command: readonly string[]): Promise<string[]> {
   }
 }
 
-succeed('beanstalkd 1.13 is missing (apt-get install beanstalkd, or set BEANSTALKD)', BEANSTALKD, '-v');
+requireBeanstalkd();
 const chosen = process.argv.slice(2);
 for (const name of chosen.length > 0 ? chosen : Object.keys(DRIVERS)) {
   const command = DRIVERS[name]?.();

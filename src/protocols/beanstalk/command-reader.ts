@@ -7,6 +7,8 @@
 export const LINE_BYTES_MAX = 224;
 const UINT32_MAX = 2 ** 32 - 1;
 const TUBE_NAME = /^[A-Za-z0-9+/;.$_()][-A-Za-z0-9+/;.$_()]{0,199}$/;
+/** beanstalkd recognizes these commands by their prefix, and the others by their name and the space after it. */
+const KNOWN_PREFIX = /^(peek-(ready|delayed|buried)|reserve|stats|list-tubes|list-tube-used|pause-tube)/;
 const CRLF = Buffer.from('\r\n');
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -61,19 +63,20 @@ export function isTubeName(name: string): boolean {
 function parseArgument(name: string, text: string): string | number | null {
   if (name === 'tube') return isTubeName(text) ? text : null;
   if (!/^\d+$/.test(text)) return null;
-  return Number(text) <= (name === 'id' ? 2 ** 64 : UINT32_MAX) ? Number(text) : null;
+  if (name !== 'id') return Number(text) <= UINT32_MAX ? Number(text) : null;
+  return text.length < 20 || BigInt(text) < 2n ** 64n ? Number(text) : null;
 }
 
 /** A `put` lacks its body. */
 function parseLine(line: string): Command {
   const [name = '', ...rest] = line.split(' ');
   if (line.includes('\0')) return BAD_FORMAT;
-  if (!Object.hasOwn(SYNTAX, name)) return UNKNOWN_COMMAND;
-  const syntax: readonly string[] = SYNTAX[name as CommandName];
-  // beanstalkd recognizes most commands by their name and the space after it.
-  if (rest.length === 0 && syntax.length > 0) return /^(stats|reserve|pause)/.test(name) ? BAD_FORMAT : UNKNOWN_COMMAND;
+  const syntax: readonly string[] | null = Object.hasOwn(SYNTAX, name) ? SYNTAX[name as CommandName] : null;
+  if (syntax === null || (rest.length === 0 && syntax.length > 0))
+    return KNOWN_PREFIX.test(name) ? BAD_FORMAT : UNKNOWN_COMMAND;
   const words = rest.filter((word) => word !== '');
-  if (words.length !== syntax.length || rest.at(-1) === '') return BAD_FORMAT;
+  const mayEndWithSpace = name === 'kick' || name === 'reserve-with-timeout';
+  if (words.length !== syntax.length || (rest.at(-1) === '' && !mayEndWithSpace)) return BAD_FORMAT;
   const command: Record<string, unknown> = { name };
   for (const [index, argument] of syntax.entries()) {
     command[argument] = parseArgument(argument, words[index] ?? '');

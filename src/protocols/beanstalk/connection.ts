@@ -75,6 +75,7 @@ export class BeanstalkConnection implements ProtocolConnection {
   onClose(): void {
     // Waiting for a quota would keep a connection that no limit counts any more.
     if (this.#admission.isWaiting || this.#isSocketFull) return this.shutDown();
+    this.#session.reservations.onClientGone();
     this.onHalfClose();
   }
 

@@ -1,10 +1,15 @@
 /**
  * Job ids. `peek`, `delete` and others name no tube, so an id holds the number of its queue as well as the message's offset.
- * Every node derives the same id without coordination, and ids stay below 2^53 for the first 2^39 offsets of a tube.
+ * Every node derives the same id without coordination. Ids stay below 2^53: half of a queue's ids belong to its first partition, and
+ * the other partitions share the rest.
  */
 import { QUEUE_NUMBERS, queueMode, queueNumber, TopicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { MessageId, Source } from '../../queue/service/index.ts';
+
+const FIRST_PARTITION_OFFSETS = 2 ** 38;
+const OTHER_PARTITIONS = 64;
+export const PARTITIONS_MAX = OTHER_PARTITIONS + 1;
 
 export interface JobPlace extends MessageId {
   readonly source: Source;
@@ -32,7 +37,12 @@ export class JobIds {
     this.#index();
     const [topic, other] = (Number.isSafeInteger(id) && id > 0 ? this.#topics.get((id - 1) % QUEUE_NUMBERS) : []) ?? [];
     if (topic === undefined || other !== undefined) return null;
-    return { source: { topic }, partition: 0, offset: Math.floor((id - 1) / QUEUE_NUMBERS) };
+    const slot = Math.floor((id - 1) / QUEUE_NUMBERS);
+    if (slot < FIRST_PARTITION_OFFSETS) return { source: { topic }, partition: 0, offset: slot };
+    const shared = slot - FIRST_PARTITION_OFFSETS;
+    const partition = 1 + (shared % OTHER_PARTITIONS);
+    if (this.#image().topicsByName.get(topic)?.partitions[partition] === undefined) return null;
+    return { source: { topic }, partition, offset: Math.floor(shared / OTHER_PARTITIONS) };
   }
 
   #index(): void {
@@ -43,7 +53,7 @@ export class JobIds {
   }
 
   #update(topic: Topic, exists: boolean): void {
-    if (queueMode(topic) !== 'queue' || topic.partitions.length !== 1) return;
+    if (queueMode(topic) !== 'queue' || topic.partitions.length > PARTITIONS_MAX) return;
     const number = queueNumber(topic.id);
     const others = this.#topics.get(number)?.filter((name) => name !== topic.name) ?? [];
     this.#topics.set(number, exists ? [...others, topic.name] : others);
@@ -52,6 +62,7 @@ export class JobIds {
   }
 }
 
-export function jobId(queue: number, offset: number): number {
-  return offset * QUEUE_NUMBERS + queue + 1;
+export function jobId(queue: number, { partition, offset }: MessageId): number {
+  const slot = partition === 0 ? offset : FIRST_PARTITION_OFFSETS + offset * OTHER_PARTITIONS + partition - 1;
+  return slot * QUEUE_NUMBERS + queue + 1;
 }

@@ -34,7 +34,10 @@ export class Reservations {
   readonly #jobs = new Map<number, Reservation>();
   #consumer: Consumer | null = null;
   #waiting: Waiting | null = null;
+  /** The watch list at the last `reserve`, without the tubes that were ignored since. */
+  #consumed: readonly string[] = [];
   #isWatchListStale = true;
+  #isClientGone = false;
   #mayWait = true;
 
   constructor(server: ServerState, queues: Queues, client: ClientState) {
@@ -47,14 +50,21 @@ export class Reservations {
     return this.#jobs.has(id);
   }
 
-  onWatchListChanged(): void {
+  /** A tube that is ignored loses its consumer at once, or it would not disappear. */
+  onWatchListChanged(change: 'add' | 'delete'): void {
     this.#isWatchListStale = true;
+    if (change === 'add' || this.#consumer === null) return;
+    this.#consumed = this.#consumed.filter((tube) => this.#client.watched.has(tube));
+    // An error here is reported by the next `reserve`, which sets the sources again.
+    this.#consumer.setSources(this.#consumed.map(sourceOf));
   }
 
   reserve(timeoutMs: number): Promise<Response> | Response {
+    if (this.#isClientGone) return 'TIMED_OUT';
     const consumer = this.#open();
     if (consumer.kind === 'error') return consumer;
-    const watching = this.#isWatchListStale ? consumer.value.setSources([...this.#client.watched].map(sourceOf)) : null;
+    if (this.#isWatchListStale) this.#consumed = [...this.#client.watched];
+    const watching = this.#isWatchListStale ? consumer.value.setSources(this.#consumed.map(sourceOf)) : null;
     if (watching?.kind === 'error') return watching;
     this.#isWatchListStale = false;
     this.#client.isWaiting = true;
@@ -69,7 +79,9 @@ export class Reservations {
     const consumer = this.#open();
     const acquired = consumer.kind === 'ok' ? await consumer.value.acquire(place.source, place) : consumer;
     if (acquired.kind === 'error') return notFoundOr(acquired);
-    return acquired.value === null ? NOT_FOUND : this.#hold(acquired.value);
+    if (acquired.value === null) return NOT_FOUND;
+    this.#client.isWorker = true;
+    return this.#hold(acquired.value);
   }
 
   /** Responds with `success` once it is committed. */
@@ -92,6 +104,13 @@ export class Reservations {
     this.#wait(waiting);
   }
 
+  /** No response can reach the client any more, so `reserve` takes no job and uses up no attempt. */
+  onClientGone(): void {
+    this.#isClientGone = true;
+    this.#consumer?.setCredit(0);
+    this.#respond('TIMED_OUT');
+  }
+
   /** Releases the jobs. */
   close(): void {
     this.#consumer?.close();
@@ -105,6 +124,8 @@ export class Reservations {
       waitForSources: true,
       prefetch: Infinity,
       credit: 0,
+      independent: true,
+      oldestFirst: true,
       onDeliveries: ([delivery]) => {
         if (delivery !== undefined) this.#respond(this.#hold(delivery));
       },
@@ -119,6 +140,7 @@ export class Reservations {
 
   #onEnd(response: Response): void {
     this.#consumer = null;
+    this.#consumed = [];
     this.#isWatchListStale = true;
     this.#jobs.clear();
     this.#respond(response);
@@ -126,7 +148,8 @@ export class Reservations {
 
   #onExpired(receipt: SourcedReceipt): void {
     const queue = this.#server.ids.numberOf(receipt.source.topic);
-    if (queue !== null) this.#jobs.delete(jobId(queue, receipt.offset));
+    const id = queue === null ? 0 : jobId(queue, receipt);
+    if (this.#jobs.get(id)?.token === receipt.token) this.#jobs.delete(id);
     this.#consumer?.forget(receipt);
   }
 
@@ -137,7 +160,7 @@ export class Reservations {
       void this.#consumer?.settle(delivery, { kind: 'release', uncounted: true });
       return notATube(source.topic);
     }
-    const id = jobId(queue, offset);
+    const id = jobId(queue, delivery);
     this.#jobs.set(id, { source, partition, offset, token, lockMs, deadline: this.#server.clock.now() + lockMs });
     return withBody(`RESERVED ${id}`, delivery.value);
   }

@@ -11,7 +11,7 @@ import type { Response } from './responses.ts';
 import { DEFAULT_TUBE } from './server-state.ts';
 import type { ClientState, ServerState } from './server-state.ts';
 import { jobStats, listTubes, serverStats, tubeStats } from './stats.ts';
-import { countsOf, declareTube, isInUse, notATube, sourceOf } from './tubes.ts';
+import { countsOf, declareTube, forgetPause, isInUse, notATube, sourceOf } from './tubes.ts';
 
 const WATCHED_MAX = 1000;
 const DELAY_TOO_LONG = queueError('invalid', `delay must be at most ${DURATION_MAX_MS / 1000} seconds`);
@@ -63,11 +63,7 @@ export class Session {
 
   readonly #handlers: Handlers = {
     put: (command) => this.#put(command),
-    use: ({ tube }) => {
-      this.#client.used = tube;
-      this.#usedTopic = topicOfQueueName(tube);
-      return `USING ${tube}`;
-    },
+    use: ({ tube }) => this.#atTube(tube, () => this.#use(tube)),
     reserve: () => this.#reserve(Infinity),
     'reserve-with-timeout': ({ seconds }) => this.#reserve(seconds * 1000),
     'reserve-job': ({ id }) => this.#atJob(id, (place) => this.reservations.reserveJob(place)),
@@ -78,7 +74,7 @@ export class Session {
         : this.reservations.settle(id, { kind: 'release', priority, delayMs: seconds * 1000 }, 'RELEASED'),
     bury: ({ id, priority }) => this.reservations.settle(id, { kind: 'bury', priority }, 'BURIED'),
     touch: ({ id }) => this.reservations.settle(id, { kind: 'renew' }, 'TOUCHED'),
-    watch: ({ tube }) => this.#changeWatchList(tube, 'add'),
+    watch: ({ tube }) => this.#atTube(tube, () => this.#changeWatchList(tube, 'add')),
     ignore: ({ tube }) => this.#changeWatchList(tube, 'delete'),
     peek: ({ id }) => this.#withJob(id, (job) => withBody(`FOUND ${id}`, job.value)),
     'peek-ready': () => this.#peekNext('ready'),
@@ -95,6 +91,18 @@ export class Session {
     'pause-tube': (command) => this.#pause(command),
   };
 
+  #use(tube: string): Response {
+    this.#client.used = tube;
+    this.#usedTopic = topicOfQueueName(tube);
+    return `USING ${tube}`;
+  }
+
+  /** For the commands that bring back a tube which has disappeared. */
+  #atTube(tube: string, work: () => Response): Outcome {
+    if (!this.#server.pauses.has(tube) || this.#server.referencedTubes().has(tube)) return work();
+    return forgetPause(this.#server, this.#queues, tube).then((result) => (result.kind === 'error' ? result : work()));
+  }
+
   async #put(command: CommandOf<'put'>): Promise<Response> {
     this.#client.isProducer = true;
     if (command.seconds * 1000 > DURATION_MAX_MS) return DELAY_TOO_LONG;
@@ -105,8 +113,12 @@ export class Session {
       if (declared.kind === 'error') return declared;
       queue = declared.value;
     }
-    const published = await this.#queues.publish(topic, { value: command.body, headers: this.#headersOf(command) });
-    return published.kind === 'ok' ? `INSERTED ${jobId(queue, published.value.offset)}` : published;
+    const published = await this.#queues.publish(topic, {
+      value: command.body,
+      headers: this.#headersOf(command),
+      partition: 0,
+    });
+    return published.kind === 'ok' ? `INSERTED ${jobId(queue, published.value)}` : published;
   }
 
   #headersOf({ priority, seconds, ttr }: CommandOf<'put'>): NonNullable<NewMessage['headers']> {
@@ -142,7 +154,7 @@ export class Session {
     if (change === 'add' && watched.size >= WATCHED_MAX && !watched.has(tube))
       return queueError('full', `a connection can watch at most ${WATCHED_MAX} tubes`);
     watched[change](tube);
-    this.reservations.onWatchListChanged();
+    this.reservations.onWatchListChanged(change);
     return `WATCHING ${watched.size}`;
   }
 
@@ -166,7 +178,7 @@ export class Session {
     const [job] = peeked.value;
     if (job === undefined) return NOT_FOUND;
     const queue = this.#server.ids.numberOf(topic);
-    return queue === null ? notATube(topic) : withBody(`FOUND ${jobId(queue, job.offset)}`, job.value);
+    return queue === null ? notATube(topic) : withBody(`FOUND ${jobId(queue, job)}`, job.value);
   }
 
   /** Delayed jobs are kicked only if none is buried. */

@@ -72,8 +72,8 @@ export async function tubeStats(server: ServerState, queues: Queues, tube: strin
   const result = await countsOf(queues, tube);
   if (result.kind === 'error') return result;
   if (!isInUse(result.value) && !server.referencedTubes().has(tube)) return NOT_FOUND;
-  const counts = result.value === null ? [] : [result.value];
-  const pausedMs = result.value?.pausedMs ?? 0;
+  const counts = result.value;
+  const pausedMs = counts[0]?.pausedMs ?? 0;
   const pause = server.pauses.get(tube);
   return yamlMap({
     name: `"${tube}"`,
@@ -97,7 +97,7 @@ export async function listTubes(server: ServerState, queues: Queues): Promise<Re
 export async function serverStats(server: ServerState, queues: Queues): Promise<Response> {
   const all = await allTubes(server, queues);
   if (all.kind === 'error') return all;
-  const tubes = [...all.value.values()];
+  const tubes = [...all.value.values()].flat();
   const { config, ports, incarnation } = server.node.options;
   return yamlMap({
     ...jobCounts(tubes),

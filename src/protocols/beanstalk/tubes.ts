@@ -1,7 +1,8 @@
 /** Tubes as queues. A queue is created by the first `put` or `pause-tube`, and stays when the tube disappears from `list-tubes`. */
-import { ok, queueError, queueNameOfTopic, topicOfQueueName } from '../../queue/service/index.ts';
+import { OK, ok, queueError, queueNameOfTopic, topicOfQueueName } from '../../queue/service/index.ts';
 import type { Counts, QueueError, Queues, Result, Source } from '../../queue/service/index.ts';
 import { isTubeName } from './command-reader.ts';
+import { PARTITIONS_MAX } from './job-ids.ts';
 import type { ServerState } from './server-state.ts';
 
 /** beanstalkd has no delivery limit and no backoff. */
@@ -14,7 +15,7 @@ export function sourceOf(tube: string): Source {
 export function notATube(topic: string): QueueError {
   return queueError(
     'conflict',
-    `queue ${topic} cannot be a tube: it needs exactly one partition and a queue number of its own`,
+    `queue ${topic} cannot be a tube: it needs at most ${PARTITIONS_MAX} partitions and a queue number of its own`,
   );
 }
 
@@ -26,20 +27,29 @@ export async function declareTube({ ids }: ServerState, queues: Queues, topic: s
   return number === null ? notATube(topic) : ok(number);
 }
 
-/** Null if the queue does not exist. */
-export async function countsOf(queues: Queues, tube: string): Promise<Result<Counts | null>> {
+/** One entry per partition; none if the queue does not exist. */
+export async function countsOf(queues: Queues, tube: string): Promise<Result<readonly Counts[]>> {
   const result = await queues.counts(sourceOf(tube));
-  if (result.kind === 'ok') return ok(result.value[0] ?? null);
-  return result.code === 'not-found' ? ok(null) : result;
+  return result.kind === 'error' && result.code === 'not-found' ? ok([]) : result;
 }
 
 /** Whether it has jobs, or workers on any node. */
-export function isInUse(stats: Counts | null): boolean {
-  return stats !== null && (stats.consumers > 0 || Object.values(stats.counts).some((count) => count > 0));
+export function isInUse(partitions: readonly Counts[]): boolean {
+  return partitions.some(({ consumers, counts }) => consumers > 0 || Object.values(counts).some((count) => count > 0));
+}
+
+/** A pause ends with its tube. Call it for a paused tube that no client of this node uses or watches. */
+export async function forgetPause({ pauses }: ServerState, queues: Queues, tube: string): Promise<Result> {
+  const counts = await countsOf(queues, tube);
+  if (counts.kind === 'error') return counts;
+  if (isInUse(counts.value)) return OK;
+  const resumed = counts.value.length === 0 ? OK : await queues.pause(sourceOf(tube), 0);
+  if (resumed.kind === 'ok') pauses.delete(tube);
+  return resumed;
 }
 
 /** The tubes that exist in beanstalkd's sense. */
-export function existingTubes(server: ServerState, all: ReadonlyMap<string, Counts>): Set<string> {
+export function existingTubes(server: ServerState, all: ReadonlyMap<string, readonly Counts[]>): Set<string> {
   return new Set([
     ...server.referencedTubes(),
     ...[...all].flatMap(([tube, counts]) => (isInUse(counts) ? [tube] : [])),
@@ -47,17 +57,17 @@ export function existingTubes(server: ServerState, all: ReadonlyMap<string, Coun
 }
 
 /** The queues that can be tubes. */
-export async function allTubes({ ids }: ServerState, queues: Queues): Promise<Result<Map<string, Counts>>> {
+export async function allTubes({ ids }: ServerState, queues: Queues): Promise<Result<Map<string, readonly Counts[]>>> {
   const names = queues
     .list()
     .flatMap(({ topic }) => (ids.numberOf(topic) === null ? [] : (queueNameOfTopic(topic) ?? [])));
   const results = await Promise.all(
     names.filter(isTubeName).map(async (tube) => [tube, await countsOf(queues, tube)] as const),
   );
-  const tubes = new Map<string, Counts>();
+  const tubes = new Map<string, readonly Counts[]>();
   for (const [tube, result] of results) {
     if (result.kind === 'error') return result;
-    if (result.value !== null) tubes.set(tube, result.value);
+    tubes.set(tube, result.value);
   }
   return ok(tubes);
 }
