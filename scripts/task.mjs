@@ -17,6 +17,8 @@ const TASKS = {
   'failover:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/failover.ts', 'kill nodes under RocketMQ gRPC load'],
   'failover:stomp': ['bin', 'interop/stomp/failover.ts', 'kill nodes under STOMP load'],
   fuzz: ['none', 'fuzz/main.ts', 'fuzz the decoders'],
+  'fuzz:queues': ['none', 'fuzz/queues/main.ts', 'send any queue request to a simulated cluster with messages'],
+  'generated:beanstalk': ['none', 'interop/beanstalk/generated.ts', 'compare generated sequences with beanstalkd'],
   'generated:amqp': ['bin', 'interop/amqp/generated/main.ts', 'compare generated AMQP sequences with RabbitMQ'],
   interop: ['bin', 'interop/main.ts', 'compare stock clients with the real servers'],
   'interop:amqp': ['bin', 'interop/amqp/main.ts', 'compare the AMQP clients'],
