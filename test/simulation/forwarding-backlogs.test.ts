@@ -79,7 +79,7 @@ it('a nearly full queue takes as many messages as fit, and the rest in order', (
   }));
 
 it.each(LEVELS)('backlogs of several full queues survive crashes, and each copy arrives once (level %i)', (level) =>
-  routingStory({ settings: atLevel(level), seed: process.env['BACKLOG_SEED'] ?? 1 }, async (story) => {
+  routingStory({ settings: atLevel(level), seed: level }, async (story) => {
     const { cluster, connect, ok, rig } = story;
     await delayedExchange(connect(), 'shop', { a: FULL_AT_10, b: { ...FULL_AT_10, 'x-max-length': 25 }, c: {} });
     const random = cluster.world.random.fork('crashes');
@@ -162,3 +162,24 @@ it.each(LEVELS)(
       expect((await rig.stats('payments')).finished).toMatchObject({ forwarded: 5, dropped: 0 });
     }),
 );
+
+it('a dead letter whose only target is deleted takes the route that is left, or is counted as dropped', () =>
+  routingStory({ nodes: 1 }, async (story) => {
+    const { cluster, connect, ok, rig } = story;
+    const client = connect();
+    await client.exchange('spare', 'fanout');
+    await client.exchange('failed', 'fanout', { arguments: { 'alternate-exchange': 'spare' } });
+    await client.queue('jobs', { 'x-dead-letter-exchange': 'failed' });
+    await client.queue('rest');
+    for (const body of ['dropped', 'kept']) {
+      await client.queue('closed', { ...FULL_AT_10, 'x-max-length': 0 });
+      await client.bind('failed', 'closed');
+      await rejectAll(story, client, 'jobs', [body]);
+      await cluster.run(300);
+      await ok(client.session.deleteQueue('closed', {}));
+      await rig.drained('jobs');
+      await client.bind('spare', 'rest');
+    }
+    expect(bodies(await client.take('rest'))).toEqual(['kept']);
+    expect((await rig.stats('jobs')).finished).toMatchObject({ forwarded: 1, dropped: 1 });
+  }));

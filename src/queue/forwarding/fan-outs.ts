@@ -16,8 +16,6 @@ interface Progress {
   readonly done: Set<string>;
   copied: boolean;
   refused: boolean;
-  /** See `ExchangeRoute`. */
-  keepUnrouted: boolean;
   /** Its share of the limit on notes. */
   reserved: number;
 }
@@ -59,12 +57,7 @@ export class FanOuts {
   }
 
   /** Returns the targets that are in no lane yet. Null: too many messages are under way; see `unblock`. */
-  begin(
-    offset: number,
-    targets: readonly PartitionRef[],
-    parked: Owed | null,
-    keepUnrouted: boolean,
-  ): readonly PartitionRef[] | null {
+  begin(offset: number, targets: readonly PartitionRef[], parked: Owed | null): readonly PartitionRef[] | null {
     if (targets.length > 1 && !this.#open.has(offset)) {
       this.#blocked ||= this.#reserved + targets.length > NOTES_MAX;
       if (this.#blocked) return null;
@@ -74,7 +67,6 @@ export class FanOuts {
     progress.missing = new Map(missing.map((target) => [target.topicId, target]));
     progress.copied ||= parked?.copied === true;
     progress.refused ||= parked?.refused === true;
-    progress.keepUnrouted = keepUnrouted;
     if (targets.length > 1) this.#reserve(progress, targets.length);
     return missing.filter(({ topicId }) => !progress.inLane.has(topicId));
   }
@@ -86,10 +78,8 @@ export class FanOuts {
     return hasRoom;
   }
 
-  enterLane(offset: number, target: PartitionRef, keepUnrouted: boolean): void {
-    const progress = this.#progressOf(offset);
-    progress.inLane.set(target.topicId, target);
-    progress.keepUnrouted = keepUnrouted;
+  enterLane(offset: number, target: PartitionRef): void {
+    this.#progressOf(offset).inLane.set(target.topicId, target);
   }
 
   /** The lane gave the message back. */
@@ -101,7 +91,7 @@ export class FanOuts {
     const progress = this.#progressOf(offset);
     progress.inLane.delete(topicId);
     progress.missing?.delete(topicId);
-    if (outcome === 'deleted' && progress.keepUnrouted) return;
+    if (outcome === 'deleted') return;
     progress.copied = true;
     progress.refused ||= outcome === 'refused';
     if (this.result(offset) !== null) return;
@@ -113,7 +103,7 @@ export class FanOuts {
   result(offset: number): FanOutResult | null {
     const progress = this.#open.get(offset);
     if (progress?.missing?.size !== 0 || progress.inLane.size > 0) return null;
-    if (progress.keepUnrouted && !progress.copied) return 'unrouted';
+    if (!progress.copied) return 'unrouted';
     return progress.refused ? 'refused' : 'forwarded';
   }
 
@@ -156,7 +146,6 @@ export class FanOuts {
       done: new Set(),
       copied: false,
       refused: false,
-      keepUnrouted: false,
       reserved: 0,
     };
     this.#open.set(offset, progress);

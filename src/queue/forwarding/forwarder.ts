@@ -240,8 +240,7 @@ export class Forwarder implements LaneOwner {
       if (targets.filter((target) => target !== TEMPORARY).length > EXCHANGE_TARGETS_MAX)
         return this.#bury([offset], `it matches more than ${EXCHANGE_TARGETS_MAX} queues`);
     }
-    const keepUnrouted = route?.keepUnrouted === true;
-    const fresh = this.#fanOuts.begin(offset, targets.slice(0, EXCHANGE_TARGETS_MAX + 1), parked, keepUnrouted);
+    const fresh = this.#fanOuts.begin(offset, targets.slice(0, EXCHANGE_TARGETS_MAX + 1), parked);
     if (fresh === null) return this.#intake.postpone(offset);
     this.#held.add(offset);
     for (const target of fresh) {
@@ -249,7 +248,7 @@ export class Forwarder implements LaneOwner {
         route?.sendTemporary?.();
         this.#fanOuts.finish(offset, target.topicId, 'appended');
       } else if (this.#accepts(target, parked)) {
-        this.#fanOuts.enterLane(offset, target, keepUnrouted);
+        this.#fanOuts.enterLane(offset, target);
         this.#lane(target).add(this.#outgoing(message, target, route));
       } else this.#owe(offset);
     }
@@ -298,8 +297,7 @@ export class Forwarder implements LaneOwner {
   #inherit(message: PeekedMessage, target: PartitionRef): Outgoing {
     const route = this.#exchangeRoute(message);
     this.#held.add(message.offset);
-    if (route !== null || this.#isFanOut(message.offset))
-      this.#fanOuts.enterLane(message.offset, target, route?.keepUnrouted === true);
+    if (route !== null || this.#isFanOut(message.offset)) this.#fanOuts.enterLane(message.offset, target);
     return this.#outgoing(message, target, route);
   }
 

@@ -13,6 +13,7 @@ import type { Run, SubscriptionState } from '../machine/index.ts';
 import type { ControlEntry } from './control-record.ts';
 import type { MessageBatch } from './message-batch.ts';
 import type { Location } from './message-reader.ts';
+import { deadLetterDelayed } from './overtaken-delays.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import { applyEntry } from './partition-state.ts';
 import type { StoredSubscription } from './partition-state.ts';
@@ -89,8 +90,10 @@ export class Reclaimer {
     const target = partition.replica.log.retentionTarget(clock.wallNow(), partition.highWatermark);
     let end = Math.min(target ?? 0, this.#limit());
     if (end <= partition.logStart) return;
-    for (const subscription of this.#leader.subscriptions())
+    for (const subscription of this.#leader.subscriptions()) {
+      await deadLetterDelayed(this.#leader, subscription, end);
       await subscription.discard(end, MESSAGE_STATES, 'retention');
+    }
     await this.#guard(() => {
       // What is left is being forwarded.
       for (const { stored } of this.#leader.subscriptions()) end = Math.min(end, stored.state.from(0)?.location ?? end);
@@ -124,7 +127,7 @@ export class Reclaimer {
     return null;
   }
 
-  /** Repeats the state that belongs to no message, and moves the log start once that is committed. */
+  /** Repeats the state that belongs to no message, and moves the log start once that is committed and so synced. */
   async #advance(end: number): Promise<boolean> {
     const leader = this.#leader;
     const { partition } = leader;
