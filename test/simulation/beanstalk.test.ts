@@ -1,9 +1,8 @@
 /** The beanstalkd listener on a simulated node: ordering of pipelined commands, timing, ACLs, quotas and connection limits. */
 import { expect, it } from 'vitest';
+import { BeanstalkClient, putCommand as put } from '../../chaos/wire/index.ts';
 import { createServer } from '../../src/protocols/beanstalk/index.ts';
 import { tell } from './story.ts';
-
-const put = (body, { priority = 0, ttr = 60 } = {}) => `put ${priority} 0 ${ttr} ${body.length}\r\n${body}`;
 
 function story(settings, plot) {
   return tell({ nodes: 1, settings }, async ({ cluster }) => {
@@ -12,25 +11,18 @@ function story(settings, plot) {
     await cluster.wait(createServer(node, config).start());
     const { network } = cluster.clientPorts();
     const connect = async () => {
-      const client = { input: '', closed: false };
-      const handler = {
-        onData: (chunk) => (client.input += chunk),
-        onDrain() {},
-        onClose: () => (client.closed = true),
-      };
-      const opened = (connection) => {
-        client.connection = connection;
-        return handler;
-      };
-      network.connect('node1', config.port, opened, handler.onClose);
+      const client = await cluster.wait(new BeanstalkClient().connect(network, 'node1', config.port));
       await cluster.run(50);
+      const lines = [];
+      const note = ({ status, words, body }) => {
+        const shown = /INSERTED|RESERVED|FOUND/.test(status) ? words.slice(1) : words;
+        lines.push([status, ...shown].join(' '), ...(body === null ? [] : [body]));
+      };
       /** Resolves to the lines that arrive in that time, without job ids. */
       client.send = async (commands, milliseconds = 300) => {
-        client.connection.write(commands.map((command) => Buffer.from(`${command}\r\n`)));
+        for (const command of commands) void client.request(command).then(note);
         await cluster.run(milliseconds);
-        const lines = client.input.replaceAll(/(INSERTED|RESERVED|FOUND) \d+/g, '$1').split('\r\n');
-        client.input = '';
-        return lines.slice(0, -1);
+        return lines.splice(0);
       };
       return client;
     };
@@ -57,7 +49,7 @@ it('pipelined commands see each other, and reservations end with their time to r
       'RESERVED 1',
       'a',
     ]);
-    first.connection.destroy();
+    first.destroy();
     expect(await second.send([])).toEqual(['RESERVED 1', 'b']);
   }));
 

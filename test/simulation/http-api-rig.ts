@@ -1,7 +1,7 @@
 /** The HTTP API on the nodes of a simulated cluster. Every successful response is checked against its published schema. */
 import { Errors } from '@sinclair/typebox/errors';
 import { expect } from 'vitest';
-import { adminPort } from '../../src/node/admin-port.ts';
+import { adminAnswerer } from '../../chaos/wire/index.ts';
 import * as api from '../../src/protocols/http/api/index.ts';
 
 function endpointFor(method, path) {
@@ -11,18 +11,7 @@ function endpointFor(method, path) {
 
 /** Returns `send('GET /topics', body, options)`, which resolves to the status and the parsed body, or the events of a stream. */
 export function serveApi(cluster, defaults = {}) {
-  const ports = new Map(
-    cluster.nodes().map(({ node }) => [
-      node.options.config.node,
-      adminPort(node, {
-        isReady: () => true,
-        openFileLimit: () => 65_536,
-        faultController: null,
-        loadApi: async () => api,
-        readConsoleFile: async (name) => Buffer.from(name),
-      }),
-    ]),
-  );
+  const ports = new Map(cluster.nodes().map(({ node }) => [node.options.config.node, adminAnswerer(node)]));
   const begin = async (line, body, options = {}) => {
     const { node = 1, headers = {}, onText } = { ...defaults, ...options };
     const [method, path] = line.split(' ');

@@ -1,55 +1,27 @@
-/** RocketMQ's gRPC calls on simulated clusters, with HTTP/2 replaced by function calls. Stock clients run in interop/rocketmq/grpc. */
+/** RocketMQ's gRPC calls on simulated clusters, with the simulator's stand-in for HTTP/2. Stock clients run in interop/rocketmq/grpc. */
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { accessKeysOf } from '../../src/protocols/rocketmq/credentials.ts';
+import { framedHttp2, GRPC_PORT, GrpcClient, RemotingClient, resultOf } from '../../chaos/wire/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
-import { GrpcConnection } from '../../src/protocols/rocketmq/grpc/connection.ts';
-import { frame } from '../../src/protocols/rocketmq/grpc/framing.ts';
+import * as grpc from '../../src/protocols/rocketmq/grpc/index.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
-import { RemotingClient } from '../protocols/rocketmq/remoting-client.ts';
 import { tell } from './story.ts';
 
 const [topic, group] = [{ name: 't' }, { name: 'g' }];
 const endpoints = { addresses: [{ host: 'node1', port: 8081 }] };
 const shown = (messages) => messages.map(({ body, systemProperties }) => `${body}#${systemProperties.deliveryAttempt}`);
 
-function connectTo(cluster, node, keys, headers) {
-  const client = { headers, isEnded: false };
-  let onStream;
-  const handler = { onClose() {} };
-  const http2 = { serve: (_, options) => (({ onStream } = options), handler) };
-  const socket = { remote: '10.0.0.1:5', end: () => (client.isEnded = true) };
-  const connection = new GrpcConnection({ node, keys, http2, log: node.options.ports.log }, socket, {});
-  client.close = () => connection.onClose('reset');
-  /** Starts a call. */
+async function connectTo(cluster, network, number) {
+  const connection = new GrpcClient();
+  await cluster.wait(connection.connect(network, `node${number}`, GRPC_PORT));
+  const client = { connection };
   client.open = (method, request) => {
-    const isStream = method === 'Telemetry';
-    const [encoder, decoder] = ['Request', 'Response'].map((kind) => v2[method + (isStream ? 'Command' : kind)]);
-    const call = { responses: [] };
-    call.ended = new Promise((end) =>
-      onStream({
-        headers: {
-          ':path': `/apache.rocketmq.v2.MessagingService/${method}`,
-          'content-type': 'application/grpc',
-          ...client.headers,
-        },
-        read: (onData) => onData(frame(encoder, request)),
-        respond() {},
-        write: (chunk, written) => (call.responses.push(decoder.decode(chunk.subarray(5))), written()),
-        end,
-        onClose: (listener) => (call.cancel = listener),
-      }),
-    );
+    const call = connection.open(method, request);
+    // A stream that no test waits for ends with its connection.
+    void Promise.allSettled([call.ended]);
     return call;
   };
-  client.finish = async ({ ended, responses }) => {
-    await cluster.wait(ended);
-    return {
-      ...responses.at(-1),
-      code: v2.Code[responses.at(-1).status.code],
-      messages: responses.flatMap(({ message }) => message ?? []),
-    };
-  };
+  client.finish = (call) => cluster.wait(resultOf(call));
   client.call = (method, request) => client.finish(client.open(method, request));
   client.route = () => client.call('QueryRoute', { topic, endpoints });
   client.send = (body, system = {}, fields = {}) =>
@@ -71,11 +43,17 @@ function connectTo(cluster, node, keys, headers) {
   return client;
 }
 
-function story({ nodes = 1, settings = [] }, plot) {
+function story({ nodes = 1, settings = [], prepare }, plot) {
   return tell({ nodes, settings }, async (stage) => {
     const { cluster } = stage;
-    const connect = (number = 1, keys = null, headers = {}) =>
-      connectTo(cluster, cluster.node(number).node, keys, headers);
+    await prepare?.(cluster);
+    for (const { node } of cluster.nodes()) {
+      node.options.ports.http2 = framedHttp2;
+      const [config] = cluster.config(node.options.config.node, ['protocols=rocketmq.grpc']).protocols;
+      await cluster.wait(grpc.createServer(node, config).start());
+    }
+    const { network } = cluster.clientPorts('grpc');
+    const connect = (number = 1) => connectTo(cluster, network, number);
     const configure = async (configs) => {
       const changes = Object.entries(configs).map(([key, value]) => ({ key, value }));
       await cluster.wait(stage.admin.alterConfigs({ kind: 'group', name: 'g' }, changes));
@@ -89,14 +67,14 @@ it('a lease survives its leader, and its handle works on any node', () =>
   story({ nodes: 3 }, async ({ stage, cluster, connect }) => {
     await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
     const leader = cluster.leader('t', 0);
-    const [one, two] = [connect((leader % 3) + 1), connect(((leader + 1) % 3) + 1)];
+    const [one, two] = [await connect((leader % 3) + 1), await connect(((leader + 1) % 3) + 1)];
     for (const body of ['a', 'b', 'c']) await one.send(body);
     const [a, b] = await one.receive({ longPollingTimeout: timeOf(5000) });
     cluster.kill(leader);
     expect(await one.settle('ChangeInvisibleDuration', b, { invisibleDuration: timeOf(100_000) })).toBe('OK');
     expect(await two.receive({ longPollingTimeout: timeOf(15_000) })).toEqual([]);
     expect(await two.settle('AckMessage', a)).toBe('OK');
-    one.close();
+    one.connection.destroy();
     expect(shown(await two.receive({ longPollingTimeout: timeOf(20_000) }))).toEqual(['c#2']);
     expect(await two.settle('AckMessage', b)).toBe('OK');
   }));
@@ -104,7 +82,7 @@ it('a lease survives its leader, and its handle works on any node', () =>
 it("a push consumer's messages are retried, dead-lettered, and released when it goes silent", () =>
   story({}, async ({ cluster, connect, configure }) => {
     await configure({ 'queue.order': 'key', 'queue.delivery.limit': '2', 'queue.retry.schedule': '3s' });
-    const client = connect();
+    const client = await connect();
     await client.route();
     const stream = client.open('Telemetry', { settings: { subscription: { group, subscriptions: [{ topic }] } } });
     for (const body of ['bad', 'rejected', 'held']) await client.send(body, { messageGroup: 'x' });
@@ -126,18 +104,18 @@ it("a push consumer's messages are retried, dead-lettered, and released when it 
     }
     expect(seen).toEqual([['bad#1'], [], ['bad#2'], ['rejected#1'], ['held#1']]);
     await cluster.run(100_000);
-    const other = connect();
+    const other = await connect();
     const letters = await other.receive({ group: { name: 'operator' }, messageQueue: { topic: { name: '%DLQ%g' } } });
     expect([shown(letters), letters[0].systemProperties.deadLetterQueue.topic]).toEqual([['bad#1', 'rejected#1'], 't']);
     expect(await other.receive(push)).toEqual([]);
     await cluster.run(40_000);
-    expect([client.isEnded, shown(await other.receive(push))]).toEqual([true, ['held#2']]);
+    expect([client.connection.closed, shown(await other.receive(push))]).toEqual([true, ['held#2']]);
   }));
 
 it('a push consumer that repeats a receive gets the messages of the lost response', () =>
   story({}, async ({ stage, connect }) => {
     await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
-    const client = connect();
+    const client = await connect();
     await client.send('a');
     const receive = async (attemptId) => shown(await client.receive({ autoRenew: true, attemptId }));
     expect([await receive('1'), await receive('1'), await receive('2')]).toEqual([['a#1'], ['a#1'], []]);
@@ -146,7 +124,7 @@ it('a push consumer that repeats a receive gets the messages of the lost respons
 it('filters finish what they skip, priorities go first, and a cancelled poll takes nothing', () =>
   story({}, async ({ stage, cluster, connect, node }) => {
     await stage.topic('t', { configs: { 'queue.mode': 'subscriptions' } });
-    const client = connect();
+    const client = await connect();
     const cancelled = client.poll({ longPollingTimeout: timeOf(20_000) });
     await cluster.run(1000);
     cancelled.cancel();
@@ -173,7 +151,7 @@ it('remoting and gRPC clients read each other', () =>
     const remoting = await cluster.wait(RemotingClient.connect(cluster.clientPorts().network, 'node1', 9876));
     const properties = { KEYS: 'k1 k2', TAGS: 'paid', UNIQ_KEY: 'id', région: 'eu' };
     await cluster.wait(remoting.send('t', 'one', properties));
-    const client = connect();
+    const client = await connect();
     const [system, fields] = [
       { keys: ['k1', 'k2'], tag: 'paid', messageId: 'id' },
       { userProperties: { région: 'eu' } },
@@ -185,7 +163,7 @@ it('remoting and gRPC clients read each other', () =>
 
 it('delays, recalls and check-backs', () =>
   story({}, async ({ cluster, connect, node }) => {
-    const [client, checker] = [connect(), connect()];
+    const [client, checker] = [await connect(), await connect()];
     await client.route();
     const deliveryTimestamp = timeOf(node.options.ports.clock.wallNow() + 5000);
     await client.send('later', { deliveryTimestamp });
@@ -210,7 +188,7 @@ it('delays, recalls and check-backs', () =>
 it('refuses bad input by name', () =>
   story({ settings: ['rocketmq.max.message.bytes=1024'] }, async ({ stage, connect }) => {
     await stage.topic('plain');
-    const client = connect();
+    const client = await connect();
     expect((await client.send('x')).code).toBe('TOPIC_NOT_FOUND');
     await client.route();
     await client.send('x', { deliveryTimestamp: timeOf(0) });
@@ -234,15 +212,16 @@ it('refuses bad input by name', () =>
     for (const [request, code] of refusals) expect((await request()).code, String(request)).toBe(code);
   }));
 
+async function writeKeys(cluster) {
+  const file = await cluster.wait(cluster.node(1).node.options.ports.disk.open('/keys', 'create'));
+  await cluster.wait(Promise.resolve(file.write([Buffer.from('app=secret\nother=other')], 0)).then(() => file.close()));
+}
+
+const SIGNED = { settings: ['authorizer=true', 'rocketmq.credentials.file=/keys'], prepare: writeKeys };
+
 it('signed calls have the ACLs and quotas of their access key', () =>
-  story({ settings: ['authorizer=true', 'rocketmq.credentials.file=/keys'] }, async ({ cluster, connect, node }) => {
-    const { crypto, clock, disk } = node.options.ports;
-    const file = await cluster.wait(disk.open('/keys', 'create'));
-    await cluster.wait(
-      Promise.resolve(file.write([Buffer.from('app=secret\nother=other')], 0)).then(() => file.close()),
-    );
-    const keys = accessKeysOf(node);
-    await cluster.wait(keys.start());
+  story(SIGNED, async ({ cluster, connect, node }) => {
+    const { crypto, clock } = node.options.ports;
     const sign = (secret) => crypto.hmac('sha1', secret, 'now').toString('hex');
     const signed = (key, secret) => ({
       'x-mq-date-time': 'now',
@@ -267,8 +246,11 @@ it('signed calls have the ACLs and quotas of their access key', () =>
           },
         ],
       });
-    const client = connect(1, keys);
-    const routeAs = async (headers) => (await Object.assign(client, { headers }).route()).code;
+    const client = await connect();
+    const routeAs = async (headers) => {
+      client.connection.headers = headers;
+      return (await client.route()).code;
+    };
     expect([await routeAs({}), await routeAs(signed('app', 'wrong')), await routeAs(signed('app', 'secret'))]).toEqual([
       'UNAUTHORIZED',
       'UNAUTHORIZED',

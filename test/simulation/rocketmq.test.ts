@@ -1,8 +1,8 @@
 /** RocketMQ's remoting protocol on simulated clusters. Stock clients are compared with RocketMQ in interop/rocketmq. */
 import { deflateSync } from 'node:zlib';
 import { expect, it } from 'vitest';
+import { batchOf, ConnectionClosed, decodeMessages, RemotingClient } from '../../chaos/wire/index.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
-import { batchOf, decodeMessages, RemotingClient } from '../protocols/rocketmq/remoting-client.ts';
 import { tell } from './story.ts';
 
 function story({ nodes = 1, settings = [], prepare }, plot) {
@@ -93,7 +93,7 @@ it('delays, retries, dead letters and check-backs', () =>
     await wait(client.send('t', 'checked', { TRAN_MSG: true }));
     const other = await connect();
     await wait(other.heartbeat('other'));
-    client.connection.destroy();
+    client.destroy();
     await cluster.run(7000);
     const checks = other.pushed.filter(({ code }) => code === 39);
     expect(checks.flatMap(({ body }) => decodeMessages(body))).toMatchObject([{ body: 'checked', topic: 't' }]);
@@ -150,14 +150,14 @@ it('members, locks, offsets, filters and replies span the nodes and outlive thei
     const reply = () => wait(b.send('flotilla_REPLY_TOPIC', 'pong', request, {}, 325));
     expect([(await reply()).code, (await reply()).code]).toEqual([0, 1]);
     expect(a.pushed.filter(({ code }) => code === 326).map(({ body }) => text(body))).toEqual(['pong']);
-    a.connection.destroy();
+    a.destroy();
     await cluster.run(200);
     expect(await wait(b.members())).toEqual(['b']);
 
     cluster.kill((coordinator % 3) + 1);
     await cluster.run(5000);
-    void b.call(105, { topic: 't' });
-    await cluster.until(() => b.closed, 2500, 'a node without a controller sends its clients away');
+    // A node without a controller sends its clients away.
+    await expect(cluster.wait(b.call(105, { topic: 't' }), 2500)).rejects.toThrow(ConnectionClosed);
   }));
 
 it('bad input is refused by name, and only a malformed frame ends its connection', () =>
@@ -181,7 +181,7 @@ it('bad input is refused by name, and only a malformed frame ends its connection
     ];
     for (const [pending, code, remark] of refusals)
       expect(await wait(pending)).toMatchObject({ code, remark: expect.stringMatching(remark) });
-    client.connection.write([Buffer.from('GET / HTTP/1.1\r\n')]);
+    client.write(Buffer.from('GET / HTTP/1.1\r\n'));
     await cluster.run(100);
     expect([client.closed, client.pushed]).toMatchObject([
       true,

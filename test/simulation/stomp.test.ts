@@ -1,19 +1,10 @@
 /** STOMP on simulated clusters: what the comparison with ActiveMQ cannot show, such as failover, ACLs, quotas and foreign records. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
+import { STOMP_PORT, StompClient, stompFrame as frameOf } from '../../chaos/wire/index.ts';
 import { textHeader } from '../../src/message/index.ts';
 import { createServer } from '../../src/protocols/stomp/index.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
-
-function frameOf(command, headers = {}, body = '') {
-  return `${[command, ...Object.entries(headers).map((pair) => pair.join(':'))].join('\n')}\n\n${body}\0`;
-}
-
-function parse(text) {
-  const [head, body] = text.replace(/^\n+/, '').split(/\n\n(.*)/s);
-  const [command, ...lines] = head.split('\n');
-  return { command, body, ...Object.fromEntries(lines.map((line) => line.split(/:(.*)/s, 2)).reverse()) };
-}
 
 /** Returns the function that connects to a node. */
 async function serve(cluster) {
@@ -23,23 +14,20 @@ async function serve(cluster) {
   }
   const { network } = cluster.clientPorts('stomp');
   return async (node = 1, headers = {}) => {
-    let input = '';
+    const received = [];
+    const connection = await cluster.wait(new StompClient().connect(network, `node${node}`, STOMP_PORT));
     const client = {
+      connection,
       closed: false,
-      onData: (chunk) => (input += chunk),
-      onDrain() {},
-      onClose: () => (client.closed = true),
       /** Resolves to the frames that arrive in that time. */
       async send(frames, milliseconds = 500) {
-        if (frames.length > 0) client.connection.write([Buffer.from(frames.join(''))]);
+        if (frames.length > 0) connection.write(Buffer.from(frames.join('')));
         await cluster.run(milliseconds);
-        const texts = input.split('\0');
-        input = texts.pop();
-        return texts.map(parse);
+        return received.splice(0);
       },
     };
-    network.connect(`node${node}`, 61_613, (connection) => Object.assign(client, { connection }), client.onClose);
-    await cluster.run(50);
+    connection.onFrame = ({ headers, ...frame }) => received.push({ ...frame, ...headers });
+    connection.onClose = () => (client.closed = true);
     [client.greeting] = await client.send([frameOf('CONNECT', { 'accept-version': '1.2', ...headers })]);
     return client;
   };
@@ -86,7 +74,7 @@ it('keeps connections, selectors and held messages through the loss of the leade
 it('executes what a client sent before it hung up, and nothing after a refused frame', async () => {
   const { connect } = await start(1);
   const hasty = await connect();
-  hasty.connection.write(['a', 'b'].map((body) => Buffer.from(send('/queue/q', body))));
+  hasty.connection.write(...['a', 'b'].map((body) => Buffer.from(send('/queue/q', body))));
   hasty.connection.end();
   const faulty = await connect();
   const frames = [send('/queue/q', 'c', { receipt: 1 }), send('/queue/q', 'x', { priority: 10, receipt: 2 })];

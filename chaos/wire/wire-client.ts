@@ -1,0 +1,62 @@
+/** The connection of a protocol client in the simulator. A call that is open when the connection closes rejects with `ConnectionClosed`. */
+import type { Connection, Network } from '../../src/platform/ports/index.ts';
+
+export class ConnectionClosed extends Error {
+  override readonly name = 'ConnectionClosed';
+}
+
+export abstract class WireClient {
+  closed = false;
+  onClose: () => void = () => undefined;
+  #connection: Connection | null = null;
+  #connecting: { cancel(): void } | null = null;
+  readonly #open = new Set<(error: ConnectionClosed) => void>();
+
+  connect(network: Network, host: string, port: number): Promise<this> {
+    return this.pending((resolve) => {
+      const onClose = (reason: string): void => this.abandon(reason);
+      const opened = (connection: Connection) => {
+        [this.#connection, this.#connecting] = [connection, null];
+        resolve(this);
+        return { onData: (chunk: Buffer) => this.closed || this.read(chunk), onDrain: () => undefined, onClose };
+      };
+      this.#connecting = network.connect(host, port, opened, onClose);
+    });
+  }
+
+  write(...buffers: readonly Uint8Array[]): void {
+    this.#connection?.write(buffers);
+  }
+
+  /** Sends what was written, then closes. */
+  end(): void {
+    this.#connection?.end();
+    this.abandon('local');
+  }
+
+  destroy(): void {
+    this.#connection?.destroy();
+    this.abandon('local');
+  }
+
+  protected abstract read(chunk: Buffer): void;
+
+  protected pending<T>(start: (resolve: (value: T) => void) => void): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (this.closed) return reject(new ConnectionClosed('the connection is closed'));
+      this.#open.add(reject);
+      start((value) => {
+        this.#open.delete(reject);
+        resolve(value);
+      });
+    });
+  }
+
+  protected abandon(reason: string): void {
+    if (this.closed) return;
+    this.closed = true;
+    this.#connecting?.cancel();
+    this.onClose();
+    for (const reject of this.#open) reject(new ConnectionClosed(reason));
+  }
+}
