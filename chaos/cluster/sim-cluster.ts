@@ -18,10 +18,12 @@ import type { NodeConfig } from '../../src/config/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
 import { startNode } from '../../src/node/index.ts';
 import type { NodeEnd, RunningNode, StartRefused } from '../../src/node/index.ts';
+import { preloadProtocols } from '../../src/node/protocol-servers.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { Ports } from '../../src/platform/ports/index.ts';
 import { LifeEnded, World } from '../sim/index.ts';
 import type { CrashMode, Machine } from '../sim/index.ts';
+import { framedHttp2, serveHttp } from '../wire/index.ts';
 import { withSizes } from './small-sizes.ts';
 import type { Sizes } from './small-sizes.ts';
 
@@ -36,6 +38,8 @@ export interface SimClusterOptions {
   /** Size at which segments are closed; smaller than a configuration may say, so that a few records fill some. */
   readonly segmentBytes?: number | null;
   readonly sizes?: Sizes | undefined;
+  /** The nodes serve their admin ports, with the HTTP API. */
+  readonly http?: boolean;
   /** Keep every event as text. */
   readonly record?: boolean;
 }
@@ -195,7 +199,7 @@ export class SimCluster {
   /** As {@link start}, but a refusal is an answer; the machine then is without a process. */
   async tryStart(number: number): Promise<{ readonly kind: 'running'; readonly running: RunningNode } | StartRefused> {
     const machine = this.machine(number);
-    const result = await startNode(this.config(number), machine.ports());
+    const result = await startNode(this.config(number), { ...machine.ports(), http2: framedHttp2 });
     if (result.kind === 'refused') {
       this.#ended(number, result.message, true);
       machine.kill();
@@ -205,11 +209,14 @@ export class SimCluster {
     this.#running.set(number, running);
     void running.ready.then(() => this.#ready.add(running));
     void running.ended.then((end) => this.#onEnd(number, running, end));
+    if (this.#options.http === true) await serveHttp(running.node);
     return result;
   }
 
   /** Starts all nodes and runs the world until all are ready. */
   async startAll(): Promise<void> {
+    const { protocols } = this.config(1);
+    if (protocols.length > 0) await preloadProtocols(protocols);
     this.startDead();
     await this.untilReady();
   }
@@ -240,7 +247,7 @@ export class SimCluster {
     if (machine.running) return;
     const config = this.config(number, [`host=${machine.name}`]);
     const run = async (): Promise<void> => {
-      const result = await startNode(config, machine.ports());
+      const result = await startNode(config, { ...machine.ports(), http2: framedHttp2 });
       if (result.kind === 'running') await result.running.ended;
       machine.kill();
     };

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { seededRandom } from '../../raft/index.ts';
 import { SIZE_NAMES } from '../cluster/index.ts';
+import { drawAdapters, SCENARIO_NAMES } from '../adapters/index.ts';
 import { drawShape, FAULT_NAMES, LEFT_OUT, PROFILE_NAMES } from '../nemesis/index.ts';
 import type { FaultName, FixedShape, ProfileName, ShapeOptions } from '../nemesis/index.ts';
 
@@ -177,6 +178,8 @@ function readCampaignShape(text: string): FixedShape {
   checkNames('shape parameter', Object.keys(shape), [...Object.keys(known), 'workload']);
   checkNames('workload parameter', Object.keys(shape.workload ?? {}), Object.keys(workload));
   checkNames('queue parameter', Object.keys(shape.workload?.queues ?? {}), Object.keys(workload.queues ?? {}));
+  checkNames('adapter parameter', Object.keys(shape.adapters ?? {}), Object.keys(drawAdapters(seededRandom('known'))));
+  checkNames('scenario', shape.adapters?.scenarios ?? [], SCENARIO_NAMES);
   checkNames('size', Object.keys(shape.sizes ?? {}), SIZE_NAMES);
   for (const [name, bytes] of Object.entries(shape.sizes ?? {}))
     whole(`size ${name}`, JSON.stringify(bytes), 1, 2 ** 30);

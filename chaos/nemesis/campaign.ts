@@ -8,8 +8,9 @@
  * The seed, the shape and the decisions are the whole run: done again they give the same hash.
  */
 import { seededRandom } from '../../raft/index.ts';
+import { adapterSettings, AdapterWorkload } from '../adapters/index.ts';
 import { BOUNDS, describeCluster, lookAtEnd } from '../checkers/index.ts';
-import type { LoudOutcome, Recovery } from '../checkers/index.ts';
+import type { Expectations, LoudOutcome, Recovery } from '../checkers/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision, Misfit } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
@@ -71,11 +72,22 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const seed = String(options.seed);
   const draw = seededRandom(seed).fork('campaign');
   const shape = drawShape(draw.fork('shape'), options);
-  const settings = [`flush=${shape.flush}`, ...shape.settings];
+  const { adapters = null } = shape;
+  const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters === null ? [] : adapterSettings(adapters))];
   if (typeof shape.upgradeAt === 'number') settings.push('feature.level.initial=1');
   const { nodes, voters, sizes } = shape;
   const { segmentBytes } = shape.workload;
-  const stage = new Stage({ seed, nodes, voters, settings, segmentBytes, sizes, record: options.record ?? false });
+  const http = adapters !== null;
+  const stage = new Stage({
+    seed,
+    nodes,
+    voters,
+    settings,
+    segmentBytes,
+    sizes,
+    http,
+    record: options.record ?? false,
+  });
   stage.patience = shape.timeouts;
   options.onStage?.(stage);
   const { cluster, history, invariants } = stage;
@@ -90,7 +102,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   let failure: Failure | null = null;
   try {
     const declared = beyond ? watchDeclared(stage) : null;
-    await run(stage, shape, () => {
+    await run(stage, shape, schedule, () => {
       if (options.decisions === undefined) nemesis.begin();
       else schedule.replay(options.decisions);
       return () => {
@@ -109,7 +121,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
     if (declared === null) {
       await prepareEnd(stage, shape, schedule);
       await leaveOut(stage, shape, draw.fork('left out'));
-      recovery = await stage.end({ patience: shape.timeouts });
+      recovery = await stage.end({ patience: shape.timeouts, ...(adapters && kafkaTopicsOnly(stage)) });
     } else loud = await endBeyond(stage, declared);
   } catch (error) {
     const what = error instanceof SimulationError ? error.message : cluster.world.describeFailure(error);
@@ -146,11 +158,18 @@ export async function passingCampaign(options: CampaignOptions): Promise<Campaig
 }
 
 /** @param begin begins the faults; the answer ends them, and says who is to stay dead */
-async function run(stage: Stage, shape: CampaignShape, begin: () => () => readonly number[]): Promise<void> {
+async function run(
+  stage: Stage,
+  shape: CampaignShape,
+  schedule: Schedule,
+  begin: () => () => readonly number[],
+): Promise<void> {
   const { cluster } = stage;
   await stage.open();
   const workload = await startWorkload(stage, shape.workload, shape.storms);
   if (typeof shape.upgradeAt === 'number') stage.workers.push(startUpgrader(cluster, shape.upgradeAt));
+  const adapters = shape.adapters ? new AdapterWorkload(stage, shape.adapters, schedule.decisions) : null;
+  await adapters?.start();
   const end = begin();
   await cluster.run(shape.milliseconds);
   const dead = end();
@@ -158,6 +177,13 @@ async function run(stage: Stage, shape: CampaignShape, begin: () => () => readon
   for (const node of dead) cluster.kill(node);
   cluster.startDead(dead);
   workload.stop();
+  await adapters?.finish();
+}
+
+/** The adapters' queues have had their own audit, and may be full or gone. */
+function kafkaTopicsOnly({ cluster, topics }: Stage): Expectations {
+  const all = [...(cluster.image()?.topicsByName.keys() ?? [])];
+  return { topics, skipWrites: all.filter((name) => !topics.includes(name)) };
 }
 
 async function prepareEnd(stage: Stage, { voters, timeouts }: CampaignShape, schedule: Schedule): Promise<void> {

@@ -3,7 +3,7 @@
  *
  * | profile      | what it is for                                                                                       |
  * |--------------|------------------------------------------------------------------------------------------------------|
- * | default      | everything that keeps the promise, some of it in each run; queues in one run of four                 |
+ * | default      | everything that keeps the promise, some of it in each run; queues or adapters in five runs of eight  |
  * | network      | partitions, slow and lossy links only: elections and replication                                     |
  * | disk         | slow, full, failing and damaged disks, deaths in the middle of disk operations                       |
  * | clock        | clocks that run wrong, and pauses                                                                    |
@@ -12,6 +12,7 @@
  * | powerloss    | machines without power, one or all, under both flush modes                                           |
  * | upgrade      | rolling restarts, kills and slow links while the feature level is raised from 1                      |
  * | queues       | the default faults, always with the queue workload                                                   |
+ * | adapters     | always with the adapter workload; faults of processes, networks and disks                            |
  * | beyond       | more damage at once than the promise bears: nothing is lost in silence, and nobody is given wrong records |
  */
 import type { WorkloadShape } from '../workload/index.ts';
@@ -36,6 +37,20 @@ const ALL: readonly FaultName[] = [
   ...namesOf('clock'),
   ...namesOf('recipes'),
   ...namesOf('voters'),
+];
+
+/** Faults of processes, connections and working disks. Damage to logs is below the adapters, and other seeds cover it. */
+const ADAPTER_FAULTS: readonly FaultName[] = [
+  ...namesOf('process'),
+  ...namesOf('network').filter((name) => name !== 'bit-flips'),
+  'kill-at-event',
+  'kill-in-shutdown',
+  'power-at-disk',
+  'replace-disk',
+  'slow-disk',
+  'stall-disk',
+  'failed-sync',
+  'full-disk',
 ];
 
 export const PROFILES = {
@@ -112,6 +127,7 @@ export const PROFILES = {
     beyond: true,
   },
   queues: { faults: ALL, always: [], workload: {} },
+  adapters: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
   upgrade: { faults: ['stop', 'rolling-restart', 'kill', 'slow-network'], always: ['rolling-restart'], workload: {} },
 } as const satisfies Readonly<Record<string, Profile>>;
 

@@ -8,6 +8,8 @@
  */
 import type { Random } from '../../raft/index.ts';
 import type { FlushPolicy } from '../../storage/index.ts';
+import { drawAdapters } from '../adapters/index.ts';
+import type { AdapterShape } from '../adapters/index.ts';
 import { drawSizes } from '../cluster/index.ts';
 import type { Sizes } from '../cluster/index.ts';
 import { drawQueues, drawWorkload, segmentFor } from '../workload/index.ts';
@@ -37,6 +39,8 @@ export interface CampaignShape {
   /** Size thresholds that are small in this run. */
   readonly sizes?: Sizes;
   readonly workload: WorkloadShape;
+  /** Clients of the protocol adapters. Null or absent: none. */
+  readonly adapters?: AdapterShape | null;
   /** Milliseconds that go by with each look at a node's clock; absent: none. */
   readonly creepMs?: number;
   /** Drawn from in storms; none: nothing is done to the cluster. */
@@ -53,7 +57,8 @@ export interface CampaignShape {
 }
 
 /** What is not to be drawn. */
-export type FixedShape = Partial<Omit<CampaignShape, 'workload'>> & {
+export type FixedShape = Partial<Omit<CampaignShape, 'workload' | 'adapters'>> & {
+  readonly adapters?: Partial<AdapterShape> | null;
   readonly workload?: Partial<Omit<WorkloadShape, 'queues'>> & { readonly queues?: Partial<QueueShape> | null };
 };
 
@@ -170,9 +175,14 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   const nodes = shape.nodes ?? options.nodes ?? drawn.nodes;
   const voters =
     shape.voters ?? (options.nodes === undefined && shape.nodes === undefined ? drawn.voters : votersOf(nodes));
-  const { workload: { queues: _, ...fixed } = {}, ...rest } = shape;
-  const plain = drawWorkload(random.fork('workload'), nodes, { ...PROFILES[profile].workload, ...fixed });
-  const hasQueues = runsQueues(random.fork('runs queues'), options);
+  const { workload: { queues: _, ...fixed } = {}, adapters: fixedAdapters, ...rest } = shape;
+  const drawsQueues = runsQueues(random.fork('runs queues'), options);
+  const hasAdapters = runsAdapters(random.fork('runs adapters'), options, drawsQueues);
+  const hasQueues = drawsQueues && (!hasAdapters || shape.workload?.queues !== undefined);
+  const work = hasAdapters ? besideAdapters(random.fork('beside adapters'), nodes) : PROFILES[profile].workload;
+  const plain = drawWorkload(random.fork('workload'), nodes, { ...work, ...fixed });
+  const faultProfile = hasAdapters && profile === 'default' ? 'adapters' : profile;
+  const usesEngine = hasQueues || hasAdapters;
   const workload = hasQueues ? withQueues(random.fork('queues'), plain, shape) : plain;
   const isCalm = workload.phases.kind === 'with-storms';
   const timeouts = shape.timeouts ?? (isCalm && (nodes > 3 || random.fork('timeouts').below(4) > 0) ? SLOW : 1);
@@ -185,22 +195,58 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     flush: oneOf(random.fork('flush'), 'always', 'always', 'always', 'always', 'always', 'always', 'os', 'interval'),
     timeouts,
     settings: [...drawSettings(random.fork('settings'), workload), ...timeoutSettings(timeouts)],
-    faults: options.faults ?? drawFaults(random.fork('faults'), PROFILES[profile]),
+    faults: options.faults ?? drawFaults(random.fork('faults'), PROFILES[faultProfile]),
     pace: drawPace(random.fork('pace')),
     // A replay of a build that did not know it had none.
     creepMs: shape.storms === undefined && random.fork('clocks').below(2) === 0 ? 0.002 : 0,
-    upgradeAt: shape.storms === undefined && !hasQueues ? drawUpgrade(random.fork('upgrade'), profile, time) : null,
+    upgradeAt: shape.storms === undefined && !usesEngine ? drawUpgrade(random.fork('upgrade'), profile, time) : null,
     // Replay files and hints fix the storms. Those that name no sizes keep the defaults.
     sizes:
       shape.storms === undefined
-        ? { ...drawSizes(random.fork('sizes')), ...(hasQueues && drawQueueSizes(random.fork('queue sizes'))) }
+        ? { ...drawSizes(random.fork('sizes')), ...(usesEngine && drawQueueSizes(random.fork('queue sizes'))) }
         : {},
     ...time,
     ...rest,
     nodes,
     voters,
-    leftOut: shape.leftOut ?? drawLeftOut(random.fork('left out'), voters),
+    // These checks write to every topic, which a full queue refuses.
+    leftOut: hasAdapters ? 'nobody' : (shape.leftOut ?? drawLeftOut(random.fork('left out'), voters)),
     workload,
+    adapters: hasAdapters ? { ...drawAdapters(random.fork('adapters')), ...fixedAdapters } : null,
+  };
+}
+
+/** Half of the default seeds without queues. A shape that fixes the storms or the workload, as a replay does, must name them. */
+function runsAdapters(random: Random, { profile = 'default', shape = {} }: ShapeOptions, hasQueues: boolean): boolean {
+  if (shape.adapters !== undefined) return shape.adapters !== null;
+  if (profile === 'adapters') return true;
+  const isFixed = [shape.storms, shape.workload, shape.upgradeAt, shape.leftOut].some((part) => part !== undefined);
+  return profile === 'default' && !isFixed && !hasQueues && random.below(2) === 0;
+}
+
+/** One Kafka producer and one consumer keep these seeds cheap. A queue reclaims only closed segments, so most are small. */
+function besideAdapters(random: Random, nodes: number): Partial<WorkloadShape> {
+  return {
+    phases: { kind: 'always-busy' },
+    segmentBytes: random.fork('segments').below(4) > 0 ? segmentFor(0) : null,
+    main: { partitions: 1, replicas: Math.min(3, nodes), minInsync: null, denseIndex: false },
+    writers: 1,
+    everyMs: 200,
+    restMs: 150,
+    padding: 0,
+    quorumTopic: false,
+    sparse: false,
+    fragile: null,
+    trimmed: null,
+    bursts: false,
+    wanderers: 0,
+    watchers: false,
+    members: 0,
+    admins: 0,
+    lookers: 0,
+    racers: 0,
+    sequenced: 0,
+    rude: false,
   };
 }
 

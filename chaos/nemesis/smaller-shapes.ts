@@ -1,6 +1,7 @@
 /**
  * Ways to a smaller shape with the same failure: less work, fewer settings, timeouts of the default length.
  */
+import { lessAdapterWork } from '../adapters/index.ts';
 import { lessQueueWork, lessWork } from '../workload/index.ts';
 import { timeoutSettings } from './shape.ts';
 import type { CampaignShape } from './shape.ts';
@@ -11,6 +12,7 @@ export function smallerShapes({
   settings,
   timeouts,
   sizes = {},
+  adapters,
 }: CampaignShape): readonly ((shape: CampaignShape) => Partial<CampaignShape>)[] {
   const withoutWork = lessWork(workload).map((less) => (shape: CampaignShape) => ({
     workload: { ...shape.workload, ...less },
@@ -20,6 +22,9 @@ export function smallerShapes({
       workload: { ...shape.workload, queues: shape.workload.queues ? { ...shape.workload.queues, ...less } : null },
     }),
   );
+  const withLessAdapterWork = (adapters ? lessAdapterWork(adapters) : []).map((less) => (shape: CampaignShape) => ({
+    adapters: shape.adapters ? less(shape.adapters) : null,
+  }));
   const without = (shape: CampaignShape, unwanted: readonly string[]): readonly string[] =>
     shape.settings.filter((setting) => !unwanted.includes(setting));
   // They fit each other, and no single one fits the defaults of the others.
@@ -35,6 +40,7 @@ export function smallerShapes({
     sizes: Object.fromEntries(Object.entries(shape.sizes ?? {}).filter(([other]) => other !== name)),
   }));
   return [
+    ...withLessAdapterWork,
     ...withoutWork,
     ...withLessQueueWork,
     ...(slow.length > 0 ? [withDefaultTimeouts] : []),

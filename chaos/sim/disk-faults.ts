@@ -60,6 +60,10 @@ export class DiskFaults {
     };
   }
 
+  get isEmpty(): boolean {
+    return this.#faults.length === 0;
+  }
+
   clear(): void {
     this.#faults = [];
   }

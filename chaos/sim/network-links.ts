@@ -96,6 +96,13 @@ export class NetworkLinks {
     this.#onOpen(link);
   }
 
+  get isHealed(): boolean {
+    const isUsual = ({ latency, troubles }: Link): boolean =>
+      latency === this.defaultLatency &&
+      (troubles === NO_TROUBLES || JSON.stringify(troubles) === JSON.stringify(NO_TROUBLES));
+    return this.blockedCount === 0 && this.all().every(isUsual);
+  }
+
   /** Every link is again as it was at the beginning. */
   heal(): void {
     for (const link of this.all()) {

@@ -105,6 +105,13 @@ export class SimDisk {
     return drawLatency(latency, this.chance) * this.slowness + (SYNCS.has(operation) ? this.syncDelay : 0);
   }
 
+  /** It is not slow, stalled, read-only or failing. It may be full. */
+  get isHealed(): boolean {
+    return (
+      this.#stalled === null && this.slowness === 1 && this.syncDelay === 0 && !this.readOnly && this.faults.isEmpty
+    );
+  }
+
   /** From now on nothing completes (or only no operation of that name), until {@link unstall}. */
   stall(only: DiskOperation | null = null): void {
     this.#stalled ??= { only, waiting: [] };

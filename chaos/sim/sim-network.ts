@@ -106,6 +106,11 @@ export class SimNetwork {
     this.links.heal();
   }
 
+  /** No link is blocked, slow or troubled. */
+  get isHealed(): boolean {
+    return this.#isolated.size === 0 && this.links.isHealed;
+  }
+
   /** What is wrong with what `from` sends to `to`; the rest stays as it is. */
   trouble(from: NetworkMachine, to: NetworkMachine, troubles: Partial<LinkTroubles>): void {
     this.links.trouble(from.index, to.index, troubles);

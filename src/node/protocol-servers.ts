@@ -6,7 +6,7 @@ interface ProtocolModule {
   readonly createServer: (node: NodeServices, config: ProtocolConfig) => ProtocolServer;
 }
 
-// oxlint-disable flotilla/no-dynamic-import -- simulated nodes enable no protocol; their tests call createServer
+// oxlint-disable flotilla/no-dynamic-import -- the simulator preloads them
 const MODULES: Readonly<Record<ProtocolName, () => Promise<ProtocolModule>>> = {
   amqp: () => import('../protocols/amqp/index.ts'),
   beanstalk: () => import('../protocols/beanstalk/index.ts'),
@@ -15,6 +15,13 @@ const MODULES: Readonly<Record<ProtocolName, () => Promise<ProtocolModule>>> = {
   stomp: () => import('../protocols/stomp/index.ts'),
 };
 
+const preloaded = new Map<ProtocolName, ProtocolModule>();
+
+/** For the simulator, in which a node cannot wait for an import. */
+export async function preloadProtocols(protocols: readonly ProtocolConfig[]): Promise<void> {
+  for (const { name } of protocols) preloaded.set(name, await MODULES[name]());
+}
+
 export async function loadProtocol(node: NodeServices, config: ProtocolConfig): Promise<ProtocolServer> {
-  return (await MODULES[config.name]()).createServer(node, config);
+  return (preloaded.get(config.name) ?? (await MODULES[config.name]())).createServer(node, config);
 }

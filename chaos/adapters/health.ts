@@ -1,0 +1,116 @@
+/**
+ * Tells when the cluster was free of faults, by watching the simulated machines and the fault schedule.
+ * The strictest checks apply only to calm spans, and progress is required only while the cluster can serve.
+ */
+import type { SimCluster } from '../cluster/index.ts';
+import { familyOf } from '../schedule/index.ts';
+import type { Decision } from '../schedule/index.ts';
+import type { FaultHistory } from './ledger/index.ts';
+
+const LOOK_MS = 100;
+/** After a fault, locks may be lost for this long: the grace period of a failover, and the sessions of nodes. */
+const AFTERMATH_MS = 8000;
+
+interface Span {
+  readonly from: number;
+  until: number;
+}
+
+const overlaps = (spans: readonly Span[], from: number, until: number): boolean =>
+  spans.some((span) => span.from <= until && span.until >= from);
+
+export class Health implements FaultHistory {
+  clocksMoved = false;
+  readonly #cluster: SimCluster;
+  readonly #decisions: readonly Decision[];
+  readonly #patience: number;
+  readonly #disturbed: Span[] = [];
+  readonly #unsynced: Span[] = [];
+  #decisionsSeen = 0;
+  #leaderTerms = new Map<string, number>();
+  #servingSince = 0;
+  #isStopped = false;
+
+  /** @param decisions grows during the run */
+  constructor(cluster: SimCluster, decisions: readonly Decision[], patience: number) {
+    this.#cluster = cluster;
+    this.#decisions = decisions;
+    this.#patience = patience;
+    this.#lookOften();
+  }
+
+  /** For how long all nodes have been running without a fault. One full disk among three or more nodes is allowed. */
+  get servingMs(): number {
+    return this.#cluster.world.now() - this.#servingSince;
+  }
+
+  isCalm(from: number, until: number): boolean {
+    this.#readDecisions();
+    return !overlaps(this.#disturbed, from, until);
+  }
+
+  mayBeUnsynced(from: number, until: number): boolean {
+    return overlaps(this.#unsynced, from, until);
+  }
+
+  /** All nodes lose power now, and with it what they wrote since that time. */
+  noteUnsynced(since: number): void {
+    this.#unsynced.push({ from: since, until: this.#cluster.world.now() + LOOK_MS });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #lookOften(): void {
+    if (this.#isStopped) return;
+    const { world } = this.#cluster;
+    const full = this.#cluster
+      .numbers()
+      .filter((node) => this.#cluster.machine(node).disk.capacityBytes < Infinity).length;
+    const canServe = this.#isFaultless() && full <= (this.#cluster.numbers().length >= 3 ? 1 : 0);
+    this.#readDecisions();
+    if (!canServe) this.#servingSince = world.now();
+    if (this.#hasNewLeader() || !canServe || full > 0) this.#disturb(world.now() - LOOK_MS);
+    world.after(LOOK_MS, () => this.#lookOften());
+  }
+
+  #readDecisions(): void {
+    for (const { at, kind } of this.#decisions.slice(this.#decisionsSeen)) {
+      this.clocksMoved ||= familyOf(kind) === 'clock';
+      this.#servingSince = Math.max(this.#servingSince, at);
+      this.#disturb(at);
+    }
+    this.#decisionsSeen = this.#decisions.length;
+  }
+
+  #disturb(from: number): void {
+    const until = this.#cluster.world.now() + this.#patience * AFTERMATH_MS;
+    const last = this.#disturbed.at(-1);
+    if (last !== undefined && last.from <= from && last.until >= from) last.until = until;
+    else this.#disturbed.push({ from, until });
+  }
+
+  /** A reassignment or a rebalance moves leaders without any fault. */
+  #hasNewLeader(): boolean {
+    const partitions = [...(this.#cluster.image()?.topicsById.values() ?? [])].flatMap((topic) => topic.partitions);
+    const before = this.#leaderTerms;
+    this.#leaderTerms = new Map(
+      partitions.map(({ topicId, index, leaderTerm }) => [`${topicId}:${index}`, leaderTerm]),
+    );
+    return [...this.#leaderTerms].some(([partition, term]) => (before.get(partition) ?? term) !== term);
+  }
+
+  #isFaultless(): boolean {
+    const cluster = this.#cluster;
+    return (
+      cluster.world.network.isHealed &&
+      cluster.numbers().every((number) => {
+        const running = cluster.node(number);
+        const { paused, outOfHandles, disk } = cluster.machine(number);
+        const isUp = running !== null && cluster.isReady(number) && !cluster.stopping.has(running);
+        return isUp && !paused && !outOfHandles && disk.isHealed;
+      })
+    );
+  }
+}

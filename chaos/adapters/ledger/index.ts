@@ -1,0 +1,16 @@
+/** The client-side ledger of the adapter workload, and its checks. */
+export { Audit } from './audit.ts';
+export type { Counters } from './audit.ts';
+export type { FaultHistory, QueueHistory, QueueRules, RemovalKind, Route, SettlementKind } from './history.ts';
+export { Ledger } from './ledger.ts';
+export type {
+  ConsumerOptions,
+  QueueOptions,
+  SendOptions,
+  TrackedConsumer,
+  TrackedDelivery,
+  TrackedMessage,
+  TrackedQueue,
+  TrackedSettlement,
+} from './ledger.ts';
+export type { Operation, Timeline } from './timeline.ts';

@@ -1,0 +1,70 @@
+/** The adapter workload of a seed. Plain JSON, like the rest of the shape. */
+import { present } from '../../raft/index.ts';
+import type { Random } from '../../raft/index.ts';
+import { AMQP_SCENARIOS } from './amqp/index.ts';
+import { OTHER_SCENARIOS } from './other-scenarios.ts';
+import type { Scenario } from './scenario.ts';
+
+export interface AdapterShape {
+  readonly scenarios: readonly string[];
+  readonly lockMs: number;
+  /** The usual size of a message. */
+  readonly bytes: number;
+  /** The clients work for this long before the first fault. */
+  readonly calmMs: number;
+  /** One node's disk is full from the end of the faults until the queues are drained. */
+  readonly fullDisk: boolean;
+  /** All nodes lose power after the faults, under any flush policy. */
+  readonly blackout: boolean;
+}
+
+const SCENARIOS: Readonly<Record<string, Scenario>> = { ...AMQP_SCENARIOS, ...OTHER_SCENARIOS };
+export const SCENARIO_NAMES = Object.keys(SCENARIOS);
+
+export function scenarioOf(name: string): Scenario {
+  return present(SCENARIOS[name], `the scenario ${name}`);
+}
+
+/** Each name has its own draw, so a new scenario changes few seeds. */
+function drawSome(random: Random, scenarios: object, count: number): readonly string[] {
+  return Object.keys(scenarios)
+    .map((name) => ({ name, rank: random.fork(name).fraction() }))
+    .sort((left, right) => left.rank - right.rank)
+    .slice(0, count)
+    .map(({ name }) => name);
+}
+
+export function drawAdapters(random: Random): AdapterShape {
+  const pick = <T>(label: string, first: T, ...others: readonly T[]): T =>
+    [first, ...others][random.fork(label).below(others.length + 1)] ?? first;
+  const ending = pick('ending', 'plain', 'plain', 'plain', 'plain', 'full disk', 'blackout');
+  return {
+    scenarios: [...drawSome(random, AMQP_SCENARIOS, 3), ...drawSome(random, OTHER_SCENARIOS, 3)],
+    lockMs: pick('lock', 1_800_000, 24 * 86_400_000),
+    bytes: pick('bytes', 0, 300, 900),
+    calmMs: pick('calm', 500, 1500, 2500),
+    fullDisk: ending === 'full disk',
+    blackout: ending === 'blackout',
+  };
+}
+
+/** Smaller variants, for the shrinker. */
+export function lessAdapterWork({
+  scenarios,
+  fullDisk,
+  blackout,
+}: AdapterShape): readonly ((shape: AdapterShape) => AdapterShape)[] {
+  const without = (name: string) => (shape: AdapterShape) => ({
+    ...shape,
+    scenarios: shape.scenarios.filter((each) => each !== name),
+  });
+  const plainEnding = (shape: AdapterShape): AdapterShape => ({ ...shape, fullDisk: false, blackout: false });
+  return [...scenarios.map(without), ...(fullDisk || blackout ? [plainEnding] : [])];
+}
+
+/** The node settings that its scenarios need. */
+export function adapterSettings({ scenarios }: AdapterShape): readonly string[] {
+  const all = scenarios.map(scenarioOf);
+  const protocols = new Set(all.flatMap((scenario) => scenario.protocols));
+  return [`protocols=${[...protocols].join(',') || 'none'}`, ...new Set(all.flatMap(({ settings = [] }) => settings))];
+}
