@@ -53,9 +53,11 @@ export class Health implements FaultHistory {
     return overlaps(this.#unsynced, from, until);
   }
 
-  /** All nodes lose power now, and with it what they wrote since that time. */
-  noteUnsynced(since: number): void {
-    this.#unsynced.push({ from: since, until: this.#cluster.world.now() + LOOK_MS });
+  /** All nodes lose power now, and with it what they wrote since `syncedAt`. Null: they have synced all that they confirmed. */
+  notePowerLoss(syncedAt: number | null): void {
+    const now = this.#cluster.world.now();
+    this.#disturb(syncedAt ?? now);
+    if (syncedAt !== null) this.#unsynced.push({ from: syncedAt, until: now + LOOK_MS });
   }
 
   stop(): void {

@@ -39,7 +39,7 @@ export function drawAdapters(random: Random): AdapterShape {
     [first, ...others][random.fork(label).below(others.length + 1)] ?? first;
   const ending = pick('ending', 'plain', 'plain', 'plain', 'plain', 'full disk', 'blackout');
   return {
-    scenarios: [...drawSome(random, AMQP_SCENARIOS, 3), ...drawSome(random, OTHER_SCENARIOS, 3)],
+    scenarios: [...drawSome(random, AMQP_SCENARIOS, 4), ...drawSome(random, OTHER_SCENARIOS, 3)],
     lockMs: pick('lock', 1_800_000, 24 * 86_400_000),
     bytes: pick('bytes', 0, 300, 900),
     calmMs: pick('calm', 500, 1500, 2500),

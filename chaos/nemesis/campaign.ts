@@ -15,6 +15,7 @@ import { Schedule } from '../schedule/index.ts';
 import type { Decision, Misfit } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
 import { acceptLosses, Stage, startUpgrader, startWorkload } from '../workload/index.ts';
+import { endAdapters } from './adapter-endings.ts';
 import { endBeyond, watchDeclared } from './beyond.ts';
 import { Budget } from './budget.ts';
 import { comesBackWithout, drawDead, SLOW_SYNC_MS } from './comeback.ts';
@@ -101,8 +102,8 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   let healedAt: number | null = null;
   let failure: Failure | null = null;
   try {
-    const declared = beyond ? watchDeclared(stage) : null;
-    await run(stage, shape, schedule, () => {
+    let declared = beyond ? watchDeclared(stage) : null;
+    const clients = await run(stage, shape, schedule, () => {
       if (options.decisions === undefined) nemesis.begin();
       else schedule.replay(options.decisions);
       return () => {
@@ -113,6 +114,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
         return nemesis.dead;
       };
     });
+    if (clients !== null) declared = (await endAdapters(stage, shape, clients, draw.fork('ending'))) ?? declared;
     if (nemesis.dead.length > 0) {
       await comesBackWithout(stage, nemesis.dead, shape);
       nemesis.dead = [];
@@ -163,7 +165,7 @@ async function run(
   shape: CampaignShape,
   schedule: Schedule,
   begin: () => () => readonly number[],
-): Promise<void> {
+): Promise<AdapterWorkload | null> {
   const { cluster } = stage;
   await stage.open();
   const workload = await startWorkload(stage, shape.workload, shape.storms);
@@ -177,7 +179,7 @@ async function run(
   for (const node of dead) cluster.kill(node);
   cluster.startDead(dead);
   workload.stop();
-  await adapters?.finish();
+  return adapters;
 }
 
 /** The adapters' queues have had their own audit, and may be full or gone. */

@@ -239,6 +239,15 @@ export class SimDisk {
     this.#used = null;
   }
 
+  /** The kernel writes back all files and directories, as it does every half minute. */
+  writeBack(directory: SimDirectory = this.#root): void {
+    directory.sync(Number.POSITIVE_INFINITY);
+    for (const node of directory.entries.values()) {
+      if (node.kind === 'file') node.sync(Number.POSITIVE_INFINITY);
+      else this.writeBack(node);
+    }
+  }
+
   /** Not one byte is left. */
   get isFull(): boolean {
     return this.capacityBytes <= this.usedBytes();

@@ -1,0 +1,73 @@
+/** The faults that some adapter seeds add after the storms, when the cluster has recovered and the clients are still busy. */
+import type { Random } from '../../raft/index.ts';
+import type { AdapterWorkload } from '../adapters/index.ts';
+import { BOUNDS } from '../checkers/index.ts';
+import type { DeclaredLoss } from '../checkers/index.ts';
+import type { SimCluster } from '../cluster/index.ts';
+import { violated } from '../workload/index.ts';
+import type { Stage } from '../workload/index.ts';
+import { watchDeclared } from './beyond.ts';
+import { allWhole, pick } from './harm.ts';
+import type { CampaignShape } from './shape.ts';
+
+const BUSY_MS = 1500;
+/** For the followers to delete their segments too. */
+const RECLAIM_MS = 60;
+
+/** Drains and audits the queues. Returns the new checker if Kafka records may have been lost on the way. */
+export async function endAdapters(
+  stage: Stage,
+  shape: CampaignShape,
+  clients: AdapterWorkload,
+  random: Random,
+): Promise<DeclaredLoss | null> {
+  const fillsDisk = shape.adapters?.fullDisk === true && shape.voters >= 3;
+  const losesPower = shape.adapters?.blackout === true;
+  if (fillsDisk || losesPower) await whole(stage);
+  const declared = losesPower ? await blackout(stage, shape, clients, random) : null;
+  if (fillsDisk) {
+    const { disk } = stage.cluster.machine(pick(random, stage.cluster.numbers()) ?? 1);
+    disk.capacityBytes = disk.usedBytes();
+    await stage.cluster.run(BUSY_MS);
+  }
+  await clients.finish();
+  stage.heal();
+  return declared;
+}
+
+async function whole({ cluster, patience }: Stage): Promise<void> {
+  const milliseconds = patience * (BOUNDS.controller + BOUNDS.inSync);
+  if (!(await cluster.world.run(() => allWhole(cluster), { milliseconds })))
+    violated(
+      'L4',
+      `timed out ${milliseconds} ms after faults ended, waiting for all nodes to be ready and all ISRs to be full`,
+    );
+}
+
+const logStarts = (cluster: SimCluster): number =>
+  cluster
+    .nodes()
+    .flatMap(({ node }) => node.hosting.all())
+    .reduce((sum, { logStart }) => sum + logStart, 0);
+
+/** The kernels write their caches back. Soon afterwards, preferably when a queue has just deleted a segment, all nodes lose power. */
+async function blackout(
+  stage: Stage,
+  { flush }: CampaignShape,
+  { health }: AdapterWorkload,
+  random: Random,
+): Promise<DeclaredLoss | null> {
+  const { cluster } = stage;
+  await cluster.run(BUSY_MS / 3);
+  const syncedAt = cluster.world.now();
+  for (const node of cluster.numbers()) cluster.machine(node).disk.writeBack();
+  for (const before = logStarts(cluster); logStarts(cluster) <= before && cluster.world.now() < syncedAt + BUSY_MS;)
+    await cluster.run(RECLAIM_MS);
+  await cluster.run(RECLAIM_MS * random.fraction());
+  const declared = flush === 'always' ? null : watchDeclared(stage);
+  health.notePowerLoss(flush === 'always' ? null : syncedAt);
+  for (const node of cluster.numbers())
+    cluster.powerLoss(node, pick(random, ['lose-all', 'mixed'] as const) ?? 'mixed');
+  cluster.startDead();
+  return declared;
+}
