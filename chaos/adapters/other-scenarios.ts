@@ -1,4 +1,25 @@
-/** The scenarios of STOMP, beanstalkd, RocketMQ and the HTTP API, by name. */
+/** The scenarios of STOMP, beanstalkd, RocketMQ, the HTTP API and the native client, by name. */
+import { beanstalkTubes } from './beanstalk/scenarios.ts';
+import { httpQueue } from './http/scenarios.ts';
+import { crossing, edges, halfMessages } from './mixed/scenarios.ts';
+import { nativeSubscriptions } from './native/subscriptions.ts';
+import { nativeWorkers } from './native/workers.ts';
+import { rocketGroups, rocketLeases, rocketPull } from './rocketmq/scenarios.ts';
 import type { Scenario } from './scenario.ts';
+import { stompGroups, stompQueue, stompTopics } from './stomp/scenarios.ts';
 
-export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {};
+export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'stomp-queue': stompQueue,
+  'stomp-groups': stompGroups,
+  'stomp-topics': stompTopics,
+  beanstalk: beanstalkTubes,
+  'rocketmq-pull': rocketPull,
+  'rocketmq-leases': rocketLeases,
+  'rocketmq-groups': rocketGroups,
+  http: httpQueue,
+  workers: nativeWorkers,
+  subscriptions: nativeSubscriptions,
+  'half-messages': halfMessages,
+  crossing,
+  edges,
+};

@@ -39,14 +39,17 @@ function propertiesText(properties: Values): string {
     .join('');
 }
 
-/** The body of a batch send. */
-export function batchOf(bodies: readonly string[]): Buffer {
+/** The body of a batch send, from ASCII text. */
+export function batchOf(bodies: readonly string[], properties: readonly Values[] = []): Buffer {
   return Buffer.concat(
-    bodies.map((body) => {
-      const bytes = Buffer.alloc(22 + body.length);
+    bodies.map((body, index) => {
+      const text = propertiesText(properties[index] ?? {});
+      const bytes = Buffer.alloc(22 + body.length + text.length);
       bytes.writeInt32BE(bytes.length);
       bytes.writeInt32BE(body.length, 16);
       bytes.write(body, 20);
+      bytes.writeInt16BE(text.length, 20 + body.length);
+      bytes.write(text, 22 + body.length);
       return bytes;
     }),
   );

@@ -28,6 +28,7 @@ export class StompClient extends WireClient {
   onFrame: (frame: StompFrame) => void = () => undefined;
   #input: Buffer[] = [];
   #receipts = 0;
+  #onNextFrame = (): void => undefined;
   /** By receipt. CONNECT has the empty one. */
   readonly #waiting = new Map<string, (frame: StompFrame) => void>();
 
@@ -48,6 +49,10 @@ export class StompClient extends WireClient {
     return this.pending((resolve) => this.#waiting.set(receipt, resolve));
   }
 
+  nextFrame(): Promise<void> {
+    return this.pending<void>((resolve) => (this.#onNextFrame = resolve));
+  }
+
   protected override read(chunk: Buffer): void {
     let rest = chunk;
     for (let end = rest.indexOf(0); end >= 0 && !this.closed; end = rest.indexOf(0)) {
@@ -56,7 +61,9 @@ export class StompClient extends WireClient {
       const receipt = frame.headers['receipt-id'] ?? '';
       const resolve = this.#waiting.get(receipt) ?? this.onFrame;
       this.#waiting.delete(receipt);
+      this.expectsClose ||= frame.command === 'ERROR';
       resolve(frame);
+      this.#onNextFrame();
     }
     this.#input.push(rest);
   }

@@ -6,11 +6,18 @@ export class ConnectionClosed extends Error {
 }
 
 export abstract class WireClient {
-  closed = false;
+  /** `local` if the client closed it. */
+  closeReason: string | null = null;
+  /** The broker has said why it will close the connection, or was asked to. */
+  expectsClose = false;
   onClose: () => void = () => undefined;
   #connection: Connection | null = null;
   #connecting: { cancel(): void } | null = null;
   readonly #open = new Set<(error: ConnectionClosed) => void>();
+
+  get closed(): boolean {
+    return this.closeReason !== null;
+  }
 
   connect(network: Network, host: string, port: number): Promise<this> {
     return this.pending((resolve) => {
@@ -54,7 +61,7 @@ export abstract class WireClient {
 
   protected abandon(reason: string): void {
     if (this.closed) return;
-    this.closed = true;
+    this.closeReason = reason;
     this.#connecting?.cancel();
     this.onClose();
     for (const reject of this.#open) reject(new ConnectionClosed(reason));
