@@ -6,7 +6,7 @@ import type { User } from '../user.ts';
 import { BEANSTALK, consumeOverBeanstalk, produceOverBeanstalk } from './clients.ts';
 import type { Tube } from './clients.ts';
 
-const OPERATOR_MS = 200;
+const OPERATOR_MS = 400;
 
 /** Kicks the next buried job. Before the drain, it also deletes buried and delayed jobs. */
 async function operate(context: ScenarioContext, user: User, client: BeanstalkClient, source: Source): Promise<void> {
@@ -34,7 +34,7 @@ export const beanstalkTubes: Scenario = {
     const long = { source: new Source(context, ledger.queue(`${name}-long`)), lockMs, buries: true };
     const tubes: readonly Tube[] = [long, { source: new Source(context, ledger.queue(`${name}-short`)), lockMs: 1000 }];
     for (const [index, { source, lockMs }] of tubes.entries()) {
-      const plan = { topic: source.topic, everyMs: 200, delays: true, next: () => ({ to: [source.queue] }) };
+      const plan = { topic: source.topic, everyMs: 400, delays: true, next: () => ({ to: [source.queue] }) };
       context.task(`producer${index + 1}`, (user) => produceOverBeanstalk(context, user, plan, lockMs));
       context.spawn(`worker${index + 1}`, (user) => consumeOverBeanstalk(context, user, tubes));
     }

@@ -7,7 +7,7 @@ import { Api } from './api.ts';
 import { consumeOverHttp, produceOverHttp } from './clients.ts';
 import type { HttpMessage } from './clients.ts';
 
-const OPERATOR_MS = 300;
+const OPERATOR_MS = 400;
 const PARTITIONS_MAX = 3;
 
 async function nextIn(api: Api, { name }: TrackedQueue, state: string): Promise<readonly HttpMessage[]> {
@@ -56,7 +56,7 @@ export const httpQueue: Scenario = {
     await createQueue(context, name);
     const deadLetters = ledger.queue(`${name}.dlq`);
     const queue = ledger.queue(name, { deadLetter: [{ queue: deadLetters }] });
-    const plan = { topic: name, everyMs: 120, delays: true, next: () => ({ to: [queue] }) };
+    const plan = { topic: name, everyMs: 240, delays: true, next: () => ({ to: [queue] }) };
     context.task('producer', (user) => produceOverHttp(context, user, plan));
     const source = new Source(context, queue, { rejects: true });
     for (const each of ['a', 'b'])

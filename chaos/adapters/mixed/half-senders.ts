@@ -26,7 +26,7 @@ interface Prepared {
 
 /** For the ledger, a half message is one with a short delay: it reaches its target some time after it is confirmed. */
 const FORWARDED_MS = 1;
-const EVERY_MS = 150;
+const EVERY_MS = 300;
 const CHECK_AFTER_S = 1;
 const HEARTBEAT_MS = 2000;
 

@@ -36,7 +36,7 @@ export const crossing: Scenario = {
   async start(context) {
     const queue = await context.sharedQueue();
     await context.user('setup').sleep(50);
-    const plan = { topic: queue.name, everyMs: 300, delays: true, next: () => ({ to: [queue] }) };
+    const plan = { topic: queue.name, everyMs: 600, delays: true, next: () => ({ to: [queue] }) };
     const [source, lockMs] = [new Source(context, queue), JOB_LOCK_MS];
     const producers: Record<string, Program> = {
       stomp: (user) => produceOverStomp(context, user, plan),

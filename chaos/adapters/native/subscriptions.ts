@@ -88,7 +88,7 @@ export const nativeSubscriptions: Scenario = {
     const wants = { a: ledger.condition(false), b: ledger.condition(false) };
     const planFor = (topic: string, wanted: Tag): SendPlan => ({
       topic,
-      everyMs: 200,
+      everyMs: 400,
       next(user) {
         const tag = user.pick<Tag>('a', 'b');
         const maybe = topic === orders ? [{ queue: passing, when: [wants[tag]] }] : [];

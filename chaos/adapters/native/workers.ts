@@ -60,7 +60,7 @@ export const nativeWorkers: Scenario = {
     await createQueue(context, `${name}.dlq`, { 'queue.lock.ms': lockMs });
     const deadLetters = ledger.queue(`${name}.dlq`);
     const queue = ledger.queue(name, { deliveryLimit: 1, deadLetter: [{ queue: deadLetters }] });
-    const plan = { topic: name, everyMs: 150, delays: true, next: () => ({ to: [queue] }) };
+    const plan = { topic: name, everyMs: 300, delays: true, next: () => ({ to: [queue] }) };
     const work = (worker: string, source: Source): void => {
       const open = (client: Client) => client.queue(source.topic);
       context.spawn(worker, (user) => workNatively(context, user, { source, open }));

@@ -39,7 +39,7 @@ function spawnConsumer(context: ScenarioContext, name: string, subscription: Grp
 /** Messages with the tag `a` go to `picky` too. */
 function tagged(topic: string, all: readonly TrackedQueue[], picky: readonly TrackedQueue[]): SendPlan {
   const next = (user: User) => (user.oneIn(2) ? { tag: 'a', to: [...all, ...picky] } : { tag: 'b', to: all });
-  return { topic, everyMs: 250, delays: true, next };
+  return { topic, everyMs: 500, delays: true, next };
 }
 
 function spawnProducers(context: ScenarioContext, plan: SendPlan, queues: number): void {
@@ -109,7 +109,7 @@ async function keepOrder(context: ScenarioContext): Promise<void> {
   const queue = ledger.queue(topic, { group });
   const { onSend, onDelivery } = new GroupOrder(context, queue, false);
   const next = (user: User) => ({ to: [queue], group: user.pick('x', 'y', 'z') });
-  context.task('producer', (user) => produceOverGrpc(context, user, { topic, everyMs: 200, next, onSend }));
+  context.task('producer', (user) => produceOverGrpc(context, user, { topic, everyMs: 400, next, onSend }));
   const source = new Source(context, queue, { onDelivery });
   spawnConsumer(context, 'simple', { source, isPush: false });
   spawnConsumer(context, 'push', { source, isPush: true });

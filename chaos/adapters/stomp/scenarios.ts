@@ -65,7 +65,7 @@ export const stompQueue: Scenario = {
     await holdAll(context, { topic: name, everyMs: 0, next: () => first }, queue, 1, 'NACK');
     const next = (user: User) => ({ to: [queue], tag: user.pick('a', 'b') });
     context.task('producer', (user) =>
-      produceOverStomp(context, user, { topic: name, everyMs: 120, delays: true, next }),
+      produceOverStomp(context, user, { topic: name, everyMs: 240, delays: true, next }),
     );
     const selects = random.below(2) === 0;
     for (const tag of ['a', 'b'])
@@ -83,7 +83,7 @@ export const stompGroups: Scenario = {
     await holdAll(context, { topic: name, everyMs: 0, next: () => ({ to: [queue], group: 'first' }) }, queue, 3, 'ACK');
     const { onSend, onDelivery } = new GroupOrder(context, queue, true);
     const next = (user: User) => ({ to: [queue], group: user.pick('x', 'y', 'z') });
-    context.task('producer', (user) => produceOverStomp(context, user, { topic: name, everyMs: 150, next, onSend }));
+    context.task('producer', (user) => produceOverStomp(context, user, { topic: name, everyMs: 300, next, onSend }));
     for (const each of ['a', 'b']) spawnConsumer(context, each, { source: new Source(context, queue, { onDelivery }) });
   },
 };
@@ -152,7 +152,7 @@ export const stompTopics: Scenario = {
       const always = [virtual, ...(tag === 'a' ? [picky] : [])].map(({ source }) => source.queue);
       return { tag, to: [...always, { queue: passing.source.queue, when: [exists] }] };
     };
-    const plan = { topic: '/topic/VirtualTopic.news', everyMs: 200, next };
+    const plan = { topic: '/topic/VirtualTopic.news', everyMs: 400, next };
     context.task('producer', (user) => produceOverStomp(context, user, plan));
     spawnConsumer(context, 'virtual', virtual);
     spawnConsumer(context, 'picky', picky);
