@@ -30,7 +30,7 @@ export class AdapterWorkload {
   readonly #shape: AdapterShape;
   readonly #users: User[] = [];
   /** What the drain waits for besides messages. */
-  readonly #awaited = new Set<{ readonly what: string }>();
+  readonly #awaited = new Set<() => string>();
   #expectations = 0;
   #shared: Promise<TrackedQueue> | null = null;
   #isBusy = true;
@@ -86,7 +86,7 @@ export class AdapterWorkload {
       const now = cluster.world.now();
       if (this.ledger.progress > last.progress || this.#expectations > 0)
         last = { progress: this.ledger.progress, at: now };
-      const outstanding = [...this.#audit().outstanding(), ...[...this.#awaited].map(({ what }) => `A4: ${what}`)];
+      const outstanding = [...this.#audit().outstanding(), ...[...this.#awaited].map((what) => `A4: ${what()}`)];
       if (outstanding.length === 0 || this.#isStalledSince(last.at)) return outstanding;
       if (now > deadline)
         return [
@@ -119,17 +119,16 @@ export class AdapterWorkload {
       user,
       spawn,
       task: (name, program) =>
-        spawn(name, (own) => this.#await(`${own.name} still waits for a response`, program(own))),
-      expect: (what, holds) => this.#await(`waiting until ${what}`, this.#expect(timer, what, holds)),
+        spawn(name, (own) => this.#await(() => `${own.name} still waits after ${own.lastRequest()}`, program(own))),
+      expect: (what, holds) => this.#await(() => `waiting until ${what}`, this.#expect(timer, what, holds)),
       sharedQueue: () => (this.#shared ??= this.#createShared()),
     };
   }
 
-  async #await<Result>(what: string, work: Promise<Result>): Promise<Result> {
-    const entry = { what };
-    this.#awaited.add(entry);
+  async #await<Result>(what: () => string, work: Promise<Result>): Promise<Result> {
+    this.#awaited.add(what);
     const result = await work;
-    this.#awaited.delete(entry);
+    this.#awaited.delete(what);
     return result;
   }
 

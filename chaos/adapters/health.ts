@@ -67,9 +67,7 @@ export class Health implements FaultHistory {
   #lookOften(): void {
     if (this.#isStopped) return;
     const { world } = this.#cluster;
-    const full = this.#cluster
-      .numbers()
-      .filter((node) => this.#cluster.machine(node).disk.capacityBytes < Infinity).length;
+    const full = this.#cluster.numbers().filter((node) => this.#isFull(node)).length;
     const canServe = this.#isFaultless() && full <= (this.#cluster.numbers().length >= 3 ? 1 : 0);
     this.#readDecisions();
     if (!canServe) this.#servingSince = world.now();
@@ -78,9 +76,11 @@ export class Health implements FaultHistory {
   }
 
   #readDecisions(): void {
-    for (const { at, kind } of this.#decisions.slice(this.#decisionsSeen)) {
+    for (const decision of this.#decisions.slice(this.#decisionsSeen)) {
+      const { at, kind } = decision;
       this.clocksMoved ||= familyOf(kind) === 'clock';
-      this.#servingSince = Math.max(this.#servingSince, at);
+      const restartsFullNode = decision.kind === 'start' && this.#isFull(decision.node);
+      if (!restartsFullNode) this.#servingSince = Math.max(this.#servingSince, at);
       this.#disturb(at);
     }
     this.#decisionsSeen = this.#decisions.length;
@@ -103,6 +103,10 @@ export class Health implements FaultHistory {
     return [...this.#leaderTerms].some(([partition, term]) => (before.get(partition) ?? term) !== term);
   }
 
+  #isFull(node: number): boolean {
+    return this.#cluster.machine(node).disk.capacityBytes < Infinity;
+  }
+
   #isFaultless(): boolean {
     const cluster = this.#cluster;
     return (
@@ -111,7 +115,7 @@ export class Health implements FaultHistory {
         const running = cluster.node(number);
         const { paused, outOfHandles, disk } = cluster.machine(number);
         const isUp = running !== null && cluster.isReady(number) && !cluster.stopping.has(running);
-        return isUp && !paused && !outOfHandles && disk.isHealed;
+        return (isUp || this.#isFull(number)) && !paused && !outOfHandles && disk.isHealed;
       })
     );
   }

@@ -14,6 +14,8 @@ export class User {
   readonly name: string;
   readonly random: Random;
   readonly ports: Ports;
+  /** Names its last request, for the report if it never finishes. */
+  lastRequest: () => string = () => 'a request';
   readonly #stage: Stage;
   readonly #protocols: readonly ProtocolConfig[];
 

@@ -26,13 +26,23 @@ export async function endAdapters(
   if (fillsDisk || losesPower) await whole(stage);
   const declared = losesPower ? await blackout(stage, shape, clients, random) : null;
   if (fillsDisk) {
-    const { disk } = stage.cluster.machine(pick(random, stage.cluster.numbers()) ?? 1);
-    disk.capacityBytes = disk.usedBytes();
+    const node = leaderOfQueue(stage.cluster, random);
+    const { disk } = stage.cluster.machine(node);
+    // Below its reserve a node refuses writes. With no byte left it may also exit.
+    const left = random.below(4) === 0 ? 0 : stage.cluster.config(node).limits.freeBytesMin / 2;
+    disk.capacityBytes = disk.usedBytes() + left;
     await stage.cluster.run(BUSY_MS);
   }
   await clients.finish();
   stage.heal();
   return declared;
+}
+
+function leaderOfQueue(cluster: SimCluster, random: Random): number {
+  const leaders = cluster
+    .nodes()
+    .flatMap(({ node }) => node.queueEngine.subscriptions().map(() => node.options.config.node));
+  return pick(random, leaders) ?? 1;
 }
 
 async function whole({ cluster, patience }: Stage): Promise<void> {
@@ -44,13 +54,15 @@ async function whole({ cluster, patience }: Stage): Promise<void> {
     );
 }
 
+/** Grows when a queue gives up the segment of an unfinished message, which it has copied forward. */
 const logStarts = (cluster: SimCluster): number =>
   cluster
     .nodes()
-    .flatMap(({ node }) => node.hosting.all())
-    .reduce((sum, { logStart }) => sum + logStart, 0);
+    .flatMap(({ node }) => node.queueEngine.subscriptions())
+    .filter((each) => (each.stats().oldest?.offset ?? Infinity) < each.partition.logStart)
+    .reduce((sum, { partition }) => sum + partition.logStart, 0);
 
-/** The kernels write their caches back. Soon afterwards, preferably when a queue has just deleted a segment, all nodes lose power. */
+/** The kernels write their caches back. Soon afterwards, preferably when a queue has just deleted the original of a copy, all nodes lose power. */
 async function blackout(
   stage: Stage,
   { flush }: CampaignShape,

@@ -30,6 +30,7 @@ export class AmqpClient extends WireClient {
   readonly listeners = new Map<number, AmqpListener>();
   /** Set if the server closed the connection. */
   error: Fields<'connection.close'> | null = null;
+  lastSent = 'the protocol header';
   readonly #clock: Clock;
   readonly #frames = new FrameReader();
   readonly #writer = new FrameWriter();
@@ -58,6 +59,7 @@ export class AmqpClient extends WireClient {
     fields: Partial<Fields<Name>> = {},
     content?: AmqpContent,
   ): void {
+    this.lastSent = `${name} on channel ${channel}`;
     writeMethod(this.#writer, channel, name, fields as never);
     if (content !== undefined) {
       writeContentHeader(this.#writer, channel, content.body.length, content.properties);

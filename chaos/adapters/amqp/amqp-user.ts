@@ -121,6 +121,7 @@ export class AmqpUser {
       const client = await user.connect(() => new AmqpClient(user.ports.clock), 'amqp');
       const since = context.ledger.now();
       const link: Link = { client, channels: [] };
+      user.lastRequest = () => client.lastSent;
       await untilClosed(client.login());
       const own = this.#link;
       client.onClose = () => {

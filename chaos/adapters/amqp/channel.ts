@@ -212,7 +212,8 @@ export class Channel {
     const content = { properties: {}, body: Buffer.alloc(1) };
     if (how === 'missing exchange') this.#client.send(this.#id, 'basic.publish', { exchange: 'missing' }, content);
     else if (how === 'unknown tag') this.#client.send(this.#id, 'basic.ack', { deliveryTag: 2 ** 40 });
-    else void this.call('queue.declare', { queue: 'missing', passive: true });
+    // A node whose routing table may be stale holds the publish back.
+    if (how !== 'unknown tag') void this.call('queue.declare', { queue: 'missing', passive: true });
     this.abandon();
     return this.ended;
   }
@@ -301,7 +302,7 @@ export class Channel {
   }
 
   #onConfirm({ name, deliveryTag, multiple }: Method<'basic.ack' | 'basic.nack'>): void {
-    if (!this.#unconfirmed.has(deliveryTag))
+    if (deliveryTag <= this.#published && !this.#unconfirmed.has(deliveryTag))
       this.#context.ledger.report(
         'A7',
         `${this.#name} got ${name} for publish ${deliveryTag}, which was not waiting for one`,

@@ -101,7 +101,7 @@ export const poison = amqpScenario(async (context) => {
 /** A few long jobs stay unacknowledged while many others pass, so the queue copies them forward to reclaim its disk. */
 export const longJobs = amqpScenario(async (context) => {
   const admin = new AmqpUser(context, 'setup');
-  const timeout = admin.user.pick('queue', 'queue', 'year', 'consumer');
+  const timeout = admin.user.pick('queue', 'queue', 'queue', 'queue', 'year', 'consumer');
   const timeouts = { queue: context.lockMs, year: YEAR_MS, consumer: 1000 };
   const jobs = await admin.queue('jobs', { 'x-consumer-timeout': timeouts[timeout] });
   const long = new Set(await burst(admin, await admin.channel(), 5, () => toQueue(jobs)));
