@@ -128,7 +128,10 @@ export function sendHalvesOverGrpc(context: ScenarioContext, user: User, plans: 
 export async function sendHalvesNatively(context: ScenarioContext, user: User, plans: Plans): Promise<void> {
   const committed = new Set<string>();
   const sender = connectNatively(context, user).client.transactions(user.name, {
-    check: ({ id }) => (committed.has(id) ? 'commit' : 'rollback'),
+    check({ id, value }) {
+      if (context.ledger.find(value ?? Buffer.alloc(0))?.outcome === 'open') return 'unknown';
+      return committed.has(id) ? 'commit' : 'rollback';
+    },
     checkAfter: 1000 * CHECK_AFTER_S,
     checkEvery: 5000,
   });

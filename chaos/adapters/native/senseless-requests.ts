@@ -8,7 +8,7 @@ import type { User } from '../user.ts';
 import { connectNatively, orClientError } from './clients.ts';
 
 const EVERY_MS = 25;
-const REQUESTS = 120;
+const REQUESTS = 80;
 const INT32_MAX = 2 ** 31 - 1;
 const ACTIONS = [
   'unsubscribe',
@@ -132,11 +132,18 @@ export async function sendSenselessRequests(context: ScenarioContext): Promise<v
   ]);
   const topics = [queue, queue, queue, fanout, fanout, `${queue}.dlq`, '__half.odd', 'missing', ''] as const;
   const known: Known = { topics, receipts: [], halves: [] };
+  // Every action comes once for each kind of source, which chance alone would not ensure.
+  const controls = [queue, fanout].flatMap((topic) =>
+    ['', 'odd'].flatMap((group) => ACTIONS.map((action) => ({ topic, group, action, maxMessages: 1 }))),
+  );
   context.task('senseless', async (user) => {
     const { client, kafka } = connectNatively(context, user);
+    const anyNode = (): number => 1 + user.random.below(context.stage.nodes);
     for (let count = 0; count < REQUESTS && context.isBusy(); count += 1) {
       if (count % 8 === 0) await orClientError(client.produce(user.pick(queue, fanout), 'x', { key: `${count}` }));
-      const result = await orClientError(request(user, kafka, 1 + user.random.below(context.stage.nodes), known));
+      const [control] = controls.splice(user.random.below(Math.max(1, controls.length)), 1);
+      if (control !== undefined) await orClientError(kafka.on(anyNode(), API_TABLE.queueControl.schema, control));
+      const result = await orClientError(request(user, kafka, anyNode(), known));
       await user.pause(result instanceof ClientError ? 8 * EVERY_MS : EVERY_MS);
     }
     kafka.close();
