@@ -26,23 +26,27 @@ export function scenarioOf(name: string): Scenario {
 }
 
 /** Each name has its own draw, so a new scenario changes few seeds. */
-function drawSome(random: Random, scenarios: object, count: number): readonly string[] {
+function drawSome(random: Random, scenarios: object, count: number, isUpgraded: boolean): readonly string[] {
   return Object.keys(scenarios)
+    .filter((name) => !isUpgraded || scenarioOf(name).worksAtLevel2 === true)
     .map((name) => ({ name, rank: random.fork(name).fraction() }))
     .sort((left, right) => left.rank - right.rank)
     .slice(0, count)
     .map(({ name }) => name);
 }
 
-export function drawAdapters(random: Random): AdapterShape {
+export function drawAdapters(random: Random, isUpgraded = false): AdapterShape {
   const pick = <T>(label: string, first: T, ...others: readonly T[]): T =>
     [first, ...others][random.fork(label).below(others.length + 1)] ?? first;
   const ending = pick('ending', 'plain', 'plain', 'plain', 'plain', 'full disk', 'blackout');
   return {
-    scenarios: [...drawSome(random, AMQP_SCENARIOS, 4), ...drawSome(random, OTHER_SCENARIOS, 3)],
+    scenarios: [
+      ...drawSome(random, AMQP_SCENARIOS, 3, isUpgraded),
+      ...drawSome(random, OTHER_SCENARIOS, 2, isUpgraded),
+    ],
     lockMs: pick('lock', 1_800_000, 24 * 86_400_000),
     bytes: pick('bytes', 0, 300, 900),
-    calmMs: pick('calm', 500, 1500, 2500),
+    calmMs: pick('calm', 500, 1000, 2000),
     fullDisk: ending === 'full disk',
     blackout: ending === 'blackout',
   };

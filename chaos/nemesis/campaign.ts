@@ -75,7 +75,8 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const shape = drawShape(draw.fork('shape'), options);
   const { adapters = null } = shape;
   const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters === null ? [] : adapterSettings(adapters))];
-  if (typeof shape.upgradeAt === 'number') settings.push('feature.level.initial=1');
+  if (typeof shape.upgradeAt === 'number')
+    settings.push(`feature.level.initial=${adapters !== null || shape.workload.queues ? 2 : 1}`);
   const { nodes, voters, sizes } = shape;
   const { segmentBytes } = shape.workload;
   const http = adapters !== null;

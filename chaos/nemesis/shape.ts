@@ -52,7 +52,9 @@ export interface CampaignShape {
   readonly milliseconds: number;
   /** How one node is away for a while after that, and the others must do without it; absent: none is. */
   readonly leftOut?: LeftOut;
-  /** The cluster starts at feature level 1 and is upgraded this many milliseconds into the faults. Null or absent: at the newest. */
+  /** The cluster is upgraded this many milliseconds into the run, from feature level 1, or from 2 if it has queues or adapters.
+   * Null or absent: it starts at the newest level.
+   */
   readonly upgradeAt?: number | null;
 }
 
@@ -186,10 +188,13 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   const workload = hasQueues ? withQueues(random.fork('queues'), plain, shape) : plain;
   const isCalm = workload.phases.kind === 'with-storms';
   const timeouts = shape.timeouts ?? (isCalm && (nodes > 3 || random.fork('timeouts').below(4) > 0) ? SLOW : 1);
+  const stormMs = milliseconds ?? (hasAdapters ? 1200 + random.fork('storms').below(1800) : null);
   const time =
-    milliseconds === undefined
-      ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload))
-      : oneStorm(milliseconds);
+    stormMs === null ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload)) : oneStorm(stormMs);
+  const mayUpgrade =
+    shape.storms === undefined && (!hasQueues || profile === 'upgrade') && fixedAdapters?.scenarios === undefined;
+  const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
+  const isUpgraded = typeof (shape.upgradeAt === undefined ? upgradeAt : shape.upgradeAt) === 'number';
   return {
     profile,
     flush: oneOf(random.fork('flush'), 'always', 'always', 'always', 'always', 'always', 'always', 'os', 'interval'),
@@ -199,7 +204,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     pace: drawPace(random.fork('pace')),
     // A replay of a build that did not know it had none.
     creepMs: shape.storms === undefined && random.fork('clocks').below(2) === 0 ? 0.002 : 0,
-    upgradeAt: shape.storms === undefined && !usesEngine ? drawUpgrade(random.fork('upgrade'), profile, time) : null,
+    upgradeAt,
     // Replay files and hints fix the storms. Those that name no sizes keep the defaults.
     sizes:
       shape.storms === undefined
@@ -212,16 +217,17 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     // These checks write to every topic, which a full queue refuses.
     leftOut: hasAdapters ? 'nobody' : (shape.leftOut ?? drawLeftOut(random.fork('left out'), voters)),
     workload,
-    adapters: hasAdapters ? { ...drawAdapters(random.fork('adapters')), ...fixedAdapters } : null,
+    adapters: hasAdapters ? { ...drawAdapters(random.fork('adapters'), isUpgraded), ...fixedAdapters } : null,
   };
 }
 
-/** Half of the default seeds without queues. A shape that fixes the storms or the workload, as a replay does, must name them. */
+/** Half of the default seeds without queues, and a third of the upgrades. A shape that fixes the storms or the workload, as a replay does, must name them. */
 function runsAdapters(random: Random, { profile = 'default', shape = {} }: ShapeOptions, hasQueues: boolean): boolean {
   if (shape.adapters !== undefined) return shape.adapters !== null;
   if (profile === 'adapters') return true;
   const isFixed = [shape.storms, shape.workload, shape.upgradeAt, shape.leftOut].some((part) => part !== undefined);
-  return profile === 'default' && !isFixed && !hasQueues && random.below(2) === 0;
+  if (isFixed || hasQueues) return false;
+  return (profile === 'default' && random.below(2) === 0) || (profile === 'upgrade' && random.below(3) === 0);
 }
 
 /** One Kafka producer and one consumer keep these seeds cheap. A queue reclaims only closed segments, so most are small. */
@@ -255,9 +261,9 @@ function runsQueues(random: Random, { profile = 'default', shape }: ShapeOptions
   if (fixed !== undefined) return fixed !== null;
   // A replay fixes the storms. If it names no queues, it had none.
   if (shape?.storms !== undefined) return false;
-  // An upgrade starts at a feature level without queues.
+  if (profile === 'queues') return true;
   return (
-    profile === 'queues' || (profile === 'default' && typeof shape?.upgradeAt !== 'number' && random.below(4) === 0)
+    (profile === 'default' || profile === 'upgrade') && typeof shape?.upgradeAt !== 'number' && random.below(4) === 0
   );
 }
 

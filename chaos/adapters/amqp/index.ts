@@ -5,22 +5,24 @@ import { lengthLimit, policies, priorities, retryLoop, zeroTtl } from './limits.
 import { bindings, deadLetterTargets, delayed } from './routing.ts';
 import { longJobs, poison, requeue, shared, work } from './work-queues.ts';
 
+const atLevel2 = (scenario: Scenario): Scenario => ({ ...scenario, worksAtLevel2: true });
+
 export const AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
-  'amqp-work': work,
-  'amqp-shared': shared,
-  'amqp-requeue': requeue,
+  'amqp-work': atLevel2(work),
+  'amqp-shared': atLevel2(shared),
+  'amqp-requeue': atLevel2(requeue),
   'amqp-poison': poison,
   'amqp-long-jobs': longJobs,
   'amqp-recreate': recreate,
   'amqp-reject-and-leave': rejectAndLeave,
   'amqp-in-use': inUse,
-  'amqp-exclusive': exclusive,
-  'amqp-bindings': bindings,
-  'amqp-delayed': delayed,
+  'amqp-exclusive': atLevel2(exclusive),
+  'amqp-bindings': atLevel2(bindings),
+  'amqp-delayed': atLevel2(delayed),
   'amqp-targets': deadLetterTargets,
-  'amqp-length-limit': lengthLimit,
-  'amqp-policies': policies,
-  'amqp-retry-loop': retryLoop,
+  'amqp-length-limit': atLevel2(lengthLimit),
+  'amqp-policies': atLevel2(policies),
+  'amqp-retry-loop': atLevel2(retryLoop),
   'amqp-zero-ttl': zeroTtl,
   'amqp-priorities': priorities,
 };
