@@ -1,6 +1,7 @@
 /** Receipts, attempts, priorities, message groups and expiry, for consumers on nodes that do not lead the partition. */
 import { expect, it } from 'vitest';
 import { optionHeaders } from '../../src/message/index.ts';
+import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
 
 const ACK = { kind: 'ack' };
@@ -307,3 +308,14 @@ it.each(upTo(SEEDS, 1))('keeps groups in order through pauses, closes and failov
     { seed },
   ),
 );
+
+it('sizes deliveries by their decompressed bytes, and keeps their order', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const rig = await QueueRig.create(stage);
+    for (const number of upTo(8)) await rig.publish([`${number}`.padEnd(7 << 20)], { compression: 'gzip' });
+    const pushes = [];
+    const onDeliveries = (deliveries) => pushes.push(deliveries.map(({ offset, attempts }) => `${offset}#${attempts}`));
+    rig.queue.attach({ holder: 'a', credit: 8, onDeliveries });
+    await stage.cluster.run(200);
+    expect([pushes[0].length, pushes.flat()]).toEqual([5, upTo(8).map((offset) => `${offset}#1`)]);
+  }));

@@ -1,6 +1,5 @@
 /** The consumers of one subscription on one partition: which of them wait for messages, and which go first. */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import type { Locks } from './locks.ts';
 import { hashOf } from './run.ts';
 import type { Receipt } from './types.ts';
 
@@ -111,7 +110,7 @@ export class Consumers {
   }
 
   /** Whether a consumer may get messages under `queue.single.active.consumer`. A new one waits for its predecessor's messages. */
-  isActive(consumer: MachineConsumer, locks: Locks): boolean {
+  isActive(consumer: MachineConsumer, locks: Readonly<Record<'size' | 'orphans' | 'inGrace', number>>): boolean {
     const { singleActive } = consumer.options;
     if (singleActive === 'exempt') return true;
     this.#active ??= this.#chooseActive();

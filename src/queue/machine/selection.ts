@@ -55,6 +55,18 @@ export class Selection {
     state.onKeyed = this.#groups?.onChange.bind(this.#groups) ?? null;
   }
 
+  /** Handles runs until there is none, or until the turn has done enough. */
+  drain(next: () => Run | null, handle: (run: Run) => void): void {
+    let steps = STEPS_MAX;
+    for (let run = next(); run !== null; run = next()) {
+      handle(run);
+      steps -= 1;
+      if (steps > 0) continue;
+      this.steps = 0;
+      return;
+    }
+  }
+
   /** Forgets which messages the consumer has passed over. */
   restart(consumer: MachineConsumer): void {
     consumer.searchFrom = [0, 0];

@@ -14,6 +14,7 @@ import type { Run } from './run.ts';
 import { Selection, STEPS_MAX } from './selection.ts';
 import type { HeaderTest, MachineEnvironment } from './selection.ts';
 import type { SubscriptionState } from './subscription-state.ts';
+import { Surplus } from './surplus.ts';
 import { Transitions } from './transitions.ts';
 import type { Target } from './transitions.ts';
 import type { Cause, Change, MessageState, Outcome, Receipt, Settlement, SubscriptionPolicy } from './types.ts';
@@ -49,8 +50,6 @@ type Push = readonly [MachineConsumer, readonly Grant[]];
 /** Lower marks in the forwarding line are the numbers of backlogs. `nextMark` never returns one. */
 const FIRST_UNPARKED = [2 ** 32, 0] as const;
 const WAITING: readonly MessageState[] = ['ready', 'delayed'];
-/** How often messages that are kept for a waiting consumer are looked at again. */
-const SPARED_CHECK_MS = 50;
 
 function expiryOf({ options }: MachineConsumer): Ending {
   if (options.requeueOnExpiry === true) return 'requeued';
@@ -62,13 +61,9 @@ export class SubscriptionMachine extends SubscriptionView {
   readonly #transitions: Transitions;
   readonly #consumers: Consumers;
   readonly #selection: Selection;
+  readonly #surplus: Surplus;
   readonly #stalled = new Set<MachineConsumer>();
   #pausedUntil = -Infinity;
-  #awaitedUntil = { expiry: -Infinity, overflow: -Infinity };
-  /** The wall time since which the length limit has been exceeded; Infinity if it is not. */
-  #overflowSince = Infinity;
-  /** Expired or surplus messages are being kept for a consumer. */
-  #isSparing = false;
   #forwardingFrom: readonly [mark: number, offset: number] = FIRST_UNPARKED;
 
   /** Messages that are acquired in `state` wait for their holders for the grace period. */
@@ -79,6 +74,14 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#environment = environment;
     this.#consumers = new Consumers(() => environment.wallNow());
     this.#selection = new Selection(transitions, environment, this.#consumers);
+    this.#surplus = new Surplus({
+      transitions,
+      selection: this.#selection,
+      consumers: this.#consumers,
+      clock: environment,
+      isDelivering: () => this.#room() > 0,
+      isBacklogged: () => this.#isBacklogged(),
+    });
     const deadline = environment.now() + policy.graceMs;
     for (let run = state.first('acquired'); run !== null; run = state.first('acquired', 0, run.last + 1)) {
       const durationMs = run.lockMs || policy.lockMs;
@@ -113,8 +116,7 @@ export class SubscriptionMachine extends SubscriptionView {
 
   /** Puts off expiry and `drop-head` for so long, so that consumers that are waiting elsewhere can attach. */
   awaitConsumers(expiryMs: number, overflowMs: number): void {
-    const now = this.#environment.now();
-    this.#awaitedUntil = { expiry: now + expiryMs, overflow: now + overflowMs };
+    this.#surplus.awaitConsumers(expiryMs, overflowMs);
   }
 
   pause(durationMs: number): void {
@@ -306,7 +308,7 @@ export class SubscriptionMachine extends SubscriptionView {
    */
   take(consumer: MachineConsumer, count: number, bytesMax = Infinity, acceptsSuspect = false): Grant[] {
     if (this.#isOutranked(consumer)) return [];
-    this.#dropForLatecomers();
+    this.#surplus.beforeAcquiring();
     return this.#take(consumer, count, bytesMax, acceptsSuspect, Infinity);
   }
 
@@ -322,7 +324,7 @@ export class SubscriptionMachine extends SubscriptionView {
   dispatch(bytesMax = Infinity): Push[] {
     const pushes: Push[] = [];
     const { credited } = this.#consumers;
-    if (credited.size > 0) this.#dropForLatecomers();
+    if (credited.size > 0) this.#surplus.beforeAcquiring();
     const isGrouped = this.#selection.groups !== null;
     let bytesLeft = bytesMax;
     const hasReady = (): boolean => (isGrouped ? this.state.count('ready') > 0 : this.state.lowest('ready') < Infinity);
@@ -344,19 +346,13 @@ export class SubscriptionMachine extends SubscriptionView {
         }
       }
     }
-    this.#discardSurplus();
+    this.#surplus.afterDispatch();
     return pushes;
   }
 
   /** Whether `count` more messages of `bytes` in total would exceed a length limit. */
   exceedsLimit(count: number, bytes: number): boolean {
-    const { lengthMax, bytesMax } = this.policy;
-    if (lengthMax !== null && this.state.count('ready') + this.state.count('delayed') + count > lengthMax) return true;
-    return bytesMax !== null && this.#waitingBytes() + bytes > bytesMax;
-  }
-
-  #waitingBytes(): number {
-    return this.policy.countsValueBytes === true ? this.state.waitingValueBytes : this.state.bytes(WAITING);
+    return this.#surplus.exceedsLimit(count, bytes);
   }
 
   /** Expires locks and makes due messages ready. It expires messages unless `dispatch` may find a consumer for them. */
@@ -365,18 +361,18 @@ export class SubscriptionMachine extends SubscriptionView {
     const wallNow = this.#environment.wallNow();
     this.#selection.steps = STEPS_MAX;
     this.#transitions.expireLocks();
-    this.#drain(
+    this.#selection.drain(
       () => (state.lowest('delayed') <= wallNow ? state.first('delayed') : null),
       (run) => {
         if (run.expiresAt !== 0 && run.expiresAt < run.mark) this.#transitions.deadLetter(run, 'expired');
         else this.#transitions.force(run, 'ready', 'due');
       },
     );
-    if (this.#room() <= 0 || (this.#consumers.waiting.size === 0 && !this.#isAwaiting('expiry'))) this.#expire(wallNow);
+    this.#surplus.beforeDispatch(wallNow);
     if (this.policy.forwardTopic === null || this.pausedMs > 0) return;
     // Messages stay revocable until the forwarder has taken the earlier ones.
     if (state.first('forwarding', ...this.#forwardingFrom) !== null) return;
-    this.#drain(
+    this.#selection.drain(
       () => this.#selection.ready(),
       (run) => this.#transitions.force(run, 'forwarding', 'due'),
     );
@@ -386,50 +382,8 @@ export class SubscriptionMachine extends SubscriptionView {
   nextTickMs(): number {
     if (this.interrupted) return 0;
     const wallNow = this.#environment.wallNow();
-    const expiry = this.#isSparing ? wallNow + SPARED_CHECK_MS : this.state.lowest('expiring');
-    const wall = Math.min(this.state.lowest('delayed'), expiry) - wallNow;
+    const wall = Math.min(this.state.lowest('delayed'), this.#surplus.nextCheck(wallNow)) - wallNow;
     return Math.max(0, Math.min(wall, this.locks.nextScan - this.#environment.now(), this.pausedMs || Infinity));
-  }
-
-  #drain(next: () => Run | null, handle: (run: Run) => void): void {
-    let steps = STEPS_MAX;
-    for (let run = next(); run !== null; run = next()) {
-      handle(run);
-      steps -= 1;
-      if (steps > 0) continue;
-      this.#selection.steps = 0;
-      return;
-    }
-  }
-
-  #expire(wallTime: number): void {
-    this.#drain(
-      () => (this.state.lowest('expiring') <= wallTime ? this.state.first('expiring') : null),
-      (run) => this.#transitions.deadLetter(run, 'expired'),
-    );
-  }
-
-  /** Expires messages and drops the head, but not while a consumer is waiting for them and only the broker is behind. */
-  #discardSurplus(): void {
-    const wallNow = this.#environment.wallNow();
-    const overflows = this.policy.overflow === 'drop-head' && this.exceedsLimit(0, 0);
-    this.#isSparing = false;
-    this.#overflowSince = overflows ? Math.min(this.#overflowSince, wallNow) : Infinity;
-    if (!overflows && this.state.lowest('expiring') > wallNow) return;
-    const isBacklogged = this.#isBacklogged();
-    const isAwaiting = this.#isAwaiting('expiry');
-    this.#isSparing = isBacklogged || isAwaiting;
-    if (!isAwaiting) this.#expire(isBacklogged ? Math.min(wallNow, this.#consumers.waitingSince - 1) : wallNow);
-    if (!isBacklogged && !this.#isAwaiting('overflow')) this.#dropHead();
-  }
-
-  /** A consumer that began to wait after the queue had overflowed gets only what fits. */
-  #dropForLatecomers(): void {
-    if (this.#overflowSince < Infinity && this.#overflowSince < this.#consumers.waitingSince) this.#dropHead();
-  }
-
-  #isAwaiting(action: 'expiry' | 'overflow'): boolean {
-    return this.#environment.now() < this.#awaitedUntil[action] && this.#room() > 0;
   }
 
   /** Whether a waiting consumer above this priority has yet to get a ready message. */
@@ -451,22 +405,6 @@ export class SubscriptionMachine extends SubscriptionView {
       if (this.#isBacklogged(priority)) return;
       yield able.filter((each) => each.priority === priority);
     }
-  }
-
-  #dropHead(): void {
-    const { lengthMax, bytesMax, overflow } = this.policy;
-    this.#overflowSince = Infinity;
-    if (overflow !== 'drop-head') return;
-    this.#drain(
-      () => (this.exceedsLimit(0, 0) ? this.state.first('ready') : null),
-      (run) => {
-        const byLength = this.state.count('ready') + this.state.count('delayed') - (lengthMax ?? Infinity);
-        const size = this.policy.countsValueBytes === true ? run.valueSize : run.size;
-        const byBytes = Math.ceil((this.#waitingBytes() - (bytesMax ?? Infinity)) / Math.max(size, 1));
-        run.last = Math.min(run.last, run.first + Math.max(byLength, byBytes) - 1);
-        this.#transitions.deadLetter(run, 'overflow');
-      },
-    );
   }
 
   #reclaim(consumer: MachineConsumer, earlier: MachineConsumer | undefined): void {

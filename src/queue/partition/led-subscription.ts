@@ -26,6 +26,7 @@ import type {
 } from '../machine/index.ts';
 import type { Consumer, ConsumerOptions, Delivery, PeekedMessage, Subscription } from './api.ts';
 import type { ControlEntry } from './control-record.ts';
+import { DELIVERY_BYTES_MAX, DeliveryPipeline } from './delivery-pipeline.ts';
 import { Location } from './message-reader.ts';
 import type { MessageReader } from './message-reader.ts';
 import { applyEntry } from './partition-state.ts';
@@ -43,8 +44,6 @@ export interface SubscriptionHost {
   onDamage(error: IndexDamaged): void;
 }
 
-/** Stored bytes of messages that are acquired but not handed out yet, and the default limit of `take` and `peek`. */
-const DELIVERY_BYTES_MAX = 8 << 20;
 /** How long a new leader expires and drops nothing while waiting consumers attach. A new queue only puts off expiry. */
 const REATTACH_MS = 2000;
 const FIRST_ATTACH_MS = 100;
@@ -67,11 +66,9 @@ export class LedSubscription implements Subscription {
   readonly #host: SubscriptionHost;
   readonly #consumers = new Map<string, { readonly state: MachineConsumer; readonly options: ConsumerOptions }>();
   readonly #watchers = new Set<() => void>();
+  readonly #pipeline: DeliveryPipeline;
   #machine: SubscriptionMachine;
   #noteEntries: ControlEntry[] = [];
-  /** Keeps deliveries in the order of their acquisition. */
-  #deliveries: Promise<unknown> = Promise.resolve();
-  #deliveryBytes = 0;
   /** A batch that is being read for a filter or selector. */
   #loading: Promise<unknown> | null = null;
   /** What watchers were last told about. */
@@ -82,6 +79,15 @@ export class LedSubscription implements Subscription {
   constructor(host: SubscriptionHost, stored: StoredSubscription, policy: SubscriptionPolicy) {
     this.#host = host;
     this.stored = stored;
+    this.#pipeline = new DeliveryPipeline({
+      reader: host.reader,
+      commit: () => this.commit(),
+      schedule: () => host.schedule(),
+      isClosed: () => this.#closed,
+      holds: (offset, token) => this.#machine.holds(offset, token),
+      locate: (offset) => this.#locate(offset),
+      giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
+    });
     this.#machine = this.#newMachine(stored.state, policy);
     this.configure(policy);
     const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
@@ -143,7 +149,7 @@ export class LedSubscription implements Subscription {
       head: () => this.#head(state),
       take: (count, bytesMax = DELIVERY_BYTES_MAX, acceptsSuspect = false) =>
         this.#take(state, count, bytesMax, acceptsSuspect),
-      takeOffset: (offset) => this.#deliver(this.#change((machine) => machine.takeOffset(state, offset))),
+      takeOffset: (offset) => this.#pipeline.deliver(this.#change((machine) => machine.takeOffset(state, offset))),
       detach: (held, settling) => {
         if (this.#consumers.get(options.holder)?.state === state) this.#consumers.delete(options.holder);
         this.#change((machine) => machine.detach(state, held, settling));
@@ -300,8 +306,7 @@ export class LedSubscription implements Subscription {
   turn(): number {
     const machine = this.#machine;
     machine.tick();
-    for (const [consumer, grants] of machine.dispatch(DELIVERY_BYTES_MAX - this.#deliveryBytes))
-      void this.#push(consumer, grants);
+    for (const [consumer, grants] of machine.dispatch(this.#pipeline.room)) void this.#push(consumer, grants);
     return machine.nextTickMs();
   }
 
@@ -403,10 +408,12 @@ export class LedSubscription implements Subscription {
   ): Promise<readonly Delivery[] | null> {
     for (;;) {
       const { searchFrom } = consumer;
-      const grants = this.#change((machine) => machine.take(consumer, count, bytesMax, acceptsSuspect));
+      const grants = this.#change((machine) =>
+        machine.take(consumer, count, this.#pipeline.storedBytes(bytesMax), acceptsSuspect),
+      );
       // What it has passed over is now free for other consumers.
       if (consumer.searchFrom !== searchFrom) this.#wakeWatchers();
-      if (grants.length > 0) return this.#deliver(grants);
+      if (grants.length > 0) return this.#pipeline.deliver(grants);
       if (this.#closed) return null;
       if (this.#loading !== null) await this.#loading;
       else if (!this.#machine.interrupted) return [];
@@ -415,57 +422,12 @@ export class LedSubscription implements Subscription {
   }
 
   async #push(consumer: MachineConsumer, grants: readonly Grant[]): Promise<void> {
-    const deliveries = await this.#deliver(grants);
+    const deliveries = await this.#pipeline.deliver(grants);
     const attached = this.#consumers.get(consumer.options.holder);
     if (deliveries === null || attached?.state !== consumer) return;
     const revoked = grants.reduce((sum, { first, last }) => sum + last - first + 1, -deliveries.length);
     if (revoked > 0) this.#change((machine) => machine.setCredit(consumer, consumer.credit + revoked));
     if (deliveries.length > 0) attached.options.onDeliveries?.(deliveries);
-  }
-
-  #deliver(grants: readonly Grant[]): Promise<readonly Delivery[] | null> {
-    const bytes = grants.reduce((sum, { first, last, size }) => sum + (last - first + 1) * size, 0);
-    this.#deliveryBytes += bytes;
-    const committed = this.commit();
-    const delivered = this.#deliveries.then(async () => {
-      const deliveries = (await committed) ? await this.#load(grants) : null;
-      if (this.#deliveryBytes >= DELIVERY_BYTES_MAX) this.#host.schedule();
-      this.#deliveryBytes -= bytes;
-      return deliveries;
-    });
-    this.#deliveries = delivered.then(() => undefined);
-    return delivered;
-  }
-
-  /** Leaves out messages whose acquisition has ended meanwhile. */
-  async #load(grants: readonly Grant[]): Promise<readonly Delivery[] | null> {
-    const deliveries: Delivery[] = [];
-    let hasWaited = false;
-    for (const grant of grants) {
-      const { first, last, token, attempts, priority, lockMs, requeues, isSuspect, opensGroup } = grant;
-      const read = this.#host.reader.read(grant.location);
-      const original = read instanceof Promise ? await read : read;
-      hasWaited ||= original !== read || original === null;
-      for (let offset = first; offset <= last; offset += 1) {
-        const location = original ?? (await this.#locate(offset));
-        if (location === null || !this.#machine.holds(offset, token)) continue;
-        const { record, batch } = location.message(offset);
-        deliveries.push({
-          offset,
-          token,
-          attempts,
-          priority,
-          lockMs,
-          requeues,
-          isSuspect,
-          opensGroup,
-          record,
-          batch: batch.bytes,
-        });
-      }
-    }
-    if (this.#closed) return null;
-    return hasWaited ? deliveries.filter(({ offset, token }) => this.#machine.holds(offset, token)) : deliveries;
   }
 
   /** Timers come due all over the log, and one disk read after the other would not keep up with them. */

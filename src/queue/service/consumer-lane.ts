@@ -243,6 +243,8 @@ export class ConsumerLane implements SettlementOwner {
         break;
       case 'available':
         this.next = event;
+        // The leader gives back the credit of a delivery that it has revoked, even after a `take`.
+        if (event.isSuspect === true && this.granted > 0) this.hasCredit = true;
         break;
       case 'acquired':
         this.#onAcquired(event.offset, event.delivery);

@@ -129,12 +129,11 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
 
   onMessage(command: ConsumeCommand): void {
     if (this.#closed) return;
+    this.#hasAnnouncedSuspect = false;
     switch (command.kind) {
       case 'credit':
-        this.#hasAnnouncedSuspect = false;
         return this.#consumer.addCredit(command.count);
       case 'status':
-        this.#hasAnnouncedSuspect = false;
         return this.#consumer.setStatus(command.status);
       case 'adopt':
         return this.#adopt(command.receipt);

@@ -1,0 +1,109 @@
+/** Turns acquisitions into deliveries: in their order, once they are committed, and within a memory budget. */
+import type { LogRecord } from '../../../storage/batch/index.ts';
+import type { Grant, Receipt } from '../machine/index.ts';
+import type { Delivery } from './api.ts';
+import type { Location, MessageReader } from './message-reader.ts';
+
+/** Bytes of messages that are acquired but not handed out yet, and the default limit of `take`. */
+export const DELIVERY_BYTES_MAX = 8 << 20;
+/** Acquisitions are sized by stored bytes. What decompresses to more than this is returned, and later ones are smaller. */
+const PAYLOAD_BYTES_MAX = 4 * DELIVERY_BYTES_MAX;
+
+export interface DeliveryHost {
+  readonly reader: MessageReader;
+  commit(): Promise<boolean>;
+  schedule(): void;
+  isClosed(): boolean;
+  holds(offset: number, token: number): boolean;
+  /** The batch that holds an unfinished message now. */
+  locate(offset: number): Location | Promise<Location | null> | null;
+  giveBack(receipts: readonly Receipt[]): void;
+}
+
+function payloadOf({ key, value, headers }: LogRecord): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) bytes += header.value?.length ?? 0;
+  return bytes;
+}
+
+function receiptsOf({ first, last, token }: Grant): Receipt[] {
+  return Array.from({ length: last - first + 1 }, (_, index) => ({ offset: first + index, token }));
+}
+
+export class DeliveryPipeline {
+  readonly #host: DeliveryHost;
+  #last: Promise<unknown> = Promise.resolve();
+  #lastToken = 0;
+  /** Stored bytes under way. */
+  #bytes = 0;
+  /** Payload bytes per stored byte in the last delivery; at least 1. */
+  #expansion = 1;
+  /** Acquisitions below this token were sized by an expansion that was too low. */
+  #oversizedBelow = 0;
+
+  constructor(host: DeliveryHost) {
+    this.#host = host;
+  }
+
+  /** Stored bytes that may be acquired for pushes now. */
+  get room(): number {
+    return this.storedBytes(DELIVERY_BYTES_MAX) - this.#bytes;
+  }
+
+  /** An estimate of the stored size of so much payload. */
+  storedBytes(payloadBytes: number): number {
+    return payloadBytes / this.#expansion;
+  }
+
+  deliver(grants: readonly Grant[]): Promise<readonly Delivery[] | null> {
+    const bytes = grants.reduce((sum, { first, last, size }) => sum + (last - first + 1) * size, 0);
+    this.#bytes += bytes;
+    this.#lastToken = grants[0]?.token ?? this.#lastToken;
+    const committed = this.#host.commit();
+    const delivered = this.#last.then(async () => {
+      const deliveries = (await committed) ? await this.#load(grants) : null;
+      if (this.room <= 0) this.#host.schedule();
+      this.#bytes -= bytes;
+      return deliveries;
+    });
+    this.#last = delivered.then(() => undefined);
+    return delivered;
+  }
+
+  /** Leaves out messages whose acquisition has ended meanwhile. */
+  async #load(grants: readonly Grant[]): Promise<readonly Delivery[] | null> {
+    const host = this.#host;
+    const deliveries: Delivery[] = [];
+    let hasWaited = false;
+    let storedBytes = 0;
+    let payloadBytes = 0;
+    for (const grant of grants) {
+      const { first, last, token, attempts, priority, lockMs, requeues, isSuspect, opensGroup } = grant;
+      // Those under way are returned too, or they would overtake the returned ones.
+      if (payloadBytes > PAYLOAD_BYTES_MAX) this.#oversizedBelow = this.#lastToken + 1;
+      if (token < this.#oversizedBelow) {
+        host.giveBack(receiptsOf(grant));
+        continue;
+      }
+      const read = host.reader.read(grant.location);
+      const original = read instanceof Promise ? await read : read;
+      hasWaited ||= original !== read || original === null;
+      for (let offset = first; offset <= last; offset += 1) {
+        const location = original ?? (await host.locate(offset));
+        if (location === null || !host.holds(offset, token)) continue;
+        const {
+          record,
+          batch: { bytes: batch },
+        } = location.message(offset);
+        storedBytes += grant.size;
+        payloadBytes += payloadOf(record);
+        deliveries.push({ offset, token, attempts, priority, lockMs, requeues, isSuspect, opensGroup, record, batch });
+      }
+    }
+    if (host.isClosed()) return null;
+    const expansion = storedBytes === 0 ? this.#expansion : Math.max(1, payloadBytes / storedBytes);
+    if (expansion < this.#expansion) host.schedule();
+    this.#expansion = expansion;
+    return hasWaited ? deliveries.filter(({ offset, token }) => host.holds(offset, token)) : deliveries;
+  }
+}
