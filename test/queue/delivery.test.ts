@@ -152,6 +152,16 @@ describe('attempts', () => {
     expect(described).toEqual(['ready 1', 'acquired 1', 'ready 0']);
   });
 
+  it('keeps a renewal that reached the new leader before the consumer did', () => {
+    const rig = new Rig();
+    rig.publish('..');
+    const held = rig.take(rig.machine.attach({ holder: 'a', lockMs: 1000 }));
+    rig.failover();
+    rig.machine.settle(held.slice(0, 1), { kind: 'renew', lockMs: 100_000 });
+    rig.machine.attach({ holder: 'a', lockMs: 1000, reclaim: held });
+    expect(rig.machine.list(null, 0, 9).map(({ lock }) => lock.remainingMs)).toEqual([100_000, 1000]);
+  });
+
   it('redelivers requeued messages without limit, and counts them below feature level 3', () => {
     const last = [3, 2].map((level) => {
       const rig = new Rig({ 'queue.delivery.limit': '2', 'queue.lock.ms': '100' }, level);

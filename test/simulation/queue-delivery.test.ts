@@ -1,6 +1,7 @@
 /** Receipts, attempts, priorities, message groups and expiry, for consumers on nodes that do not lead the partition. */
 import { expect, it } from 'vitest';
 import { optionHeaders } from '../../src/message/index.ts';
+import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
 
@@ -312,7 +313,14 @@ it.each(upTo(SEEDS, 1))('keeps groups in order through pauses, closes and failov
 it('sizes deliveries by their decompressed bytes, and keeps their order', () =>
   tell({ nodes: 1 }, async (stage) => {
     const rig = await QueueRig.create(stage);
-    for (const number of upTo(8)) await rig.publish([`${number}`.padEnd(7 << 20)], { compression: 'gzip' });
+    const plain = buildBatch({ records: [{ key: null, value: Buffer.alloc(7 << 20), timestamp: -1 }] });
+    const batch = compressedBatch(
+      { ...readBatchHeader(plain), compression: 'gzip' },
+      plain.subarray(BATCH_HEADER_SIZE),
+    );
+    const origin = { internal: false, version: 9 };
+    const produce = (done) => rig.leader.partition.produce(Buffer.from(batch), 'all', origin, done);
+    for (let count = 0; count < 8; count += 1) await stage.cluster.wait(new Promise(produce));
     const pushes = [];
     const onDeliveries = (deliveries) => pushes.push(deliveries.map(({ offset, attempts }) => `${offset}#${attempts}`));
     rig.queue.attach({ holder: 'a', credit: 8, onDeliveries });

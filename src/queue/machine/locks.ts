@@ -14,6 +14,8 @@ export interface Lock {
   readonly deadline: number;
   /** The deadline is the end of the grace period. */
   readonly isInGrace: boolean;
+  /** It is from an earlier leader and was not renewed, so its duration is not known. */
+  readonly isInherited?: boolean;
   /** How its expiry counts. `lost` becomes `interrupted` if the holder has other messages. */
   readonly expiry: Ending;
 }

@@ -86,7 +86,7 @@ export class SubscriptionMachine extends SubscriptionView {
     for (let run = state.first('acquired'); run !== null; run = state.first('acquired', 0, run.last + 1)) {
       const durationMs = run.lockMs || policy.lockMs;
       const lock = { token: run.mark, owner: run.owner, consumer: null, durationMs, deadline };
-      transitions.locks.set(run.first, run.last, { ...lock, isInGrace: true, expiry: 'lost' });
+      transitions.locks.set(run.first, run.last, { ...lock, isInGrace: true, expiry: 'lost', isInherited: true });
     }
   }
 
@@ -173,7 +173,8 @@ export class SubscriptionMachine extends SubscriptionView {
     return receipts.filter(({ offset, token }) => {
       const lock = this.locks.get(offset);
       if (lock?.token !== token) return true;
-      const durationMs = this.state.at(offset)?.lockMs || (options.lockMs ?? lock.durationMs);
+      const ownMs = lock.isInherited === true ? this.state.at(offset)?.lockMs || options.lockMs : undefined;
+      const durationMs = ownMs ?? lock.durationMs;
       const deadline = lock.consumer === null ? this.#environment.now() + durationMs : lock.deadline;
       const expiry = expiryOf(consumer);
       this.locks.set(offset, offset, { token, owner, consumer, durationMs, deadline, isInGrace: false, expiry });

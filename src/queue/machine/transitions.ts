@@ -147,6 +147,7 @@ export class Transitions {
           durationMs,
           deadline: this.#clock.now() + durationMs,
           isInGrace: false,
+          isInherited: false,
         });
         continue;
       }

@@ -22,7 +22,6 @@ import type {
   SubscriptionStats,
 } from '../machine/index.ts';
 import type { SealableLeader } from './seal.ts';
-import type { SubscriptionRegistry } from './subscription-registry.ts';
 import type { ForwardCheck } from './forward-check.ts';
 
 /** The group name of a queue's only subscription. */
@@ -175,6 +174,22 @@ export interface QueueLeader extends SealableLeader {
   ): Promise<Subscription | 'too-many' | null>;
   /** Resolves to whether the group had a subscription. */
   unsubscribe(group: string): Promise<boolean | null>;
+}
+
+/** Null: leadership was lost or the controller did not respond, and the call may be repeated. */
+export type Subscribed = Subscription | 'too-many' | null;
+/** An offset applies to the leader's partition only. */
+export type SubscribeFrom = 'earliest' | 'latest' | number;
+
+export interface SubscriptionRegistry {
+  /** Returns the group's subscription, after creating it if there is none. */
+  subscribe(leader: QueueLeader, group: string, start: SubscribeFrom): Promise<Subscribed>;
+  /** Like `subscribe`, for a subscription that the caller has registered in `version`. */
+  follow(leader: QueueLeader, group: string, start: SubscribeFrom, version: number): Promise<Subscribed | 'removed'>;
+  /** Discards the group's state on this partition, and starts again at `offset`. Its configs stay. */
+  reset(leader: QueueLeader, group: string, offset: number): Promise<Subscribed>;
+  /** Removes the subscription from the metadata and from this partition. Resolves to whether the partition had it. */
+  unsubscribe(leader: QueueLeader, group: string): Promise<boolean | null>;
 }
 
 /** Follows every replica's committed records. After a restart or an index rebuild, a part of them is reported again. */
