@@ -50,13 +50,16 @@ export class Reservations {
     return this.#jobs.has(id);
   }
 
-  /** A tube that is ignored loses its consumer at once, or it would not disappear. */
-  onWatchListChanged(change: 'add' | 'delete'): void {
+  /** A tube that is ignored loses its consumer, or it would not disappear. Later commands must wait for the promise to see that. */
+  onWatchListChanged(): Promise<void> | null {
     this.#isWatchListStale = true;
-    if (change === 'add' || this.#consumer === null) return;
-    this.#consumed = this.#consumed.filter((tube) => this.#client.watched.has(tube));
+    const kept = this.#consumed.filter((tube) => this.#client.watched.has(tube));
+    if (this.#consumer === null || kept.length === this.#consumed.length) return null;
+    this.#consumed = kept;
     // An error here is reported by the next `reserve`, which sets the sources again.
-    this.#consumer.setSources(this.#consumed.map(sourceOf));
+    this.#consumer.setSources(kept.map(sourceOf));
+    // The consumer tells the leader at the end of this turn.
+    return new Promise((resolve) => this.#server.clock.defer(resolve));
   }
 
   reserve(timeoutMs: number): Promise<Response> | Response {

@@ -98,7 +98,7 @@ export class Session {
   }
 
   /** For the commands that bring back a tube which has disappeared. */
-  #atTube(tube: string, work: () => Response): Outcome {
+  #atTube(tube: string, work: () => Outcome): Outcome {
     if (!this.#server.pauses.has(tube) || this.#server.referencedTubes().has(tube)) return work();
     return forgetPause(this.#server, this.#queues, tube).then((result) => (result.kind === 'error' ? result : work()));
   }
@@ -148,14 +148,14 @@ export class Session {
     });
   }
 
-  #changeWatchList(tube: string, change: 'add' | 'delete'): Response {
+  #changeWatchList(tube: string, change: 'add' | 'delete'): Outcome {
     const { watched } = this.#client;
     if (change === 'delete' && watched.size === 1 && watched.has(tube)) return 'NOT_IGNORED';
     if (change === 'add' && watched.size >= WATCHED_MAX && !watched.has(tube))
       return queueError('full', `a connection can watch at most ${WATCHED_MAX} tubes`);
     watched[change](tube);
-    this.reservations.onWatchListChanged(change);
-    return `WATCHING ${watched.size}`;
+    const response = `WATCHING ${watched.size}`;
+    return this.reservations.onWatchListChanged()?.then(() => response) ?? response;
   }
 
   #atJob(id: number, work: (place: JobPlace) => Outcome): Outcome {
