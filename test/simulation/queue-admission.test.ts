@@ -1,9 +1,10 @@
 /** Limits and checks apply to each published message, whatever the batch in which it travels. */
 import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
+import { TransactionalProducer } from '../../src/client/index.ts';
 import { MESSAGE_BYTES_MAX, refuseMessages } from '../../src/queue/partition/publish-check.ts';
 import type { Result } from '../../src/queue/service/index.ts';
-import { buildBatch } from '../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { Rig, text } from './forwarding-rig.ts';
 import { tell } from './story.ts';
 
@@ -83,11 +84,31 @@ it('a delay that retention would cut short is refused, and only on a topic that 
     expect(await rig.values('topic')).toEqual(['soon', 'now']);
   }));
 
+it('a delayed message that retention overtakes is dead-lettered', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const rig = new Rig(stage);
+    const source = { topic: 'topic', group: 'g' };
+    await rig.queue('topic', { 'queue.mode': 'subscriptions', 'retention.ms': '3000' });
+    await rig.ok(rig.queues.subscribe(source, 'earliest'));
+    for (const value of ['retried', 'unread']) await rig.ok(rig.send('topic', value));
+    const [delivery] = await rig.ok(rig.queues.receive(source, { max: 1, waitMs: 1000 }));
+    await rig.ok(rig.queues.settle(source, delivery, { kind: 'release', delayMs: 60_000 }));
+    await stage.cluster.run(8000);
+    expect(await rig.values('topic.g.dlq')).toEqual(['retried']);
+    expect(await rig.ok(rig.queues.counts(source))).toMatchObject([{ finished: { forwarded: 1, retention: 1 } }]);
+  }));
+
 it('a message is measured uncompressed', () => {
   const settings = { log: { delete: false } } as Parameters<typeof refuseMessages>[1];
   const refusalOf = (...sizes: number[]) => {
     const records = sizes.map((size) => ({ key: null, value: Buffer.alloc(size), timestamp: 0 }));
-    return refuseMessages(buildBatch({ records, compression: 'gzip' }), settings, 0)?.kind;
+    const plain = buildBatch({ records });
+    const batch = compressedBatch(
+      { ...readBatchHeader(plain), compression: 'gzip' },
+      plain.subarray(BATCH_HEADER_SIZE),
+    );
+    expect(batch.length).toBeLessThan(1 << 20);
+    return refuseMessages(batch, settings, 0)?.kind;
   };
   expect([refusalOf(1, MESSAGE_BYTES_MAX), refusalOf(MESSAGE_BYTES_MAX - 100, 200)]).toEqual(['too-large', undefined]);
 });
@@ -141,4 +162,17 @@ it('the client fails only the messages that are at fault', async () => {
   expect(await outcomes(sent)).toEqual(['ok', 'INVALID_RECORD', 'ok', 'ok', 'MESSAGE_TOO_LARGE', 'ok', 'ok']);
   const received = await cluster.until(all.receive({ max: 10, wait: '1s' }));
   expect(received.map((message) => message.text().slice(0, 5))).toEqual(['first', 'a', 'b', 'xxxxx', 'xxxxx', 'c']);
+});
+
+it('small messages of a transaction are not refused because their batch is large', async () => {
+  const cluster = await startCluster({ nodes: 1, clock: 'virtual', seed: 1 });
+  const configs = { 'queue.mode': 'queue', 'max.message.bytes': '1000' };
+  await cluster.until(cluster.admin.createTopic({ name: 'q', partitions: 1, configs }));
+  const producer = new TransactionalProducer(cluster.client(), { transactionalId: 't' });
+  await cluster.until(producer.init());
+  producer.begin();
+  const sent = numbers(30).map(() => producer.send({ topic: 'q', partition: 0, key: null, value: Buffer.alloc(100) }));
+  const deliveries = await cluster.until(Promise.all(sent));
+  await cluster.until(producer.commit());
+  expect(new Set(deliveries.map(({ offset }) => offset)).size).toBe(30);
 });

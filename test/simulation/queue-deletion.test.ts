@@ -106,7 +106,7 @@ it('if-empty counts delayed messages, and a steady stream of dead letters does n
     await ok(rig.send('q', 'later', { delay: '1h' }));
     expect(await refused(client.session.deleteQueue('q', { ifEmpty: true }))).toMatch(/not empty$/);
     const deleting = connect(2).session.deleteQueue('q', { ifUnused: true });
-    const sent = [];
+    const sent: Promise<{ value?: string }>[] = [];
     for (let step = 0; step < 200 && exists(cluster, 'q'); step += 1) {
       sent.push(client.publish('', 'q'));
       await cluster.run(0.5);

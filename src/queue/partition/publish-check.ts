@@ -1,5 +1,5 @@
 /** What a queue partition checks in a published batch, beyond the checks of every topic. */
-import { walkRawRecords } from '../../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, walkRawRecords } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
 import { dueTime, invalidHeaders, readOptions } from '../../message/index.ts';
 import type { BatchFit } from '../../message/index.ts';
@@ -8,7 +8,6 @@ import { MessageBatch } from './message-batch.ts';
 
 /** Uncompressed. With the headers that forwarding adds, a message must still fit into the largest batch. */
 export const MESSAGE_BYTES_MAX = (32 << 20) - (256 << 10);
-const BATCH_HEADER_BYTES = 61;
 
 /** Why retention would delete a message with this delay before it is due; null if it would not. */
 export function delayBeyondRetention({ log }: PartitionSettings, delayMs: number): string | null {
@@ -53,7 +52,7 @@ export function batchFit(
   isFull: (count: number, bytes: number) => boolean,
 ): BatchFit {
   const sizes = countsValues ? valueSizes(bytes) : messageSizes(new MessageBatch(bytes));
-  const overhead = countsValues ? 0 : BATCH_HEADER_BYTES;
+  const overhead = countsValues ? 0 : BATCH_HEADER_SIZE;
   const firstThatFits = sizes.findIndex((size) => !isFull(1, overhead + size));
   if (firstThatFits !== 0) return { fits: false, count: firstThatFits < 0 ? sizes.length : firstThatFits };
   let total = overhead;
@@ -67,7 +66,7 @@ export function valueSizes(bytes: Uint8Array): readonly number[] {
 
 /** Each message's share of the stored batch, without the batch header. */
 function messageSizes(batch: MessageBatch): readonly number[] {
-  const ratio = (batch.bytes.length - BATCH_HEADER_BYTES) / batch.body.length;
+  const ratio = (batch.bytes.length - BATCH_HEADER_SIZE) / batch.body.length;
   return recordSizes(batch).map((size) => size * ratio);
 }
 
