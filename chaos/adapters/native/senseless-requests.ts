@@ -1,11 +1,10 @@
 /** Well-formed requests of the private queue APIs whose fields make little sense together. None may end a node. */
-import { ClientError } from '../../../src/client/index.ts';
 import type { KafkaClient, Receipt } from '../../../src/client/index.ts';
 import { API_TABLE } from '../../../src/kafka-wire/index.ts';
-import { createQueue } from '../programs/index.ts';
+import { checkRefusal, createQueue } from '../programs/index.ts';
 import type { ScenarioContext } from '../scenario.ts';
 import type { User } from '../user.ts';
-import { connectNatively, orClientError } from './clients.ts';
+import { connectNatively, failureOf, orClientError } from './clients.ts';
 
 const EVERY_MS = 25;
 const REQUESTS = 80;
@@ -142,9 +141,16 @@ export async function sendSenselessRequests(context: ScenarioContext): Promise<v
     for (let count = 0; count < REQUESTS && context.isBusy(); count += 1) {
       if (count % 8 === 0) await orClientError(client.produce(user.pick(queue, fanout), 'x', { key: `${count}` }));
       const [control] = controls.splice(user.random.below(Math.max(1, controls.length)), 1);
-      if (control !== undefined) await orClientError(kafka.on(anyNode(), API_TABLE.queueControl.schema, control));
-      const result = await orClientError(request(user, kafka, anyNode(), known));
-      await user.pause(result instanceof ClientError ? 8 * EVERY_MS : EVERY_MS);
+      const since = context.ledger.now();
+      const send = async (): Promise<unknown> => {
+        if (kafka.metadata.brokers.size < context.stage.nodes) await kafka.refresh([]);
+        if (control !== undefined) await kafka.on(anyNode(), API_TABLE.queueControl.schema, control);
+        return request(user, kafka, anyNode(), known);
+      };
+      // An error code in the response is fine. This is the lack of a response.
+      const failure = failureOf(await orClientError(send()));
+      if (failure !== null) checkRefusal(context, since, `a request of ${user.name} got no response (${failure})`);
+      await user.pause(failure === null ? EVERY_MS : 8 * EVERY_MS);
     }
     kafka.close();
   });
