@@ -128,6 +128,7 @@ class Worker {
     const settlement = delivery.settle(action === 'ack' ? 'ack' : 'requeue');
     if (!this.#succeeded(job, lockedAt, await this.#client.request(command))) return;
     settlement.committed();
+    if (buries) source.withhold(delivery.message, sentAt, Infinity, 'a bury');
     if (delay > 0) source.withhold(delivery.message, sentAt, 1000 * delay, 'a release with a delay');
   }
 

@@ -116,6 +116,7 @@ async function settleAll(
     for (const [index, { delivery }] of some.entries()) {
       if (results[index] !== true) continue;
       settlements[index]?.committed();
+      if (variant === 'bury') source.withhold(delivery.message, sentAt, Infinity, 'a bury');
       if (variant === 'delay') source.withhold(delivery.message, sentAt, RETRY_DELAY_MS, 'a retry with a delay');
     }
   }

@@ -15,11 +15,13 @@ async function nextIn(api: Api, { name }: TrackedQueue, state: string): Promise<
   return body.messages ?? [];
 }
 
-async function kickBuried(context: ScenarioContext, user: User, queue: TrackedQueue): Promise<void> {
+async function kickBuried(context: ScenarioContext, user: User, source: Source): Promise<void> {
   const api = new Api(context, user);
   for (;;) {
-    for (const { partition, offset } of await nextIn(api, queue, 'buried'))
-      await api.request(`POST /queues/${queue.name}/kick`, { partition, offset }, [404]);
+    for (const { partition, offset, value } of await nextIn(api, source.queue, 'buried')) {
+      source.kick(context.ledger.find(Buffer.from(value)));
+      await api.request(`POST /queues/${source.topic}/kick`, { partition, offset });
+    }
     await user.pause(OPERATOR_MS);
   }
 }
@@ -63,7 +65,7 @@ export const httpQueue: Scenario = {
       context.spawn(each, (user) => consumeOverHttp(context, user, { source, buries: true }));
     const dead = { source: new Source(context, deadLetters, { behaves: true }), mayBeMissing: true };
     context.spawn('dead-letters', (user) => consumeOverHttp(context, user, dead));
-    context.spawn('kicker', (user) => kickBuried(context, user, queue));
+    context.spawn('kicker', (user) => kickBuried(context, user, source));
     context.task('operator', (user) => operate(context, user, queue));
   },
 };

@@ -26,101 +26,42 @@ interface Known {
   readonly halves: string[];
 }
 
-async function request(
-  user: User,
-  kafka: KafkaClient,
-  node: number,
-  { topics, receipts, halves }: Known,
-): Promise<unknown> {
-  const source = { topic: user.pick(...topics), group: user.pick('', '', 'odd', 'other', ' ') };
+/** The fields of one request, drawn from valid, extreme and mismatched values. */
+function drawFields(user: User, { topics, receipts }: Known) {
   const count = (): number => user.pick(1, 3, 3, 0, -1, INT32_MAX);
   const made = { partition: user.pick(0, 0, 1, -1, 9), offset: user.pick(0, 1, 5, -1, 2 ** 52), token: count() };
   const receipt = (): Receipt => user.pick(made, ...receipts.slice(-4));
   const { partition, offset } = receipt();
-  const [place, consumerId] = [{ partition, offset }, user.pick('', '', 'odd')];
-  const [transactionalId, waitMs] = [user.pick('odd', 'odd', ''), user.pick(0, 20, -1)];
-  const key = Buffer.from('k');
-  switch (
-    user.pick(
-      'control',
-      'control',
-      'receive',
-      'settle',
-      'peek',
-      'describe',
-      'redrive',
-      'trace',
-      'prepare',
-      'decide',
-      'check',
-    )
-  ) {
-    case 'control':
-      return kafka.on(node, API_TABLE.queueControl.schema, {
-        ...source,
-        ...place,
-        action: user.pick<string>(...ACTIONS),
-        maxMessages: count(),
-      });
-    case 'receive': {
-      const fields = {
-        consumerId,
-        maxMessages: count(),
-        maxBytes: user.pick(1 << 20, count()),
-        waitMs,
-        lockMs: user.pick(0, count()),
-      };
-      return receipts.push(...(await kafka.on(node, API_TABLE.queueReceive.schema, { ...source, ...fields })).messages);
-    }
-    case 'settle': {
-      const settlements = [receipt(), receipt()].map((each) => ({
-        ...each,
-        action: user.random.below(7),
-        durationMs: user.pick(-1, count()),
-      }));
-      return kafka.on(node, API_TABLE.queueSettle.schema, { ...source, consumerId, close: user.oneIn(4), settlements });
-    }
-    case 'peek': {
-      const state = user.pick('', 'ready', 'acquired', 'buried', 'forwarding');
-      return kafka.on(node, API_TABLE.queuePeek.schema, {
-        ...source,
-        ...place,
-        state,
-        maxMessages: count(),
-        maxBytes: count(),
-      });
-    }
-    case 'describe':
-      return kafka.on(node, API_TABLE.queueDescribe.schema, { topic: source.topic, withCounts: true });
-    case 'redrive': {
-      const fields = {
-        only: user.pick(null, [place, place]),
-        filter: user.pick(null, 'a = 1'),
-        cursor: user.pick(null, '0:0', '9:-1'),
-      };
-      return kafka.on(node, API_TABLE.queueRedrive.schema, { topic: source.topic, maxMessages: count(), ...fields });
-    }
-    case 'trace':
-      await kafka.on(node, API_TABLE.messageFind.schema, { topic: source.topic, key, maxMessages: count() });
-      return kafka.on(node, API_TABLE.messageTrace.schema, { topic: source.topic, ...place });
-    case 'prepare': {
-      const fields = { key, value: null, headers: [], checkAfterMs: count(), checkEveryMs: user.pick(-1, count()) };
-      const { id } = await kafka.on(node, API_TABLE.halfPrepare.schema, {
-        transactionalId,
-        topic: source.topic,
-        ...fields,
-      });
-      return id !== null && halves.push(id);
-    }
-    case 'decide':
-      return kafka.on(node, API_TABLE.halfDecide.schema, {
-        transactionalId,
-        id: user.pick(':', ...halves.slice(-2)),
-        commit: user.oneIn(2),
-      });
-    default:
-      return kafka.on(node, API_TABLE.halfCheckBacks.schema, { transactionalId, maxMessages: count(), waitMs });
-  }
+  const settlement = () => ({ ...receipt(), action: user.random.below(7), durationMs: user.pick(-1, count()) });
+  return {
+    ...{ topic: user.pick(...topics), group: user.pick('', '', 'odd', 'other', ' '), partition, offset },
+    ...{ maxMessages: count(), maxBytes: user.pick(1 << 20, count()), waitMs: user.pick(0, 20, -1) },
+    ...{ consumerId: user.pick('', '', 'odd'), lockMs: user.pick(0, count()), close: user.oneIn(4) },
+    ...{ settlements: [settlement(), settlement()], action: user.pick<string>(...ACTIONS), withCounts: true },
+    ...{ state: user.pick('', 'ready', 'acquired', 'buried', 'forwarding'), filter: user.pick(null, 'a = 1') },
+    ...{ only: user.pick(null, [made, receipt()]), cursor: user.pick(null, '0:0', '9:-1') },
+    ...{ key: Buffer.from('1'), value: null, headers: [], transactionalId: user.pick('odd', 'odd', '') },
+    ...{ checkAfterMs: count(), checkEveryMs: user.pick(-1, count()), commit: user.oneIn(2) },
+  };
+}
+
+function request(user: User, kafka: KafkaClient, node: number, known: Known): Promise<unknown> {
+  const { receipts, halves } = known;
+  const fields = { ...drawFields(user, known), id: user.pick(':', ...halves.slice(-2)) };
+  const send = user.pick<() => Promise<unknown>>(
+    async () => receipts.push(...(await kafka.on(node, API_TABLE.queueReceive.schema, fields)).messages),
+    async () => halves.push((await kafka.on(node, API_TABLE.halfPrepare.schema, fields)).id ?? ''),
+    () => kafka.on(node, API_TABLE.queueControl.schema, fields),
+    () => kafka.on(node, API_TABLE.queueSettle.schema, fields),
+    () => kafka.on(node, API_TABLE.queuePeek.schema, fields),
+    () => kafka.on(node, API_TABLE.queueDescribe.schema, fields),
+    () => kafka.on(node, API_TABLE.queueRedrive.schema, fields),
+    () => kafka.on(node, API_TABLE.messageFind.schema, fields),
+    () => kafka.on(node, API_TABLE.messageTrace.schema, fields),
+    () => kafka.on(node, API_TABLE.halfDecide.schema, fields),
+    () => kafka.on(node, API_TABLE.halfCheckBacks.schema, fields),
+  );
+  return send();
 }
 
 export async function sendSenselessRequests(context: ScenarioContext): Promise<void> {
@@ -139,7 +80,7 @@ export async function sendSenselessRequests(context: ScenarioContext): Promise<v
     const { client, kafka } = connectNatively(context, user);
     const anyNode = (): number => 1 + user.random.below(context.stage.nodes);
     for (let count = 0; count < REQUESTS && context.isBusy(); count += 1) {
-      if (count % 8 === 0) await orClientError(client.produce(user.pick(queue, fanout), 'x', { key: `${count}` }));
+      if (count % 8 === 0) await orClientError(client.produce(user.pick(queue, fanout), 'x', { key: `${count % 3}` }));
       const [control] = controls.splice(user.random.below(Math.max(1, controls.length)), 1);
       const since = context.ledger.now();
       const send = async (): Promise<unknown> => {

@@ -31,6 +31,8 @@ export class Source {
   readonly #context: ScenarioContext;
   readonly #options: SourceOptions;
   readonly #withheld = new Map<TrackedMessage, Withheld>();
+  /** When a kick was last sent. Null stands for any message. */
+  readonly #kicks = new Map<TrackedMessage | null, number>();
 
   constructor(context: ScenarioContext, queue: TrackedQueue, options: SourceOptions = {}) {
     this.queue = queue;
@@ -63,10 +65,17 @@ export class Source {
     if (this.tag !== undefined && headers?.['tag'] !== this.tag)
       ledger.report('A3', `${consumer.name} asked for the tag ${this.tag}, and received ${message.id}`);
     const withheld = this.#withheld.get(message);
-    if (withheld !== undefined && at + SLACK_MS < withheld.until && health.isCalm(withheld.since, at))
+    const kickedAt = Math.max(...[message, null].map((each) => this.#kicks.get(each) ?? -Infinity));
+    const isWithheld = withheld !== undefined && at + SLACK_MS < withheld.until && kickedAt + SLACK_MS < withheld.since;
+    if (isWithheld && health.isCalm(withheld.since, at))
       ledger.report('A5', `${consumer.name} received ${message.id} at ${at.toFixed(1)} ms, despite ${withheld.cause}`);
     this.#options.onDelivery?.(delivery);
     return delivery;
+  }
+
+  /** Call it before a request that makes this message ready, or with null any message. */
+  kick(message: TrackedMessage | null): void {
+    this.#kicks.set(message, this.#context.ledger.now());
   }
 
   /** The broker has confirmed a request that was sent at `since`, and that keeps the message from all consumers for a time. */

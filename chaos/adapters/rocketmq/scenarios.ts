@@ -77,13 +77,12 @@ export const rocketLeases: Scenario = {
     await createQueue(context, topic, SUBSCRIPTIONS, partitions);
     const dead = ledger.queue(`%DLQ%${group}`, { topic: null });
     const all = ledger.queue(topic, { group, deadLetter: [{ queue: dead }] });
-    // Its counters take skipped messages for acknowledged ones.
-    const picky = ledger.queue(`${topic} (picky)`, { topic: null });
+    const picky = ledger.queue(`${topic} (picky)`, { topic, group: `${group}-picky` });
     spawnProducers(context, tagged(topic, [all], [picky]), partitions);
     const source = new Source(context, all, { rejects: true });
     spawnConsumer(context, 'simple', { source, isPush: false });
     spawnConsumer(context, 'push', { source, isPush: true });
-    const filtered = new Source(context, picky, { topic, group: `${group}-picky`, tag: 'a' });
+    const filtered = new Source(context, picky, { topic, tag: 'a' });
     spawnConsumer(context, 'picky', { source: filtered, isPush: random.below(2) === 0 });
     spawnPuller(context, 'dead-letters', { source: new Source(context, dead, { group }), mayBeMissing: true });
   },
