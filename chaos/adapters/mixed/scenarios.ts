@@ -33,6 +33,7 @@ function drawSome({ random }: ScenarioContext, programs: Record<string, Program>
 /** Three producers and three consumers of different protocols share one queue, with each other and with AMQP scenarios. */
 export const crossing: Scenario = {
   protocols: ['stomp', 'beanstalk', 'rocketmq', 'rocketmq.grpc'],
+  worksAtLevel2: true,
   async start(context) {
     const queue = await context.sharedQueue();
     await context.user('setup').sleep(50);

@@ -50,6 +50,7 @@ function spawnProducers(context: ScenarioContext, plan: SendPlan, queues: number
 /** A pull consumer with a tag filter, committed offsets, retries and dead letters. */
 export const rocketPull: Scenario = {
   protocols: PROTOCOLS,
+  worksAtLevel2: true,
   async start(context) {
     const { name: topic, name: group, ledger, random } = context;
     const queues = 1 + random.below(2);
@@ -71,6 +72,7 @@ export const rocketPull: Scenario = {
 /** Two gRPC groups on one topic. The first has a simple and a push consumer and dead letters, and the second a filter. */
 export const rocketLeases: Scenario = {
   protocols: PROTOCOLS,
+  worksAtLevel2: true,
   async start(context) {
     const { name: topic, name: group, ledger, random } = context;
     const partitions = 1 + random.below(2);

@@ -140,6 +140,7 @@ async function comeAndGo(
 /** A topic with a virtual topic's queue and two durable subscriptions. One has a selector, and the other comes and goes. */
 export const stompTopics: Scenario = {
   protocols: ['stomp'],
+  worksAtLevel2: true,
   async start(context) {
     const { ledger } = context;
     const virtual = { source: new Source(context, ledger.queue('Consumer.A.VirtualTopic.news')) };
