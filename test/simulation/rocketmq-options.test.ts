@@ -1,9 +1,9 @@
 /** RocketMQ's filters, group settings and other options on simulated clusters, and its topics when they grow or are replaced. */
 import { expect, it } from 'vitest';
+import { RemotingClient } from '../../chaos/wire/index.ts';
 import { subscriptionConfigs } from '../../src/cluster/metadata/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
-import { RemotingClient } from '../protocols/rocketmq/remoting-client.ts';
 import { group, shown, story, topic } from './rocketmq-grpc-rig.ts';
 
 const SUBSCRIPTIONS = { configs: { 'queue.mode': 'subscriptions' } };

@@ -1,16 +1,9 @@
 /** A simulated cluster that serves STOMP, and a client that sends frames as text. */
 import { SimCluster } from '../../chaos/cluster/index.ts';
+import { STOMP_PORT, StompClient, stompFrame as frameOf } from '../../chaos/wire/index.ts';
 import { createServer } from '../../src/protocols/stomp/index.ts';
 
-export function frameOf(command, headers = {}, body = '') {
-  return `${[command, ...Object.entries(headers).map((pair) => pair.join(':'))].join('\n')}\n\n${body}\0`;
-}
-
-function parse(text) {
-  const [head, body] = text.replace(/^\n+/, '').split(/\n\n(.*)/s);
-  const [command, ...lines] = head.split('\n');
-  return { command, body, ...Object.fromEntries(lines.map((line) => line.split(/:(.*)/s, 2)).reverse()) };
-}
+export { frameOf };
 
 /** Returns the function that connects to a node. */
 export async function serve(cluster) {
@@ -20,23 +13,20 @@ export async function serve(cluster) {
   }
   const { network } = cluster.clientPorts('stomp');
   return async (node = 1, headers = {}) => {
-    let input = '';
+    const received = [];
+    const connection = await cluster.wait(new StompClient().connect(network, `node${node}`, STOMP_PORT));
     const client = {
+      connection,
       closed: false,
-      onData: (chunk) => (input += chunk),
-      onDrain() {},
-      onClose: () => (client.closed = true),
       /** Resolves to the frames that arrive in that time. */
       async send(frames, milliseconds = 500) {
-        if (frames.length > 0) client.connection.write([Buffer.from(frames.join(''))]);
+        if (frames.length > 0) connection.write(Buffer.from(frames.join('')));
         await cluster.run(milliseconds);
-        const texts = input.split('\0');
-        input = texts.pop();
-        return texts.map(parse);
+        return received.splice(0);
       },
     };
-    network.connect(`node${node}`, 61_613, (connection) => Object.assign(client, { connection }), client.onClose);
-    await cluster.run(50);
+    connection.onFrame = ({ headers, ...frame }) => received.push({ ...frame, ...headers });
+    connection.onClose = () => (client.closed = true);
     [client.greeting] = await client.send([frameOf('CONNECT', { 'accept-version': '1.2', ...headers })]);
     return client;
   };
