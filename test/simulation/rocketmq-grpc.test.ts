@@ -1,67 +1,10 @@
 /** RocketMQ's gRPC calls on simulated clusters, with the simulator's stand-in for HTTP/2. Stock clients run in interop/rocketmq/grpc. */
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { framedHttp2, GRPC_PORT, GrpcClient, RemotingClient, resultOf } from '../../chaos/wire/index.ts';
+import { RemotingClient } from '../../chaos/wire/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
-import * as grpc from '../../src/protocols/rocketmq/grpc/index.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
-import { tell } from './story.ts';
-
-const [topic, group] = [{ name: 't' }, { name: 'g' }];
-const endpoints = { addresses: [{ host: 'node1', port: 8081 }] };
-const shown = (messages) => messages.map(({ body, systemProperties }) => `${body}#${systemProperties.deliveryAttempt}`);
-
-async function connectTo(cluster, network, number) {
-  const connection = new GrpcClient();
-  await cluster.wait(connection.connect(network, `node${number}`, GRPC_PORT));
-  const client = { connection };
-  client.open = (method, request) => {
-    const call = connection.open(method, request);
-    // A stream that no test waits for ends with its connection.
-    void Promise.allSettled([call.ended]);
-    return call;
-  };
-  client.finish = (call) => cluster.wait(resultOf(call));
-  client.call = (method, request) => client.finish(client.open(method, request));
-  client.route = () => client.call('QueryRoute', { topic, endpoints });
-  client.send = (body, system = {}, fields = {}) =>
-    client.call('SendMessage', {
-      messages: [{ topic, body: Buffer.from(body), systemProperties: { messageId: 'id', ...system }, ...fields }],
-    });
-  client.poll = (fields) =>
-    client.open('ReceiveMessage', {
-      group,
-      messageQueue: { topic },
-      batchSize: 32,
-      invisibleDuration: timeOf(30_000),
-      longPollingTimeout: timeOf(1000),
-      ...fields,
-    });
-  client.receive = async (fields) => (await client.finish(client.poll(fields))).messages;
-  client.settle = async (method, { systemProperties: { receiptHandle } }, fields) =>
-    (await client.call(method, { group, topic, receiptHandle, entries: [{ receiptHandle }], ...fields })).code;
-  return client;
-}
-
-function story({ nodes = 1, settings = [], prepare }, plot) {
-  return tell({ nodes, settings }, async (stage) => {
-    const { cluster } = stage;
-    await prepare?.(cluster);
-    for (const { node } of cluster.nodes()) {
-      node.options.ports.http2 = framedHttp2;
-      const [config] = cluster.config(node.options.config.node, ['protocols=rocketmq.grpc']).protocols;
-      await cluster.wait(grpc.createServer(node, config).start());
-    }
-    const { network } = cluster.clientPorts('grpc');
-    const connect = (number = 1) => connectTo(cluster, network, number);
-    const configure = async (configs) => {
-      const changes = Object.entries(configs).map(([key, value]) => ({ key, value }));
-      await cluster.wait(stage.admin.alterConfigs({ kind: 'group', name: 'g' }, changes));
-      await cluster.run(100);
-    };
-    await plot({ stage, cluster, connect, configure, node: cluster.node(1).node });
-  });
-}
+import { group, shown, story, topic } from './rocketmq-grpc-rig.ts';
 
 it('a lease survives its leader, and its handle works on any node', () =>
   story({ nodes: 3 }, async ({ stage, cluster, connect }) => {
