@@ -1,4 +1,5 @@
 /** `import { connect } from 'flotilla/client'`: the public client on real sockets and the real clock. */
+import { emitWarning } from 'node:process';
 import { loadTls, NodeClock, NodeCrypto, NodeNetwork, nodeRandom } from '../platform/runtime/index.ts';
 import type { SocketSecurity } from '../platform/runtime/index.ts';
 import { parseAddress } from './address.ts';
@@ -47,7 +48,7 @@ export async function connect(bootstrap: string | readonly string[], options: Co
     kafka.close();
     throw error;
   }
-  return openClient(kafka, onError);
+  return openClient(kafka, onError, (message) => emitWarning(message, 'FlotillaWarning'));
 }
 
 function printError(error: unknown, message?: Message): void {

@@ -38,7 +38,7 @@ type WarningListener = (message: string) => void;
 export function openClient(
   kafka: KafkaClient,
   onError: ErrorListener,
-  onWarning: WarningListener = (message) => process.emitWarning(message, 'FlotillaWarning'),
+  onWarning: WarningListener = () => undefined,
 ): Client {
   return new ClusterClient(kafka, onError, onWarning);
 }
