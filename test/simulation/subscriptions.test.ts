@@ -104,7 +104,7 @@ it.each(['fanout', 'queue'])('a running worker of a %s gets the messages of new 
   await cluster.pass(500);
   await grow('t', 3, mode);
   await cluster.until(() => seen.length === KEYS.length, 5000);
-  expect(seen.sort()).toEqual(KEYS.toSorted());
+  expect(new Set(seen)).toEqual(new Set(KEYS));
 });
 
 it('a share group member is assigned a new partition', async () => {

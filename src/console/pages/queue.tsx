@@ -98,7 +98,7 @@ function Overview({ topic, counts }: { topic: string; counts: Api<'Subscription'
             values={Object.fromEntries(STATES.map((each) => [each, counts[each]]))}
           />
         </Card>
-        <Card title="Finished, in total">
+        <Card title="Finished">
           <Chart
             id={`finished ${id}`}
             sample={counts}

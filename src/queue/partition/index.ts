@@ -15,6 +15,5 @@ export { subscriptionPolicy } from './policy.ts';
 export type { ReplicaQueueState } from './api.ts';
 export { readQueueControl } from './control-record.ts';
 export type { ControlEntry } from './control-record.ts';
-export type { SubscriptionRegistry } from './subscription-registry.ts';
 export { bytesMaxOf, messageBytes, PATH_MAX } from './forward-check.ts';
 export { NodeQueueEngine } from './node-queue-engine.ts';

@@ -14,7 +14,7 @@ import { ForwardCheck } from './forward-check.ts';
 import { MessageCache } from './message-reader.ts';
 import { subscriptionPolicy } from './policy.ts';
 import { QueuePartition } from './queue-partition.ts';
-import { SubscriptionRegistry } from './subscription-registry.ts';
+import { NodeSubscriptionRegistry } from './subscription-registry.ts';
 import type { RegistryOptions } from './subscription-registry.ts';
 
 const REOPEN_MS = millis(10_000);
@@ -36,7 +36,7 @@ export interface QueueEngineOptions extends Pick<RegistryOptions, 'commands' | '
 }
 
 export class NodeQueueEngine implements QueueEngine {
-  readonly registry: SubscriptionRegistry;
+  readonly registry: NodeSubscriptionRegistry;
   readonly forwardCheck: ForwardCheck;
   readonly #options: QueueEngineOptions;
   readonly #partitions = new Map<Partition, QueuePartition>();
@@ -60,7 +60,7 @@ export class NodeQueueEngine implements QueueEngine {
     this.#cacheBytes = Math.min(memoryBudget(options.config, options.ports.host).total / 32, CACHE_BYTES_MAX);
     this.#cache = new MessageCache(this.#cacheBytes / 2);
     const { clock, log: sink } = options.ports;
-    this.registry = new SubscriptionRegistry({
+    this.registry = new NodeSubscriptionRegistry({
       ...options,
       clock,
       sink,

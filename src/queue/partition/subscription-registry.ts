@@ -12,7 +12,7 @@ import type { MetadataImage, SubscriptionStart, TopicSubscription } from '../../
 import type { Partition } from '../../partition/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import type { QueueLeader, Subscription } from './api.ts';
+import type { QueueLeader, Subscribed, SubscribeFrom, Subscription, SubscriptionRegistry } from './api.ts';
 
 const GENERATION_NOTE = 'registered';
 const TIMEOUT = millis(10_000);
@@ -28,9 +28,6 @@ export interface RegistryOptions {
   readonly leaderOf: (partition: Partition) => QueueLeader | null;
 }
 
-/** Null: leadership was lost or the controller did not respond, and the call may be repeated. */
-type Subscribed = Subscription | 'too-many' | null;
-type Start = 'earliest' | 'latest' | number;
 type Registration = 'done' | 'too-many' | null;
 
 const noteOf = ({ generation }: TopicSubscription): Uint8Array => Buffer.from(String(generation));
@@ -40,14 +37,14 @@ function generationOf({ notes }: Subscription): number | null {
   return note === undefined ? null : Number(Buffer.from(note).toString());
 }
 
-function offsetOf(partition: Partition, start: Start): number {
+function offsetOf(partition: Partition, start: SubscribeFrom): number {
   if (typeof start === 'number') return start;
   return start === 'earliest' ? partition.logStart : partition.highWatermark;
 }
 
 const keyOf = ({ partition }: QueueLeader, group: string): string => `${partition.id.topicId} ${group}`;
 
-export class SubscriptionRegistry {
+export class NodeSubscriptionRegistry implements SubscriptionRegistry {
   readonly #options: RegistryOptions;
   /** One command serves all partitions that this node leads. */
   readonly #registering = new Map<string, Promise<Registration>>();
@@ -85,19 +82,21 @@ export class SubscriptionRegistry {
     }
   }
 
-  /** Returns the group's subscription, after creating it if there is none. An offset applies to this partition only. */
-  async subscribe(leader: QueueLeader, group: string, start: Start): Promise<Subscribed> {
+  async subscribe(leader: QueueLeader, group: string, start: SubscribeFrom): Promise<Subscribed> {
     const registration = await this.#register(leader, group, typeof start === 'number' ? 'on-attach' : start);
     return registration === 'done' ? this.#open(leader, group, start) : registration;
   }
 
-  /** Like `subscribe`, for a subscription that the caller has registered in `version`. */
-  async follow(leader: QueueLeader, group: string, start: Start, version: number): Promise<Subscribed | 'removed'> {
+  async follow(
+    leader: QueueLeader,
+    group: string,
+    start: SubscribeFrom,
+    version: number,
+  ): Promise<Subscribed | 'removed'> {
     if (!(await this.#reached(leader, version))) return null;
     return this.#registered(leader, group) === undefined ? 'removed' : this.#open(leader, group, start);
   }
 
-  /** Discards the group's state on this partition, and starts again at `offset`. Its configs stay. */
   async reset(leader: QueueLeader, group: string, offset: number): Promise<Subscribed> {
     const registration = await this.#register(leader, group, 'on-attach');
     if (registration !== 'done') return registration;
@@ -106,7 +105,6 @@ export class SubscriptionRegistry {
     );
   }
 
-  /** Removes the subscription from the metadata and from this partition. Resolves to whether the partition had it. */
   unsubscribe(leader: QueueLeader, group: string): Promise<boolean | null> {
     if (!this.#applies(leader)) return leader.unsubscribe(group);
     return this.#exclusively(leader, group, async () => {
@@ -130,13 +128,13 @@ export class SubscriptionRegistry {
     return subscriptionsOf(this.#options.image().topicsById.get(partition.id.topicId)).byGroup.get(group);
   }
 
-  #create(leader: QueueLeader, group: string, start: Start): Promise<Subscribed> {
+  #create(leader: QueueLeader, group: string, start: SubscribeFrom): Promise<Subscribed> {
     const registered = this.#registered(leader, group);
     const notes = new Map(registered === undefined ? [] : [[GENERATION_NOTE, noteOf(registered)]]);
     return leader.subscribe(group, offsetOf(leader.partition, start), notes);
   }
 
-  async #open(leader: QueueLeader, group: string, start: Start): Promise<Subscribed> {
+  async #open(leader: QueueLeader, group: string, start: SubscribeFrom): Promise<Subscribed> {
     this.reconcile(leader);
     await this.#busy.get(leader)?.get(group);
     if (this.#applies(leader) && this.#registered(leader, group) === undefined) return null;
