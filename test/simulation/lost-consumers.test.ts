@@ -55,7 +55,7 @@ it('releases the job of a worker that dies after it has moved to another node', 
   let started = 0;
   const { kill } = work(() => ((started += 1), never()));
   await cluster.pass(1000);
-  await cluster.kill(cluster.leader('q', 0));
+  cluster.kill(cluster.leader('q', 0));
   await cluster.pass(15_000);
   expect([started, await counts()]).toMatchObject([1, { acquired: 1 }]);
   kill();

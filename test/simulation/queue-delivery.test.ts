@@ -287,7 +287,10 @@ it.each(upTo(SEEDS, 1))('keeps groups in order through pauses, closes and failov
       };
       const members = [start(edge), start(third)];
       const finish = ({ consumer, held }) => {
-        for (const delivery of held.splice(0)) (finished.add(numberOf(delivery)), acknowledge(delivery, consumer));
+        for (const delivery of held.splice(0)) {
+          finished.add(numberOf(delivery));
+          acknowledge(delivery, consumer);
+        }
       };
       await send(upTo(300), (number) => ({ key: Buffer.from(`${number % 4}`) }));
       for (let step = 0; finished.size < 300; step += 1) {
