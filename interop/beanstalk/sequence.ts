@@ -96,7 +96,7 @@ class SequenceRun {
     this.#outcome = [];
     if (this.#blocked !== null && (readiesSeveral(step) || ('client' in step && step.client === this.#blocked)))
       await this.#hangUp(this.#blocked);
-    if ('send' in step) await this.#send(step.client, step.send);
+    if ('send' in step) await this.#sendApart(step.client, step.send);
     else if (step.action === 'wait') await this.#wait();
     else if (step.action === 'reconnect') await this.#hangUp(step.client);
     else await this.#block(step.client);
@@ -111,6 +111,15 @@ class SequenceRun {
     const client = this.#clients.get(number) ?? { link: await this.#server.connect(number), held: [] };
     this.#clients.set(number, client);
     return client;
+  }
+
+  /** Documented difference: jobs of different tubes are ordered by the millisecond of their `put`. No two get the same one here. */
+  async #sendApart(number: number, commands: readonly string[]): Promise<void> {
+    const put = commands.findIndex((line) => line.startsWith('put '));
+    const use = commands.findIndex((line, index) => put >= 0 && index > put && line.startsWith('use '));
+    await this.#send(number, use < 0 ? commands : commands.slice(0, use));
+    if (put >= 0) await this.#server.sleep(1);
+    if (use >= 0) await this.#sendApart(number, commands.slice(use));
   }
 
   async #send(number: number, commands: readonly string[]): Promise<void> {

@@ -58,8 +58,8 @@ export class Reservations {
     this.#consumed = kept;
     // An error here is reported by the next `reserve`, which sets the sources again.
     this.#consumer.setSources(kept.map(sourceOf));
-    // The consumer tells the leader at the end of this turn.
-    return new Promise((resolve) => this.#server.clock.defer(resolve));
+    // Without credit it delivers nothing. It resolves after the change has left for the leader.
+    return this.#consumer.drain();
   }
 
   reserve(timeoutMs: number): Promise<Response> | Response {

@@ -1,4 +1,4 @@
-/** The filter of a ReceiveMessage call. */
+/** Compiles the tag or SQL filter of a ReceiveMessage call, and expresses it as a selector for consumers of a queue. */
 import { compileSqlFilter, compileTagFilter } from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
 import { Code, refusal, v2 } from './api.ts';

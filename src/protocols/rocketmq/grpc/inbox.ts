@@ -1,5 +1,6 @@
 /**
- * Serves the ReceiveMessage calls of one connection for one group, topic, selector and invisible duration, from one consumer of the queue service.
+ * Serves the ReceiveMessage calls of one connection for one group, topic, selector and invisible duration.
+ * It uses one consumer of the queue service.
  *
  * The consumer has credit only while a call waits. It stays attached between calls, so its locks survive a leader change.
  */
