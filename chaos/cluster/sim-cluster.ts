@@ -23,7 +23,7 @@ import type { Partition } from '../../src/partition/index.ts';
 import type { Ports } from '../../src/platform/ports/index.ts';
 import { LifeEnded, World } from '../sim/index.ts';
 import type { CrashMode, Machine } from '../sim/index.ts';
-import { framedHttp2, serveHttp } from '../wire/index.ts';
+import { framedHttp2 } from '../wire/framed-streams.ts';
 import { withSizes } from './small-sizes.ts';
 import type { Sizes } from './small-sizes.ts';
 
@@ -38,8 +38,8 @@ export interface SimClusterOptions {
   /** Size at which segments are closed; smaller than a configuration may say, so that a few records fill some. */
   readonly segmentBytes?: number | null;
   readonly sizes?: Sizes | undefined;
-  /** The nodes serve their admin ports, with the HTTP API. */
-  readonly http?: boolean;
+  /** Opens the admin port of a node that has started. Absent: it stays closed. */
+  readonly serveHttp?: (node: RunningNode['node']) => Promise<void>;
   /** Keep every event as text. */
   readonly record?: boolean;
 }
@@ -209,7 +209,7 @@ export class SimCluster {
     this.#running.set(number, running);
     void running.ready.then(() => this.#ready.add(running));
     void running.ended.then((end) => this.#onEnd(number, running, end));
-    if (this.#options.http === true) await serveHttp(running.node);
+    if (this.#options.serveHttp !== undefined) await this.#options.serveHttp(running.node);
     return result;
   }
 

@@ -14,6 +14,7 @@ import type { Expectations, LoudOutcome, Recovery } from '../checkers/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision, Misfit } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
+import { serveHttp } from '../wire/index.ts';
 import { acceptLosses, Stage, startUpgrader, startWorkload } from '../workload/index.ts';
 import { endAdapters } from './adapter-endings.ts';
 import { endBeyond, watchDeclared } from './beyond.ts';
@@ -73,24 +74,8 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const seed = String(options.seed);
   const draw = seededRandom(seed).fork('campaign');
   const shape = drawShape(draw.fork('shape'), options);
-  const { adapters = null } = shape;
-  const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters === null ? [] : adapterSettings(adapters))];
-  if (typeof shape.upgradeAt === 'number')
-    settings.push(`feature.level.initial=${adapters !== null || shape.workload.queues ? 2 : 1}`);
-  const { nodes, voters, sizes } = shape;
-  const { segmentBytes } = shape.workload;
-  const http = adapters !== null;
-  const stage = new Stage({
-    seed,
-    nodes,
-    voters,
-    settings,
-    segmentBytes,
-    sizes,
-    http,
-    record: options.record ?? false,
-  });
-  stage.patience = shape.timeouts;
+  const { adapters, voters } = shape;
+  const stage = stageOf(seed, shape, options.record ?? false);
   options.onStage?.(stage);
   const { cluster, history, invariants } = stage;
   for (const number of cluster.numbers()) cluster.machine(number).clock.creep = shape.creepMs ?? 0;
@@ -158,6 +143,26 @@ export async function passingCampaign(options: CampaignOptions): Promise<Campaig
   const { failure, shape, seed } = result;
   if (failure !== null) throw new CampaignFailure(`seed ${seed}: ${JSON.stringify(shape)}\n${failure.details}`);
   return result;
+}
+
+function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
+  const { nodes, voters, sizes, adapters, workload } = shape;
+  const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters ? adapterSettings(adapters) : [])];
+  if (typeof shape.upgradeAt === 'number')
+    settings.push(`feature.level.initial=${adapters || workload.queues ? 2 : 1}`);
+  const { segmentBytes } = workload;
+  const stage = new Stage({
+    seed,
+    nodes,
+    voters,
+    settings,
+    segmentBytes,
+    sizes,
+    record,
+    ...(adapters && { serveHttp }),
+  });
+  stage.patience = shape.timeouts;
+  return stage;
 }
 
 /** @param begin begins the faults; the answer ends them, and says who is to stay dead */

@@ -156,7 +156,9 @@ export class Fates {
     for (const { settlement } of deliveriesOf(message, queue))
       if (settlement?.kind === 'reject' && settlement.sentAt <= by)
         found.push({ cause: 'rejected', at: settlement.sentAt });
-    const ttlMs = least([message.ttlMs, ...rules.map((each) => each.ttlMs)]);
+    // A dead letter loses its own TTL.
+    const ownTtlMs = message.routes.some((route) => route.queue === queue) ? message.ttlMs : null;
+    const ttlMs = least([ownTtlMs, ...rules.map((each) => each.ttlMs)]);
     const expiry = this.#faults.clocksMoved && ttlMs < Infinity ? sentAt : sentAt + Math.max(0, ttlMs - SLACK_MS);
     if (expiry <= by) found.push({ cause: 'expired', at: expiry });
     const lengthMax = least(rules.map((each) => (each.overflow === 'drop-head' ? each.lengthMax : null)));
