@@ -4,7 +4,7 @@ import { API_TABLE, ZERO_UUID } from '../../src/kafka-wire/index.ts';
 import type { ApiSchema } from '../../src/kafka-wire/index.ts';
 import { ENDPOINTS } from '../../src/protocols/http/api/index.ts';
 import { once, pick } from '../dice.ts';
-import { Values } from './values.ts';
+import { ACTIONS, SOURCES, Values } from './values.ts';
 import type { Subject } from './values.ts';
 
 export type Request =
@@ -97,6 +97,20 @@ function topicChange(random: Random, values: Values, { topic: name, group }: Sub
   const configs = [{ ...values.config(), configOperation: random.below(2) }];
   const body = { resources: [{ ...resource, configs }], validateOnly: false };
   return { kind: 'kafka', api: API_TABLE.incrementalAlterConfigs.schema, body };
+}
+
+/** Every control action on every topic, with and without a group. Random requests take long to reach each of these. */
+export function controlSweep(): readonly Request[] {
+  const topics = [...new Set(SOURCES.map(([topic]) => topic))];
+  return ACTIONS.flatMap((action) =>
+    topics.flatMap((topic) =>
+      ['', 'g'].map((group): Request => ({
+        kind: 'kafka',
+        api: queueControl.schema,
+        body: { topic, group, action, maxMessages: 1 },
+      })),
+    ),
+  );
 }
 
 export function makeRequest(random: Random, subject: Subject): Request {

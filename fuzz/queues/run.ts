@@ -15,7 +15,7 @@ import { queueAccounting } from '../../src/operations/index.ts';
 import * as api from '../../src/protocols/http/api/index.ts';
 import { QUEUE_INDEX_DIRECTORY } from '../../storage/index.ts';
 import { once, pick } from '../dice.ts';
-import { makeRequest } from './requests.ts';
+import { controlSweep, makeRequest } from './requests.ts';
 import type { Request } from './requests.ts';
 import { SOURCES } from './values.ts';
 import type { Subject } from './values.ts';
@@ -129,6 +129,14 @@ class QueueFuzz {
     this.#checkNodes();
   }
 
+  async sweep(): Promise<void> {
+    const client = present(this.#clients[0], 'a client');
+    for (const request of controlSweep()) {
+      await this.cluster.wait(this.#send(client, 0, this.#subject(), request), RESPONSE_MS);
+      this.#checkNodes();
+    }
+  }
+
   #subject(): Subject {
     const random = this.#random;
     if (this.#learned.length > 0 && once(random, 2)) return pick(random, this.#learned);
@@ -137,8 +145,12 @@ class QueueFuzz {
     return { topic, topicId, group, partition: random.below(2), offset: random.below(12), token: 0, id: '0-0' };
   }
 
-  async #send(client: KafkaClient, connection: number, subject: Subject): Promise<void> {
-    const request = makeRequest(this.#random, subject);
+  async #send(
+    client: KafkaClient,
+    connection: number,
+    subject: Subject,
+    request = makeRequest(this.#random, subject),
+  ): Promise<void> {
     const leader = this.cluster.leader(subject.topic, subject.partition);
     const node = leader === null || once(this.#random, 3) ? pick(this.#random, this.cluster.numbers()) : leader;
     if (this.recent.push(request) > 2 * CONNECTIONS) this.recent.shift();
@@ -255,6 +267,8 @@ export async function fuzzQueues(options: RunOptions): Promise<Tally> {
       if (sent % REFILL_EVERY === 0) await fuzz.refill();
       await fuzz.burst();
     }
+    await fuzz.refill();
+    await fuzz.sweep();
     await fuzz.verify();
     return fuzz.tally;
   } catch (error) {

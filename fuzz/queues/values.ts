@@ -33,7 +33,16 @@ export const SOURCES = [
 ] as const;
 
 const TOPICS = [...SOURCES.map(([topic]) => topic), 'missing'];
-const ACTIONS = 'purge cancel kick-buried kick-delayed subscribe-earliest subscribe-latest configure unsubscribe';
+export const ACTIONS: readonly string[] = [
+  'purge',
+  'cancel',
+  'kick-buried',
+  'kick-delayed',
+  'subscribe-earliest',
+  'subscribe-latest',
+  'configure',
+  'unsubscribe',
+];
 const STATES = ['', 'ready', 'delayed', 'acquired', 'buried', 'forwarding', 'uncommitted'];
 const SETTINGS = [
   ...'-1 0 1 2 50 5000 2147483647 9007199254740991 true false topic bury drop none key strict group all'.split(' '),
@@ -101,7 +110,7 @@ export class Values {
       transactionalId: ['p'],
       id: [id, id, nearby],
       cursor: [id, id, nearby],
-      action: ACTIONS.split(' '),
+      action: ACTIONS,
       state: STATES,
       filter: ["a = 'b'", 'TRUE'],
       value: [...SETTINGS, ...TOPICS],
