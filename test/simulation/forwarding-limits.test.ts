@@ -102,3 +102,16 @@ it('half messages, timers and delayed exchanges refuse what their target would',
     expect(await refused(delayed('2m'))).toContain('retention.ms');
     await ok(delayed('10s'));
   }));
+
+it('a delayed message is accepted before its target exists, and doctor says what is missing', () =>
+  story(async ({ ok, rig }) => {
+    await rig.queue('timers', { 'queue.forward.topic': 'reminders' });
+    await ok(rig.send('timers', 'call back', { delay: '3s' }));
+    expect(stuckMessages(rig.node().queueEngine)).toMatchObject([
+      { fix: expect.stringContaining('topic reminders does not exist') },
+    ]);
+    await rig.topic('reminders');
+    expect(stuckMessages(rig.node().queueEngine)).toEqual([]);
+    await rig.drained('timers');
+    expect(await rig.values('reminders')).toEqual(['call back']);
+  }));

@@ -6,6 +6,7 @@ import { BATCH_HEADER_SIZE } from '../../../storage/batch/index.ts';
 import type { NewRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import { dueTime, HEADERS, readOptions } from '../../message/index.ts';
 import { partitionSettings } from '../../partition/index.ts';
 import type { NodeTopicDefaults, PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
@@ -22,11 +23,12 @@ export interface ForwardRefusal {
 /** Topics that a message may leave in a row without a consumer or an operator acting on it. */
 export const PATH_MAX = 16;
 
+const DELAY_HEADERS: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEADERS.delayLevel];
+const SMALLEST: Payload = { key: new Uint8Array(), value: null };
+
 /** Forwarding adds these headers, or removes them. */
 const BROKER_HEADERS: ReadonlySet<string> = new Set([
-  HEADERS.deliverAt,
-  HEADERS.delay,
-  HEADERS.delayLevel,
+  ...DELAY_HEADERS,
   HEADERS.ttl,
   HEADERS.priority,
   HEADERS.forwardId,
@@ -86,15 +88,33 @@ export class ForwardCheck {
 
   /** For a batch that is published to a queue. Null unless `queue.forward.topic` would refuse one of its records. */
   refuseBatch(topicId: string, batch: Uint8Array): PartitionRefusal | null {
-    const source = this.#image().topicsById.get(topicId);
-    const target = source?.configs.get('queue.forward.topic') ?? '';
-    // The queue of the delayed exchanges names itself, and is routed by their bindings.
-    if (source === undefined || target === '' || (source.internal && target === source.name)) return null;
+    const target = this.#targetOf(topicId);
+    if (target === null) return null;
     const refusals = new MessageBatch(batch).records.map(this.#cachedTest(target));
     const first = refusals.find((refusal) => refusal !== null);
     if (first === undefined) return null;
     const records = refusals.flatMap((refusal, index) => (refusal === null ? [] : [index]));
     return { kind: 'invalid-record', reason: `queue.forward.topic: ${first.message}`, records };
+  }
+
+  /** Why the `queue.forward.topic` of this queue would refuse any message that is due now. */
+  refuseAll(topicId: string): ForwardRefusal | null {
+    const target = this.#targetOf(topicId);
+    return target === null ? null : this.refuseMessage(target, SMALLEST);
+  }
+
+  /** Whether dead letters that have yet to leave this queue count against its length limit, as RabbitMQ's at-least-once ones do. */
+  limitsDeadLetters(topic: string): boolean {
+    const { routing } = this.#image();
+    const queue = routing.queues.get(topic);
+    return queue !== undefined && queueSettings(routing, queue).deadLetterAtLeastOnce;
+  }
+
+  #targetOf(topicId: string): string | null {
+    const source = this.#image().topicsById.get(topicId);
+    const target = source?.configs.get('queue.forward.topic') ?? '';
+    // The queue of the delayed exchanges names itself, and is routed by their bindings.
+    return source === undefined || target === '' || (source.internal && target === source.name) ? null : target;
   }
 
   #cachedTest(name: string): Test {
@@ -107,7 +127,12 @@ export class ForwardCheck {
 
   #testFor(image: MetadataImage, name: string, path: readonly string[]): Test {
     const topic = image.topicsByName.get(name);
-    if (topic === undefined) return () => invalid(`topic ${name} does not exist; create it first`);
+    // The topic may be created before a delayed message is due.
+    if (topic === undefined)
+      return ({ headers = [] }) =>
+        headers.some(({ key }) => DELAY_HEADERS.includes(key))
+          ? null
+          : invalid(`topic ${name} does not exist; create it first`);
     if (topic.internal) return () => invalid(`topic ${name} is internal`);
     if (path.includes(name)) return () => invalid(`topic ${name} forwards its messages back to itself`);
     if (path.length >= PATH_MAX) return () => invalid(`topic ${name} is more than ${PATH_MAX} forwarding steps away`);

@@ -10,9 +10,9 @@ const FINDINGS_MAX = 20;
 /** The buried messages of a subscription that are searched for a refused one. */
 const SEARCHED_MAX = 1000;
 
-function findingsOf(subscription: Subscription): readonly Result[] {
+function findingsOf(engine: QueueEngine, subscription: Subscription): readonly Result[] {
   const { partition, group, policy } = subscription;
-  const { buried, forwarding } = subscription.stats().counts;
+  const { buried, delayed, forwarding } = subscription.stats().counts;
   const name = `${partition.id.topic}-${partition.id.index}${group === QUEUE_GROUP ? '' : `, group ${group}`}`;
   const findings: Result[] = [];
   const warn = (problem: string, fix: string): void =>
@@ -21,6 +21,12 @@ function findingsOf(subscription: Subscription): readonly Result[] {
     warn(
       `messages are buried because their target refused them (${buried} buried)`,
       "correct the target (this node's log has the reason), then run `flotilla queue kick`",
+    );
+  const refusal = delayed > 0 ? engine.forwardCheck.refuseAll(partition.id.topicId) : null;
+  if (refusal !== null)
+    warn(
+      `messages cannot be forwarded when they are due (${delayed} delayed)`,
+      `queue.forward.topic: ${refusal.message}`,
     );
   if (buried > 0 && policy.order !== 'none')
     warn(
@@ -38,6 +44,6 @@ function findingsOf(subscription: Subscription): readonly Result[] {
 export function stuckMessages(engine: QueueEngine): readonly Result[] {
   const findings: Result[] = [];
   for (const subscription of engine.subscriptions())
-    if (findings.length < FINDINGS_MAX) findings.push(...findingsOf(subscription));
+    if (findings.length < FINDINGS_MAX) findings.push(...findingsOf(engine, subscription));
   return findings;
 }
