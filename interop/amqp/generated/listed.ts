@@ -3,7 +3,8 @@
  * the outcome that is about to be compared.
  */
 import type { Held } from './observed-channel.ts';
-import type { QueueOptions, Step } from './steps.ts';
+import { INVALID_ARGUMENTS } from './steps.ts';
+import type { QueueOptions, Step, Table } from './steps.ts';
 
 interface KnownQueue {
   readonly options: QueueOptions;
@@ -15,6 +16,8 @@ interface KnownQueue {
 
 const isQuorum = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'quorum';
 const retriesLater = (options?: QueueOptions): boolean => options?.arguments['x-delayed-retry-type'] !== undefined;
+const isInvalid = ({ arguments: given }: QueueOptions): boolean =>
+  INVALID_ARGUMENTS.some((invalid) => Object.entries(invalid).every(([name, value]) => given[name] === value));
 /** A dead letter that comes back is a new message. */
 const idOf = ({ message }: Held): string =>
   `${message.content.toString()} ${message.properties.headers?.['x-death']?.map(({ count }) => count).join() ?? ''}`;
@@ -66,11 +69,27 @@ export class ListedDifferences {
     return !isQuorum(this.#queues.get(queue)?.options);
   }
 
-  /** Whether RabbitMQ refuses or ignores something that Flotilla honours. */
+  /** RabbitMQ drops a dead letter whose target is full, and one that a delivery limit sends back to its queue. */
+  #keepsDeadLetters(added: QueueOptions): boolean {
+    const all = [added, ...[...this.#queues.values()].map(({ options }) => options)].map((each) => each.arguments);
+    const sendsOn = (given: Table): boolean =>
+      'x-dead-letter-exchange' in given && !String(given['x-dead-letter-routing-key']).endsWith('.dead');
+    const mayReturn = sendsOn(added.arguments) && !String(added.arguments['x-dead-letter-routing-key']).endsWith('.q1');
+    return (
+      (mayReturn && Number(added.arguments['x-delivery-limit']) >= 0) ||
+      (all.some(sendsOn) && all.some((given) => given['x-overflow'] === 'reject-publish'))
+    );
+  }
+
+  /** Whether RabbitMQ refuses, ignores or drops something that Flotilla does not. */
   skips(step: Step): boolean {
     const options = 'queue' in step ? this.#queues.get(step.queue)?.options : undefined;
     const isSingle = options?.arguments['x-single-active-consumer'] === true;
-    if (step.op === 'declare') return options !== undefined && (retriesLater(options) || retriesLater(step));
+    if (step.op === 'declare' && options === undefined) return this.#keepsDeadLetters(step);
+    if (step.op === 'declare') {
+      const hasTwoFaults = options?.exclusive !== step.exclusive && isInvalid(step);
+      return hasTwoFaults || retriesLater(options) || retriesLater(step);
+    }
     if (step.op === 'delete') return isQuorum(options) && (step.ifEmpty === true || step.ifUnused === true);
     if (step.op === 'consume') return step.exclusive === true && (isQuorum(options) || isSingle);
     return step.op === 'get' && isSingle && isQuorum(options);

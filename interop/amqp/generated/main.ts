@@ -39,7 +39,7 @@ await runGenerated<Step>({
   server: 'RabbitMQ',
   sequences,
   casesFile: join(process.cwd(), 'interop', 'amqp', 'generated', 'cases.json'),
-  concurrency: 64,
+  concurrency: 100,
   isolated: true,
   start: async () => {
     const rabbit = await open(url);

@@ -111,7 +111,7 @@ function limitsAndDeadLetters(name: string, isQuorum: boolean): fc.Arbitrary<Tab
   return weighted<Table>([3, near], [3, merged(dropping, near)], [name === QUEUES[0] ? 2 : 0, far]);
 }
 
-const INVALID_ARGUMENTS: readonly Table[] = [
+export const INVALID_ARGUMENTS: readonly Table[] = [
   { 'x-max-length': -1 },
   { 'x-message-ttl': '5' },
   { 'x-expires': 0 },
