@@ -28,22 +28,22 @@ const setPolicy = (cluster, definition) => {
 };
 
 it.each([
-  ['a classic queue', {}, {}, false],
-  ['a quorum queue', QUORUM, {}, true],
-  ['a queue with a timeout of a year', { ...QUORUM, 'x-consumer-timeout': YEAR_MS }, {}, false],
-  ['a consumer that raises it', { ...QUORUM, 'x-consumer-timeout': 1000 }, { 'x-consumer-timeout': YEAR_MS }, false],
-  ['a consumer that sets one', {}, { 'x-consumer-timeout': 1000 }, true],
-])('applies the consumer timeout of %s', (_name, queueArguments, consumerArguments, timesOut) =>
-  amqplibStory({}, async ({ cluster, connect, client, pause }) => {
-    let errors;
+  ['a classic queue', {}, {}, 3650 * 86_400_000],
+  ['a quorum queue', QUORUM, {}, 1_800_000],
+  ['a queue with a timeout of a year', { ...QUORUM, 'x-consumer-timeout': YEAR_MS }, {}, YEAR_MS],
+  ['a consumer that raises it', { ...QUORUM, 'x-consumer-timeout': 1000 }, { 'x-consumer-timeout': YEAR_MS }, YEAR_MS],
+  ['a consumer that sets one', {}, { 'x-consumer-timeout': 5000 }, 5000],
+])('applies the consumer timeout of %s', (_name, queueArguments, consumerArguments, timeoutMs) =>
+  amqplibStory({}, async ({ cluster, connect, client }) => {
     await client(async () => {
-      const queue = await filled(await connect(), queueArguments);
-      errors = queue.errors;
-      await new Promise((resolve) => void queue.channel.consume('q', resolve, { arguments: consumerArguments }));
+      const { channel } = await filled(await connect(), queueArguments);
+      await new Promise((resolve) => void channel.consume('q', resolve, { arguments: consumerArguments }));
     });
-    await cluster.run(1_801_000);
-    await client(() => pause(10));
-    expect(errors).toEqual(timesOut ? [expect.stringContaining('timed out')] : []);
+    await cluster.run(2000);
+    const held = await cluster.wait(
+      cluster.node(1).node.queues.internal.peek({ topic: 'q' }, { state: 'acquired', max: 1 }),
+    );
+    expect(Math.round((timeoutMs - held.value[0].lockLeftMs) / 1000)).toBe(2);
   }),
 );
 
@@ -51,16 +51,16 @@ it('counts no consumer timeout towards the delivery limit of a quorum queue', ()
   amqplibStory({}, ({ connect, client, pause }) =>
     client(async () => {
       const connection = await connect();
-      const { channel, errors } = await filled(
-        connection,
-        { ...QUORUM, 'x-delivery-limit': 0, 'x-consumer-timeout': 200 },
-        2,
-      );
-      await channel.get('q');
+      const { channel, errors } = await filled(connection, {
+        ...QUORUM,
+        'x-delivery-limit': 0,
+        'x-consumer-timeout': 200,
+      });
+      await channel.consume('q', () => {});
       await pause(100);
-      await channel.get('q');
+      channel.sendToQueue('q', Buffer.from('later'));
       await pause(200);
-      expect(errors).toHaveLength(1);
+      expect(errors).toEqual([expect.stringContaining('timed out')]);
       expect((await (await connection.createChannel()).checkQueue('q')).messageCount).toBe(2);
     }),
   ));
@@ -103,9 +103,9 @@ it('keeps counting bodies against x-max-length-bytes after a restart', () =>
       await filled(connection, { 'x-max-length-bytes': 4, 'x-overflow': 'reject-publish' }, 3);
       await connection.close();
     });
-    await cluster.run(20_000);
-    await cluster.stop(1);
-    await cluster.start(1);
+    await cluster.run(1000);
+    await cluster.wait(cluster.stop(1));
+    await cluster.wait(cluster.start(1));
     await cluster.run(5000);
     const publish = () => cluster.wait(cluster.node(1).node.queues.internal.publish('q', { value: Buffer.from('x') }));
     expect([(await publish()).kind, (await publish()).code]).toEqual(['ok', 'full']);

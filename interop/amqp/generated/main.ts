@@ -1,6 +1,6 @@
 /**
  * `npm run generated:amqp`: compares Flotilla with the RabbitMQ 4.3 at `RABBITMQ_URL` on generated sequences of operations.
- * See `../../generated.ts` for the options.
+ * `FLOTILLA_NODES` sets the size of Flotilla's cluster (default 3). See `../../generated.ts` for the options.
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ await runGenerated<Step>({
   server: 'RabbitMQ',
   sequences,
   casesFile: join(process.cwd(), 'interop', 'amqp', 'generated', 'cases.json'),
-  concurrency: 100,
+  concurrency: 50,
   isolated: true,
   start: async () => {
     const rabbit = await open(url);
@@ -50,7 +50,10 @@ await runGenerated<Step>({
     const barrier = shared(
       () => new Promise((resolve) => void channel.sendToQueue(queue, Buffer.alloc(0), {}, resolve)),
     );
-    const cluster = await RealCluster.create({ nodes: 3, args: ['--protocols', 'amqp'] });
+    const cluster = await RealCluster.create({
+      nodes: Number(process.env['FLOTILLA_NODES'] ?? 3),
+      args: ['--protocols', 'amqp'],
+    });
     const addresses = (await cluster.up()).nodes.map(({ amqp = '' }) => `amqp://${amqp}`);
     const patient = untilStable(() => sleep(PATIENCE_MS));
     return {

@@ -138,7 +138,11 @@ function deathField({ count, reason, queue, time, exchange, routingKeys: keys, t
 
 function addDeaths(table: Map<string, Field>, deaths: readonly Death[]): void {
   table.set('x-death', { type: 'A', value: deaths.map(deathField) });
-  const ends = { first: deaths.find(({ first }) => first === true) ?? deaths.at(-1), last: deaths[0] };
+  const [last] = deaths;
+  const ends = {
+    first: deaths.find(({ first }) => first === true) ?? deaths.at(-1),
+    last: last && { ...last, exchange: last.lastExchange ?? last.exchange },
+  };
   for (const [end, death] of Object.entries(ends))
     for (const part of ['exchange', 'queue', 'reason'] as const)
       table.set(`x-${end}-death-${part}`, textField(death?.[part] ?? ''));

@@ -153,7 +153,7 @@ export interface RoutedMessage extends Omit<NewMessage, 'partition'> {
   /** Empty: the default exchange, which routes to the queue or topic that the key names. */
   readonly exchange: string;
   readonly routingKey: string;
-  /** Further routing keys. `cc` is kept for dead-lettering, `bcc` is not stored. */
+  /** Further routing keys. Both are used again for dead-lettering, and `bcc` is not shown to consumers. */
   readonly cc?: readonly string[] | undefined;
   readonly bcc?: readonly string[] | undefined;
   /** 0 to 255, highest first. Becomes `flotilla-priority` according to each target's `x-max-priority`. */

@@ -26,10 +26,12 @@ export function withoutHeaders(headers: Headers, names: readonly string[]): Head
 }
 
 /** Returns one of its inputs if that is all there is, which is the usual case. */
-export function publishedHeaders({ headers: given = NONE, cc, priority }: RoutedMessage, route: Route): Headers {
+export function publishedHeaders({ headers: given = NONE, cc, bcc, priority }: RoutedMessage, route: Route): Headers {
   const own = given.some(isReserved) ? given.filter((header) => !isReserved(header)) : given;
   let headers = route.headers.length === 0 ? own : own.length === 0 ? route.headers : own.concat(route.headers);
   if (cc !== undefined && cc.length > 0) headers = [...headers, textHeader(ROUTING_HEADERS.cc, JSON.stringify(cc))];
+  if (bcc !== undefined && route.targets.some(({ keepsKeys }) => keepsKeys === true))
+    headers = [...headers, textHeader(ROUTING_HEADERS.bcc, JSON.stringify(bcc))];
   return priority === undefined ? headers : [...headers, textHeader(ROUTING_HEADERS.priority, priority)];
 }
 
@@ -58,11 +60,17 @@ export function publishedPriority(headers: Headers): number | undefined {
 export const ccKeys = (headers: Headers): readonly string[] =>
   jsonList(headers, ROUTING_HEADERS.cc).filter(isShortText);
 
+export const bccKeys = (headers: Headers): readonly string[] =>
+  jsonList(headers, ROUTING_HEADERS.bcc).filter(isShortText);
+
 /** The message's deaths after one more in `queue`. */
 export function deathsAfter(headers: Headers, queue: string, reason: Death['reason'], time: number): readonly Death[] {
   const { exchange, routingKey, deaths } = readEnvelope(headers, queue);
   const same = deaths.find((death) => death.queue === queue && death.reason === reason);
-  if (same !== undefined) return [{ ...same, count: same.count + 1 }, ...deaths.filter((death) => death !== same)];
+  if (same !== undefined) {
+    const lastExchange = exchange === same.exchange ? undefined : exchange;
+    return [{ ...same, count: same.count + 1, lastExchange }, ...deaths.filter((death) => death !== same)];
+  }
   const { ttl } = readOptions(headers).options;
   const death: Death = {
     queue,

@@ -14,6 +14,8 @@ export const ROUTING_HEADERS = {
   key: 'routing.key',
   /** A JSON array of further routing keys. */
   cc: 'routing.cc',
+  /** The same for BCC keys. It is stored only if a target dead-letters by the message's own keys. */
+  bcc: 'routing.bcc',
   /** As published: 0 to 255, highest first. */
   priority: 'routing.priority',
   /** A JSON array of {@link Death}. */
@@ -35,6 +37,8 @@ export interface Death {
   readonly routingKeys: readonly string[];
   /** The message's own TTL, which dead-lettering removes: `original-expiration`. */
   readonly ttlMs?: number;
+  /** The exchange at the latest such death, if it is another one: `x-last-death-exchange`. */
+  readonly lastExchange?: string | undefined;
   /** Set on the entry of the message's very first death: `x-first-death-*`. */
   readonly first?: true;
 }
@@ -67,9 +71,12 @@ const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Numb
 
 function isDeath(value: unknown): value is Death {
   const { queue, reason, count, time, exchange, routingKeys, ttlMs = 0 } = (value ?? {}) as Record<string, unknown>;
+  const { lastExchange = '' } = (value ?? {}) as Record<string, unknown>;
   const keysAreValid = Array.isArray(routingKeys) && routingKeys.every(isShortText);
   const isKnown = REASONS.some((known) => known === reason);
-  return isKnown && keysAreValid && [queue, exchange].every(isShortText) && [count, time, ttlMs].every(isCount);
+  return (
+    isKnown && keysAreValid && [queue, exchange, lastExchange].every(isShortText) && [count, time, ttlMs].every(isCount)
+  );
 }
 
 /** `queue` is the name of the queue that holds the message. */

@@ -2,7 +2,16 @@
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import type { DeclaredQueue, QueueSettings } from '../../cluster/metadata/routing/index.ts';
 import { HEADERS, textHeader } from '../../message/index.ts';
-import { ccKeys, closesCycle, deathsAfter, NONE, publishedPriority, withoutHeaders, withTtl } from './copy-headers.ts';
+import {
+  bccKeys,
+  ccKeys,
+  closesCycle,
+  deathsAfter,
+  NONE,
+  publishedPriority,
+  withoutHeaders,
+  withTtl,
+} from './copy-headers.ts';
 import { isShortText, jsonList, readEnvelope, ROUTING_HEADERS } from './envelope.ts';
 import type { Death } from './envelope.ts';
 import { envelopeHeaders } from './routes.ts';
@@ -43,11 +52,11 @@ export function routeDeadLetter(routes: Routes, dying: Dying, carried: Headers):
   const { deadLetterExchange: exchange, deadLetterRoutingKey: override } = settings;
   if (exchange === null) return null;
   const routingKey = override ?? readEnvelope(stored, queue.name).routingKey;
-  const otherKeys = override === null ? ccKeys(stored) : NONE;
+  const otherKeys = override === null ? [...ccKeys(stored), ...bccKeys(stored)] : NONE;
   const deaths = deathsAfter(stored, queue.name, dying.reason, dying.time);
   const priority = publishedPriority(stored);
   const stale = [
-    ...(override === null ? [] : [ROUTING_HEADERS.cc]),
+    ...(override === null ? [] : [ROUTING_HEADERS.cc, ROUTING_HEADERS.bcc]),
     ...(priority === undefined ? [] : [HEADERS.priority]),
   ];
   const headers = [

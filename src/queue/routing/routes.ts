@@ -25,6 +25,8 @@ export interface Target {
   readonly priorityMax: number;
   /** Of a message that has no priority. Default 0. */
   readonly priorityDefault?: number;
+  /** It routes its dead letters by their own keys. */
+  readonly keepsKeys?: boolean;
 }
 
 export interface Route {
@@ -118,6 +120,7 @@ export class Routes {
       temporary: home && { node: home.node as NodeId, address: homeInstance(home) },
       priorityMax: settings === undefined ? PRIORITY_MAX : (settings.priorityMax ?? 0),
       priorityDefault: settings?.priorityDefault ?? 0,
+      keepsKeys: settings?.deadLetterExchange != null && settings.deadLetterRoutingKey === null,
     };
     this.#targets.set(topic, target);
     return target;
