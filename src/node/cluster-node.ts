@@ -151,14 +151,7 @@ export class ClusterNode implements NodeServices {
     this.#requests = new ControllerRequests(life, this.#client, ports.log);
     this.hosting = this.#makeHosting();
     const image = (): MetadataImage => this.image();
-    const admin = { commands: this.commands(), untilApplied: this.untilApplied.bind(this) };
-    this.queueEngine = new NodeQueueEngine({
-      ...admin,
-      config,
-      ports,
-      image,
-      freeBytes: () => store.status().freeBytes,
-    });
+    this.queueEngine = this.#makeQueueEngine();
     const { clock, log: sink } = ports;
     const around = { self: life, client: this.#client, clock, sink, hosting: this.hosting, image };
     this.#throttle = new SendThrottle(clock, replicationLimits(config.node, image), () => this.#turns.onRoom());
@@ -226,6 +219,18 @@ export class ClusterNode implements NodeServices {
       image: () => this.image(),
       isCurrent: (image) => image.brokers.get(config.node)?.incarnation === incarnation,
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
+    });
+  }
+
+  #makeQueueEngine(): NodeQueueEngine {
+    const { config, ports, store } = this.options;
+    return new NodeQueueEngine({
+      config,
+      ports,
+      commands: this.commands(),
+      image: () => this.image(),
+      untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
+      freeBytes: () => store.status().freeBytes,
     });
   }
 

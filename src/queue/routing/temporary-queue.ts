@@ -134,7 +134,10 @@ export class TemporaryQueue {
       this.#host.totals.discard('memory');
       return OK;
     }
-    const refusal = this.#refuse(bytes, message.value?.length ?? 0);
+    const bodyBytes = message.value?.length ?? 0;
+    // Waiting consumers first take what has arrived in this turn.
+    if (this.#exceedsLimit(1, bodyBytes)) this.#share(this.#able());
+    const refusal = this.#refuse(bytes, bodyBytes);
     if (refusal !== null) return refusal;
     const { dueAt, priority, expiresAt } = readAttributes(given, timestamp);
     this.#account(bytes);
