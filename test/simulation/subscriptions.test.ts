@@ -140,6 +140,20 @@ it.each([0, 2])('finishes a subscribe whose node dies %s ms after the metadata c
   expect(await described('t')).toMatchObject([{ ready: KEYS.length, configs: { 'queue.filter.tags': 'a' } }]);
 });
 
+it("starts at 'latest' on a restarted leader that does not know its high watermark yet", async () => {
+  const { cluster, fanout, run, registered, described } = await start({ nodes: 3 });
+  const topic = await fanout('t', { partitions: 3 });
+  await run(Promise.all(KEYS.map((key) => topic.send(key, { key }))));
+  const controller = cluster.controller();
+  cluster.pause((controller % 3) + 1);
+  void cluster.simulation.node(controller).node.queues.internal.subscribe({ topic: 't', group: 'g' }, 'latest');
+  await cluster.until(() => registered('t').length > 0);
+  for (const node of [1, 2, 3]) cluster.powerLoss(node);
+  await cluster.simulation.startAll();
+  await cluster.pass(1000);
+  expect(await described('t')).toMatchObject([{ group: 'g', ready: 0 }]);
+});
+
 it('replaces the old state of a partition that missed an unsubscribe and a new subscribe', async () => {
   const { cluster, fanout, run, registered, described } = await start({ nodes: 3 });
   const topic = await fanout('t', { partitions: 3, replicationFactor: 1 });

@@ -39,7 +39,9 @@ function generationOf({ notes }: Subscription): number | null {
 
 function offsetOf(partition: Partition, start: SubscribeFrom): number {
   if (typeof start === 'number') return start;
-  return start === 'earliest' ? partition.logStart : partition.highWatermark;
+  if (start === 'earliest') return partition.logStart;
+  // A new leader's high watermark is too low until its term has begun to commit.
+  return Math.max(partition.highWatermark, partition.leading?.termStart ?? 0);
 }
 
 const keyOf = ({ partition }: QueueLeader, group: string): string => `${partition.id.topicId} ${group}`;
