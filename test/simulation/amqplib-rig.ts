@@ -1,6 +1,7 @@
 /** Connects amqplib to the AMQP listeners of a simulated cluster. */
 import { createRequire } from 'node:module';
 import { Duplex } from 'node:stream';
+// oxlint-disable-next-line eslint/no-restricted-imports -- amqplib writes on setImmediate, and no real time is waited for
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { createServer } from '../../src/protocols/amqp/index.ts';
