@@ -3,6 +3,7 @@
  * The broker writes one when its commit allows older, already synced data to be deleted.
  *
  * Its base sequence is -2. Readers take any negative base sequence as none.
+ * Every transaction marker is one too, because the coordinator forgets a transaction once its markers are committed.
  */
 import { readBatchHeader } from './batch-header.ts';
 
@@ -10,5 +11,6 @@ import { readBatchHeader } from './batch-header.ts';
 export const SYNC_BARRIER = { id: -1, epoch: -1, baseSequence: -2 } as const;
 
 export function isSyncBarrier(batch: Uint8Array): boolean {
-  return readBatchHeader(batch).baseSequence === SYNC_BARRIER.baseSequence;
+  const { baseSequence, control, transactional } = readBatchHeader(batch);
+  return baseSequence === SYNC_BARRIER.baseSequence || (control && transactional);
 }

@@ -1,8 +1,9 @@
 /** Under flush=os, a power loss on all nodes keeps what was synced long before, also if the broker has just copied it. */
 import { expect, it } from 'vitest';
 import { routingStory } from './routing-rig.ts';
+import { TransactionalClient } from './transactional-client.ts';
 
-const story = (plot) => routingStory({ settings: ['flush=os'] }, plot);
+const story = (plot) => routingStory({ settings: ['flush=os', 'transaction.state.log.num.partitions=1'] }, plot);
 
 async function losePower(cluster) {
   for (const node of cluster.numbers()) cluster.powerLoss(node, 'lose-all');
@@ -46,4 +47,29 @@ it('a forwarded copy is synced before its source forgets the message', () =>
     await rig.drained('timers');
     await losePower(cluster);
     expect(await rig.values('out')).toEqual(['once']);
+  }));
+
+it('an aborted transaction stays aborted', () =>
+  story(async ({ cluster, rig }) => {
+    await rig.topic('out');
+    const client = new TransactionalClient(cluster, 'client', 'id', 2);
+    await cluster.wait(client.init());
+    await cluster.wait(client.write('out', 0, ['aborted']));
+    await restart(cluster);
+    expect(await cluster.wait(client.end(false))).toBe(0);
+    await cluster.run(200);
+    await losePower(cluster);
+    expect(await cluster.wait(client.read('out', 0))).toEqual({ values: [], decided: true });
+  }));
+
+it('a transaction whose records were synced still times out', () =>
+  story(async ({ cluster, rig }) => {
+    await rig.topic('out', { configs: { flush: 'always' } });
+    const client = new TransactionalClient(cluster, 'client', 'id', 2);
+    client.timeoutMs = 1000;
+    await cluster.wait(client.init());
+    expect(await cluster.wait(client.write('out', 0, ['open']))).toBe(0);
+    await losePower(cluster);
+    await cluster.run(10_000);
+    expect(await cluster.wait(client.read('out', 0))).toEqual({ values: [], decided: true });
   }));

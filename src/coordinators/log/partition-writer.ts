@@ -21,6 +21,8 @@ export interface PartitionWriterOptions<Name> {
   readonly image: LogImage<Name>;
   readonly settings: CoordinatorLogSettings;
   readonly clock: Clock;
+  /** Every append is a sync barrier. */
+  readonly synced?: boolean;
   /** The log said that the term is over. */
   readonly onLost: () => void;
   /** `expire` wants to be called at this instant or soon after. */
@@ -84,7 +86,7 @@ export class PartitionWriter<Name> {
     records: readonly KeyValueRecord[],
     settled: Settled,
     transaction: BatchTransaction | null,
-    synced = false,
+    synced = this.#options.synced === true,
   ): number {
     const { log, clock, settings } = this.#options;
     if (this.#closed) return ERROR_CODES.NOT_COORDINATOR.code;

@@ -87,6 +87,8 @@ export class TransactionPartition {
       image: this.image,
       settings,
       clock,
+      // Nobody would end a transaction that a partition remembers after a power loss and its coordinator does not.
+      synced: true,
       onLost: () => this.close(),
       onDue: (at) => this.#alarm.setBy(at),
     });
