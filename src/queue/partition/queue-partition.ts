@@ -206,16 +206,23 @@ export class QueuePartition implements QueueHooks {
     this.#guard(() => this.#follow());
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
     const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
-    const fullOf = (): LedSubscription | undefined =>
-      this.#leader?.subscriptions().find((subscription) => subscription.isFull(count, size));
-    if (fullOf() === undefined) return null;
+    // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
+    const fullAt = (messages: number, bytes: number): LedSubscription | undefined =>
+      this.#leader?.subscriptions().find((subscription) => {
+        const { state } = subscription.stored;
+        const leaving = state.count('forwarding');
+        return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
+          ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))
+          : subscription.isFull(messages, bytes);
+      });
+    if (fullAt(count, size) === undefined) return null;
     // Waiting consumers first take what has been appended in this turn.
     this.#guard(() => this.#turn());
-    const [full, leader] = [fullOf(), this.#leader];
+    const full = fullAt(count, size);
     if (full === undefined) return null;
     const limits = `queue.max.length=${full.policy.lengthMax ?? -1}, queue.max.bytes=${full.policy.bytesMax ?? -1}`;
     const reason = `the queue is full (${limits}): consume messages or raise the limit`;
-    const fit = count === 1 ? null : batchFit(batch, countsValues, (messages, bytes) => leader.isFull(messages, bytes));
+    const fit = count === 1 ? null : batchFit(batch, countsValues, (...part) => fullAt(...part) !== undefined);
     return { kind: 'queue-full', reason, fit };
   }
 
