@@ -84,7 +84,7 @@ export async function tubeStats(server: ServerState, queues: Queues, tube: strin
     'current-waiting': server.countClients(({ watched, isWaiting }) => isWaiting && watched.has(tube)),
     'cmd-delete': total(counts, ({ finished }) => finished.acked + finished.deleted),
     'cmd-pause-tube': pause?.count ?? 0,
-    pause: pausedMs > 0 ? Math.max(pause?.seconds ?? 0, Math.ceil(pausedMs / 1000)) : 0,
+    pause: pausedMs > 0 ? Math.max(pause?.seconds ?? 0, Math.ceil(Math.round(pausedMs) / 1000)) : 0,
     'pause-time-left': seconds(pausedMs),
   });
 }
