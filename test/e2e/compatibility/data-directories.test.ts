@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { CURRENT_BUILD } from './builds.ts';
 import { verifyLevel2Sample } from './level-2-sample.ts';
+import { verifyLevel3Sample } from './level-3-sample.ts';
 import { withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -25,5 +26,6 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     // One archive of each level is read at that level, and the other after an upgrade.
     if (archive.includes('-clean')) await cluster.succeeding(CURRENT_BUILD)('cluster upgrade');
     await verifyQueueSample(cluster, CURRENT_BUILD);
+    if (featureLevel >= 3) await verifyLevel3Sample(cluster, CURRENT_BUILD);
   }),
 );

@@ -19,7 +19,7 @@ import { withShareMember } from './share-client.ts';
 const PROPERTIES = { messageId: 'm-1', contentType: 'text/plain', timestamp: 1234, priority: 3, headers: { n: 7 } };
 const textsOf = (messages) => messages.map((message) => message.text());
 
-async function withClient(cluster, body) {
+export async function withClient(cluster, body) {
   const client = await connect(cluster.brokers, { onError() {} });
   try {
     await body(client);
@@ -28,15 +28,15 @@ async function withClient(cluster, body) {
   }
 }
 
-async function openChannel(cluster) {
-  const connection = await amqp.connect(`amqp://${cluster.address(1, 'amqp')}`);
+export async function openChannel(cluster, node = 1) {
+  const connection = await amqp.connect(`amqp://${cluster.address(node, 'amqp')}`);
   // The connection of the auto-delete queue's consumer ends with its node.
   connection.on('error', () => undefined);
   return { connection, channel: await connection.createConfirmChannel() };
 }
 
-const nextIn = (channel, queue) => until(`a message in ${queue}`, TIMEOUT_MS, () => channel.get(queue));
-const lengthOf = async (channel, queue) => (await channel.checkQueue(queue)).messageCount;
+export const nextIn = (channel, queue) => until(`a message in ${queue}`, TIMEOUT_MS, () => channel.get(queue));
+export const lengthOf = async (channel, queue) => (await channel.checkQueue(queue)).messageCount;
 
 const security = {
   async write(cluster, cli) {

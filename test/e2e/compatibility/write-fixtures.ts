@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { CURRENT_BUILD, resolveBuild } from './builds.ts';
 import { writeLevel2Sample } from './level-2-sample.ts';
+import { sealQueue, writeLevel3Sample } from './level-3-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { writeQueueSample } from './queue-sample.ts';
 import { writeSample } from './sample-data.ts';
@@ -24,6 +25,8 @@ for (const [ending, signal] of [
     const { featureLevel } = await cluster.status();
     await writeLevel2Sample(cluster.brokers);
     await writeQueueSample(cluster, build);
+    if (featureLevel >= 3) await writeLevel3Sample(cluster, build);
+    if (featureLevel >= 3 && ending === 'killed') await sealQueue(cluster, build);
     for (const code of await cluster.stopAll(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
     const files = readdirSync(cluster.directory, { recursive: true, encoding: 'utf8' });
     assert.ok(

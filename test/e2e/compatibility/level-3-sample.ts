@@ -1,0 +1,127 @@
+/**
+ * What feature level 3 adds: registered subscriptions, uncounted deliveries, counted body bytes, message groups, parked messages,
+ * and a sealed queue. Committed fixtures hold this sample, so its values must not change.
+ */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../deadline.ts';
+import { NODES, TIMEOUT_MS } from './mixed-cluster.ts';
+import { lengthOf, nextIn, openChannel, withClient } from './queue-sample.ts';
+
+const QUORUM = { 'x-queue-type': 'quorum' };
+const REJECTING = { 'x-overflow': 'reject-publish' };
+const PARKED = 30;
+
+const publish = (channel, queue, body) =>
+  new Promise((resolve) => channel.sendToQueue(queue, Buffer.from(body), {}, (error) => resolve(!error)));
+
+const subscriptions = {
+  async write(cluster, cli) {
+    await cli('queue create grown --subscriptions');
+    await cli('queue subscribe grown -g tagged --tag a --order-by key');
+    await cli('topic alter grown -p 2');
+    for (const tag of ['a', 'b']) await cli(`produce grown --partition 1 -H flotilla-tag=${tag}`, `${tag}\n`);
+  },
+  verify: async (cluster, cli) => assert.equal(await cli('queue receive grown -g tagged --wait 30s'), 'a\n'),
+};
+
+/** The first message was requeued twice, and both were held by a channel that closed. Neither has used up its one attempt. */
+const deliveries = {
+  async write(cluster) {
+    const { channel } = await openChannel(cluster);
+    const timing = { 'x-consumer-timeout': 31_622_400_000, 'x-delayed-retry-type': 'failed', 'x-delayed-retry-min': 1 };
+    await channel.assertQueue('counted', { arguments: { ...QUORUM, ...timing, 'x-delivery-limit': 0 } });
+    for (const body of ['first', 'second']) assert.ok(await publish(channel, 'counted', body));
+    for (let round = 0; round < 2; round += 1) channel.nack(await nextIn(channel, 'counted'));
+    let held = 0;
+    await channel.consume('counted', () => (held += 1));
+    await until('both deliveries', TIMEOUT_MS, () => held === 2);
+    await channel.close();
+  },
+  async verify(cluster) {
+    const { connection, channel } = await openChannel(cluster);
+    const { content, properties } = await nextIn(channel, 'counted');
+    assert.deepEqual([String(content), properties.headers['x-acquired-count']], ['first', 3]);
+    await connection.close();
+  },
+};
+
+const bodyBytes = {
+  async write(cluster) {
+    const { channel } = await openChannel(cluster);
+    await channel.assertQueue('ten-bytes', { arguments: { ...REJECTING, 'x-max-length-bytes': 10 } });
+    assert.ok(await publish(channel, 'ten-bytes', '123456'));
+  },
+  async verify(cluster) {
+    const { connection, channel } = await openChannel(cluster);
+    assert.deepEqual(
+      [await publish(channel, 'ten-bytes', '1234'), await publish(channel, 'ten-bytes', '1')],
+      [true, false],
+    );
+    await connection.close();
+  },
+};
+
+/** Dead letters that wait for a route, and others that wait for room. */
+const parked = {
+  async write(cluster) {
+    const { channel } = await openChannel(cluster);
+    await channel.assertQueue('narrow', { arguments: { ...REJECTING, 'x-max-length': 5 } });
+    for (const exchange of ['unbound', 'to-narrow']) await channel.assertExchange(exchange, 'fanout');
+    await channel.bindQueue('narrow', 'to-narrow', '');
+    const keeping = { ...QUORUM, ...REJECTING, 'x-dead-letter-strategy': 'at-least-once', 'x-message-ttl': 1 };
+    for (const exchange of ['unbound', 'to-narrow']) {
+      await channel.assertQueue(`from-${exchange}`, { arguments: { ...keeping, 'x-dead-letter-exchange': exchange } });
+      for (let n = 0; n < PARKED; n += 1) assert.ok(await publish(channel, `from-${exchange}`, `${exchange} ${n}`));
+    }
+    await until('the full target', TIMEOUT_MS, async () => (await lengthOf(channel, 'narrow')) === 5);
+    // A lane parks its messages after it has stalled for a second.
+    await sleep(3000);
+  },
+  async verify(cluster) {
+    const { connection, channel } = await openChannel(cluster);
+    const bodies = [];
+    await channel.consume('narrow', ({ content }) => bodies.push(String(content)), { noAck: true });
+    await channel.bindQueue('narrow', 'unbound', '');
+    await until('the parked messages', TIMEOUT_MS, () => bodies.length >= 2 * PARKED);
+    assert.deepEqual([bodies.length, new Set(bodies).size], [2 * PARKED, 2 * PARKED]);
+    await connection.close();
+  },
+};
+
+const groups = {
+  write: (cluster) =>
+    withClient(cluster, async (client) => {
+      const queue = await client.queue('pinned', { config: { 'queue.order': 'group' } });
+      for (const value of ['one', 'two']) await queue.send(value, { key: 'k' });
+    }),
+  verify: async (cluster, cli) => assert.equal(await cli('queue receive pinned -n 2 --wait 30s'), 'one\ntwo\n'),
+};
+
+const PARTS = [subscriptions, deliveries, bodyBytes, parked, groups];
+
+export async function writeLevel3Sample(cluster, build) {
+  for (const part of PARTS) await part.write(cluster, cluster.succeeding(build));
+}
+
+/** Leaves a queue whose deletion is decided but not in the metadata. The other nodes are paused, so all must be killed next. */
+export async function sealQueue(cluster, build) {
+  const cli = cluster.succeeding(build);
+  await cli('queue create sealed -r 1');
+  const { leader } = JSON.parse(await cli('topic describe sealed -o json')).partitions[0];
+  const { channel } = await openChannel(cluster, leader);
+  await channel.assertQueue('sealed');
+  for (const id of NODES) if (id !== leader) cluster.nodes.get(id).child.kill('SIGSTOP');
+  channel.deleteQueue('sealed', { ifEmpty: true }).then(
+    () => assert.fail('the queue was deleted without a controller'),
+    (error) => assert.match(error.message, /closed|ended/),
+  );
+  await sleep(1000);
+}
+
+/** Consumes the sample, so it can run only once on a cluster. */
+export async function verifyLevel3Sample(cluster, build) {
+  const cli = cluster.succeeding(build);
+  await Promise.all(PARTS.map((part) => part.verify(cluster, cli)));
+  await until('the sealed queue is deleted', TIMEOUT_MS, async () => !(await cli('queue list')).includes('sealed'));
+}
