@@ -62,7 +62,8 @@ import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster, peerAddresses, transportOptions } from './peer-wiring.ts';
-import { ProtocolGate } from './protocol-gate.ts';
+import type { QueueError } from '../queue/service/index.ts';
+import { FENCED, ProtocolGate } from './protocol-gate.ts';
 import { loadProtocol } from './protocol-servers.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discovery.ts';
@@ -352,6 +353,11 @@ export class ClusterNode implements NodeServices {
   get metadata(): MetadataGroup | null {
     return this.#metadata;
   }
+
+  get fencedError(): QueueError | null {
+    return this.#gate.isClosed ? FENCED : null;
+  }
+
   get metadataLeader(): NodeId | null {
     return this.#metadataLeader.leader;
   }

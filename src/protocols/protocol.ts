@@ -15,7 +15,7 @@ import type { Ports } from '../platform/ports/index.ts';
 import type { QueueEngine } from '../queue/index.ts';
 import type { MessageService } from '../queue/message-service/index.ts';
 import type { RoutingService } from '../queue/routing/index.ts';
-import type { QueueService } from '../queue/service/index.ts';
+import type { QueueError, QueueService } from '../queue/service/index.ts';
 import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
@@ -46,6 +46,8 @@ export interface NodeServices {
   readonly metadata: MetadataGroup | null;
   readonly history: MetadataHistory;
   readonly metadataLeader: NodeId | null;
+  /** Set while the node stays fenced. Its metadata may be stale, so a consumer could wait here for ever. */
+  readonly fencedError: QueueError | null;
   image(): MetadataImage;
   commands(): CommandPort;
   /** Resolves with true once the applied metadata satisfies `applied`, or with false on timeout. */

@@ -1,5 +1,5 @@
 /** The requests for half messages. Each call is one attempt on any node. `group` is the producer group. */
-import { API_TABLE } from '../../kafka-wire/index.ts';
+import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
 import type { Decoded } from '../../kafka-wire/index.ts';
 import { refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
@@ -13,6 +13,18 @@ export interface CheckTimes {
   readonly checkEveryMs?: number | undefined;
 }
 
+const UNAVAILABLE = errorCode('REQUEST_TIMED_OUT');
+
+/** The next attempt goes to another node if this one cannot reach the leader. */
+function check(
+  kafka: KafkaClient,
+  response: { readonly errorCode: number; readonly errorMessage: string | null },
+  what: string,
+): void {
+  if (response.errorCode === UNAVAILABLE) kafka.askOthers();
+  refuseUnlessOk(response.errorCode, what, response.errorMessage);
+}
+
 /** Resolves to the id. After a retriable error the message may exist, under an id that only a check-back reveals. */
 export async function prepareHalf(
   kafka: KafkaClient,
@@ -22,7 +34,7 @@ export async function prepareHalf(
 ): Promise<string> {
   const request = { transactionalId: group, topic, key, value, headers, checkAfterMs, checkEveryMs };
   const response = await kafka.any(API_TABLE.halfPrepare.schema, request);
-  refuseUnlessOk(response.errorCode, `prepare a message for ${topic}`, response.errorMessage);
+  check(kafka, response, `prepare a message for ${topic}`);
   return response.id ?? '';
 }
 
@@ -38,7 +50,7 @@ export async function decideHalf(
     id,
     commit: decision === 'commit',
   });
-  refuseUnlessOk(response.errorCode, `${decision} ${id}`, response.errorMessage);
+  check(kafka, response, `${decision} ${id}`);
   return response.decision === 'commit' || response.decision === 'rollback' ? response.decision : null;
 }
 
@@ -51,6 +63,6 @@ export async function pollCheckBacks(
 ): Promise<readonly UndecidedMessage[]> {
   const request = { transactionalId: group, maxMessages: max, waitMs };
   const response = await kafka.any(API_TABLE.halfCheckBacks.schema, request, waitMs + kafka.requestTimeoutMs);
-  refuseUnlessOk(response.errorCode, `check-backs of ${group}`, response.errorMessage);
+  check(kafka, response, `check-backs of ${group}`);
   return response.messages;
 }

@@ -27,6 +27,7 @@ export function kafkaProtocol(node: NodeServices, calls: PeerCalls, producerIds:
     commands: node.commands(),
     coordinators: node.coordinators,
     queues: node.queues,
+    fencedError: () => node.fencedError,
     messages: node.messages,
     security: node.security,
     config,

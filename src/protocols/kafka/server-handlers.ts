@@ -12,7 +12,7 @@ import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { SharePartitions } from '../../queue/share/index.ts';
 import type { MessageService } from '../../queue/message-service/index.ts';
-import type { QueueService } from '../../queue/service/index.ts';
+import type { QueueError, QueueService } from '../../queue/service/index.ts';
 import { currentHandlers } from './current-handler.ts';
 import { fixedSettings, nodeValues } from './described-settings.ts';
 import {
@@ -66,6 +66,7 @@ export interface ServedBy {
   readonly commands: CommandPort;
   readonly coordinators: Coordinators;
   readonly queues: QueueService;
+  readonly fencedError: () => QueueError | null;
   readonly messages: MessageService;
   readonly security: Security;
   readonly calls: PeerCalls;
@@ -160,7 +161,10 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...scramCredentialHandlers(admin, by.security.crypto),
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
-    ...queueHandlers({ clock: broker.clock, image: broker.image, queues: by.queues, responseBytesLeft }, by.messages),
+    ...queueHandlers(
+      { clock: broker.clock, image: broker.image, queues: by.queues, fencedError: by.fencedError, responseBytesLeft },
+      by.messages,
+    ),
     ...groupHandlers(groups, transactions),
     ...shareHandlers(broker, groups, by.shares, fetchLimits),
     ...transactionHandlers(transactions, groups.topic, groups.options.patterns),

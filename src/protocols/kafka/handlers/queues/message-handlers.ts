@@ -47,7 +47,9 @@ export function halfMessageHandlers(broker: QueueBroker, service: MessageService
       API_TABLE.halfPrepare,
       async ({ transactionalId, topic, checkAfterMs, checkEveryMs, ...message }, { caller }) => {
         const options = { ...(checkAfterMs !== -1 && { checkAfterMs }), ...(checkEveryMs !== -1 && { checkEveryMs }) };
-        const result = await service.as(caller, 'HalfPrepare').prepare(transactionalId, topic, message, options);
+        const result =
+          broker.fencedError() ??
+          (await service.as(caller, 'HalfPrepare').prepare(transactionalId, topic, message, options));
         return respond(result.kind === 'ok' ? { ...NO_ERROR, id: result.value } : statusOf(broker, topic, result));
       },
       PIPELINED,
@@ -55,9 +57,9 @@ export function halfMessageHandlers(broker: QueueBroker, service: MessageService
     apiHandler(
       API_TABLE.halfDecide,
       async ({ transactionalId, id, commit }, { caller }) => {
-        const result = await service
-          .as(caller, 'HalfDecide')
-          .decide(transactionalId, id, commit ? 'commit' : 'rollback');
+        const result =
+          broker.fencedError() ??
+          (await service.as(caller, 'HalfDecide').decide(transactionalId, id, commit ? 'commit' : 'rollback'));
         return respond(result.kind === 'ok' ? { ...NO_ERROR, decision: result.value } : statusOf(broker, null, result));
       },
       PIPELINED,
@@ -66,6 +68,7 @@ export function halfMessageHandlers(broker: QueueBroker, service: MessageService
       const result =
         outOfRange('maxMessages', max, 1, MESSAGE_BATCH_MAX) ??
         outOfRange('waitMs', waitMs, 0, QUEUE_LIMITS.waitMs) ??
+        broker.fencedError() ??
         (await service.as(caller, 'HalfCheckBacks').checkBacks(transactionalId, { max, waitMs }));
       return respond(
         result.kind === 'ok'

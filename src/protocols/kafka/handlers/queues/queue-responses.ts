@@ -14,6 +14,7 @@ import type { BrokerView } from '../broker-view.ts';
 
 export interface QueueBroker extends Pick<BrokerView, 'clock' | 'image'> {
   readonly queues: QueueService;
+  readonly fencedError: () => QueueError | null;
   /** What a response should keep to, as memory is now. */
   readonly responseBytesLeft: () => number;
 }
