@@ -155,6 +155,8 @@ export interface Store {
    */
   onHeldUp(listener: (group: GroupId | null, reason: string) => void): void;
   status(): StoreStatus;
+  /** Measures the free space again within a second. Every write does so too. */
+  watchSpace(): void;
   /** Forces a checkpoint: dirty segments synced, ends recorded, journal recycled. */
   checkpoint(): Promise<void>;
   /** Checkpoint, mark clean, release the lock. */

@@ -334,7 +334,7 @@ export class ClusterNode implements NodeServices {
         appliedEnd: () => this.image().end,
         ready: () => this.hosting.opening === 0,
         space: {
-          isLow: () => isLowOnSpace(store.status(), config.limits.freeBytesMin, this.hosting.all()),
+          isLow: () => isLowOnSpace(store, config.limits.freeBytesMin, this.hosting.all()),
           onLowNodes: (nodes) => this.#voters.onLowSpace(nodes),
         },
         onState: (state) => this.#onLifecycle(state),

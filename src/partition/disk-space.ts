@@ -1,17 +1,27 @@
 /** When a node has too little disk space to lead partitions. The controller then moves its leaderships elsewhere. */
-import type { StoreStatus } from '../../storage/index.ts';
+import type { Store } from '../../storage/index.ts';
 import type { Partition } from './partition.ts';
 
+/** A topic with subscriptions copies no messages when it frees space, so its reserve need not grow with its segments. */
+const SUBSCRIPTIONS_RESERVE_MAX = 32 << 20;
+/** Above this, one queue with large segments must not move the leaderships of all other topics. */
+const LOW_BYTES_MAX = 128 << 20;
+
 /** Free space beyond `disk.free.min.bytes` that a queue keeps for acknowledgements and for reclaiming its log. */
-export function queueReserveBytes(partition: Partition): number {
-  return 2 * partition.settings.log.segmentBytesMax;
+export function queueReserveBytes({ settings }: Partition): number {
+  return Math.min(2 * settings.log.segmentBytesMax, settings.queue === 'queue' ? Infinity : SUBSCRIPTIONS_RESERVE_MAX);
 }
 
+/** Call it regularly: a queue that refuses messages writes nothing, so only this makes the store notice freed space. */
 export function isLowOnSpace(
-  { isFull, freeBytes }: StoreStatus,
+  store: Pick<Store, 'status' | 'watchSpace'>,
   freeBytesMin: number,
   hosted: readonly Partition[],
 ): boolean {
+  const { isFull, freeBytes } = store.status();
   if (isFull || freeBytes === null) return isFull;
-  return hosted.some((each) => each.queueHooks !== null && freeBytes - freeBytesMin < queueReserveBytes(each));
+  const spareBytes = freeBytes - freeBytesMin;
+  if (!hosted.some((each) => each.queueHooks !== null && spareBytes < queueReserveBytes(each))) return false;
+  store.watchSpace();
+  return spareBytes < LOW_BYTES_MAX;
 }

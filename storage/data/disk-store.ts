@@ -284,6 +284,10 @@ export class DiskStore implements Store {
     this.#parts.listeners.heldUp.push(listener);
   }
 
+  watchSpace(): void {
+    this.#parts.host.watchSpace();
+  }
+
   status(): StoreStatus {
     const { journal, host, checkpointer, files } = this.#parts;
     const { bytes, waitingBytes, rounds, lastRoundBytes } = journal.counters;

@@ -113,7 +113,7 @@ export class LogHost implements LogEnvironment {
       this.#unsynced.add(log);
       this.#after('interval', this.#options.limits.flushIntervalMs, () => void this.#syncInterval());
     }
-    this.#watchSpace();
+    this.watchSpace();
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.clock.defer(() => {
@@ -133,7 +133,7 @@ export class LogHost implements LogEnvironment {
       this.#lagging = new Set();
       this.#flushSome(logs, 0);
     });
-    this.#watchSpace();
+    this.watchSpace();
   }
 
   awaitJournal(log: HostedLog, sequence: number): void {
@@ -200,6 +200,12 @@ export class LogHost implements LogEnvironment {
     if (holdsUp) this.#options.onHeldUp(null, `${failure.path}: ${failure.reason}`);
   }
 
+  watchSpace(): void {
+    const headroom = (this.#freeBytes ?? Number.POSITIVE_INFINITY) - this.#options.limits.freeBytesMin;
+    const delay = Math.min(SPACE_MS, Math.max(SPACE_MIN_MS, headroom / WRITE_BYTES_PER_MS));
+    this.#after('space', delay, () => void this.#lookAtSpace());
+  }
+
   /** `log` is closed or deleted. */
   forget(log: HostedLog): void {
     this.#touched.delete(log);
@@ -231,12 +237,6 @@ export class LogHost implements LogEnvironment {
     const to = from + LAGGING_PER_TURN;
     for (const log of logs.slice(from, to)) log.pipeline.flush();
     if (to < logs.length) this.clock.defer(() => this.#flushSome(logs, to));
-  }
-
-  #watchSpace(): void {
-    const headroom = (this.#freeBytes ?? Number.POSITIVE_INFINITY) - this.#options.limits.freeBytesMin;
-    const delay = Math.min(SPACE_MS, Math.max(SPACE_MIN_MS, headroom / WRITE_BYTES_PER_MS));
-    this.#after('space', delay, () => void this.#lookAtSpace());
   }
 
   async #lookAtSpace(): Promise<void> {

@@ -80,6 +80,29 @@ it('a leadership returns to its preferred node only when that has space again', 
   expect(leaders()).toEqual(preferred);
 });
 
+it('a queue takes messages again once space is freed, though nothing was written meanwhile', async () => {
+  const { cluster, publish } = await startQueue('isr');
+  for (const node of [1, 2, 3]) leave(cluster, node, FREE['too little for a queue']);
+  await publish(1, 0);
+  await cluster.pass(5000);
+  expect(await publish(1, 0)).toMatchObject({ message: expect.stringContaining('almost full') });
+  for (const node of [1, 2, 3]) cluster.freeDisk(node);
+  expect((await publish(1, 0)).kind).toBe('ok');
+});
+
+it('large segments do not make a small disk low on space', async () => {
+  const { cluster, through, publish, leaders } = await startQueue('isr');
+  for (const node of [1, 2, 3]) leave(cluster, node, 1 << 30);
+  await cluster.createTopic('events', 1, { 'queue.mode': 'subscriptions' });
+  await cluster.createTopic('large', 1, { 'queue.mode': 'queue', 'segment.bytes': String(1 << 30) });
+  await cluster.pass(2000);
+  expect((await cluster.until(through(1).publish('events', { value: Buffer.from('x') }), 40_000)).kind).toBe('ok');
+  const [full, other] = leaders();
+  leave(cluster, full, FREE['less than the reserve']);
+  await publish(other, 1);
+  await cluster.until(() => !leaders().includes(full), 5000);
+});
+
 it('a node that cannot store metadata sends its queue clients away until it can', async () => {
   const { cluster, publish } = await startQueue('isr');
   const { simulation } = cluster;
