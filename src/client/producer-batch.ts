@@ -77,8 +77,8 @@ export class PartitionQueue {
   recovering = false;
   /** Failures in a row. */
   failures = 0;
-  /** A batch was acknowledged under the current identity. */
-  isAcknowledged = false;
+  /** The identity of the last acknowledged batch: the partition knows its sequence numbers. */
+  acknowledgedAs: ProducerIdentity | null = null;
   /** Records were refused, so the batches behind them need new sequence numbers: see {@link unnumber}. */
   hasGap = false;
   /** Lowered when a batch is split. */
@@ -152,7 +152,7 @@ export class PartitionQueue {
   /** The batch got its answer. */
   settle(batch: ProducerBatch, result: { readonly baseOffset: number | null } | ClientError): void {
     this.#forget(batch);
-    if (!(result instanceof ClientError)) [this.failures, this.isAcknowledged] = [0, true];
+    if (!(result instanceof ClientError)) [this.failures, this.acknowledgedAs] = [0, batch.identity];
     const { topic, index: partition } = this;
     for (const [index, { delivered }] of batch.records.entries()) {
       if (result instanceof ClientError) delivered(result);
@@ -238,7 +238,6 @@ export class PartitionQueue {
   /** The next batch begins a new row of sequence numbers, under a new identity. */
   restartSequences(): void {
     this.#nextSequence = 0;
-    this.isAcknowledged = false;
   }
 
   #forget(batch: ProducerBatch): void {

@@ -274,7 +274,8 @@ export class Producer {
           continue;
         }
         // A leader takes any sequence number from a producer that it does not know, so a later batch could overtake the halves.
-        const inflightMax = this.#options.splitsBatches && !queue.isAcknowledged ? 1 : this.#options.inflightMax;
+        const isKnown = queue.acknowledgedAs === this.#identity;
+        const inflightMax = this.#options.splitsBatches && !isKnown ? 1 : this.#options.inflightMax;
         const batch = queue.take(known.leader, inflightMax, this.#identity);
         if (batch === null) continue;
         const sent = byLeader.get(known.leader);

@@ -1,7 +1,8 @@
 /** Limits and checks apply to each published message, whatever the batch in which it travels. */
 import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
-import { TransactionalProducer } from '../../src/client/index.ts';
+import { Producer, TransactionalProducer } from '../../src/client/index.ts';
+import type { ClientError } from '../../src/client/index.ts';
 import { MESSAGE_BYTES_MAX, refuseMessages } from '../../src/queue/partition/publish-check.ts';
 import type { Result } from '../../src/queue/service/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
@@ -176,3 +177,39 @@ it('small messages of a transaction are not refused because their batch is large
   await cluster.until(producer.commit());
   expect(new Set(deliveries.map(({ offset }) => offset)).size).toBe(30);
 });
+
+it('the client keeps the order of a split batch after another queue has refused a message', async () => {
+  const cluster = await startCluster({ nodes: 1, clock: 'virtual', seed: 1 });
+  const producer = new Producer(cluster.client(), { splitsBatches: true, batchBytesMax: 600 });
+  const send = (topic: string, value: string) => producer.send({ topic, key: null, value: Buffer.from(value) });
+  await cluster.createTopic('full', 1, { 'queue.mode': 'queue', 'queue.max.length': '0' });
+  await cluster.createTopic('q', 1, { 'queue.mode': 'queue', 'max.message.bytes': '200' });
+  const burst = (count: number) => cluster.until(Promise.all(numbers(count).map((value) => send('q', value))));
+  await cluster.until(Promise.allSettled([send('full', 'a'), send('q', 'a')]));
+  await cluster.pass(1000);
+  // The refusal ends the producer's identity, under which the halves of this burst are then acknowledged.
+  const refused = send('full', 'b').catch((error: ClientError) => error.code);
+  await burst(20);
+  expect(await refused).toBe('POLICY_VIOLATION');
+  const offsets = (await burst(23)).map(({ offset }) => offset ?? 0);
+  expect(offsets).toEqual(offsets.toSorted((left, right) => left - right));
+});
+
+it.each([0, 2, 3])(
+  'the client stores a split burst in order and once when the leader fails after %d ms',
+  async (afterMs) => {
+    const cluster = await startCluster({ clock: 'virtual', seed: 1 });
+    const producer = new Producer(cluster.client(), { splitsBatches: true, batchBytesMax: 600 });
+    const send = (value: string) => producer.send({ topic: 'q', key: null, value: Buffer.from(value) });
+    await cluster.createTopic('q', 1, { 'queue.mode': 'queue', 'queue.max.length': '31' });
+    await cluster.until(send('first'));
+    const burst = Promise.allSettled(numbers(65).map(send));
+    await cluster.pass(afterMs);
+    cluster.simulation.kill(cluster.leader('q', 0) ?? 0);
+    const results = await cluster.until(burst, 60_000);
+    const { queues } = cluster.simulation.nodes()[0].node;
+    const { value } = await cluster.until(queues.internal.read('q', 0, { from: 0, max: 100 }));
+    expect(value.records.map((record) => text(record.value))).toEqual(['first', ...numbers(30)]);
+    expect(results.map(({ status }) => status)).toEqual([...repeat(30, 'fulfilled'), ...repeat(35, 'rejected')]);
+  },
+);
