@@ -1,5 +1,6 @@
 /** Conditional, automatic and explicit deletions against publishes, dead letters, consumers and failures. */
 import { describe, expect, it, vi } from 'vitest';
+import { encodeSeal } from '../../src/queue/routing/deletion-check.ts';
 import { bodies, REJECT, routingStory } from './routing-rig.ts';
 
 const others = (node: number): number[] => [1, 2, 3].filter((each) => each !== node);
@@ -160,6 +161,28 @@ it('a decision outlives its leader, so a controller command that commits late de
     expect(await client.count('q')).toBe(1);
   }));
 
+it('a seal and its removal survive a restart from a checkpoint', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, connect, ok, rig }) => {
+    await connect(1).queue('q');
+    const leader = () => cluster.wait(rig.node().queueEngine.whenLeader(cluster.replica(1, 'q', 0)));
+    const restart = async () => {
+      // No command gets through, so the deletion stays pending.
+      vi.spyOn(rig.node().queues.forwardingWait, 'submit').mockReturnValue(new Promise(() => undefined));
+      await cluster.run(3000);
+      await cluster.wait(cluster.stop(1));
+      await cluster.wait(cluster.start(1));
+      await cluster.until(() => cluster.replica(1, 'q', 0)?.leading != null, 5000, 'a leader');
+      return leader();
+    };
+    await ok(rig.send('q', 'a'));
+    const seal = encodeSeal({ attempt: 'a', messages: 0, partitions: 1 });
+    (await leader()).setSeal(seal, true);
+    const second = await restart();
+    expect(sealOf(cluster, 'q', 0)).toEqual(Uint8Array.from(seal));
+    second.setSeal(null, true);
+    expect((await restart()).seal).toBeNull();
+  }));
+
 it('a queue that grows after the decision is kept with the messages of its new partition', () =>
   routingStory({}, async ({ cluster, connect, ok, rig }) => {
     await connect(1).queue('q');
@@ -215,4 +238,45 @@ it('if-empty of an exclusive queue leaves a racing publish from another node unr
     const sent = sender.publish('', 'mine');
     await ok(owner.session.deleteQueue('mine', { ifEmpty: true }));
     expect(await ok(sent)).toBe('unroutable');
+  }));
+
+it('a temporary queue outlasts a short absence of its node, and ends with its consumer after a long one', () =>
+  routingStory({}, async ({ cluster, connect, ok, table }) => {
+    const [home, other] = others(cluster.controller());
+    const owner = connect(home);
+    await owner.queue('mine', {}, { exclusive: true });
+    const { got, ended } = await owner.consume('mine');
+    const pauseFor = async (ms: number): Promise<void> => {
+      cluster.machine(home).pause();
+      await cluster.run(ms);
+      cluster.machine(home).resume();
+      await cluster.run(5000);
+    };
+    await pauseFor(25_000);
+    await ok(connect(other).publish('', 'mine'));
+    await cluster.until(() => got.length === 1, 1000, 'a delivery');
+    await pauseFor(35_000);
+    expect([table(other).queues.size, ended]).toEqual([0, ['not-found']]);
+  }));
+
+it('deleting a virtual host or a subscription waits for its dead letters', () =>
+  routingStory({}, async ({ cluster, ok, rig, connect, routing }) => {
+    await rig.queue('dead');
+    const configs = { 'queue.dead.letter': 'topic', 'queue.dead.letter.topic': 'dead' };
+    const source = { topic: 'events', group: 'g' };
+    await rig.queue('events', { ...configs, 'queue.mode': 'subscriptions' });
+    await ok(rig.queues.subscribe(source, 'earliest'));
+    await ok(rig.send('events', 'subscription'));
+    const [delivery] = await ok(rig.queues.receive(source, { max: 1, waitMs: 1000 }));
+    await ok(rig.queues.settle(source, delivery, REJECT));
+    await ok(rig.queues.unsubscribe(source));
+
+    await ok(routing().createVhost('v'));
+    const client = connect(1, { vhost: 'v' });
+    await ok(client.publish('', await client.queue('q', {}, { configs }), 'vhost'));
+    const fetched = await ok(client.session.get('q'));
+    await ok(fetched.settle(fetched.delivery, REJECT));
+    await ok(routing().deleteVhost('v'));
+    await cluster.run(100);
+    expect(await rig.values('dead')).toEqual(['subscription', 'vhost']);
   }));
