@@ -2,6 +2,7 @@
  * Tells when the cluster was free of faults, by watching the simulated machines and the fault schedule.
  * The strictest checks apply only to calm spans, and progress is required only while the cluster can serve.
  */
+import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { familyOf } from '../schedule/index.ts';
 import type { Decision } from '../schedule/index.ts';
@@ -27,6 +28,7 @@ export class Health implements FaultHistory {
   readonly #disturbed: Span[] = [];
   readonly #unsynced: Span[] = [];
   #decisionsSeen = 0;
+  #image: MetadataImage | null = null;
   #leaderTerms = new Map<string, number>();
   #servingSince = 0;
   #isStopped = false;
@@ -46,6 +48,7 @@ export class Health implements FaultHistory {
 
   isCalm(from: number, until: number): boolean {
     this.#readDecisions();
+    if (this.#hasNewLeader()) this.#disturb(this.#cluster.world.now() - LOOK_MS);
     return !overlaps(this.#disturbed, from, until);
   }
 
@@ -95,7 +98,10 @@ export class Health implements FaultHistory {
 
   /** A reassignment or a rebalance moves leaders without any fault. */
   #hasNewLeader(): boolean {
-    const partitions = [...(this.#cluster.image()?.topicsById.values() ?? [])].flatMap((topic) => topic.partitions);
+    const image = this.#cluster.image();
+    if (image === this.#image || this.#isStopped) return false;
+    this.#image = image;
+    const partitions = [...(image?.topicsById.values() ?? [])].flatMap((topic) => topic.partitions);
     const before = this.#leaderTerms;
     this.#leaderTerms = new Map(
       partitions.map(({ topicId, index, leaderTerm }) => [`${topicId}:${index}`, leaderTerm]),

@@ -253,6 +253,7 @@ function besideAdapters(random: Random, nodes: number): Partial<WorkloadShape> {
     racers: 0,
     sequenced: 0,
     rude: false,
+    moves: random.fork('moves').below(6) === 0,
   };
 }
 
