@@ -3,9 +3,10 @@ import type { Route, Timeline, TrackedQueue } from '../ledger/index.ts';
 import { AmqpUser, amqpScenario } from './amqp-user.ts';
 import { argumentTable } from './channel.ts';
 import { burst, consumeForever, startConsumer, startPublisher, startRounds, toQueue } from './programs.ts';
-import type { Outgoing } from './programs.ts';
+import type { Outgoing, PublisherOptions } from './programs.ts';
 
 const KEYS = ['a', 'a.b', 'a.b.c', 'b.b'] as const;
+const UNBOUND_KEY = 'z';
 /** Each topic pattern with the keys that it matches. */
 const PATTERNS = { 'a.#': ['a', 'a.b', 'a.b.c'], '*.b': ['a.b', 'b.b'], '#.c': ['a.b.c'], 'a.*': ['a.b'] } as const;
 
@@ -29,23 +30,27 @@ export const bindings = amqpScenario(async (context) => {
     const queue = await admin.queue(name);
     startConsumer(context, name, queue);
     const keys =
-      type === 'topic' ? Object.entries(PATTERNS) : KEYS.map((key) => [key, type === 'fanout' ? KEYS : [key]] as const);
+      type === 'topic'
+        ? Object.entries(PATTERNS)
+        : KEYS.map((key) => [key, type === 'fanout' ? [...KEYS, UNBOUND_KEY] : [key]] as const);
     for (const [key, matches] of keys) all.push({ queue, key, matches, isBound: ledger.condition(false) });
   }
   const next = (amqp: AmqpUser): Outgoing => {
-    const key = amqp.user.pick<string>(...KEYS);
+    const key = amqp.user.pick<string>(...KEYS, UNBOUND_KEY);
     const to = all
       .filter(({ matches }) => matches.includes(key))
       .map(({ queue, isBound }): Route => ({ queue, when: [isBound] }));
     return { exchange, routingKey: key, headers: { kind: key }, to, mandatory: amqp.user.oneIn(2) };
   };
-  startPublisher(context, 'publisher', next, {
+  const options: PublisherOptions = {
     onOutcome: ({ id, outcome, routes, sentAt, resolvedAt }, { mandatory }) => {
       const mayBeRouted = routes.some(({ when }) => when?.[0]?.possible(sentAt, resolvedAt).includes(true));
       if (mandatory === true && outcome === 'confirmed' && !mayBeRouted)
         ledger.report('A1', `${id} had no route, and was not returned`);
     },
-  });
+    everyMs: 300,
+  };
+  for (const mode of ['confirm', 'tx'] as const) startPublisher(context, mode, next, { ...options, mode });
   const follower = new AmqpUser(context, 'follower');
   startRounds(context, 'binder', 150, async (amqp) => {
     const { queue, key, isBound } = all[amqp.user.random.below(all.length)] as Binding;

@@ -143,6 +143,9 @@ export class Audit {
     const early = message.sentAt + message.delayMs - first.at;
     if (early > SLACK_MS && !this.#faults.clocksMoved)
       this.#ledger.report('A5', `${what} ${time(early)} before it was due`);
+    // A source that loses its record of a forward in a power loss forwards the message again.
+    const isForwarded = message.delayMs > 0 || !message.routes.some((route) => route.queue === queue);
+    if (isForwarded && this.#faults.mayBeUnsynced(message.sentAt, first.at)) return;
     for (const [index, later] of deliveries.entries())
       for (const earlier of deliveries.slice(0, index)) {
         const conflict = this.#conflict(earlier, later);
