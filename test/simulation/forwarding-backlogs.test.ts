@@ -183,3 +183,20 @@ it('a dead letter whose only target is deleted takes the route that is left, or 
     expect(bodies(await client.take('rest'))).toEqual(['kept']);
     expect((await rig.stats('jobs')).finished).toMatchObject({ forwarded: 1, dropped: 1 });
   }));
+
+it('at-least-once dead letters count against the length limit until they have left', () =>
+  routingStory({ nodes: 1 }, async (story) => {
+    const { cluster, connect, ok, refused, rig } = story;
+    const client = connect();
+    await client.queue('payments', { ...AT_LEAST_ONCE, 'x-max-length': 3 });
+    await rejectAll(story, client, 'payments', numbers(2));
+    const burst = await cluster.wait(Promise.all(numbers(3, 2).map((body) => client.publish('', 'payments', body))));
+    expect(burst.map(({ kind }) => kind)).toEqual(['ok', 'error', 'error']);
+    expect(await refused(client.publish('', 'payments'))).toContain('full');
+    // Even a queue that takes its own dead letters back has room for them.
+    await client.exchange('failed', 'fanout');
+    await client.bind('failed', 'payments');
+    await rig.drained('payments');
+    expect(sorted(bodies(await client.take('payments')))).toEqual(numbers(3));
+    await ok(client.publish('', 'payments'));
+  }));
