@@ -176,6 +176,7 @@ export class Invariants {
       this.#watched[number] = watched;
       this.#disks.follow(number, node.hosting);
       this.#stops.follow(node);
+      this.queues.listen(node.queueEngine);
       this.#images.handovers.follow(node);
     }
     const metadata = node.metadata;

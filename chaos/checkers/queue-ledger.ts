@@ -3,7 +3,7 @@
  * one that the policy allows at that point (Q1 to Q4, Q6 to Q8).
  */
 import { readOptions } from '../../src/message/index.ts';
-import type { Cause, Change, MessageState, Run } from '../../src/queue/machine/index.ts';
+import type { Cause, Change, MessageState, Receipt, Run } from '../../src/queue/machine/index.ts';
 import type { LogRecord } from '../../storage/batch/index.ts';
 import { violated } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';
@@ -75,10 +75,21 @@ export class QueueLedger {
   readonly #policy: LedgerPolicy;
   /** The leader may not have indexed messages above the highest offset that it has changed. */
   #indexed = -1;
+  /** Acquisitions that may have lost their consumer by a failure of the cluster: all up to a token, and some by offset and token. */
+  #inheritedToken = 0;
+  readonly #cutOff = new Set<string>();
 
   constructor(name: string, policy: LedgerPolicy) {
     this.name = name;
     this.#policy = policy;
+  }
+
+  onNewLeader(highestToken: number): void {
+    this.#inheritedToken = Math.max(this.#inheritedToken, highestToken);
+  }
+
+  onCutOff(receipts: readonly Receipt[]): void {
+    for (const { offset, token } of receipts) this.#cutOff.add(`${offset} ${token}`);
   }
 
   publish(record: LogRecord, location: number): void {
@@ -198,8 +209,11 @@ export class QueueLedger {
     const { name, attempts, requeues, interruptions } = message;
     const isAtLimit =
       attempts - requeues - (cause === 'released' ? interruptions : 0) >= (this.#policy.deliveryLimit ?? Infinity);
-    if (cause === 'released' && uncounted !== undefined && held?.requested.has('requeue') !== true)
-      violated('Q6', `a failure of ${name} was not counted (${uncounted})`);
+    const token = held?.token ?? Infinity;
+    const wasCutOff = token <= this.#inheritedToken || this.#cutOff.has(`${message.offset} ${token}`);
+    const mayRequeue = cause === 'released' ? held?.requested.has('requeue') === true : wasCutOff;
+    if (uncounted === 'requeued' ? !mayRequeue : uncounted === 'interrupted' && cause === 'released')
+      violated('Q6', `a failure of ${name} (${cause}) was not counted (${uncounted})`);
     if (isAtLimit && (uncounted === undefined || (uncounted === 'interrupted' && interruptions > 0)))
       violated('Q6', `${name} became ${state} (${cause}) after ${attempts} attempts, the delivery limit`);
     if (uncounted === 'requeued') message.requeues += 1;

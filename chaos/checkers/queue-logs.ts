@@ -11,6 +11,7 @@ import type { BatchPosition } from '../../raft/index.ts';
 import { HALF_TOPIC_PREFIX } from '../../src/cluster/metadata/index.ts';
 import { readDeadLetter, readOrigin } from '../../src/message/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
+import type { NodeQueueEngine } from '../../src/queue/index.ts';
 import type { Cause } from '../../src/queue/machine/index.ts';
 import { readQueueControl } from '../../src/queue/partition/control-record.ts';
 import { readBatchHeader, readRecords, refuseCompressed } from '../../storage/batch/index.ts';
@@ -21,6 +22,7 @@ import type { CommittedLogs } from './committed-logs.ts';
 import type { MarkerName } from './marker-table.ts';
 import { QueueLedger } from './queue-ledger.ts';
 import type { LedgerMessage, LedgerPolicy } from './queue-ledger.ts';
+import { listenToQueues } from './watch-queues.ts';
 
 export interface FollowedLog {
   readonly topic: string;
@@ -55,6 +57,11 @@ export class QueueLogs {
   /** Call it before the topic exists. A null policy is for a plain topic. */
   follow(topic: string, policy: LedgerPolicy | null): void {
     this.#policies.set(topic, policy);
+  }
+
+  /** Call it when a node starts. */
+  listen(engine: NodeQueueEngine): void {
+    listenToQueues(engine, (topic, partition) => this.log(topic, partition)?.ledger ?? null);
   }
 
   all(): readonly FollowedLog[] {
