@@ -230,6 +230,19 @@ describe('consumer priorities', () => {
     expect([rig.turn(), offsetsOf(rig.take(high)), rig.turn()]).toEqual([{}, [0], { low: [1] }]);
   });
 
+  it('passes over a higher consumer that does not take its message, until it asks again', () => {
+    const rig = new Rig();
+    const high = rig.machine.attach({ holder: 'high', priority: 1 });
+    rig.machine.setStatus(high, HAS_ROOM);
+    rig.machine.attach({ holder: 'low', credit: 9 });
+    rig.publish('.');
+    expect([rig.turn(), rig.machine.nextTickMs(), rig.turn(5000)]).toEqual([{}, 5000, { low: [0] }]);
+    rig.publish('.');
+    expect([rig.turn(), rig.take(high)]).toEqual([{ low: [1] }, []]);
+    rig.publish('.');
+    expect([rig.turn(), offsetsOf(rig.take(high))]).toEqual([{}, [2]]);
+  });
+
   it('makes the highest consumer the single active one once the other holds nothing', () => {
     const rig = new Rig({ 'queue.single.active.consumer': 'true' });
     rig.publish('..');
@@ -265,6 +278,23 @@ describe('message groups', () => {
     expect(rig.take(b)).toEqual([]);
     rig.machine.settle(rig.take(a, 1), { kind: 'ack', endsGroup: true });
     expect(rig.take(b)).toMatchObject([{ offset: 2, opensGroup: true }]);
+  });
+
+  it.each([
+    ['a higher priority', false],
+    ['a failover', true],
+  ])('moves groups to the consumer that %s has made the single active one', (_name, failsOver) => {
+    const rig = new Rig({ ...GROUPS, 'queue.single.active.consumer': 'true' });
+    rig.publish('ab');
+    const [a, b] = rig.take(rig.machine.attach({ holder: 'old' }));
+    rig.machine.settle([a], ACK);
+    if (failsOver) rig.failover();
+    rig.machine.attach({ holder: 'new', credit: 9, priority: failsOver ? 0 : 1 });
+    if (failsOver) rig.machine.attach({ holder: 'old' });
+    rig.turn();
+    rig.machine.settle([b], ACK);
+    rig.publish('ab');
+    expect(rig.turn()).toEqual({ new: [2, 3] });
   });
 
   it('frees the idle groups of a cancelled consumer', () => {
@@ -371,6 +401,29 @@ describe('waiting consumers', () => {
     rig.machine.setStatus(consumer, IDLE_STATUS);
     rig.turn();
     expect(rig.inState('ready')).toHaveLength(left);
+  });
+
+  it.each(CASES)('that never take do not keep messages, despite %s', (_name, configs, fields, left) => {
+    const rig = new Rig(configs);
+    rig.machine.setStatus(rig.machine.attach({ holder: 'a' }), HAS_ROOM);
+    for (const ms of [5000, 0]) {
+      rig.publish('.....', fields);
+      rig.turn();
+      rig.turn(ms);
+      expect(rig.inState('ready')).toHaveLength(left);
+    }
+  });
+
+  it.each(CASES)('are not blamed for messages that others took, despite %s', (_name, configs, fields) => {
+    const rig = new Rig(configs);
+    rig.machine.setStatus(rig.machine.attach({ holder: 'a' }), HAS_ROOM);
+    rig.publish('..', fields);
+    rig.turn();
+    rig.machine.discard(0, 2, ['ready'], 'purged');
+    rig.turn();
+    rig.publish('..', fields);
+    rig.turn(6000);
+    expect(rig.inState('ready')).toHaveLength(2);
   });
 
   it.each([

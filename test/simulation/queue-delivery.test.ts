@@ -181,10 +181,70 @@ it('goes on past the suspects while a consumer keeps one for long', () =>
     const after = async (ms) => (await cluster.run(ms), got.map(numberOf));
     expect([await after(9000), await after(2000)]).toEqual([[0], [0, 2]]);
     acknowledge(got[0], consumer);
-    expect([await after(9000), await after(2000)]).toEqual([
+    expect([await after(10_000), await after(2000)]).toEqual([
       [0, 2],
       [0, 2, 1],
     ]);
+  }));
+
+async function makeSuspects({ cluster, send, consume, edge }, count) {
+  await send(upTo(count));
+  const lost = consume(edge, {});
+  await cluster.run(100);
+  lost.consumer.close();
+  await cluster.run(100);
+}
+
+it.each([1, 2])('waits once for a long job, not before each suspect (%i partitions)', (partitions) =>
+  story({ partitions, configs: ONE_ATTEMPT }, async (stage) => {
+    const { cluster, send, consume, edge } = stage;
+    await send([100]);
+    const onDelivery = (delivery, consumer) => numberOf(delivery) === 100 || acknowledge(delivery, consumer);
+    const { consumer, got } = consume(edge, { prefetch: 1 }, onDelivery);
+    await cluster.run(100);
+    await makeSuspects(stage, 30);
+    consumer.setPrefetch(10);
+    await cluster.run(11_000);
+    expect(got).toHaveLength(31);
+  }),
+);
+
+it.each([1, 2])('lets other messages past many slow suspects (%i partitions)', (partitions) =>
+  story({ partitions, configs: ONE_ATTEMPT }, async (stage) => {
+    const { cluster, send, consume, edge } = stage;
+    await makeSuspects(stage, 30);
+    await send(upTo(20, 100));
+    const { consumer, got } = consume(edge, { prefetch: 10 });
+    const finished = [];
+    const acknowledgeBatches = async (count) => {
+      for (let batch = 0; batch < count; batch += 1) {
+        await cluster.run(4000);
+        finished.push(...got.map(numberOf));
+        for (const delivery of got.splice(0)) acknowledge(delivery, consumer);
+      }
+      return [finished.filter((number) => number < 100).length, finished.filter((number) => number >= 100).length];
+    };
+    expect(await acknowledgeBatches(5)).toEqual([3, 20]);
+    expect(await acknowledgeBatches(5)).toEqual([5, 20]);
+  }),
+);
+
+it('serves a lower consumer while a higher one waits for a partition that does not respond', () =>
+  story({ partitions: 2 }, async ({ cluster, send, consume, edge, third }) => {
+    const { relay } = cluster.node(edge).node.queues;
+    const open = relay.open.bind(relay);
+    relay.open = (...given) => {
+      const stream = open(...given);
+      const send = stream.send.bind(stream);
+      stream.send = (command) => (command.kind === 'take' && command.count > 0 ? undefined : send(command));
+      return stream;
+    };
+    consume(edge, { priority: 1, prefetch: 1 });
+    const low = consume(third, {});
+    await cluster.run(100);
+    await send([0, 1]);
+    await cluster.run(6000);
+    expect(low.got).toHaveLength(2);
   }));
 
 it.each([

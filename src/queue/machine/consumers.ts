@@ -71,6 +71,8 @@ export interface MachineConsumer {
   waitingSince: number;
   /** The wall time at which it began to wait for this leader; null once it has been used. */
   waitedSince: number | null;
+  /** It has reported room but not come for a ready message, so that room is ignored until it asks. */
+  isStuck: boolean;
   /** Its last acquisition was a suspect. */
   tookSuspect: boolean;
   /** The receipts of `reclaim` that were no longer valid. */
@@ -102,6 +104,11 @@ export class Consumers {
     return this.#prioritized > 0;
   }
 
+  /** The single active consumer: the earliest of those with the highest priority. */
+  get active(): MachineConsumer | null {
+    return (this.#active ??= this.#chooseActive());
+  }
+
   /** Of the consumer that has waited longest. */
   get waitingSince(): number {
     let since = Infinity;
@@ -113,8 +120,7 @@ export class Consumers {
   isActive(consumer: MachineConsumer, locks: Readonly<Record<'size' | 'orphans' | 'inGrace', number>>): boolean {
     const { singleActive } = consumer.options;
     if (singleActive === 'exempt') return true;
-    this.#active ??= this.#chooseActive();
-    if (this.#active !== consumer) return false;
+    if (this.active !== consumer) return false;
     if (locks.size === consumer.heldCount) return true;
     const isEager = singleActive === 'eager';
     for (const other of this.#byOwner.values()) {
@@ -145,6 +151,7 @@ export class Consumers {
       status: IDLE_STATUS,
       waitingSince: Infinity,
       waitedSince: options.waitedMs === undefined ? null : this.#wallNow() - options.waitedMs,
+      isStuck: false,
       tookSuspect: false,
       lost: [],
       searchFrom: [0, 0],
@@ -165,6 +172,7 @@ export class Consumers {
   setStatus(consumer: MachineConsumer, status: ConsumerStatus): void {
     if (status.isCancelled !== consumer.status.isCancelled) this.#active = null;
     consumer.status = status;
+    consumer.isStuck &&= status.hasRoom;
     this.update(consumer);
   }
 
@@ -173,7 +181,7 @@ export class Consumers {
     if (!this.has(consumer)) return;
     if (consumer.credit >= 1) this.credited.add(consumer);
     else this.credited.delete(consumer);
-    if (consumer.credit < 1 && !consumer.status.hasRoom) {
+    if (consumer.credit < 1 && (!consumer.status.hasRoom || consumer.isStuck)) {
       this.waiting.delete(consumer);
       consumer.waitingSince = Infinity;
     } else if (consumer.waitingSince === Infinity) {
@@ -183,7 +191,6 @@ export class Consumers {
     }
   }
 
-  /** The earliest of those with the highest priority. */
   #chooseActive(): MachineConsumer | null {
     let best: MachineConsumer | null = null;
     for (const consumer of this.#byOwner.values()) {

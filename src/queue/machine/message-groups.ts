@@ -21,7 +21,8 @@ interface Pin {
 }
 
 export interface GroupHost {
-  isAttached(owner: number): boolean;
+  /** Whether this holder can get further messages. */
+  isAvailable(owner: number): boolean;
   /** Any consumer may now take this ready message. */
   onUnpinned(head: Run): void;
 }
@@ -75,8 +76,9 @@ export class MessageGroups {
     if (pin.held === 0) this.#unpin(key);
   }
 
-  onDetached(owner: number): void {
-    for (const key of this.#idle) if (this.ownerOf(key) === owner) this.#unpin(key);
+  /** Call it when a holder may have become unavailable. */
+  unpinUnavailable(): void {
+    for (const key of this.#idle) if (!this.#host.isAvailable(this.ownerOf(key) ?? 0)) this.#unpin(key);
   }
 
   /** The first of the owner's followers, in delivery order, that passes `test`. */
@@ -90,10 +92,11 @@ export class MessageGroups {
 
   #onIdle(key: number, pin: Pin): void {
     this.#setFollower(pin.owner, key, null);
-    if (pin.isEnding || !this.#host.isAttached(pin.owner)) return this.#unpin(key);
+    if (pin.isEnding || !this.#host.isAvailable(pin.owner)) return this.#unpin(key);
     this.#idle.add(key);
+    if (this.#idle.size <= IDLE_PINS_MAX) return;
     const [oldest] = this.#idle;
-    if (oldest !== undefined && this.#idle.size > IDLE_PINS_MAX) this.#unpin(oldest);
+    if (oldest !== undefined) this.#unpin(oldest);
   }
 
   #unpin(key: number): void {

@@ -28,6 +28,8 @@ export class Selection {
   /** The consumers that have passed over ready messages. */
   readonly #searching = new Set<MachineConsumer>();
   #groups: MessageGroups | null = null;
+  /** The only consumer that groups may stay pinned to; null if any may keep them. */
+  #active: MachineConsumer | null = null;
 
   constructor(transitions: Transitions, environment: MachineEnvironment, consumers: Consumers) {
     this.#transitions = transitions;
@@ -49,10 +51,20 @@ export class Selection {
     if (policy.order !== 'group') this.#groups = null;
     else
       this.#groups ??= new MessageGroups(state, {
-        isAttached: (owner) => this.#consumers.get(owner)?.status.isCancelled === false,
+        isAvailable: (owner) =>
+          this.#consumers.get(owner)?.status.isCancelled === false && (this.#active?.owner ?? owner) === owner,
         onUnpinned: (head) => this.#onReady(head),
       });
     state.onKeyed = this.#groups?.onChange.bind(this.#groups) ?? null;
+  }
+
+  /** A consumer on standby gets no messages, so its groups go to the single active one. */
+  followActiveConsumer(): void {
+    if (this.#groups === null) return;
+    const active = this.#transitions.policy.singleActiveConsumer ? this.#consumers.active : null;
+    if (active === this.#active) return;
+    this.#active = active;
+    this.#groups.unpinUnavailable();
   }
 
   /** Handles runs until there is none, or until the turn has done enough. */

@@ -13,6 +13,7 @@ import { hashOf } from './run.ts';
 import type { Run } from './run.ts';
 import { Selection, STEPS_MAX } from './selection.ts';
 import type { HeaderTest, MachineEnvironment } from './selection.ts';
+import { StuckConsumers } from './stuck-consumers.ts';
 import type { SubscriptionState } from './subscription-state.ts';
 import { Surplus } from './surplus.ts';
 import { Transitions } from './transitions.ts';
@@ -62,6 +63,7 @@ export class SubscriptionMachine extends SubscriptionView {
   readonly #consumers: Consumers;
   readonly #selection: Selection;
   readonly #surplus: Surplus;
+  readonly #stuck: StuckConsumers;
   readonly #stalled = new Set<MachineConsumer>();
   #pausedUntil = -Infinity;
   #forwardingFrom: readonly [mark: number, offset: number] = FIRST_UNPARKED;
@@ -74,6 +76,7 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#environment = environment;
     this.#consumers = new Consumers(() => environment.wallNow());
     this.#selection = new Selection(transitions, environment, this.#consumers);
+    this.#stuck = new StuckConsumers(this.#consumers, environment, (consumer) => this.#hasMessage(consumer));
     this.#surplus = new Surplus({
       transitions,
       selection: this.#selection,
@@ -96,6 +99,11 @@ export class SubscriptionMachine extends SubscriptionView {
 
   get hasPriorities(): boolean {
     return this.#consumers.hasPriorities;
+  }
+
+  /** How often a waiting consumer was passed over because it did not take its message. */
+  get takeTimeouts(): number {
+    return this.#stuck.timeouts;
   }
 
   override get pausedMs(): number {
@@ -158,7 +166,7 @@ export class SubscriptionMachine extends SubscriptionView {
     if (!this.#consumers.has(consumer)) return;
     this.#consumers.remove(consumer);
     this.#selection.restart(consumer);
-    this.#selection.groups?.onDetached(consumer.owner);
+    this.#selection.groups?.unpinUnavailable();
     if (held === 'release') this.#orphan(consumer, among(this.held(consumer), settling), this.policy.graceMs);
     const receipts = this.held(consumer);
     if (held === 'return') this.#transitions.settle(receipts, { kind: 'return' });
@@ -183,6 +191,7 @@ export class SubscriptionMachine extends SubscriptionView {
   }
 
   setCredit(consumer: MachineConsumer, credit: number): void {
+    if (credit >= 1) this.#stuck.onRequest(consumer);
     consumer.credit = credit;
     this.#consumers.update(consumer);
   }
@@ -191,7 +200,7 @@ export class SubscriptionMachine extends SubscriptionView {
     if (consumer.status.skipsSuspects && !status.skipsSuspects) this.#selection.restart(consumer);
     const isCancelling = status.isCancelled && !consumer.status.isCancelled;
     this.#consumers.setStatus(consumer, status);
-    if (isCancelling) this.#selection.groups?.onDetached(consumer.owner);
+    if (isCancelling) this.#selection.groups?.unpinUnavailable();
   }
 
   held(consumer: MachineConsumer): readonly Receipt[] {
@@ -308,6 +317,7 @@ export class SubscriptionMachine extends SubscriptionView {
    * @param acceptsSuspect the request of a consumer with the isolation `on-request`
    */
   take(consumer: MachineConsumer, count: number, bytesMax = Infinity, acceptsSuspect = false): Grant[] {
+    this.#stuck.onRequest(consumer);
     if (this.#isOutranked(consumer)) return [];
     this.#surplus.beforeAcquiring();
     return this.#take(consumer, count, bytesMax, acceptsSuspect, Infinity);
@@ -348,6 +358,7 @@ export class SubscriptionMachine extends SubscriptionView {
       }
     }
     this.#surplus.afterDispatch();
+    this.#stuck.afterDispatch(this.#consumers.hasPriorities || this.#surplus.isSparing);
     return pushes;
   }
 
@@ -361,6 +372,8 @@ export class SubscriptionMachine extends SubscriptionView {
     const { state } = this;
     const wallNow = this.#environment.wallNow();
     this.#selection.steps = STEPS_MAX;
+    this.#selection.followActiveConsumer();
+    this.#stuck.tick();
     this.#transitions.expireLocks();
     this.#selection.drain(
       () => (state.lowest('delayed') <= wallNow ? state.first('delayed') : null),
@@ -384,14 +397,19 @@ export class SubscriptionMachine extends SubscriptionView {
     if (this.interrupted) return 0;
     const wallNow = this.#environment.wallNow();
     const wall = Math.min(this.state.lowest('delayed'), this.#surplus.nextCheck(wallNow)) - wallNow;
-    return Math.max(0, Math.min(wall, this.locks.nextScan - this.#environment.now(), this.pausedMs || Infinity));
+    const monotonic = Math.min(this.locks.nextScan, this.#stuck.nextDeadline) - this.#environment.now();
+    return Math.max(0, Math.min(wall, monotonic, this.pausedMs || Infinity));
   }
 
   /** Whether a waiting consumer above this priority has yet to get a ready message. */
   #isBacklogged(priority = -Infinity): boolean {
     for (const consumer of this.#consumers.waiting)
-      if (consumer.priority > priority && this.#headFor(consumer)?.isSuspect === false) return true;
+      if (consumer.priority > priority && this.#hasMessage(consumer)) return true;
     return false;
+  }
+
+  #hasMessage(consumer: MachineConsumer): boolean {
+    return this.#headFor(consumer)?.isSuspect === false;
   }
 
   #isOutranked({ priority }: MachineConsumer): boolean {

@@ -30,6 +30,11 @@ export class Surplus {
     this.#parts = parts;
   }
 
+  /** Whether messages that are expired or over the limit may have been kept for a consumer. */
+  get isSparing(): boolean {
+    return this.#isSparing;
+  }
+
   awaitConsumers(expiryMs: number, overflowMs: number): void {
     const now = this.#parts.clock.now();
     this.#awaitedUntil = { expiry: now + expiryMs, overflow: now + overflowMs };

@@ -2,18 +2,23 @@
  * Delivers a suspect (machine/attempts.ts) to a consumer that holds nothing else, in any partition.
  *
  * Each wait is limited, so that a consumer with long jobs or batched acknowledgements is not stopped. It then gets the suspect
- * beside its other messages, or other messages beside the suspect, but never two suspects.
+ * beside its other messages, or other messages beside the suspect, but never two suspects. When suspects have taken
+ * much of its time, the messages behind them get a turn.
  */
 import { millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import type * as engine from '../index.ts';
 import type { ConsumerLane } from './consumer-lane.ts';
+import type { RelayedDelivery } from './leader-consume.ts';
 
 const WAIT_MS = millis(10_000);
+/** The turn of other messages. It ends early if none arrives at its start. */
+const TURN_MS = 20_000;
+const TURN_START_MS = 1000;
 
 /**
  * `clearing`: a suspect is next, and the consumer finishes what it holds. `alone`: it holds the suspect and gets nothing else.
- * `skipping`: it has held the suspect for long, and gets messages that are no suspects.
+ * `skipping`: it has held the suspect for long, or it is the turn of other messages. It gets those that are no suspects.
  */
 export type IsolationPhase = 'none' | 'clearing' | 'alone' | 'skipping';
 
@@ -22,23 +27,34 @@ const isAtSuspect = ({ next }: ConsumerLane): boolean => next?.isSuspect === tru
 export class Isolation {
   readonly #clock: Clock;
   readonly #onChange: () => void;
-  #suspect: (engine.Receipt & { readonly lane: ConsumerLane }) | null = null;
+  #suspect: (engine.Receipt & { readonly lane: ConsumerLane; readonly since: number }) | null = null;
   #timer: Timer | null = null;
   #hasWaited = false;
+  /** It has had only suspects since a wait ran out. What it holds are long jobs, which are not waited for again. */
+  #hasLongJobs = false;
+  /** How long it has held suspects since the last turn of other messages. */
+  #spentMs = 0;
+  #turn: { timer: Timer; isUsed: boolean } | null = null;
 
   constructor(clock: Clock, onChange: () => void) {
     this.#clock = clock;
     this.#onChange = onChange;
   }
 
-  onSuspect(lane: ConsumerLane, { offset, token }: engine.Receipt): void {
-    this.stop();
-    this.#suspect = { lane, offset, token };
+  onDelivery(lane: ConsumerLane, { offset, token, isSuspect }: RelayedDelivery): void {
+    if (isSuspect === true) {
+      this.stop();
+      this.#suspect = { lane, offset, token, since: this.#clock.now() };
+      return;
+    }
+    this.#hasLongJobs = false;
+    if (this.#turn !== null) this.#turn.isUsed = true;
   }
 
   phase(active: readonly ConsumerLane[]): IsolationPhase {
     const suspect = this.#suspect;
-    if (suspect !== null && !suspect.lane.isLocked(suspect)) this.stop();
+    if (suspect !== null && !suspect.lane.isLocked(suspect)) this.#onSuspectEnded(suspect.since);
+    if (this.#turn !== null) return 'skipping';
     if (this.#suspect === null && !active.some(isAtSuspect)) {
       this.stop();
       return 'none';
@@ -53,7 +69,8 @@ export class Isolation {
 
   /** Asks for the suspect once the consumer holds and expects nothing, or has waited long enough. */
   request(active: readonly ConsumerLane[], isClear: boolean): void {
-    if ((!isClear && !this.#hasWaited) || active.some((lane) => lane.hasCredit || lane.granted > 0)) return;
+    this.#hasLongJobs ||= this.#hasWaited;
+    if ((!isClear && !this.#hasLongJobs) || active.some((lane) => lane.hasCredit || lane.granted > 0)) return;
     active.find(isAtSuspect)?.take(1, true);
   }
 
@@ -62,5 +79,23 @@ export class Isolation {
     this.#timer = null;
     this.#hasWaited = false;
     this.#suspect = null;
+    this.#turn?.timer.cancel();
+    this.#turn = null;
+  }
+
+  #onSuspectEnded(since: number): void {
+    this.stop();
+    this.#spentMs += this.#clock.now() - since;
+    if (this.#spentMs < WAIT_MS) return;
+    this.#spentMs = 0;
+    const end = (): void => {
+      this.#turn = null;
+      this.#onChange();
+    };
+    const timer = this.#clock.setTimer(millis(TURN_START_MS), () => {
+      if (this.#turn?.isUsed !== true) return end();
+      this.#turn.timer = this.#clock.setTimer(millis(TURN_MS - TURN_START_MS), end);
+    });
+    this.#turn = { timer, isUsed: false };
   }
 }

@@ -269,7 +269,7 @@ export class NodeConsumer implements Consumer {
     for (const each of relayed) {
       const { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs } = each;
       lane.hold(offset, token);
-      if (each.isSuspect === true) this.#isolation.onSuspect(lane, each);
+      this.#isolation.onDelivery(lane, each);
       if (deliveries.length >= room) void this.#settle(lane, each, RETURN);
       else
         deliveries.push({
