@@ -455,6 +455,9 @@ export namespace flotilla {
             /** Heartbeat lowOnSpace. */
             lowOnSpace: boolean;
 
+            /** Heartbeat diskFull. */
+            diskFull: boolean;
+
             /**
              * Encodes the specified Heartbeat message. Does not implicitly {@link flotilla.controller.Heartbeat.verify|verify} messages.
              * @param message Heartbeat message or plain object to encode
@@ -496,6 +499,9 @@ export namespace flotilla {
 
                 /** Heartbeat lowOnSpace */
                 lowOnSpace?: (boolean|null);
+
+                /** Heartbeat diskFull */
+                diskFull?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

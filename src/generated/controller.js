@@ -666,6 +666,7 @@ export const flotilla = $root.flotilla = (() => {
             Heartbeat.prototype.wantsUnfence = false;
             Heartbeat.prototype.wantsShutdown = false;
             Heartbeat.prototype.lowOnSpace = false;
+            Heartbeat.prototype.diskFull = false;
             Heartbeat.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -685,6 +686,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 5, wireType 0 =*/40).bool(message.wantsShutdown);
                 if (message.lowOnSpace != null && $Object.hasOwnProperty.call(message, "lowOnSpace") && message.lowOnSpace !== false)
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.lowOnSpace);
+                if (message.diskFull != null && $Object.hasOwnProperty.call(message, "diskFull") && message.diskFull !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.diskFull);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -769,6 +772,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.lowOnSpace = value;
                             else
                                 delete message.lowOnSpace;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.diskFull = value;
+                            else
+                                delete message.diskFull;
                             continue;
                         }
                     }

@@ -335,6 +335,7 @@ export class ClusterNode implements NodeServices {
         ready: () => this.hosting.opening === 0,
         space: {
           isLow: () => isLowOnSpace(store, config.limits.freeBytesMin, this.hosting.all()),
+          isFull: () => store.status().isFull,
           onLowNodes: (nodes) => this.#voters.onLowSpace(nodes),
         },
         onState: (state) => this.#onLifecycle(state),

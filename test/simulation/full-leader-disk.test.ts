@@ -51,6 +51,18 @@ describe.each(['isr', 'quorum'])('a queue with replication=%s', (replication) =>
     expect(cluster.simulation.ends).toEqual([]);
   });
 
+  it('keeps delivering when all disks are almost full and the leader fills up', async () => {
+    const { cluster, through, publish, leaders } = await startQueue(replication);
+    await publish(1, 0);
+    for (const node of [1, 2, 3]) leave(cluster, node, FREE['too little for a queue']);
+    await cluster.pass(5000);
+    const leader = leaders()[0];
+    leave(cluster, leader, FREE['less than the reserve']);
+    await cluster.pass(5000);
+    const received = through((leader % 3) + 1).receive({ topic: 'jobs' }, { max: 1, waitMs: 15_000 });
+    expect((await cluster.until(received)).value).toHaveLength(1);
+  });
+
   it('keeps its leaders when no disk has space', async () => {
     const { cluster, publish } = await startQueue(replication);
     for (const node of [1, 2, 3]) leave(cluster, node, FREE['too little for a queue']);

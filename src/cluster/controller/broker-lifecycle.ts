@@ -24,6 +24,7 @@ export type LifecycleState = 'starting' | 'registering' | 'fenced' | 'serving' |
 
 export interface SpaceReports {
   isLow(): boolean;
+  isFull(): boolean;
   /** The nodes that the controller knows to be low on disk space. */
   onLowNodes(nodes: readonly NodeId[]): void;
 }
@@ -184,6 +185,7 @@ export class BrokerLifecycle {
       wantsUnfence: ready(),
       wantsShutdown: this.#wantsShutdown,
       ...(this.#ports.space?.isLow() === true && { lowOnSpace: true }),
+      ...(this.#ports.space?.isFull() === true && { diskFull: true }),
     };
     const began = clock.now();
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');

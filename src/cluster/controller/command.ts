@@ -69,6 +69,8 @@ export interface BrokerHeartbeat extends BrokerLife {
   readonly wantsShutdown: boolean;
   /** It refuses writes for lack of disk space: leaderships are moved to nodes that have some. */
   readonly lowOnSpace?: boolean;
+  /** It cannot even record deliveries, so a node that is only low on space is a better leader. */
+  readonly diskFull?: boolean;
 }
 
 export interface IsrProposal {
@@ -305,7 +307,7 @@ export interface Answers {
   readonly 'broker-heartbeat': ItemResult<{
     readonly fenced: boolean;
     readonly mayStop: boolean;
-    /** The nodes that are low on disk space; absent if there is none. */
+    /** The nodes that have as little disk space as the sender, or less; absent if no node is low on space. */
     readonly lowOnSpace?: readonly NodeId[];
   }>;
   /** Per proposal: the partition's new version. */

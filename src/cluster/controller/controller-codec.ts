@@ -166,6 +166,7 @@ function readHeartbeat(message: flotilla.controller.Heartbeat.$Properties): Brok
     wantsUnfence: message.wantsUnfence ?? false,
     wantsShutdown: message.wantsShutdown ?? false,
     ...(message.lowOnSpace === true && { lowOnSpace: true }),
+    ...(message.diskFull === true && { diskFull: true }),
   };
 }
 

@@ -157,9 +157,9 @@ export class Controller {
     const active = this.#active;
     if (active === null) return this.#notController();
     if (command.kind === 'broker-heartbeat') {
-      const { node, incarnation, appliedEnd, lowOnSpace = false } = command;
+      const { node, incarnation, appliedEnd, lowOnSpace = false, diskFull = false } = command;
       active.sessions.heard(node, incarnation, appliedEnd, this.#applied.end, this.#ports.clock.now());
-      active.sessions.noteSpace(node, incarnation, lowOnSpace);
+      active.sessions.noteSpace(node, incarnation, lowOnSpace, diskFull);
     }
     const { records: decided, answer } = decide(active.image, command, this.#context(active));
     const records = withCauses(active.image, command, decided, this.#ports.clock.wallNow());
@@ -286,8 +286,9 @@ export class Controller {
     const partitions = [...uncompared, ...active.lossyWait.expired(active.image, now)];
     if (partitions.length > 0) void this.submit({ kind: 'elect-lossy', partitions });
     if (countReassignments(active.image) > 0) void this.submit({ kind: 'advance-reassignments' });
-    const full = active.sessions.lowOnSpace();
-    if (full.length > 0) void this.submit({ kind: 'leave-full-disks', nodes: full });
+    // Successors with space come first. Failing that, a full leader gives way to a node that is only low on space.
+    for (const nodes of [active.sessions.lowOnSpace(), active.sessions.lowOnSpace('diskFull')])
+      if (nodes.length > 0) void this.submit({ kind: 'leave-full-disks', nodes });
     if (now >= active.nextBalanceAt) this.#balance(active, now);
     if (active === this.#active)
       active.timer = this.#ports.clock.setTimer(interval, () => this.#tick(active), 'aligned');
@@ -330,7 +331,7 @@ export class Controller {
         const broker = active.image.brokers.get(node);
         return broker === undefined ? 0 : (active.sessions.appliedEnd(broker) ?? 0);
       },
-      lowOnSpace: () => active.sessions.lowOnSpace(),
+      lowOnSpace: (level) => active.sessions.lowOnSpace(level),
       isStuck: (broker) => active.sessions.isStuck(broker, clock.now()),
     };
   }

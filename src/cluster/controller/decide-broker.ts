@@ -96,7 +96,7 @@ export function decideHeartbeat(
   const found = livingBroker(image, command);
   if (found.kind === 'refused') return { records: [], answer: found };
   const broker = found.broker;
-  const lowOnSpace = context.lowOnSpace();
+  const lowOnSpace = context.lowOnSpace(command.diskFull === true ? 'diskFull' : 'lowOnSpace');
   const answer = (fenced: boolean, mayStop: boolean): Answers['broker-heartbeat'] =>
     done({ fenced, mayStop, ...(lowOnSpace.length > 0 && { lowOnSpace }) });
   if (command.wantsShutdown) {

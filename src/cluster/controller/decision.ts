@@ -58,5 +58,5 @@ export interface DecisionContext {
   /** True while this broker answers, but applies no metadata. */
   readonly isStuck: (broker: Broker) => boolean;
   /** The nodes that have reported a lack of disk space. */
-  readonly lowOnSpace: () => readonly NodeId[];
+  readonly lowOnSpace: (level: 'lowOnSpace' | 'diskFull') => readonly NodeId[];
 }

@@ -22,6 +22,7 @@ interface Session {
   /** When it had applied more than before, or everything. */
   appliedAt: Millis;
   lowOnSpace?: boolean;
+  diskFull?: boolean;
 }
 
 /** Session timeouts without any progress, while there is metadata to apply: slow disks are not stuck. */
@@ -57,14 +58,14 @@ export class Sessions {
   }
 
   /** Call it after `heard`. */
-  noteSpace(node: NodeId, incarnation: Incarnation, isLow: boolean): void {
+  noteSpace(node: NodeId, incarnation: Incarnation, isLow: boolean, isFull: boolean): void {
     const session = this.#sessionOf(node, incarnation);
-    if (session !== null) session.lowOnSpace = isLow;
+    if (session !== null) [session.lowOnSpace, session.diskFull] = [isLow, isFull];
   }
 
   /** The nodes whose last heartbeat said so. */
-  lowOnSpace(): readonly NodeId[] {
-    return [...this.#sessions].filter(([, session]) => session.lowOnSpace === true).map(([node]) => node);
+  lowOnSpace(level: 'lowOnSpace' | 'diskFull' = 'lowOnSpace'): readonly NodeId[] {
+    return [...this.#sessions].filter(([, session]) => session[level] === true).map(([node]) => node);
   }
 
   /** Signs of this very life within the timeout. The controller's own broker lives as long as it does: in its present life. */
@@ -86,7 +87,7 @@ export class Sessions {
     const session = this.#sessionOf(broker.node, broker.incarnation);
     if (broker.node === this.#self || session === null) return false;
     // A full disk is not a slow one: waiting for it would only hold up the node's clients.
-    const timeout = session.lowOnSpace === true ? STUCK_TIMEOUTS * this.#timeout : this.#stuckTimeout;
+    const timeout = session.diskFull === true ? STUCK_TIMEOUTS * this.#timeout : this.#stuckTimeout;
     return session.lastSignAt - session.appliedAt >= timeout && !this.isSilent(broker, now);
   }
 
