@@ -1,5 +1,5 @@
 /** Limits and checks apply to each published message, whatever the batch in which it travels. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { Producer, TransactionalProducer } from '../../src/client/index.ts';
 import type { ClientError } from '../../src/client/index.ts';
@@ -66,6 +66,30 @@ it('a leader change in the middle of a split burst stores no message twice and l
       cluster.startDead();
       await cluster.untilReady();
     }
+  }));
+
+it('a stored batch is not split and stored again when its repetition is too large', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const rig = new Rig(stage);
+    await rig.queue('q');
+    await stage.cluster.run(100);
+    const partition = stage.cluster.replica(1, 'q', 0);
+    const produce = partition.produce.bind(partition);
+    let loseResponse = (): void => undefined;
+    vi.spyOn(partition, 'produce').mockImplementationOnce((bytes, acks, origin, done) => {
+      loseResponse = () => done(partition.notServing());
+      produce(bytes, acks, origin, () => undefined);
+    });
+    const values = ['a', 'b'].map((letter) => letter.repeat(600));
+    const sent = values.map((value) => rig.send('q', value));
+    await stage.cluster.run(200);
+    const changes = [{ operation: 'set', key: 'max.message.bytes', value: '1000' }];
+    const resources = [{ resource: { kind: 'topic', name: 'q' }, replaceAll: false, changes }];
+    await stage.wait(rig.node().commands().submit({ kind: 'alter-configs', resources, validateOnly: false }, 5000));
+    await stage.cluster.run(200);
+    loseResponse();
+    expect(await codes(rig, sent)).toEqual(['unavailable', 'unavailable']);
+    expect(await rig.values('q')).toEqual(values);
   }));
 
 it('a delay that retention would cut short is refused, and only on a topic that has retention', () =>

@@ -12,8 +12,6 @@ import type { QueueError } from './result.ts';
 export const PUBLISH = 'publish';
 /** Batches are checked like those of this Produce version. */
 const PRODUCE_VERSION = 11;
-/** Refusals after which the publisher splits the batch. */
-const LIMITS: readonly ProduceOutcome['kind'][] = ['queue-full', 'too-large', 'larger-than-segment'];
 
 export type BatchOutcome =
   | { readonly kind: 'committed'; readonly base: number }
@@ -75,7 +73,8 @@ export function servePublish(queues: () => QueueEngine): StreamHandler<null, Uin
         waiting.push(slot);
         partition.produce(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 'all', origin, (outcome) => {
           hasFailed ||= outcome.kind !== 'acknowledged';
-          if (!LIMITS.includes(outcome.kind)) return finish(slot, outcome);
+          // Only the length is checked after the duplicate check. A batch that is too large now may be in the log already.
+          if (outcome.kind !== 'queue-full') return finish(slot, outcome);
           void isLogFinal(partition, queues()).then((isFinal) => finish(slot, { ...outcome, isFinal }));
         });
       },
