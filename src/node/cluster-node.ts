@@ -169,13 +169,12 @@ export class ClusterNode implements NodeServices {
       producerIds,
       ensureTopic: (name, settings) => this.#requests.ensureTopic(name, settings),
     });
-    const coordinatorOf = (groupId: string): NodeId | null => this.coordinators.groups.topic.leaderOf(groupId);
     this.shares = new SharePartitions({
       clock,
       sink,
       image,
       calls: this.#calls,
-      coordinatorOf,
+      coordinatorOf: (groupId) => this.coordinators.groups.topic.leaderOf(groupId),
       engine: this.queueEngine,
     });
     this.lifecycle = this.#makeLifecycle();
