@@ -11,10 +11,23 @@ import { sequences } from './sequences.ts';
 import { onSimulator } from './simulated.ts';
 
 const RESPONSE_MS = 30_000;
-const ATTEMPTS_MAX = 10;
+const ATTEMPTS_MAX = 40;
 /** Servers that all start at once would stall each other. */
 const START_INTERVAL_MS = 30;
 let lastStart = Promise.resolve();
+
+/** The server reports its port before it listens. */
+async function open(port: number, deadline: number): Promise<Socket> {
+  const socket = createConnection({ host: '127.0.0.1', port, noDelay: true, allowHalfOpen: true });
+  try {
+    await once(socket, 'connect');
+    return socket;
+  } catch (error) {
+    if (performance.now() > deadline) throw error;
+    await sleep(START_INTERVAL_MS);
+    return open(port, deadline);
+  }
+}
 
 class RealServer implements Server {
   readonly #port: number;
@@ -26,7 +39,7 @@ class RealServer implements Server {
   }
 
   async connect(): Promise<Link> {
-    const socket = createConnection({ host: '127.0.0.1', port: this.#port, noDelay: true, allowHalfOpen: true });
+    const socket = await open(this.#port, performance.now() + RESPONSE_MS);
     this.#sockets.push(socket);
     const link: Link = {
       input: '',
@@ -40,7 +53,6 @@ class RealServer implements Server {
     };
     socket.on('data', (chunk) => change({ input: link.input + chunk.toString('latin1') }));
     socket.on('end', () => change({ isClosed: true }));
-    await once(socket, 'connect');
     return link;
   }
 
@@ -70,7 +82,7 @@ class RealServer implements Server {
   }
 }
 
-/** A run that the machine has stalled, or that began before the server listened, says nothing about beanstalkd, so it is repeated. */
+/** A run that the machine has stalled says nothing about beanstalkd, so it is repeated. */
 async function reference(steps: readonly Step[], attempt = 1): Promise<string[][]> {
   await (lastStart = lastStart.then(() => sleep(START_INTERVAL_MS * attempt)));
   try {
@@ -79,8 +91,7 @@ async function reference(steps: readonly Step[], attempt = 1): Promise<string[][
       return runSequence(server, steps).finally(() => server.close());
     });
   } catch (error) {
-    const isEarly = error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED';
-    if ((error instanceof TooSlow || isEarly) && attempt < ATTEMPTS_MAX) return reference(steps, attempt + 1);
+    if (error instanceof TooSlow && attempt < ATTEMPTS_MAX) return reference(steps, attempt + 1);
     throw error;
   }
 }

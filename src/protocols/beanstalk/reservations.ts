@@ -51,7 +51,7 @@ export class Reservations {
   }
 
   /** A tube that is ignored loses its consumer, or it would not disappear. Later commands must wait for the promise to see that. */
-  onWatchListChanged(): Promise<void> | null {
+  onWatchListChanged(): Promise<unknown> | null {
     this.#isWatchListStale = true;
     const kept = this.#consumed.filter((tube) => this.#client.watched.has(tube));
     if (this.#consumer === null || kept.length === this.#consumed.length) return null;
