@@ -10,6 +10,7 @@ import { readBatchHeader } from './batch-header.ts';
 /** The `producer` of a new batch that is a sync barrier. */
 export const SYNC_BARRIER = { id: -1, epoch: -1, baseSequence: -2 } as const;
 
+/** `batch` must have a whole header. */
 export function isSyncBarrier(batch: Uint8Array): boolean {
   const { baseSequence, control, transactional } = readBatchHeader(batch);
   return baseSequence === SYNC_BARRIER.baseSequence || (control && transactional);
