@@ -113,3 +113,11 @@ it('gives a waiting share group member a message with a TTL of 0', async () => {
     .then(() => send('live'));
   expect(await member.fetch({ maxWaitMs: 2000 })).toMatchObject([{ value: 'live' }]);
 });
+
+it('serves a share group member from a queue whose lock is longer than the protocol can state', async () => {
+  const { cluster, send, member } = await startShared({ 'queue.mode': 'queue', 'queue.lock.ms': `${2 ** 35}` });
+  await cluster.until(send('long'));
+  const taken = await member.take(1);
+  await member.acknowledge(taken, ACCEPT);
+  expect(taken).toMatchObject([{ value: 'long' }]);
+});

@@ -109,10 +109,10 @@ async function acknowledge(
   return { error: 'INVALID_RECORD_STATE', message: 'The member holds no records of this partition.' };
 }
 
-/** One value for all partitions: the shortest. */
+/** One value for all partitions: the shortest. A queue's lock may be longer than the field can hold. */
 export function lockTimeout({ broker, session }: ShareCall, ids: readonly SharePartitionId[]): number {
   const locks = ids.flatMap((id) => session.consumer(partitionKey(id))?.lockMs ?? []);
-  return locks.length > 0 ? Math.min(...locks) : shareConfig(broker.image(), session.groupId).lockMs;
+  return locks.length > 0 ? Math.min(...locks, 0x7fff_ffff) : shareConfig(broker.image(), session.groupId).lockMs;
 }
 
 /** Groups results by topic, and names the current leader wherever this node is not it (KIP-951). */
