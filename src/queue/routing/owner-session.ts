@@ -4,6 +4,7 @@ import { DURATION_MAX_MS } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { OK, ok } from '../service/index.ts';
 import type { Delivery, QueueError } from '../service/index.ts';
+import { REQUEST_TIMEOUT_MS, timedOut } from '../service/relay/router.ts';
 import type * as api from './api.ts';
 import { changeBinding, checkExchange, declareExchange, deleteExchange } from './exchange-operations.ts';
 import { DIRECT_REPLY } from './names.ts';
@@ -259,15 +260,26 @@ export class OwnerSession implements api.Session {
         : this.#start(name, found.topic.name, null, options);
     if (started.kind === 'error') return started;
     const consumer = started.value;
-    if (consumer instanceof ReplicatedConsumer) await consumer.drain();
+    const isAnswered = !(consumer instanceof ReplicatedConsumer) || (await this.#drain(consumer, deliveries));
     void consumer.cancel();
     const [delivery] = deliveries;
-    if (delivery === undefined) return OK;
+    if (delivery === undefined) return isAnswered ? OK : timedOut(REQUEST_TIMEOUT_MS, 'the leader did not respond');
     return ok({
       delivery,
       remaining: status.value.messages - 1,
       settle: (receipt, settlement) => consumer.settle(receipt, settlement),
     });
+  }
+
+  /** A leader that is slow or being replaced must not make the queue look empty. False if it never responded. */
+  async #drain(consumer: ReplicatedConsumer, deliveries: readonly Delivery[]): Promise<boolean> {
+    const { clock } = this.#parts.context.ports;
+    const deadline = clock.now() + REQUEST_TIMEOUT_MS;
+    while (!(await consumer.drain()) && deliveries.length === 0) {
+      if (clock.now() >= deadline) return false;
+      consumer.setCredit(1);
+    }
+    return true;
   }
 
   #takeOne(queue: TemporaryQueue, options: api.ConsumeOptions): TemporaryConsumer {

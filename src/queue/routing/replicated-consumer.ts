@@ -46,9 +46,9 @@ export class ReplicatedConsumer implements QueueConsumer {
     return ok(this);
   }
 
-  /** Delivers what is ready now, within the prefetch. */
-  async drain(): Promise<void> {
-    await this.#consumer?.drain();
+  /** Delivers what is ready now, within the prefetch. False if a leader did not respond in time. */
+  async drain(): Promise<boolean> {
+    return (await this.#consumer?.drain()) ?? true;
   }
 
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<RoutingResult> {

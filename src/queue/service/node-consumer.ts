@@ -66,7 +66,7 @@ export class NodeConsumer implements Consumer {
   #credit: number;
   /** While it runs, nothing is taken until every lane knows its next message. */
   #probe: Timer | null = null;
-  #draining: { readonly timer: Timer; readonly waiting: (() => void)[] } | null = null;
+  #draining: { readonly timer: Timer; readonly waiting: ((isComplete: boolean) => void)[] } | null = null;
   #closed = false;
 
   constructor(context: ConsumerContext, options: ConsumerOptions, resolve: ResolveSource) {
@@ -115,8 +115,8 @@ export class NodeConsumer implements Consumer {
     this.#schedule();
   }
 
-  drain(): Promise<void> {
-    if (this.#closed) return Promise.resolve();
+  drain(): Promise<boolean> {
+    if (this.#closed) return Promise.resolve(true);
     this.#startProbe();
     this.#schedule();
     const { clock } = this.#context.router.context;
@@ -376,7 +376,8 @@ export class NodeConsumer implements Consumer {
     if (this.#draining === null) return;
     this.#credit = 0;
     this.#draining.timer.cancel();
-    for (const resolve of this.#draining.waiting) resolve();
+    const isComplete = this.#closed || this.#active().every((lane) => lane.next !== null && lane.granted === 0);
+    for (const resolve of this.#draining.waiting) resolve(isComplete);
     this.#draining = null;
   }
 

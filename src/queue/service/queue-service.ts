@@ -169,8 +169,8 @@ export interface Consumer {
   setSources(sources: readonly Source[]): Result;
   /** Acquires one ready, delayed or buried message of any source, whatever the credit. Null if there is no such message. */
   acquire(source: Source, id: MessageId): Promise<Result<Delivery | null>>;
-  /** Delivers what is ready now, within the limits, then sets the credit to 0 and resolves. */
-  drain(): Promise<void>;
+  /** Delivers what is ready now, within the limits, then sets the credit to 0. False if a leader did not respond in time. */
+  drain(): Promise<boolean>;
   setPrefetch(prefetch: number): void;
   /** Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit. */
   setCredit(credit: number): void;
