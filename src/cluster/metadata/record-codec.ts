@@ -4,6 +4,7 @@
  * Forward compatible: unknown fields are skipped, so that a newer version may add some; a record of an unknown *kind*
  * is refused, because skipping it would give another image than the nodes that know it (invariant R6).
  */
+import protobuf from 'protobufjs/minimal.js';
 import { AssertionError, incarnation, nodeId, term, unreachable } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import type { ChangeCause, ConfigScope, MetadataRecord } from './record.ts';
@@ -32,9 +33,17 @@ export type DecodedRecord =
   | { readonly kind: 'record'; readonly record: MetadataRecord }
   | { readonly kind: 'invalid'; readonly reason: string };
 
+/** Protobufjs writes a lone surrogate in a short string as invalid UTF-8. No node could read that record, or get past it. */
+function wellFormedWriter(): protobuf.Writer {
+  const writer = protobuf.Writer.create();
+  const writeString = writer.string.bind(writer);
+  writer.string = (text) => writeString(text.replaceAll(/\p{Surrogate}/gu, '\uFFFD'));
+  return writer;
+}
+
 /** Bytes of one record; fresh, owned by the caller. */
 export function encodeRecord(record: MetadataRecord): Uint8Array {
-  return wire.MetadataRecord.encode(recordMessage(record)).finish();
+  return wire.MetadataRecord.encode(recordMessage(record), wellFormedWriter()).finish();
 }
 
 /** Reads what {@link encodeRecord} wrote, of this version or another. Never throws. */

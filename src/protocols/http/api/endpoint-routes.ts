@@ -10,7 +10,7 @@ import { ApiError, apiErrorOf } from './api-error.ts';
 import { WRITE_TIMEOUT_MS } from './caller-clients.ts';
 import { API_ROOT } from './endpoint.ts';
 import type { ApiServices, Endpoint, EventStream } from './endpoint.ts';
-import { parseBody, readBytes, readQuery } from './request-input.ts';
+import { parseBody, readBytes, readQuery, refuseLoneSurrogates } from './request-input.ts';
 import { input } from './schemas/index.ts';
 
 /** Together they stay below the port's 100 connections, which leaves room for health checks. */
@@ -93,6 +93,7 @@ async function bodyOf(endpoint: Endpoint, { node }: ApiServices, { request }: Ro
       node.ignoredOptions.report({ protocol: 'http', option: 'request body', resource: `${method} ${path}`, effect });
     return null;
   }
+  if (rawBody === undefined) refuseLoneSurrogates(bytes);
   const isJson = /^application\/json\b/i.test(request.headers['content-type'] ?? '');
   return isJson || rawBody === undefined ? parseBody(body, bytes) : rawBody(bytes);
 }

@@ -43,6 +43,15 @@ export async function readBytes(request: HttpRequest): Promise<Buffer> {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
+/** Matches every escape of a JSON text, and captures half of a surrogate pair. */
+const ESCAPES = /\\(?:ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2}|(ud[89a-f][0-9a-f]{2})|.)/gi;
+
+/** A name or config with a lone surrogate could not be stored as it was given. */
+export function refuseLoneSurrogates(json: Buffer): void {
+  for (const [escape, lone] of json.toString().matchAll(ESCAPES))
+    if (lone !== undefined) throw new ApiError(400, `the body is not valid Unicode: ${escape} is a lone surrogate`);
+}
+
 /** An empty body counts as `{}`. */
 export function parseBody<Schema extends TSchema>(schema: Schema, bytes: Buffer): Static<Schema> {
   if (!isUtf8(bytes)) throw new ApiError(400, 'the body is not valid UTF-8');
