@@ -1,7 +1,8 @@
 /** Nobody can make the broker move the messages of a subscription unless they may read them and write them. */
 import { beforeAll, expect, it } from 'vitest';
 import { errorCode } from '../../src/kafka-wire/index.ts';
-import { acl, errorsIn, SaslCluster } from './sasl-cluster.ts';
+import { serveApi } from '../simulation/http-api-rig.ts';
+import { acl, errorsIn, passwordOf, SaslCluster } from './sasl-cluster.ts';
 
 const ALICE = { principal: 'User:alice', host: '127.0.0.1' };
 const READ = [acl('read', 'topic', 'news'), acl('read', 'group', '*')];
@@ -31,6 +32,17 @@ beforeAll(async () => {
   });
   await cluster.run(200);
   await cluster.wait(queues().internal.subscribe({ topic: 'salaries', group: 'payroll' }, 'latest'));
+});
+
+it('an export needs no permission on a group without configs, and names only those that it may describe', async () => {
+  const authorization = `Basic ${Buffer.from(`alice:${passwordOf('alice')}`).toString('base64')}`;
+  const exported = async () =>
+    (await serveApi(cluster, { headers: { authorization } }).ok('GET /definitions')).subscriptions;
+  const acls = [acl('describe', 'cluster'), acl('describe-configs', 'cluster'), acl('describe-configs', 'topic', '*')];
+  await cluster.setAcls(acls);
+  expect(await exported()).toBeUndefined();
+  await cluster.setAcls([...acls, acl('describe', 'group', 'payroll')]);
+  expect(await exported()).toMatchObject([{ topic: 'salaries', group: 'payroll' }]);
 });
 
 it.each([

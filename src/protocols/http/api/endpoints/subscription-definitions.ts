@@ -14,14 +14,18 @@ type Entry = Static<typeof SubscriptionEntry>;
 /** The import may just have created the topic. */
 const NEW_TOPIC_WAIT_MS = 2000;
 
-/** Without subscriptions the field is left out, because earlier versions refuse it. A share group subscribes by itself. */
+/**
+ * Without subscriptions the field is left out, because earlier versions refuse it. A share group subscribes by itself.
+ * Exporting has never needed a permission on a group without configs, so one that the caller may not describe is left out.
+ */
 export function exportSubscriptions(call: ApiCall, topics: readonly Topic[]): { subscriptions?: Entry[] } {
   const subscriptions = topics.flatMap((topic) =>
     [...subscriptionsOf(topic).byGroup]
       .filter(([, { start, configs }]) => start !== 'on-attach' || configs.size > 0)
+      .filter(([group, { configs }]) => configs.size > 0 || call.allows('describe', 'group', group))
       .sort(([left], [right]) => (left < right ? -1 : 1))
       .map(([group, { start, configs }]): Entry => {
-        demand(call, 'describe-configs', 'group', group);
+        if (configs.size > 0) demand(call, 'describe-configs', 'group', group);
         const from = start === 'latest' ? start : 'earliest';
         return { topic: topic.name, group, from, configs: Object.fromEntries(configs) };
       }),
