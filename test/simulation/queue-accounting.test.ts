@@ -122,3 +122,17 @@ it('shows a message that no counter accounts for', () => {
   const totals = { states: { ready: 1 }, events: { published: 3 }, finished: { acked: 1 }, forwarded: {} };
   expect(queueAccounting(totals)).toEqual({ ...NONE, confirmed: 3, acknowledged: 1, pending: 1 });
 });
+
+it('shows the group configs that apply to a subscription beside its own', () =>
+  tell({}, async ({ cluster }) => {
+    await serveApi(cluster).ok('POST /definitions', {
+      version: 1,
+      topics: [{ name: 'news', partitions: 1, configs: { 'queue.mode': 'subscriptions' } }],
+      groups: [{ name: 'g', configs: { 'queue.filter.tags': 'sport', 'queue.lock.ms': '1000' } }],
+      subscriptions: [{ topic: 'news', group: 'g', configs: { 'queue.lock.ms': '2000' } }],
+    });
+    expect((await described(cluster, 'news', 'table')).match(/^queue\..*/gm)).toEqual([
+      'queue.lock.ms      2000',
+      'queue.filter.tags  sport (group config)',
+    ]);
+  }));

@@ -1,5 +1,6 @@
 /** `flotilla queue create | subscribe | list | describe | purge | kick | delete`. */
 import {
+  ClientError,
   createIfMissing,
   ignoredLayout,
   overriddenConfigs,
@@ -171,11 +172,29 @@ function accountingFacts(accounting: QueueAccounting): readonly (readonly [strin
   ];
 }
 
-function subscriptionText(counts: SubscriptionCounts): string {
+/** The `queue.*` configs of the group that apply because the subscription has no value of its own. */
+async function groupDefaults(
+  { access }: CliContext,
+  { group, configs }: SubscriptionCounts,
+): Promise<readonly (readonly [string, Cell])[]> {
+  if (group === null) return [];
+  try {
+    const entries = await access.kafka.retry(() => access.admin.describeConfigs({ kind: 'group', name: group }));
+    return entries
+      .filter(({ key, source }) => source === 'group' && key.startsWith('queue.') && configs[key] === undefined)
+      .map(({ key, value }) => [key, `${value} (group config)`]);
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.kind !== 'refused') throw error;
+    return [['group configs', `not shown: ${error.code}`]];
+  }
+}
+
+async function subscriptionText(context: CliContext, counts: SubscriptionCounts): Promise<string> {
   const cells = countCells(counts);
   return facts([
     ...(counts.group === null ? [] : [['group', counts.group] as const]),
     ...Object.entries(counts.configs),
+    ...(await groupDefaults(context, counts)),
     ...COUNT_HEADERS.map((header, at) => [header, cells[at] ?? null] as const),
     ['forwarding', counts.forwarding],
     ['size', bytesText(counts.bytes)],
@@ -193,10 +212,8 @@ export async function describeQueue(context: CliContext, name: string): Promise<
     ['partitions', found.partitions],
     ...Object.entries(found.configs),
   ]);
-  await show(context, {
-    value: withAccounting(found),
-    table: () => [head, ...found.subscriptions.map(subscriptionText)].join('\n\n'),
-  });
+  const subscriptions = await Promise.all(found.subscriptions.map((each) => subscriptionText(context, each)));
+  await show(context, { value: withAccounting(found), table: () => [head, ...subscriptions].join('\n\n') });
 }
 
 function showChange(context: CliContext, source: QueueSource, value: object, text: string): Promise<void> {
