@@ -233,3 +233,47 @@ it('refuses what is no subscription or no config of one, and cancels a message o
   const sent = await run(topic.send('later', { delay: '1h' }));
   expect([await run(subscription.cancel(sent)), await run(subscription.cancel(sent))]).toEqual([true, false]);
 });
+
+it('keeps its filter and dead-letter topic while an unsubscribe waits for the dead letters', async () => {
+  const { cluster, client, admin, fanout, run, texts } = await start();
+  const topic = await fanout('t');
+  const box = await run(client.queue('box', { maxLength: 1 }));
+  await run(box.send('filler'));
+  const subscription = await run(topic.subscribe('g', { deadLetterTopic: 'box', tags: ['a'] }));
+  for (const text of ['first', 'second']) await run(topic.send(text, { tag: 'a' }));
+  const [first, second] = await run(subscription.receive({ max: 2, wait: '1s' }));
+  await run(first.reject());
+  const unsubscribed = admin.unsubscribe({ topic: 't', group: 'g' });
+  await cluster.pass(100);
+  await run(second.reject());
+  await run(topic.send('other', { tag: 'b' }));
+  expect(await run(subscription.receive({ wait: '100ms' }))).toEqual([]);
+  await run(client.queue('box', { maxLength: Infinity }));
+  await run(unsubscribed);
+  expect(await texts(box)).toEqual(['filler', 'first', 'second']);
+  expect((await run(admin.list())).map(({ name }) => name)).toEqual(['box', 't']);
+});
+
+it('describes and deletes the subscription of a share group with a long name', async () => {
+  const { cluster, admin, fanout, run, described } = await start();
+  await fanout('t');
+  const group = 'g'.repeat(300);
+  const member = await new ShareMember(cluster, 'm', { groupId: group }).join();
+  await member.fetch();
+  await member.leave();
+  expect(await described('t')).toMatchObject([{ group }]);
+  await run(admin.unsubscribe({ topic: 't', group }));
+  expect(await described('t')).toEqual([]);
+});
+
+it('limits the length of a config that is padded with spaces', async () => {
+  const { cluster, admin, fanout, run } = await start();
+  await fanout('t');
+  const [key, value] = ['queue.retry.schedule', `1s${' '.repeat(40_000)}`];
+  for (const call of [
+    () => admin.subscribe({ topic: 't', group: 'g' }, 'latest', { [key]: value }),
+    () => cluster.admin.alterConfigs({ kind: 'group', name: 'g' }, [{ key, value }]),
+    () => cluster.admin.alterConfigs({ kind: 'topic', name: 't' }, [{ key, value }]),
+  ])
+    await expect(run(call())).rejects.toThrow('at most 32767 characters');
+});

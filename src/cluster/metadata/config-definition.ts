@@ -59,8 +59,13 @@ export function describeConfigType(type: ConfigType): string {
   }
 }
 
+/** Every node keeps every value in memory. */
+const VALUE_CHARACTERS_MAX = 32_767;
+
 /** Null when `value` may be set; else a sentence that names key, value and what is allowed. */
 export function invalidConfigValue(definition: ConfigDefinition, value: string): string | null {
+  if (definition.type.kind === 'text' && value.length > VALUE_CHARACTERS_MAX)
+    return `${definition.key} must have at most ${VALUE_CHARACTERS_MAX} characters, not ${value.length}`;
   const fault = definition.type.kind === 'text' ? (definition.type.check?.(value) ?? null) : null;
   if (fault !== null) return `${definition.key} cannot be '${value}': ${fault}`;
   if (allows(definition.type, value)) return null;

@@ -113,6 +113,8 @@ export class NodeQueueEngine implements QueueEngine {
       pageCells: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_PAGE_CELLS : undefined,
       cachedPages: () => this.#cachedPages(),
       policyOf: (group) => {
+        const served = hosted.leader?.subscription(group) ?? null;
+        if (served !== null && this.registry.isUnlisted(served)) return served.policy;
         topic = image().topicsById.get(partition.id.topicId) ?? topic;
         return subscriptionPolicy(image(), topic, group);
       },

@@ -117,6 +117,12 @@ export class NodeSubscriptionRegistry implements SubscriptionRegistry {
     });
   }
 
+  /** Whether the metadata lacks this subscription, and so its configs: it is being deleted, or this node's metadata is behind. */
+  isUnlisted(subscription: Subscription): boolean {
+    const generation = generationOf(subscription);
+    return generation !== null && generation !== this.#registered(subscription, subscription.group)?.generation;
+  }
+
   close(): void {
     this.#closed = true;
     for (const timer of this.#retries.values()) timer.cancel();
@@ -126,7 +132,7 @@ export class NodeSubscriptionRegistry implements SubscriptionRegistry {
     return partition.settings.queue === 'subscriptions' && this.#options.image().featureLevel >= FeatureLevel.V3;
   }
 
-  #registered({ partition }: QueueLeader, group: string): TopicSubscription | undefined {
+  #registered({ partition }: Pick<QueueLeader, 'partition'>, group: string): TopicSubscription | undefined {
     return subscriptionsOf(this.#options.image().topicsById.get(partition.id.topicId)).byGroup.get(group);
   }
 

@@ -320,7 +320,8 @@ export class CallerQueues implements api.Queues {
   /** With a group, the operation applies to the group, and the topic needs READ unless it is only described. */
   #source({ topic: name, group: given }: Source, operation: Operation | null): Result<Topic> {
     const group = given === QUEUE_GROUP ? undefined : given;
-    if (group !== undefined && Buffer.byteLength(group) > GROUP_BYTES_MAX)
+    // A share group may have a longer name. Its subscription must still be described and deleted.
+    if (operation === 'read' && group !== undefined && Buffer.byteLength(group) > GROUP_BYTES_MAX)
       return queueError('invalid', `group must have at most ${GROUP_BYTES_MAX} bytes`);
     const denied = group === undefined ? null : this.#denied(operation, 'group', group);
     const topic = denied ?? this.#topic(name, group !== undefined && operation === 'delete' ? 'read' : operation);
