@@ -11,12 +11,16 @@ type StepOf<Op extends Step['op']> = Step & { readonly op: Op };
 const NOT_FOUND = 404;
 export const SKIPPED = 'skipped';
 const BODY_BYTES = 8;
+const TOPOLOGY: readonly Step['op'][] = ['declare', 'delete', 'exchange', 'delete-exchange', 'bind', 'unbind'];
 
 export class Client {
   readonly #listed = new ListedDifferences();
   /** By the current step. */
   #requeued: Held[] = [];
   #hasClosed = false;
+  /** Counts what may have changed a route. */
+  #version = 0;
+  #isRoutedLate = false;
   readonly #connection: ChannelModel;
   readonly #prefix: string;
   readonly #channels = new Map<number, ObservedChannel>();
@@ -50,6 +54,9 @@ export class Client {
     const id = this.#actor(step);
     if ('pick' in step && (this.#channels.get(id)?.held.length ?? 0) === 0) return SKIPPED;
     const actor = await this.#channel(id);
+    if (TOPOLOGY.includes(step.op)) this.#version += 1;
+    this.#isRoutedLate = step.op === 'commit' && (actor.publishedAt ?? this.#version) !== this.#version;
+    if (this.#isRoutedLate) return null;
     let result: unknown;
     try {
       result = await this.#call(step, actor, id);
@@ -70,6 +77,8 @@ export class Client {
   listedAfter(step: Step): string | null {
     const consumed = [...this.#channels.values()].flatMap(({ consumer }) => consumer?.queue ?? []);
     if (this.#listed.reorders(step, this.#requeued)) return 'listed: order of requeued messages';
+    if (this.#isRoutedLate) return 'listed: a transaction is routed at its commit';
+    if (this.#hasClosed && this.#listed.mayStayHeld(this.#requeued)) return 'listed: single active consumer';
     if (this.#hasClosed && this.#listed.sparesNeighbours(this.#requeued))
       return 'listed: delivery limit of a closed channel';
     return this.#listed.dropsRequeued(this.#requeued, consumed) ? 'listed: requeue at the length limit' : null;
@@ -145,6 +154,7 @@ export class Client {
 
   #onDeleted(queue: string): void {
     this.#listed.onDeleted(queue);
+    this.#version += 1;
     // Their tags stay valid, but they belong to no later queue of this name.
     for (const channel of this.#channels.values())
       channel.held = channel.held.map((held) => (held.queue === queue ? { ...held, queue: '' } : held));
@@ -235,6 +245,7 @@ export class Client {
   }
 
   #publish({ exchange, key, count, options }: StepOf<'publish'>, actor: ObservedChannel): Promise<unknown> | undefined {
+    if (actor.mode === 'tx') actor.publishedAt ??= this.#version;
     const confirms = actor.mode === 'confirm' ? actor.nextConfirms(count) : undefined;
     for (let index = 0; index < count; index += 1) {
       const body = Buffer.from(String(this.#nextId++).padStart(BODY_BYTES, '0'));
@@ -259,6 +270,7 @@ export class Client {
       exclusive,
       arguments: this.#listed.consumerArguments(queue, id),
     });
+    this.#listed.onConsumer(queue);
     actor.consumer = { tag: consumerTag, queue };
   }
 
@@ -280,6 +292,7 @@ export class Client {
 
   async #endTransaction(op: 'commit' | 'rollback', actor: ObservedChannel): Promise<void> {
     await actor.call(op);
+    actor.publishedAt = null;
     for (const { held, requeue } of actor.uncommitted.splice(0))
       if (op === 'rollback') actor.held.push(...held);
       else if (requeue) this.#requeued.push(...held);

@@ -12,6 +12,8 @@ interface KnownQueue {
   readonly seen: Map<string, Held>;
   /** Requeued and not delivered again. */
   requeued: Held[];
+  /** All that it has had. */
+  consumers: number;
 }
 
 const isQuorum = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'quorum';
@@ -31,11 +33,24 @@ export class ListedDifferences {
   }
 
   onDeclared(name: string, options: QueueOptions): void {
-    if (!this.#queues.has(name)) this.#queues.set(name, { options, seen: new Map(), requeued: [] });
+    if (!this.#queues.has(name)) this.#queues.set(name, { options, seen: new Map(), requeued: [], consumers: 0 });
   }
 
   onDeleted(name: string): void {
     this.#queues.delete(name);
+  }
+
+  onConsumer(name: string): void {
+    const queue = this.#queues.get(name);
+    if (queue !== undefined) queue.consumers += 1;
+  }
+
+  /** RabbitMQ may not requeue what a single active consumer held, if it took over from another. */
+  mayStayHeld(lost: readonly Held[]): boolean {
+    return lost.some(({ queue: name }) => {
+      const { options, consumers = 0 } = this.#queues.get(name) ?? {};
+      return isQuorum(options) && options?.arguments['x-single-active-consumer'] === true && consumers > 1;
+    });
   }
 
   onDelivered(held: Held): void {

@@ -36,6 +36,8 @@ export class ObservedChannel {
   /** Settlements of the open transaction. */
   uncommitted: { readonly held: readonly Held[]; readonly requeue: boolean }[] = [];
   consumer: { readonly tag: string; readonly queue: string } | null = null;
+  /** The routing table's version at the first publish of the open transaction. */
+  publishedAt: number | null = null;
   isClosed = false;
   /** The reply code, class and method with which the server closed it. */
   error: readonly unknown[] | null = null;
