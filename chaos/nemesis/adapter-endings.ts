@@ -62,7 +62,7 @@ const logStarts = (cluster: SimCluster): number =>
     .filter((each) => (each.stats().oldest?.offset ?? Infinity) < each.partition.logStart)
     .reduce((sum, { partition }) => sum + partition.logStart, 0);
 
-/** The kernels write their caches back. Soon afterwards, preferably when a queue has just deleted the original of a copy, all nodes lose power. */
+/** The kernels write their caches back. Soon afterwards all nodes lose power, if possible just after a queue has reclaimed disk. */
 async function blackout(
   stage: Stage,
   { flush }: CampaignShape,

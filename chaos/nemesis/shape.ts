@@ -221,7 +221,10 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   };
 }
 
-/** Half of the default seeds without queues, and a third of the upgrades. A shape that fixes the storms or the workload, as a replay does, must name them. */
+/**
+ * Of the seeds without queues, half of the default ones and a third of the upgrades.
+ * A shape that fixes the storms or the workload, as a replay does, must name them.
+ */
 function runsAdapters(random: Random, { profile = 'default', shape = {} }: ShapeOptions, hasQueues: boolean): boolean {
   if (shape.adapters !== undefined) return shape.adapters !== null;
   if (profile === 'adapters') return true;

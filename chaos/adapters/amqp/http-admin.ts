@@ -1,4 +1,4 @@
-/** Management that AMQP has no methods for. */
+/** Policies and partition counts have no AMQP methods, so the AMQP scenarios change them through the HTTP API. */
 import { HttpClient } from '../../wire/index.ts';
 import type { Operation } from '../ledger/index.ts';
 import { untilClosed } from '../user.ts';

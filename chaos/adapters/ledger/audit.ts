@@ -99,7 +99,7 @@ export class Audit {
     const [pending, discarded] = [sum(Object.values(counts)), sum(Object.values(discards))];
     const acks = [...queue.deliveries.values()].flat().filter(({ settlement }) => settlement?.kind === 'ack').length;
     if (events.published !== acked + forwarded + discarded + pending)
-      return `counts ${events.published} published, but ${acked} acknowledged, ${forwarded} forwarded, ${discarded} dropped and ${pending} pending`;
+      return `counts ${events.published} published, but ${JSON.stringify({ acked, forwarded, discarded, pending })}`;
     if (events.published < fates.length - count('delayed'))
       return `counts ${events.published} published messages, but ${fates.length} were confirmed`;
     if (acked > acks + queue.removals.filter(({ only }) => only !== null).length)
