@@ -6,8 +6,12 @@ import amqp from 'amqplib';
 import { until } from '../deadline.ts';
 import { NODES, TIMEOUT_MS } from './mixed-cluster.ts';
 
+/** Publishers pause at this many unfinished messages, so that a slow machine builds no backlog. */
+const PENDING_MAX = 300;
+
 export class QueueLoad {
-  confirmed = new Set();
+  /** Confirmed and not finished. */
+  pending = new Set();
   finished = new Set();
   #sent = 0;
   #isSending = true;
@@ -30,15 +34,12 @@ export class QueueLoad {
   async verify() {
     this.#isSending = false;
     await until('every confirmed message', TIMEOUT_MS, () => {
-      assert.deepEqual(
-        [...this.confirmed].filter((id) => !this.finished.has(id)),
-        [],
-      );
+      assert.ok(this.pending.size === 0, `missing: ${[...this.pending].join(' ')}; last error: ${this.#lastError}`);
       return true;
     });
     this.#isRunning = false;
     await Promise.all(this.clients);
-    console.log(`queues: all ${this.confirmed.size} confirmed messages arrived`);
+    console.log(`queues: every confirmed message arrived (${this.finished.size} in all)`);
   }
 
   async #reconnect(address) {
@@ -63,12 +64,14 @@ export class QueueLoad {
       await channel.consume('load', (message) => channel.nack(message, false, !message.fields.redelivered));
       await channel.consume('load-done', (message) => {
         this.finished.add(String(message.content));
+        this.pending.delete(String(message.content));
         channel.ack(message);
       });
       while (this.#isRunning && (await Promise.race([closed, sleep(20, true)]))) {
         const id = String((this.#sent += 1));
-        if (this.#isSending)
-          channel.sendToQueue('load', Buffer.from(id), {}, (error) => error || this.confirmed.add(id));
+        const onConfirm = (error) => error || this.finished.has(id) || this.pending.add(id);
+        if (this.#isSending && this.pending.size < PENDING_MAX)
+          channel.sendToQueue('load', Buffer.from(id), {}, onConfirm);
       }
     } finally {
       await connection.close();
