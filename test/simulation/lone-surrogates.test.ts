@@ -1,6 +1,6 @@
 /** JSON can spell half of a surrogate pair. In a metadata record it would stop every node, also after a restart. */
 import { expect, it } from 'vitest';
-import { subscriptionsOf } from '../../src/cluster/metadata/index.ts';
+import { decodeRecord, encodeRecord, subscriptionsOf } from '../../src/cluster/metadata/index.ts';
 import { serveApi } from './http-api-rig.ts';
 import { tell } from './story.ts';
 
@@ -27,3 +27,14 @@ it('a metadata record stores a replacement character instead', () =>
     await cluster.wait(cluster.node(1).node.queues.internal.subscribe({ topic: 'news', group: 'a\ud800' }, 'latest'));
     expect([...subscriptionsOf(cluster.image().topicsByName.get('news')).byGroup.keys()]).toEqual(['a\uFFFD']);
   }));
+
+it('a record that an earlier version wrote with one is read, and other invalid text is not', () => {
+  const record = { kind: 'subscription-set', topicId: 't', group: 'a\uFFFDb', subscription: null };
+  const decodedWith = (hex) => {
+    const bytes = Buffer.from(encodeRecord(record));
+    bytes.write(hex, bytes.indexOf('\uFFFD'), 'hex');
+    return decodeRecord(bytes);
+  };
+  expect(decodedWith('eda080')).toEqual({ kind: 'record', record });
+  expect(decodedWith('ffffff')).toMatchObject({ kind: 'invalid' });
+});

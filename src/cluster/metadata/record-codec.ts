@@ -4,6 +4,7 @@
  * Forward compatible: unknown fields are skipped, so that a newer version may add some; a record of an unknown *kind*
  * is refused, because skipping it would give another image than the nodes that know it (invariant R6).
  */
+import { Buffer, isUtf8 } from 'node:buffer';
 import protobuf from 'protobufjs/minimal.js';
 import { AssertionError, incarnation, nodeId, term, unreachable } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
@@ -33,12 +34,24 @@ export type DecodedRecord =
   | { readonly kind: 'record'; readonly record: MetadataRecord }
   | { readonly kind: 'invalid'; readonly reason: string };
 
-/** Protobufjs writes a lone surrogate in a short string as invalid UTF-8. No node could read that record, or get past it. */
+/** Protobufjs writes a lone surrogate in a short string as invalid UTF-8. Earlier versions stop at such a record for good. */
 function wellFormedWriter(): protobuf.Writer {
   const writer = protobuf.Writer.create();
   const writeString = writer.string.bind(writer);
   writer.string = (text) => writeString(text.replaceAll(/\p{Surrogate}/gu, '\uFFFD'));
   return writer;
+}
+
+/** Earlier versions did write such records. Each surrogate is read as {@link wellFormedWriter} would have written it. */
+function repairingReader(record: Uint8Array): protobuf.Reader {
+  const reader = protobuf.Reader.create(record);
+  reader.stringVerify = () => {
+    const bytes = Buffer.from(reader.bytes());
+    if (isUtf8(bytes)) return bytes.toString();
+    const repaired = bytes.toString('latin1').replaceAll(/\xED[\xA0-\xBF][\x80-\xBF]/g, '\xEF\xBF\xBD');
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.from(repaired, 'latin1'));
+  };
+  return reader;
 }
 
 /** Bytes of one record; fresh, owned by the caller. */
@@ -49,7 +62,7 @@ export function encodeRecord(record: MetadataRecord): Uint8Array {
 /** Reads what {@link encodeRecord} wrote, of this version or another. Never throws. */
 export function decodeRecord(bytes: Uint8Array): DecodedRecord {
   try {
-    const record = readRecord(wire.MetadataRecord.decode(bytes));
+    const record = readRecord(wire.MetadataRecord.decode(repairingReader(bytes)));
     if (record === null)
       return { kind: 'invalid', reason: 'unknown kind of metadata record (written by a newer version?)' };
     if (record.kind === 'feature-level-set' && !supportsLevel(THIS_SOFTWARE, record.level)) {
