@@ -37,6 +37,8 @@ it('workers, transactional senders and HTTP consumers leave a fenced node', asyn
     status: 503,
     error: expect.stringMatching(/fenced/),
   });
+  const settled = await send('POST /queues/jobs/settle', { receipts: ['0-0-1'] });
+  expect(settled).toMatchObject({ status: 503, error: expect.stringMatching(/fenced/) });
   simulation.machine(full).disk.faults.clear();
   await cluster.pass(5000);
   expect((await send('POST /queues/jobs/receive')).status).toBe(200);

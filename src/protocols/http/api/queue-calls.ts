@@ -1,5 +1,6 @@
 /** Calls the node's queue service as the HTTP caller: within its quotas, and with errors as HTTP statuses. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
+import { ok } from '../../../queue/service/index.ts';
 import type { QueueErrorCode, Queues, Result, Source } from '../../../queue/service/index.ts';
 import { acquireAll, QuotaAccount, userName } from '../../../security/index.ts';
 import type { Cost } from '../../../security/index.ts';
@@ -47,9 +48,9 @@ export function accountOf({ node, caller }: ApiCall): QuotaAccount {
   ]);
 }
 
-/** Resolves when the caller's quotas admit a request. */
+/** Resolves when the caller's quotas admit a request. A fenced node refuses it, because it may not know the leaders. */
 export function queuesOf(call: ApiCall, ...costs: readonly Cost[]): Promise<Queues> {
-  const queues = call.node.queues.as(call.caller, requestName(call));
+  const queues = valueOf(call.node.fencedError ?? ok(call.node.queues.as(call.caller, requestName(call))));
   const claims = accountOf(call).claims([['request_rate', 1], ...costs]);
   return new Promise((resolve) => {
     if (acquireAll(call.node.security.quotas, claims, () => resolve(queues)) === null) resolve(queues);
