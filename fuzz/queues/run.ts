@@ -1,7 +1,8 @@
 /**
  * One run: well-formed requests with any field values, a few at a time, against a simulated cluster with messages in every state.
  *
- * Every request must get a response, and no node may end or report an internal error. Afterwards all nodes rebuild their indexes from the logs,
+ * Every request must get a response, and no node may end or report an internal error. Afterwards all nodes rebuild
+ * their indexes from the logs,
  * which finds a record that cannot be applied, and every subscription must still account for its messages.
  */
 import { SimCluster } from '../../chaos/cluster/index.ts';

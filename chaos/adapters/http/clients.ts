@@ -1,4 +1,4 @@
-/** The producer and the consumer of the HTTP API. */
+/** The producer and the consumer that use the HTTP API in adapter scenarios. */
 import type { TrackedDelivery } from '../ledger/index.ts';
 import { compose, optionHeadersOf } from '../programs/index.ts';
 import type { SendPlan, Source } from '../programs/index.ts';

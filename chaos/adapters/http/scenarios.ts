@@ -1,4 +1,7 @@
-/** The scenario of the HTTP API: a queue with dead letters, whose operator kicks, cancels, purges, adds partitions and changes the policy. */
+/**
+ * The scenario of the HTTP API: a queue with dead letters, whose operator kicks, cancels, purges, adds partitions and
+ * changes the policy.
+ */
 import type { TrackedQueue } from '../ledger/index.ts';
 import { createQueue, Source } from '../programs/index.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';

@@ -1,4 +1,4 @@
-/** Scenarios whose clients use several protocols. */
+/** Scenarios in which messages are sent over one protocol and consumed over another. */
 import { consumeOverBeanstalk, produceOverBeanstalk } from '../beanstalk/clients.ts';
 import { Api } from '../http/api.ts';
 import { consumeOverHttp, produceOverHttp } from '../http/clients.ts';

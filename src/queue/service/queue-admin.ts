@@ -1,4 +1,7 @@
-/** Creates and deletes queues, and registers subscriptions, through the controller. Each call returns once this node's metadata shows the change. */
+/**
+ * Creates and deletes queues, and registers subscriptions, through the controller. Each call returns once this node's
+ * metadata shows the change.
+ */
 import { millis } from '../../../raft/index.ts';
 import { noAnswer } from '../../cluster/controller/index.ts';
 import type { CommandPort } from '../../cluster/controller/index.ts';

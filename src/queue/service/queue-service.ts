@@ -135,7 +135,10 @@ export interface ConsumerOptions {
   readonly lockMs?: number;
   /** Consumers with a lower one get messages only while this one has no room. Default 0. */
   readonly priority?: number | undefined;
-  /** With a single active consumer. `exempt`: gets messages beside the active one. `eager`: does not wait for a cancelled one's messages. */
+  /**
+   * With a single active consumer. `exempt`: gets messages beside the active one. `eager`: does not wait for a
+   * cancelled one's messages.
+   */
   readonly singleActive?: 'exempt' | 'eager' | undefined;
   /** An expired lock does not count towards the delivery limit. Needs feature level 3. */
   readonly requeueOnExpiry?: boolean | undefined;

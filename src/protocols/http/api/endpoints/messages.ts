@@ -113,7 +113,7 @@ const receive = endpoint({
     };
     if (options.waitMs > WAIT_MS_MAX) throw new ApiError(400, `wait: ${wait} is longer than 60s`);
     const [queues, source] = [await queuesOf(call, ['consumer_byte_rate', 0]), sourceOf(call)];
-    const deliveries = valueOf(call.node.fencedError ?? (await queues.receive(source, options)));
+    const deliveries = valueOf(await queues.receive(source, options));
     if (
       call.request.isGone?.() === true ||
       (call.login !== null && hasEnded(call.login, call.node.options.ports.clock.wallNow()))
