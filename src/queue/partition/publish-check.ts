@@ -12,7 +12,8 @@ export const MESSAGE_BYTES_MAX = (32 << 20) - (256 << 10);
 /** Why retention would delete a message with this delay before it is due; null if it would not. */
 export function delayBeyondRetention({ log }: PartitionSettings, delayMs: number): string | null {
   if (!log.delete || log.retentionMs === null || delayMs <= 0 || delayMs < log.retentionMs) return null;
-  return `a delay of ${Math.ceil(delayMs)} ms is not shorter than the topic's retention.ms (${log.retentionMs}): raise retention.ms or use a queue`;
+  const retention = `the topic's retention.ms (${log.retentionMs})`;
+  return `a delay of ${Math.ceil(delayMs)} ms is not shorter than ${retention}: raise retention.ms or use a queue`;
 }
 
 export function refuseMessages(
