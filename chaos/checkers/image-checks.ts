@@ -118,7 +118,9 @@ export class ImageChecks {
       const { logEnd } = replica.log;
       const loss = record.unclean ? null : this.#options.lossOf(replica);
       const isBehind = committed !== null && logEnd < committed.end;
-      if (loss !== null && (isBehind || !loss.hasHeard))
+      // A replica that lost an uncommitted tail can still have the longest log, and then wins the comparison with a restarted ELR member.
+      const wasCompared = member === record.leader && record.lossy.some(({ node }) => record.elr.includes(node));
+      if (loss !== null && (isBehind || !(loss.hasHeard || wasCompared)))
         violated(
           'P7',
           `node ${member} is eligible to lead ${name}, but lost ${loss.records} records in a restart and has not caught up`,
