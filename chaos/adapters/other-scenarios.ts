@@ -1,7 +1,7 @@
 /** The scenarios of STOMP, beanstalkd, RocketMQ, the HTTP API and the native client, by name. */
 import { beanstalkTubes } from './beanstalk/scenarios.ts';
 import { httpQueue } from './http/scenarios.ts';
-import { crossing, edges, halfMessages } from './mixed/scenarios.ts';
+import { crossing, edges, fullQueue, halfMessages } from './mixed/scenarios.ts';
 import { nativeSubscriptions } from './native/subscriptions.ts';
 import { nativeWorkers } from './native/workers.ts';
 import { rocketGroups, rocketLeases, rocketPull } from './rocketmq/scenarios.ts';
@@ -21,5 +21,6 @@ export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {
   subscriptions: nativeSubscriptions,
   'half-messages': halfMessages,
   crossing,
+  'full-queue': fullQueue,
   edges,
 };

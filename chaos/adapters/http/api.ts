@@ -1,4 +1,4 @@
-/** Requests to the HTTP API. The connection is kept alive, and now and then replaced by one to another node. */
+/** Requests to the HTTP API. The connection is kept alive, and replaced by one to another node now and then, or after a 5xx. */
 import { HttpClient } from '../../wire/index.ts';
 import type { HttpResponse } from '../../wire/index.ts';
 import type { Operation } from '../ledger/index.ts';
@@ -36,6 +36,7 @@ export class Api {
     const { status, body } = response ?? { status: 0, body: {} as ApiResponse<Body>['body'] };
     if (status !== 200 && !expected.includes(status))
       checkRefusal(this.#context, since, `${line} of ${this.#user.name} got status ${status} (${body.error})`);
+    if (status >= 500) this.hangUp();
     return { status, body };
   }
 

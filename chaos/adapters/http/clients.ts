@@ -27,6 +27,8 @@ const LOCK_MS = 1000;
 const MARGIN_MS = 150;
 const RETRY_DELAY_MS = 400;
 const RETRY_MS = 300;
+/** The ledger judges whether the queue may have been full. */
+const FULL = 429;
 const ACTIONS = { ack: 'ack', requeue: 'retry', reject: 'reject' } as const;
 
 export async function produceOverHttp(
@@ -45,7 +47,7 @@ export async function produceOverHttp(
       headers: Object.entries(optionHeadersOf(each)).map(([key, value]) => ({ key, value })),
     }));
     type Produced = { readonly results: readonly { readonly error?: string }[] };
-    const { status, body } = await api.request<Produced>(`POST ${path}`, { records });
+    const { status, body } = await api.request<Produced>(`POST ${path}`, { records }, [FULL]);
     for (const [index, { message }] of batch.entries()) {
       const result = body.results?.[index];
       if (status === 0) message.unknown();
@@ -62,11 +64,13 @@ export interface HttpSubscription {
   readonly buries?: boolean;
   /** The broker creates the queue when it is first needed. */
   readonly mayBeMissing?: boolean;
+  /** The mean pause after each receive, until the drain. */
+  readonly restMs?: number;
 }
 
 /** Settles several receipts at once. It also renews locks, outlasts them, and hangs up during a wait. */
 export async function consumeOverHttp(context: ScenarioContext, user: User, plan: HttpSubscription): Promise<void> {
-  const { source, mayBeMissing = false } = plan;
+  const { source, mayBeMissing = false, restMs = 0 } = plan;
   const api = new Api(context, user);
   const group = source.group === '' ? '' : `&group=${source.group}`;
   for (;;) {
@@ -85,6 +89,7 @@ export async function consumeOverHttp(context: ScenarioContext, user: User, plan
     if (held.length > 0 && source.misbehaves(user, 30)) continue;
     await settleAll(context, user, api, plan, held);
     consumer.close();
+    if (restMs > 0 && context.isBusy()) await user.pause(restMs);
   }
 }
 

@@ -23,11 +23,23 @@ type Program = (user: User) => Promise<void>;
 
 /** A job's time to run overrides the lock of any consumer, and a lost response keeps the job locked for that long. */
 const JOB_LOCK_MS = 10_000;
+const LENGTH_MAX = 5;
 const SMALL_BYTES = 2500;
 
 function drawSome({ random }: ScenarioContext, programs: Record<string, Program>, count: number): [string, Program][] {
   const left = Object.entries(programs);
   return Array.from({ length: count }, () => left.splice(random.below(left.length), 1)).flat();
+}
+
+function producersOf(context: ScenarioContext, plan: SendPlan): Record<string, Program> {
+  return {
+    stomp: (user) => produceOverStomp(context, user, plan),
+    beanstalk: (user) => produceOverBeanstalk(context, user, plan, JOB_LOCK_MS),
+    remoting: (user) => produceOverRemoting(context, user, plan),
+    grpc: (user) => produceOverGrpc(context, user, plan),
+    http: (user) => produceOverHttp(context, user, plan),
+    native: (user) => produceNatively(context, user, plan, 'queue'),
+  };
 }
 
 /** Three producers and three consumers of different protocols share one queue, with each other and with AMQP scenarios. */
@@ -39,14 +51,6 @@ export const crossing: Scenario = {
     await context.user('setup').sleep(50);
     const plan = { topic: queue.name, everyMs: 600, delays: true, next: () => ({ to: [queue] }) };
     const [source, lockMs] = [new Source(context, queue), JOB_LOCK_MS];
-    const producers: Record<string, Program> = {
-      stomp: (user) => produceOverStomp(context, user, plan),
-      beanstalk: (user) => produceOverBeanstalk(context, user, plan, lockMs),
-      remoting: (user) => produceOverRemoting(context, user, plan),
-      grpc: (user) => produceOverGrpc(context, user, plan),
-      http: (user) => produceOverHttp(context, user, plan),
-      native: (user) => produceNatively(context, user, plan, 'queue'),
-    };
     const consumers: Record<string, Program> = {
       stomp: (user) => consumeOverStomp(context, user, { source, lockMs }),
       beanstalk: (user) => consumeOverBeanstalk(context, user, [{ source, lockMs }]),
@@ -54,8 +58,23 @@ export const crossing: Scenario = {
       http: (user) => consumeOverHttp(context, user, { source }),
       native: (user) => workNatively(context, user, { source, open: (client) => client.queue(queue.name) }),
     };
-    for (const [name, program] of drawSome(context, producers, 3)) context.task(`from-${name}`, program);
+    for (const [name, program] of drawSome(context, producersOf(context, plan), 3))
+      context.task(`from-${name}`, program);
     for (const [name, program] of drawSome(context, consumers, 3)) context.spawn(`to-${name}`, program);
+  },
+};
+
+/** Producers of every protocol send to a queue that is often full. A message that it refuses must not be confirmed. */
+export const fullQueue: Scenario = {
+  protocols: ['stomp', 'beanstalk', 'rocketmq', 'rocketmq.grpc'],
+  async start(context) {
+    const { name, ledger } = context;
+    await createQueue(context, name, { 'queue.max.length': LENGTH_MAX });
+    const queue = ledger.queue(name, { lengthMax: LENGTH_MAX });
+    const plan = { topic: name, everyMs: 500, next: () => ({ to: [queue] }) };
+    for (const [each, program] of Object.entries(producersOf(context, plan))) context.task(each, program);
+    const source = new Source(context, queue, { behaves: true });
+    context.spawn('consumer', (user) => consumeOverHttp(context, user, { source, restMs: 200 }));
   },
 };
 

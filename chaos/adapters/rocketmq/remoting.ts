@@ -132,7 +132,8 @@ class Puller {
     if (other !== offset && !mayRepeat && !this.#hasLostWrites)
       ledger.report('A2', `${source.topic} stores ${delivery.message.id} twice, at offsets ${other} and ${offset}`);
     this.#offsets.set(delivery.message, offset);
-    const isRejected = source.drawAction(this.#user) === 'reject';
+    const failsAgain = source.topic.startsWith('%RETRY%') && this.#user.oneIn(2);
+    const isRejected = failsAgain || source.drawAction(this.#user) === 'reject';
     delivery.settle(isRejected ? 'reject' : 'ack');
     if (!isRejected) return true;
     const fields = { group: source.group, offset: location, originTopic: source.topic };

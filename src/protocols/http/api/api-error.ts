@@ -19,6 +19,8 @@ const STATUS_BY_CODE: readonly (readonly [RegExp, number])[] = [
   [/^UNKNOWN_TOPIC|_NOT_FOUND$/, 404],
   [/_ALREADY_EXISTS$|^NON_EMPTY_GROUP$|_IN_PROGRESS$/, 409],
   [/_TOO_LARGE$/, 413],
+  // A full queue.
+  [/^POLICY_VIOLATION$/, 429],
   [/^REQUEST_TIMED_OUT$/, 504],
 ];
 
