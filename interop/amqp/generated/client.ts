@@ -21,6 +21,8 @@ export class Client {
   /** Counts what may have changed a route. */
   #version = 0;
   #isRoutedLate = false;
+  /** Of the messages that the current step has rejected. */
+  #rejectedHolders = 0;
   readonly #connection: ChannelModel;
   readonly #prefix: string;
   readonly #channels = new Map<number, ObservedChannel>();
@@ -77,6 +79,7 @@ export class Client {
   listedAfter(step: Step): string | null {
     const consumed = [...this.#channels.values()].flatMap(({ consumer }) => consumer?.queue ?? []);
     if (this.#listed.reorders(step, this.#requeued)) return 'listed: order of requeued messages';
+    if (this.#rejectedHolders > 1) return 'listed: order of the dead letters of a multiple nack';
     if (this.#isRoutedLate) return 'listed: a transaction is routed at its commit';
     if (this.#hasClosed && this.#listed.mayStayHeld(this.#requeued)) return 'listed: single active consumer';
     if (this.#hasClosed && this.#listed.sparesNeighbours(this.#requeued))
@@ -282,6 +285,7 @@ export class Client {
     const message = actor.held[index]?.message;
     if (message === undefined) return SKIPPED;
     const held = multiple ? actor.held.splice(0, index + 1) : actor.held.splice(index, 1);
+    if (op === 'nack' && !requeue) this.#rejectedHolders = new Set(held.map(({ holder }) => holder)).size;
     if (actor.mode === 'tx') actor.uncommitted.push({ held, requeue });
     else if (requeue) this.#requeued.push(...held);
     if (op === 'ack') actor.channel.ack(message, multiple);

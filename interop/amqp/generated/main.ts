@@ -14,6 +14,7 @@ import { sequences } from './steps.ts';
 import type { Step } from './steps.ts';
 
 const PATIENCE_MS = 100;
+const SEQUENCE_MS = 120_000;
 
 const url = process.env['RABBITMQ_URL'];
 if (url === undefined) {
@@ -22,6 +23,12 @@ if (url === undefined) {
 }
 
 const open = (address: string): Promise<ChannelModel> => connect(address, { noDelay: true });
+
+/** A sequence that hangs becomes a difference, instead of stopping the run. */
+function limited(run: Promise<readonly unknown[]>, server: string): Promise<readonly unknown[]> {
+  return Promise.race([run, sleep(SEQUENCE_MS, [`no end after ${SEQUENCE_MS} ms on ${server}`], { ref: false })]);
+}
+
 const newPrefix = (): string => `g${randomBytes(6).toString('hex')}.`;
 
 /** Callers that arrive while `work` runs share its next run. */
@@ -57,11 +64,15 @@ await runGenerated<Step>({
     const addresses = (await cluster.up()).nodes.map(({ amqp = '' }) => `amqp://${amqp}`);
     const patient = untilStable(() => sleep(PATIENCE_MS));
     return {
-      reference: async (steps) => runSequence(await open(url), newPrefix(), steps, untilStable(barrier)),
-      patientReference: async (steps) => runSequence(await open(url), newPrefix(), steps, patient),
+      reference: async (steps) =>
+        limited(runSequence(await open(url), newPrefix(), steps, untilStable(barrier)), 'RabbitMQ'),
+      patientReference: async (steps) => limited(runSequence(await open(url), newPrefix(), steps, patient), 'RabbitMQ'),
       flotilla: async (steps, expected) => {
         const connection = await open(addresses[steps.length % addresses.length] ?? '');
-        return runSequence(connection, newPrefix(), steps, untilExpected(expected, sleep), expected);
+        return limited(
+          runSequence(connection, newPrefix(), steps, untilExpected(expected, sleep), expected),
+          'Flotilla',
+        );
       },
       close: async () => {
         await cluster.close();
@@ -71,3 +82,5 @@ await runGenerated<Step>({
     };
   },
 });
+// The connection of a sequence that hung is still open.
+process.exit();
