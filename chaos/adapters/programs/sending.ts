@@ -55,9 +55,9 @@ export function optionHeadersOf({ headers, delayMs, tag }: Outgoing): Readonly<R
 export async function track(sent: readonly Outgoing[], failure: Promise<string | null>): Promise<void> {
   try {
     const reason = await failure;
-    for (const { message } of sent)
-      if (reason === null) message.confirmed();
-      else message.failed(reason);
+    if (reason === null) for (const { message } of sent) message.confirmed();
+    // One error for several messages says only that not all were stored. The earlier ones may have filled the queue.
+    else sent.at(-1)?.message.failed(reason);
   } finally {
     for (const { message } of sent) message.unknown();
   }
