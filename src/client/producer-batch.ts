@@ -55,6 +55,8 @@ export interface ProducerBatch {
   lastError: ClientError | null;
   /** An attempt ended without a definite refusal, so it may be in the log. */
   inDoubt: boolean;
+  /** Its last attempt was sent behind another batch. The HTTP API's relay may deliver the two in either order. */
+  wasPipelined?: boolean;
 }
 
 /** About what a record takes beside key, value and headers. */
@@ -134,6 +136,7 @@ export class PartitionQueue {
     batch.identity = numberedBy;
     batch.leader = leader;
     batch.attempts += 1;
+    batch.wasPipelined = this.#inflight.length > 0;
     this.#inflight.push(batch);
     return batch;
   }

@@ -348,7 +348,8 @@ export class Producer {
     const { reason, fit } = readBatchFit(answer.errorMessage ?? '');
     const error = refusal(answer.errorCode, `produce to ${queue.topic}-${queue.index}`, reason);
     const followsAnother = queue.hasGap || !queue.isOldest(batch);
-    if (followsAnother && SEQUENCE_FAULTS.includes(answer.errorCode)) queue.fail(batch, error);
+    if ((followsAnother || batch.wasPipelined === true) && SEQUENCE_FAULTS.includes(answer.errorCode))
+      queue.fail(batch, error);
     else if (error.retriable || !this.#options.splitsBatches) return this.#onError(queue, batch, error);
     else if (followsAnother) queue.fail(batch, error);
     else if (!split(queue, batch, { answer, fit, error })) return this.#onError(queue, batch, error);
