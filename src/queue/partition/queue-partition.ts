@@ -29,6 +29,7 @@ import type { Checkpoint, PartitionStateOptions, StoredSubscription } from './pa
 import { batchFit, refuseMessages, valueSizes } from './publish-check.ts';
 import { PublishGate } from './publish-gate.ts';
 import { Reclaimer } from './reclaimer.ts';
+import { endsUnsealed } from './seal.ts';
 
 const READ_BYTES = byteCount(512 << 10);
 /** Reads per turn. */
@@ -88,6 +89,8 @@ export class QueuePartition implements QueueHooks {
   #reclaimer: Reclaimer | null = null;
   #waiting: ((leader: PartitionLeader | null) => void)[] = [];
   #timer: { readonly timer: Timer; readonly due: number } | null = null;
+  /** What the end of the log says, while this node leads without an index. */
+  #tail: { isUnsealed: boolean } | null = null;
   #deferred = false;
   #immediate = false;
   #loads = 0;
@@ -98,7 +101,7 @@ export class QueuePartition implements QueueHooks {
     this.#partition = options.partition;
     this.#gate = new PublishGate(
       options.clock,
-      () => this.#partition.leading === null || this.#leader?.holdsPublishes === false,
+      () => this.#partition.leading === null || this.#leader?.holdsPublishes === false || this.#needsNoIndex(),
     );
   }
 
@@ -150,6 +153,7 @@ export class QueuePartition implements QueueHooks {
       stampTimestamp(batch, 'append', Math.floor(wallNow));
       return this.#refuseUnserved();
     }
+    if (this.#leader === null) this.#readTail();
     return (
       refuseMessages(batch, this.#partition.settings, wallNow) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
@@ -179,6 +183,7 @@ export class QueuePartition implements QueueHooks {
   }
 
   onLeadership(): void {
+    this.#tail = null;
     const term = this.#partition.leading?.term ?? null;
     const led = this.#loaded?.ledTerm ?? null;
     if (led !== null && led !== term) this.#reload(null);
@@ -188,6 +193,7 @@ export class QueuePartition implements QueueHooks {
   }
 
   onClosed(): void {
+    this.#tail = null;
     this.useStore(null);
     this.#resolveWaiting();
     this.#gate.check();
@@ -226,10 +232,33 @@ export class QueuePartition implements QueueHooks {
     return { kind: 'queue-full', reason, fit };
   }
 
-  /** Until its state is loaded, a leader knows neither its length nor whether it is sealed. */
   #refuseUnserved(): PartitionRefusal | null {
-    if (this.#leader === null) return { kind: 'storage', reason: 'the queue index is being loaded' };
+    if (this.#leader === null)
+      return this.#needsNoIndex() ? null : { kind: 'storage', reason: 'the queue index is being loaded' };
     return this.#leader.seal === null ? null : { kind: 'storage', reason: 'the queue is being deleted' };
+  }
+
+  /** A rebuild can take minutes. Only a seal or a length limit makes publishes wait for it. */
+  #needsNoIndex(): boolean {
+    if (this.#tail?.isUnsealed !== true) return false;
+    const { overflow, lengthMax, bytesMax } = this.#options.policyOf(QUEUE_GROUP);
+    return overflow !== 'reject' || (lengthMax === null && bytesMax === null);
+  }
+
+  #readTail(): void {
+    if (this.#tail !== null) return;
+    const tail = { isUnsealed: false };
+    this.#tail = tail;
+    endsUnsealed(this.#partition, () => tail === this.#tail).then(
+      (isUnsealed) => {
+        tail.isUnsealed = isUnsealed;
+        this.#gate.check();
+      },
+      (error: unknown) => {
+        // The log reports its own failure, which takes the partition offline.
+        if (failureOf(error) === null && tail === this.#tail) throw error;
+      },
+    );
   }
 
   #shapeOf(group: string): IndexShape {
@@ -346,6 +375,7 @@ export class QueuePartition implements QueueHooks {
       onDamage: (error) => (leader.closed ? undefined : this.#reload(error.message)),
     });
     this.#leader = leader;
+    this.#tail = null;
     this.#reclaimer = new Reclaimer(leader, retentionCheckMs);
     this.#options.onLeader?.(leader);
   }
