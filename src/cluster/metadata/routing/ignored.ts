@@ -1,6 +1,6 @@
 /** Finds the arguments and policy keys that are accepted but have no effect, and says what happens instead. */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { isQuorum, policyOfQueue, queueSettings, SQL_FILTER_ARGUMENT } from './settings.ts';
+import { ignoresDeliveryLimit, isQuorum, policyOfQueue, queueSettings, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { canonical } from './table.ts';
 import type { RoutingTable } from './table.ts';
 import type { Arguments, DeclaredQueue, Exchange } from './types.ts';
@@ -14,6 +14,8 @@ export interface IgnoredArgument {
 const UNKNOWN = 'it is unknown and has no effect';
 const INVALID = 'its value is invalid, so the default applies';
 const QUORUM_ONLY = 'it applies only to quorum queues';
+const NO_DELIVERY_LIMIT =
+  'a classic queue without a dead-letter exchange keeps its messages, unless the policy applies to classic_queues';
 
 const EFFECTS: readonly (readonly [RegExp, string])[] = [
   [/^(queue-(mode|version)|max-in-memory-.*)$/, 'all queues use the same storage'],
@@ -67,13 +69,16 @@ export function ignoredQueueArguments(
     if (check === undefined) return null;
     return check(value) === null ? lenientEffect(table, queue, key, level) : INVALID;
   });
-  const definition = policyOfQueue(table, queue)?.definition ?? {};
+  const policy = policyOfQueue(table, queue);
+  const definition = policy?.definition ?? {};
+  const isUnlimited = (level >= FeatureLevel.V3 || queue.home !== null) && ignoresDeliveryLimit(queue, policy);
+  const limit = isUnlimited ? [{ option: 'delivery-limit', effect: NO_DELIVERY_LIMIT }] : [];
   const strategy = collect(definition, (key) =>
     key === 'dead-letter-strategy' && definition[key] === 'at-least-once' && isQuorum(queue.arguments)
       ? lenientEffect(table, queue, key, level)
       : null,
   );
-  return [...own, ...strategy, ...ignoredPolicyKeys(definition)];
+  return [...own, ...strategy, ...limit, ...ignoredPolicyKeys(definition)];
 }
 
 /** A queue that another protocol created keeps its configs. A declaration is refused if they contradict the other arguments. */

@@ -153,8 +153,27 @@ function settingsOf(given: Arguments, definition: Arguments): QueueSettings {
   };
 }
 
-export function queueSettings(table: RoutingTable, queue: DeclaredQueue): QueueSettings {
-  return settingsOf(queue.arguments, policyOfQueue(table, queue)?.definition ?? {});
+/**
+ * RabbitMQ's classic queues have no delivery limit, so a policy that was written for it must not make them drop messages.
+ * It applies only if the queue keeps its dead letters, or if the limit is clearly meant for it.
+ */
+export function ignoresDeliveryLimit({ arguments: given }: DeclaredQueue, policy: Policy | null): boolean {
+  if (policy?.definition['delivery-limit'] === undefined || policy.applyTo === 'classic_queues') return false;
+  const deadLetterExchange = given['x-dead-letter-exchange'] ?? policy.definition['dead-letter-exchange'];
+  return !isQuorum(given) && given['x-delivery-limit'] === undefined && deadLetterExchange === undefined;
+}
+
+/** `level` matters only for topic configs, which all versions in a cluster must derive alike. */
+export function queueSettings(
+  table: RoutingTable,
+  queue: DeclaredQueue,
+  level: number = FeatureLevel.V3,
+): QueueSettings {
+  const policy = policyOfQueue(table, queue);
+  const settings = settingsOf(queue.arguments, policy?.definition ?? {});
+  return level >= FeatureLevel.V3 && ignoresDeliveryLimit(queue, policy)
+    ? { ...settings, deliveryLimit: null }
+    : settings;
 }
 
 /** Feature level 2 counts stored bytes, and ignores the arguments behind the others. */
@@ -196,5 +215,5 @@ export function argumentsConfigs(given: Arguments): ReadonlyMap<string, string> 
 /** All topic configs of a replicated queue at this feature level. */
 export function queueConfigs(table: RoutingTable, queue: DeclaredQueue, level: number): ReadonlyMap<string, string> {
   const base = Object.entries({ ...DEFAULT_CONFIGS, ...queue.configs, 'queue.mode': 'queue' });
-  return new Map([...base, ...configsOf(queueSettings(table, queue), level)]);
+  return new Map([...base, ...configsOf(queueSettings(table, queue, level), level)]);
 }
