@@ -4,7 +4,7 @@ import { isCordoned } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
-import { decideCreateTopics } from './decide-topic.ts';
+import { decideCreateTopics, delayTopicOf } from './decide-topic.ts';
 import { partitionCreated } from './topic-placement.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import type { ChangeRouting, RoutingAnswer, RoutingRefusal } from './routing-command.ts';
@@ -25,7 +25,7 @@ export function decideRouting(
     return { records: [], answer: { kind: 'done', version, changed: false } };
   const tooNew = changeAboveLevel(change, image.featureLevel);
   if (tooNew !== null) return { records: [], answer: { kind: 'error', code: 'invalid', message: tooNew } };
-  const implied = impliedRecords(image, change, context);
+  const implied = impliedRecords(image, change, command, context);
   if ('code' in implied) return { records: [], answer: implied };
   const placed = implied.map((record) => withLeader(image, record, command.leader));
   const records = [...placed, recordOf(change)];
@@ -36,12 +36,14 @@ export function decideRouting(
 function impliedRecords(
   image: MetadataImage,
   change: RoutingChange,
+  { partitions }: ChangeRouting,
   context: DecisionContext,
 ): readonly MetadataRecord[] | RoutingRefusal {
   const { queues } = image.routing;
   const inVhost = (vhost: string): DeclaredQueue[] => [...queues.values()].filter((queue) => queue.vhost === vhost);
   if (change.kind === 'declare-queue') return queueRecords(image, change.queue, context);
-  if (change.kind === 'delete-queue') return topicRemoval(image, change.topic);
+  // Only conditional and automatic deletes have `partitions`. They did not count the delayed messages, so those stay.
+  if (change.kind === 'delete-queue') return topicRemoval(image, change.topic, partitions !== undefined);
   if (change.kind === 'delete-vhost') return inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic));
   if (change.kind !== 'set-policy' && change.kind !== 'delete-policy') return [];
   const after = applyRouting(image.routing, change);
@@ -62,9 +64,11 @@ function topicIdOf(image: MetadataImage, topic: string): string | undefined {
   return image.routing.queues.get(topic)?.home ? undefined : image.topicsByName.get(topic)?.id;
 }
 
-function topicRemoval(image: MetadataImage, topic: string): readonly MetadataRecord[] {
+function topicRemoval(image: MetadataImage, topic: string, keepsDelayed = false): readonly MetadataRecord[] {
   const topicId = topicIdOf(image, topic);
-  return topicId === undefined ? [] : [{ kind: 'topic-removed', topicId }];
+  if (topicId === undefined) return [];
+  const delays = keepsDelayed ? null : delayTopicOf(image, topic);
+  return [topicId, ...(delays === null ? [] : [delays.id])].map((id) => ({ kind: 'topic-removed', topicId: id }));
 }
 
 function queueRecords(

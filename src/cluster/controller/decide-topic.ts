@@ -217,6 +217,12 @@ export function randomId(random: Random): string {
 /** An internal queue with this prefix holds the delayed RocketMQ messages of a topic. */
 const DELAY_TOPIC_PREFIX = '__delay.';
 
+/** It must be deleted with the topic, or its messages would reach a later topic of the same name. */
+export function delayTopicOf(image: MetadataImage, name: string): Topic | null {
+  const delays = image.topicsByName.get(`${DELAY_TOPIC_PREFIX}${name}`);
+  return delays?.internal === true ? delays : null;
+}
+
 export function decideDeleteTopics(image: MetadataImage, command: DeleteTopics): Decision<Answers['delete-topics']> {
   const records: MetadataRecord[] = [];
   const find = (ref: TopicRef): Topic | undefined =>
@@ -229,13 +235,11 @@ export function decideDeleteTopics(image: MetadataImage, command: DeleteTopics):
     records.push({ kind: 'topic-removed', topicId: topic.id });
     return done({ topicId: topic.id, name: topic.name });
   });
-  // A topic's delayed messages would otherwise reach a later topic of the same name.
   const removed = answer.flatMap((result) => (result.kind === 'done' ? result.value : []));
   const removedIds = new Set(removed.map(({ topicId }) => topicId));
   for (const { name } of removed) {
-    const delays = image.topicsByName.get(`${DELAY_TOPIC_PREFIX}${name}`);
-    if (delays?.internal === true && !removedIds.has(delays.id))
-      records.push({ kind: 'topic-removed', topicId: delays.id });
+    const delays = delayTopicOf(image, name);
+    if (delays !== null && !removedIds.has(delays.id)) records.push({ kind: 'topic-removed', topicId: delays.id });
   }
   return { records, answer };
 }
