@@ -1,6 +1,6 @@
 /** RocketMQ's filters, group settings and other options on simulated clusters, and its topics when they grow or are replaced. */
 import { expect, it } from 'vitest';
-import { RemotingClient } from '../../chaos/wire/index.ts';
+import { batchOf, RemotingClient } from '../../chaos/wire/index.ts';
 import { subscriptionConfigs } from '../../src/cluster/metadata/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
@@ -52,6 +52,31 @@ it.each([2, 3])("a filter skips only its own group's messages, at feature level 
     expect([own, groupConfigs(cluster)]).toEqual(level === 3 ? [deadLetters, {}] : [{}, deadLetters]);
   }),
 );
+
+it('reports members of a group with different filters, but not a changed or reordered filter', () =>
+  story({}, async ({ stage, connect, node }) => {
+    await stage.topic('t', SUBSCRIPTIONS);
+    const [first, second] = [await connect(), await connect()];
+    for (const filter of ['*', 'a || b', 'b||a', 'a || b']) await first.receive(tags(filter));
+    await second.receive(tags('c'));
+    expect(ignored(node)).toEqual([]);
+    await first.receive(tags('a || b'));
+    expect(ignored(node)).toEqual(['filter_expression']);
+  }));
+
+it('a batch with a message that the topic never takes stores nothing, and one that fills a queue says what it stored', () =>
+  story({}, async ({ stage, cluster }) => {
+    const limits = { 'max.message.bytes': '1000', 'queue.max.length': '2', 'queue.overflow': 'reject' };
+    await stage.topic('t', { configs: { 'queue.mode': 'queue', ...limits } });
+    await stage.topic('compacted', { configs: { 'cleanup.policy': 'compact' } });
+    const client = await remotingClient(cluster);
+    const send = (name, ...batch) => cluster.wait(client.send(name, batchOf(...batch), {}, { m: true }));
+    const stored = async (name) => (await cluster.wait(client.pull(name, 0))).bodies;
+    expect([(await send('t', ['a', 'b'.repeat(2000), 'c'])).code, await stored('t')]).toEqual([13, []]);
+    expect([(await send('compacted', ['a', 'b'], [{ KEYS: 'k' }])).code, await stored('compacted')]).toEqual([13, []]);
+    expect((await send('t', ['a', 'b', 'c'])).remark).toContain("2 of the batch's 3 messages were stored");
+    expect(await stored('t')).toEqual(['a', 'b']);
+  }));
 
 it('group settings govern leased messages, and defaults replace no config', () =>
   story({}, async ({ stage, cluster, connect, node }) => {

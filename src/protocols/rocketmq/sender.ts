@@ -66,6 +66,15 @@ export class Sender {
     return refusal === null ? this.store(topic, partition, toRecord(message), delayMs) : Promise.resolve(refusal);
   }
 
+  /** Why the topic would refuse one of these messages whatever its state. Call it before sending any of a batch. */
+  refuseBatch(topic: Topic, messages: readonly RocketMessage[]): QueueError | null {
+    for (const message of messages) {
+      const refusal = this.#refusedByTopic(topic, toRecord(message));
+      if (refusal !== null) return refusal;
+    }
+    return null;
+  }
+
   /** Like `send`, for a record. */
   store(topic: Topic, partition: number | null, record: RocketRecord, delayMs: number): Promise<Result<MessageId>> {
     if (delayMs > 0) return this.#sendLater(topic, record, delayMs);
@@ -100,14 +109,14 @@ export class Sender {
       : null;
   }
 
-  /** What the topic would refuse once the record is forwarded. By then the producer could not be told. */
-  #refusedLater(topic: Topic, record: RocketRecord): QueueError | null {
+  #refusedByTopic(topic: Topic, record: RocketRecord): QueueError | null {
     const refusal = this.#node.queueEngine.forwardCheck.refuseMessage(topic.name, record);
     return refusal && queueError(refusal.code, refusal.message);
   }
 
   async #sendLater(topic: Topic, record: RocketRecord, delayMs: number): Promise<Result<MessageId>> {
-    const refusal = this.#refusedLater(topic, record);
+    // Once the record is due, the producer could not be told.
+    const refusal = this.#refusedByTopic(topic, record);
     if (refusal !== null) return refusal;
     const queue = delayQueueOf(topic.name);
     const { internal } = this.#node.queues;

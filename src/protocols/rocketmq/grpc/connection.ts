@@ -16,6 +16,7 @@ import { Call } from './call.ts';
 import type { Buffered } from './call.ts';
 import { Client } from './client.ts';
 import { Consuming } from './consuming.ts';
+import type { GroupFilters } from './group-filters.ts';
 import { fault, GRPC_STATUS } from './framing.ts';
 import { CallLogin } from './login.ts';
 import { endWithStatus, METHODS } from './methods.ts';
@@ -24,6 +25,7 @@ import { Telemetry } from './telemetry.ts';
 
 export interface ServerParts {
   readonly node: NodeServices;
+  readonly filters: GroupFilters;
   readonly http2: Http2;
   readonly keys: AccessKeys | null;
   readonly log: Pick<LogSink, 'log'>;
@@ -134,6 +136,6 @@ export class GrpcConnection implements ProtocolConnection {
       remote: this.#connection.remote,
       stats: this.#stats,
     });
-    return { client, consuming: new Consuming(client), telemetry: new Telemetry(client) };
+    return { client, consuming: new Consuming(client, this.#parts.filters), telemetry: new Telemetry(client) };
   }
 }

@@ -11,6 +11,7 @@ import type { apache, Refusal, Status } from './api.ts';
 import type { Call } from './call.ts';
 import type { Client, Resource } from './client.ts';
 import { filterOf } from './filters.ts';
+import type { GroupFilters } from './group-filters.ts';
 import { consumedBy, prepareDeadLetters, reportGroupConfigs, startOf } from './groups.ts';
 import type { Consumed } from './groups.ts';
 import { Inbox } from './inbox.ts';
@@ -49,10 +50,12 @@ function inboxKey({ topic, group }: Consumed, invisibleMs: number, selector = ''
 
 export class Consuming {
   readonly #client: Client;
+  readonly #filters: GroupFilters;
   readonly #inboxes = new Map<string, Inbox>();
 
-  constructor(client: Client) {
+  constructor(client: Client, filters: GroupFilters) {
     this.#client = client;
+    this.#filters = filters;
   }
 
   /** Sends the messages on `call`, and resolves to the status that follows them. */
@@ -71,6 +74,7 @@ export class Consuming {
     const isShared = consumed.source.group === undefined;
     const inbox = this.#inbox(consumed, invisibleMs, isShared ? filter.selector : '');
     if (isRefusal(inbox)) return inbox;
+    if (!isShared) this.#filters.note(consumed, filter.selector);
     return new Promise((resolve) => {
       const cancel = inbox.receive({
         max: Math.min(request.batchSize, BATCH_MAX),

@@ -11,7 +11,10 @@ export interface ReceiveFilter extends Filter {
 
 function tagSelector(tags: readonly string[]): string {
   if (tags.length === 0 || tags.join() === '*') return '';
-  return `TAGS IN (${tags.map((tag) => `'${tag.replaceAll("'", "''")}'`).join(',')})`;
+  return `TAGS IN (${tags
+    .toSorted()
+    .map((tag) => `'${tag.replaceAll("'", "''")}'`)
+    .join(',')})`;
 }
 
 export function filterOf({ filterExpression }: apache.rocketmq.v2.ReceiveMessageRequest): ReceiveFilter | Refusal {

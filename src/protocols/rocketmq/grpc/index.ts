@@ -6,6 +6,7 @@ import { ProtocolListener } from '../../index.ts';
 import type { NodeServices, ProtocolServer } from '../../index.ts';
 import { accessKeysOf } from '../credentials.ts';
 import { GrpcConnection } from './connection.ts';
+import { GroupFilters } from './group-filters.ts';
 
 export function createServer(node: NodeServices, config: ProtocolConfig): ProtocolServer {
   const { http2, log, clock } = node.options.ports;
@@ -13,6 +14,7 @@ export function createServer(node: NodeServices, config: ProtocolConfig): Protoc
   const parts = {
     node,
     keys,
+    filters: new GroupFilters(node),
     http2: present(http2, 'the HTTP/2 port'),
     log: limitedLog(log, clock),
     selfSignedTls: config.tls === null,

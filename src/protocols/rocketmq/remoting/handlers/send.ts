@@ -166,13 +166,21 @@ async function store(
   messages: readonly RocketMessage[],
   delayMs: number,
 ): Promise<Response> {
+  const unfit = messages.length > 1 ? client.sender.refuseBatch(topic, messages) : null;
+  if (unfit !== null) return refused(unfit);
   const offsets: number[] = [];
+  let failure: QueueError | null = null;
   for (const pending of messages.map((message) => client.sender.send(topic, partition, message, delayMs))) {
     const result = await pending;
-    if (result.kind === 'error') return refused(result);
-    offsets.push(result.value.offset);
+    if (result.kind === 'error') failure ??= result;
+    else offsets.push(result.value.offset);
   }
   client.link.stats.published += offsets.length;
+  if (failure !== null) {
+    const stored =
+      offsets.length === 0 ? '' : `; ${offsets.length} of the batch's ${messages.length} messages were stored`;
+    return refused({ ...failure, message: failure.message + stored });
+  }
   const holder = delayMs > 0 ? (broker.node.image().topicsByName.get(delayQueueOf(topic.name)) ?? topic) : topic;
   const ids = messageIds(broker.storeHost, { topicNumber: topicNumberOf(holder), partition }, offsets);
   return sent(ids, partition, offsets[0] ?? 0, messages[0]?.properties.get(PROPERTY.id));
