@@ -188,3 +188,29 @@ it('a topic that is created again inherits neither offsets nor delayed messages'
     expect((await cluster.wait(client.call(14, place))).fields.offset).toBe('0');
     expect((await cluster.wait(client.pull('t', 0))).bodies).toEqual(['a', 'b']);
   }));
+
+it.each([
+  ['simple', {}],
+  ['push', { autoRenew: true }],
+])('a message that crashes a %s consumer goes to the dead-letter topic without its batch', (_, kind) =>
+  story({}, async ({ stage, cluster, connect, configure, node }) => {
+    await stage.topic('t', SUBSCRIPTIONS);
+    await configure({ 'queue.delivery.limit': '3' });
+    const producer = await connect();
+    for (const body of ['poison', 'a', 'b']) await producer.send(body);
+    const handled = [];
+    for (let round = 0; round < 12; round += 1) {
+      const client = await connect();
+      for (const message of await client.receive({ invisibleDuration: timeOf(10_000), ...kind })) {
+        handled.push(...shown([message]));
+        if (String(message.body) === 'poison') break;
+        expect(await client.settle('AckMessage', message)).toBe('OK');
+      }
+      client.connection.destroy();
+      await cluster.run(11_000);
+    }
+    expect(handled).toEqual(['poison#1', 'poison#2', 'poison#3', 'a#3', 'b#3']);
+    const counts = await cluster.wait(node.queues.internal.counts({ topic: 't', group: 'g' }));
+    expect(counts.value).toMatchObject([{ finished: { acked: 2, forwarded: 1 } }]);
+  }),
+);

@@ -79,7 +79,6 @@ export class Inbox {
       lockMs,
       prefetch: HELD_MAX,
       credit: 0,
-      independent: true,
       ...(selector !== '' && { selector }),
       onDeliveries: (deliveries) => this.#onDeliveries(deliveries),
       onRevoked: (receipts) => {
