@@ -25,7 +25,7 @@ const HELD_MAX: Readonly<Record<Holder, number>> = { peers: 16 << 20, clients: 6
 const SWEEP_MS = 1000;
 /**
  * Records of metadata that are committed in a virtual second, over some of them: more is a node that asks for one change after the other,
- * and back. A cluster that loses its power every second comes near it.
+ * and back. What the start of a node must change is not counted: each of its replicas leaves the ISR and joins it again.
  */
 const DECISIONS_MAX = 200;
 const DECISIONS_MS = 2000;
@@ -54,7 +54,11 @@ export class Bounds {
   #count = 0;
   #sweepAt = 0;
   /** Ends of the committed metadata at the last sweeps, the oldest first. */
-  readonly #decided: { readonly at: number; readonly end: number }[] = [];
+  readonly #decided: { readonly at: number; readonly end: number; readonly started: number }[] = [];
+  /** Every process of a node that a sweep has seen. */
+  readonly #started = new WeakSet<ClusterNode>();
+  /** The replicas that those processes hosted. */
+  #startedReplicas = 0;
   /** The most that was seen. */
   readonly most = { step: 0, files: 0, ends: 0, planned: 0, decisions: 0, peers: 0, clients: 0, disk: 0 };
 
@@ -73,7 +77,8 @@ export class Bounds {
       if (done > STEP_MAX)
         violated('L6', `${world.machines()[machine]?.name} performed ${done} operations in one event`);
     }
-    if (world.now() < this.#sweepAt) return;
+    // A replay lacks the nemesis's own timers, so those must not start a sweep.
+    if (machine < 0 || world.now() < this.#sweepAt) return;
     this.#sweepAt = world.now() + SWEEP_MS;
     this.#sweep();
   }
@@ -83,6 +88,8 @@ export class Bounds {
     let decided = this.#decided.at(-1)?.end ?? 0;
     for (const { node } of this.#cluster.nodes()) {
       decided = Math.max(decided, node.metadata?.replica.highWatermark ?? 0);
+      if (!this.#started.has(node)) this.#startedReplicas += node.hosting.all().length;
+      if (node.hosting.all().length > 0) this.#started.add(node);
       const number = Number(node.options.config.node);
       const { openFiles } = this.#cluster.machine(number).disk;
       const most = node.options.config.limits.openFilesMax + OTHER_FILES;
@@ -111,11 +118,11 @@ export class Bounds {
   }
 
   #judgeDecisions(at: number, end: number): void {
-    this.#decided.push({ at, end });
+    this.#decided.push({ at, end, started: this.#startedReplicas });
     const [first] = this.#decided;
     if (first === undefined || at - first.at < DECISIONS_MS) return;
     this.#decided.shift();
-    const rate = ((end - first.end) * 1000) / (at - first.at);
+    const rate = ((end - first.end - 2 * (this.#startedReplicas - first.started)) * 1000) / (at - first.at);
     this.most.decisions = Math.max(this.most.decisions, rate);
     if (rate > DECISIONS_MAX) violated('L6', `${Math.round(rate)} metadata records were committed per second`);
   }
