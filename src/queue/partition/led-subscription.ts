@@ -41,6 +41,8 @@ export interface SubscriptionHost {
   /** Asks for a turn. */
   schedule(): void;
   commit(mayLinger?: boolean): Promise<boolean>;
+  /** Like `commit`, but appends a record even if nothing has changed. */
+  confirmLeadership(id: number): Promise<boolean>;
   onDamage(error: IndexDamaged): void;
 }
 
@@ -163,20 +165,21 @@ export class LedSubscription implements Subscription {
 
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null> {
     const outcomes = this.#change((machine) => machine.settle(receipts, settlement));
-    return this.#committed(outcomes, settlement.kind === 'ack' && settlement.mayLinger === true);
+    return this.#reported(outcomes, settlement.kind === 'ack' && settlement.mayLinger === true);
   }
 
   delete(offsets: readonly number[], states = REVOCABLE): Promise<readonly Outcome[] | null> {
     const from = states.filter((state) => REVOCABLE.includes(state));
-    return this.#committed(this.#change((machine) => machine.move(offsets, from, 'done', 'deleted')));
+    return this.#reported(this.#change((machine) => machine.move(offsets, from, 'done', 'deleted')));
   }
 
   kickOffsets(offsets: readonly number[]): Promise<readonly Outcome[] | null> {
-    return this.#committed(this.#change((machine) => machine.move(offsets, ['buried', 'delayed'], 'ready', 'kicked')));
+    return this.#reported(this.#change((machine) => machine.move(offsets, ['buried', 'delayed'], 'ready', 'kicked')));
   }
 
   async kick(state: 'buried' | 'delayed', count: number): Promise<number | null> {
     const wanted = Math.min(count, this.#machine.state.count(state));
+    if (wanted === 0) return this.#confirmed(0);
     for (let total = 0; ;) {
       const left = wanted - total;
       const kicked = await this.#committed(this.#change((machine) => machine.kick(state, left)));
@@ -186,8 +189,9 @@ export class LedSubscription implements Subscription {
     }
   }
 
-  purge(states = WAITING): Promise<number | null> {
-    return this.discard(this.partition.logEnd, states, 'purged');
+  async purge(states = WAITING): Promise<number | null> {
+    const count = await this.discard(this.partition.logEnd, states, 'purged');
+    return count === 0 ? this.#confirmed(0) : count;
   }
 
   /** Finishes the messages below `end` that are in `states`, in several commits. */
@@ -250,7 +254,7 @@ export class LedSubscription implements Subscription {
   }
 
   forward(offsets: readonly number[], cause: ForwardCause): Promise<readonly Outcome[] | null> {
-    return this.#committed(this.#change((machine) => machine.move(offsets, REVOCABLE, 'forwarding', cause)));
+    return this.#reported(this.#change((machine) => machine.move(offsets, REVOCABLE, 'forwarding', cause)));
   }
 
   takeForwarding(count: number): readonly MessageInfo[] {
@@ -386,6 +390,17 @@ export class LedSubscription implements Subscription {
 
   async #committed<T>(result: T, mayLinger = false): Promise<T | null> {
     return (await this.commit(mayLinger)) ? result : null;
+  }
+
+  /** A result that changed nothing may be that of a deposed leader, which does not know its successor's messages. */
+  async #confirmed<T>(result: T): Promise<T | null> {
+    return !this.#closed && (await this.#host.confirmLeadership(this.id)) ? result : null;
+  }
+
+  #reported(outcomes: readonly Outcome[], mayLinger = false): Promise<readonly Outcome[] | null> {
+    return outcomes.every((outcome) => outcome === 'ok')
+      ? this.#committed(outcomes, mayLinger)
+      : this.#confirmed(outcomes);
   }
 
   /** A search that was cut short goes on in the next turn, which calls the watchers. */

@@ -199,8 +199,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     return true;
   }
 
-  confirmLeadership(): Promise<boolean> {
-    this.#unwritten.push({ kind: 'note', id: QUEUE_ID, key: LEADER_NOTE, value: null });
+  confirmLeadership(id = QUEUE_ID): Promise<boolean> {
+    if (this.#unwritten.length === 0) this.#unwritten.push({ kind: 'note', id, key: LEADER_NOTE, value: null });
     return this.commit();
   }
 
