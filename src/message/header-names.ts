@@ -53,6 +53,16 @@ export const DELAY_LEVELS_MS: readonly number[] = [
 /** Leaves room on both sides. beanstalkd calls everything below it urgent. */
 export const DEFAULT_PRIORITY = 1024;
 
+/** Where a forwarded message came from, and why. */
+export const HISTORY_HEADERS: readonly string[] = [
+  HEADERS.originTopic,
+  HEADERS.originPartition,
+  HEADERS.originOffset,
+  HEADERS.originGroup,
+  HEADERS.deadLetterReason,
+  HEADERS.deadLetterAttempts,
+];
+
 export const HEADER_LIMITS = {
   /** Of a delay, a TTL and a lock. */
   durationDays: 3650,

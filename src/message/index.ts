@@ -6,6 +6,7 @@ export {
   HEADER_LIMITS,
   HEADER_PREFIX,
   HEADERS,
+  HISTORY_HEADERS,
 } from './header-names.ts';
 export { dueTime, headerText, invalidHeaders, optionHeaders, readOptions, textHeader } from './message-options.ts';
 export type { Duration, MessageOptions } from './message-options.ts';

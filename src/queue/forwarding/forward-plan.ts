@@ -5,6 +5,7 @@ import {
   deadLetterHeaders,
   HEADERS,
   headerText,
+  HISTORY_HEADERS,
   isForwardedBatch,
   originHeaders,
   readDeadLetter,
@@ -60,14 +61,6 @@ const AUTOMATIC: readonly string[] = ['expired', 'overflow', 'due'];
 
 const SPENT: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEADERS.delayLevel, HEADERS.ttl];
 const PER_HOP: readonly string[] = [HEADERS.forwardId, HEADERS.forwardPath, HEADERS.onlyGroup];
-const HISTORY: readonly string[] = [
-  HEADERS.originTopic,
-  HEADERS.originPartition,
-  HEADERS.originOffset,
-  HEADERS.originGroup,
-  HEADERS.deadLetterReason,
-  HEADERS.deadLetterAttempts,
-];
 
 function without(headers: readonly RecordHeader[], ...names: readonly (readonly string[])[]): RecordHeader[] {
   return headers.filter(({ key }) => !names.some((list) => list.includes(key)));
@@ -114,8 +107,8 @@ function headersByCause(source: ForwardSource, message: ForwardedMessage, now: n
   const { headers, offset } = message.record;
   const origin: Origin = { topic: source.topic, partition: source.partition, offset };
   if (cause === 'commit')
-    return [...without(unwrapHalf(headers)?.headers ?? [], PER_HOP, HISTORY), ...originHeaders(origin)];
-  const own = without(headers, SPENT, PER_HOP, HISTORY);
+    return [...without(unwrapHalf(headers)?.headers ?? [], PER_HOP, HISTORY_HEADERS), ...originHeaders(origin)];
+  const own = without(headers, SPENT, PER_HOP, HISTORY_HEADERS);
   const letter = readDeadLetter(headers);
   if (cause === 'redrive') {
     const group = letter?.group ?? null;

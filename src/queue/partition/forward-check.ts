@@ -7,7 +7,7 @@ import type { NewRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { queueSettings } from '../../cluster/metadata/routing/index.ts';
-import { dueTime, HEADERS, readOptions } from '../../message/index.ts';
+import { dueTime, HEADERS, HISTORY_HEADERS, readOptions } from '../../message/index.ts';
 import { partitionSettings } from '../../partition/index.ts';
 import type { NodeTopicDefaults, PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -34,12 +34,7 @@ const BROKER_HEADERS: ReadonlySet<string> = new Set([
   HEADERS.forwardId,
   HEADERS.forwardPath,
   HEADERS.onlyGroup,
-  HEADERS.originTopic,
-  HEADERS.originPartition,
-  HEADERS.originOffset,
-  HEADERS.originGroup,
-  HEADERS.deadLetterReason,
-  HEADERS.deadLetterAttempts,
+  ...HISTORY_HEADERS,
 ]);
 
 /** What counts against the target's `max.message.bytes`. The broker's own headers do not, so it is the same at every hop. */
