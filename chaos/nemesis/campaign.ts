@@ -69,6 +69,9 @@ export class CampaignFailure extends Error {
   override readonly name = 'CampaignFailure';
 }
 
+/** Bytes per second. The adapters' clients keep sending while the cluster recovers. */
+const ADAPTER_TRAFFIC = 1_000_000;
+
 /** Runs it. What does not hold is an answer, not an error. */
 export async function campaign(options: CampaignOptions): Promise<CampaignResult> {
   const seed = String(options.seed);
@@ -174,7 +177,7 @@ async function run(
 ): Promise<AdapterWorkload | null> {
   const { cluster } = stage;
   await stage.open();
-  const workload = await startWorkload(stage, shape.workload, shape.storms);
+  const workload = await startWorkload(stage, shape.workload, shape.storms, shape.adapters ? ADAPTER_TRAFFIC : 0);
   if (typeof shape.upgradeAt === 'number') stage.workers.push(startUpgrader(cluster, shape.upgradeAt));
   const adapters = shape.adapters ? new AdapterWorkload(stage, shape.adapters, schedule.decisions) : null;
   await adapters?.start();

@@ -60,11 +60,13 @@ const RETENTION = { 'retention.bytes': String(RETENTION_BYTES), 'segment.ms': '3
  * Makes the topics and starts everybody; the nodes must serve. Virtual time passes.
  *
  * @param storms when faults will come, from now on
+ * @param otherTraffic bytes per second that other clients may write, which a throttled move must outpace
  */
 export async function startWorkload(
   stage: BareStage,
   shape: WorkloadShape,
   storms: readonly Span[] = [],
+  otherTraffic = 0,
 ): Promise<Workload> {
   const { world } = stage.cluster;
   const { queues = null, main } = shape;
@@ -84,7 +86,7 @@ export async function startWorkload(
   startMigrants(start);
   startMetadataClients(start);
   startMinimumChanger(start);
-  startMover(start);
+  startMover(start, otherTraffic);
   startUnusualClients(start);
   startPatientClients(start);
   startTransactions(stage, shape, pace, start.random);
@@ -297,9 +299,13 @@ function startPatientClients({ stage, shape, pace, random }: Start): void {
   }
 }
 
-function startMover({ stage, shape, pace, random }: Start): void {
+function startMover({ stage, shape, pace, random }: Start, otherTraffic: number): void {
   if (!shape.moves) return;
-  const limits = { nodes: stage.nodes, excluded: stage.history.fragile, throttle: 50_000 + 200 * shape.padding };
+  const limits = {
+    nodes: stage.nodes,
+    excluded: stage.history.fragile,
+    throttle: 50_000 + 200 * shape.padding + otherTraffic,
+  };
   stage.workers.push(
     new PartitionMover(stage.cluster, {
       name: 'mover',
