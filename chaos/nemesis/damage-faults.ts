@@ -97,8 +97,8 @@ function drawDamage(
   }
 }
 
-/** Some bytes, or a whole file, of a log whose replicas all hold everything. `isCutKnown`: the node knows where it must end. */
-function drawSegmentDamage(context: FaultContext, node: number, isCutKnown: boolean): Damage | null {
+/** Some bytes, or a whole file, of a log whose replicas all hold everything. */
+function drawSegmentDamage(context: FaultContext, node: number): Damage | null {
   const { random, cluster } = context;
   const { disk } = cluster.machine(node);
   const path = pick(random, segments(disk));
@@ -106,6 +106,7 @@ function drawSegmentDamage(context: FaultContext, node: number, isCutKnown: bool
   const size = sizeOf(disk, path);
   const siblings = segments(disk).filter((other) => other !== path);
   const isLast = !siblings.some((other) => directoryOf(other) === directoryOf(path) && other > path);
+  const isCutKnown = knowsEnd(context, path);
   const whole = { path, at: 0, length: size };
   const to = isLast && !isCutKnown ? lastBatchAt(disk.cachedBytes(path) ?? new Uint8Array(0)) : size;
   if (to === 0) return null;
@@ -116,7 +117,10 @@ function drawSegmentDamage(context: FaultContext, node: number, isCutKnown: bool
       return { ...whole, deed: { kind: 'delete-file', node, path } };
     case 3: {
       const others = siblings.filter(
-        (sibling) => (isOfVoters(context, path) || !isOfVoters(context, sibling)) && isOtherLog(disk, path, sibling),
+        (sibling) =>
+          (isOfVoters(context, path) || !isOfVoters(context, sibling)) &&
+          isOtherLog(disk, path, sibling) &&
+          knowsEnd(context, sibling),
       );
       // What is scanned without a checkpoint is believed when it checks; and nothing in a segment says whose it is.
       const other = isCutKnown ? pick(random, others) : null;
@@ -137,8 +141,11 @@ function directoryOf(path: string): string {
 }
 
 /** Whether a log's end is in the checkpoint and the journal, not only in its files. */
-function isCutKnown({ cluster }: FaultContext): boolean {
-  return cluster.node(1)?.node.options.config.flush === 'always';
+function knowsEnd({ cluster }: FaultContext, path: string): boolean {
+  const topic = [...(cluster.image()?.topicsById.values() ?? [])].find(({ id }) => path.includes(`.${id}/`));
+  return (
+    cluster.node(1)?.node.options.config.flush === 'always' && (topic?.configs.get('flush') ?? 'always') === 'always'
+  );
 }
 
 /** Every one that the budget allows: its damage, and then all of them at once. */
@@ -167,7 +174,7 @@ function isOfVoters({ cluster }: FaultContext, path: string): boolean {
 
 function damageSegment(context: FaultContext): void {
   const node = victim(context);
-  if (node !== null) spoil(context, [node], (each) => drawSegmentDamage(context, each, isCutKnown(context)));
+  if (node !== null) spoil(context, [node], (each) => drawSegmentDamage(context, each));
 }
 
 function flipSegmentBit(context: FaultContext): void {
@@ -186,7 +193,7 @@ function flipSegmentBit(context: FaultContext): void {
 
 function damageSeveral(context: FaultContext): void {
   if (!allWhole(context.cluster)) return;
-  spoil(context, running(context.cluster), (node) => drawSegmentDamage(context, node, isCutKnown(context)));
+  spoil(context, running(context.cluster), (node) => drawSegmentDamage(context, node));
 }
 
 /** In use: the kernel finds out when somebody reads there. A node that cannot read its journal does not begin. */
