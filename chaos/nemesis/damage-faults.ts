@@ -185,7 +185,7 @@ function flipSegmentBit(context: FaultContext): void {
     const { disk } = cluster.machine(node);
     const path = pick(random, segments(disk));
     const bytes = disk.cachedBytes(path ?? '/') ?? new Uint8Array(0);
-    const to = isCutKnown(context) ? bytes.length : lastBatchAt(bytes);
+    const to = knowsEnd(context, path) ? bytes.length : lastBatchAt(bytes);
     if (path === null || to === 0) return null;
     return { deed: { kind: 'flip-bit', node, path, bit: random.below(to * 8) }, path, at: 0, length: to };
   });
@@ -253,7 +253,7 @@ function strayFiles(context: FaultContext): void {
   if (!journal.includes(path)) {
     const base = Number(path.slice(path.lastIndexOf('/') + 1, -4)) + 1 + random.below(1000);
     const to = `${directoryOf(path)}/${String(base).padStart(20, '0')}.log`;
-    if (isCutKnown(context) && disk.find(to) === null) strike(context, node, { kind: 'copy-file', node, path, to });
+    if (knowsEnd(context, path) && disk.find(to) === null) strike(context, node, { kind: 'copy-file', node, path, to });
   } else if (other !== path) strike(context, node, { kind: 'swap-files', node, path, to: other });
 }
 
