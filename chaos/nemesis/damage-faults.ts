@@ -185,7 +185,7 @@ function flipSegmentBit(context: FaultContext): void {
     const { disk } = cluster.machine(node);
     const path = pick(random, segments(disk));
     const bytes = disk.cachedBytes(path ?? '/') ?? new Uint8Array(0);
-    const to = knowsEnd(context, path) ? bytes.length : lastBatchAt(bytes);
+    const to = knowsEnd(context, path ?? '/') ? bytes.length : lastBatchAt(bytes);
     if (path === null || to === 0) return null;
     return { deed: { kind: 'flip-bit', node, path, bit: random.below(to * 8) }, path, at: 0, length: to };
   });
