@@ -61,15 +61,13 @@ function readFrames(pieces: readonly Buffer[], version: Version): (Frame | Refus
 }
 
 function readMessages(pieces: readonly Buffer[]): string {
-  const reader = new WebSocketReader();
   let text = '';
+  const reader = new WebSocketReader(1 << 20).on('conclude', () => (text += ' close'));
+  for (const event of ['message', 'ping'] as const)
+    reader.on(event, (payload) => (text += ` ${event}:${payload.toString('hex')}`));
   for (const piece of pieces) {
-    reader.push(piece);
-    for (let event = reader.next(); event !== null; event = reader.next()) {
-      if (event.kind === 'fault') return `${text} fault ${event.code}`;
-      text +=
-        event.kind === 'data' ? event.payload.toString('hex') : ` ${event.kind}:${event.payload.toString('hex')} `;
-    }
+    const fault = reader.push(piece);
+    if (fault !== null) return `${text} fault ${fault.code}`;
   }
   return text;
 }

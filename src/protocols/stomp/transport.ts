@@ -3,11 +3,15 @@ import { isUtf8 } from 'node:buffer';
 import type { Connection } from '../../platform/ports/index.ts';
 import { ByteQueue } from './byte-queue.ts';
 import type { ServerState } from './server-state.ts';
-import { CLOSE_CODE, frameHeader, OPCODE, WebSocketReader } from './websocket-frames.ts';
+import { HEAD_BYTES_MAX } from './frame-reader.ts';
+import { OPCODE, webSocketFrame, WebSocketReader } from './websocket-frames.ts';
 import { handshake, refuseUpgrade, REQUEST_BYTES_MAX } from './websocket-handshake.ts';
 
 /** A client that sends pings and does not read gets no more pongs. */
 const PONG_QUEUE_BYTES_MAX = 1 << 20;
+/** A WebSocket message may hold many STOMP frames. The limit is higher if one frame can be. */
+const MESSAGE_BYTES_MAX = 16 << 20;
+const NORMAL_CLOSURE = 1000;
 
 export interface TransportListener {
   onBytes(bytes: Buffer): void;
@@ -38,17 +42,14 @@ export class Transport {
 
   /** Each frame is a WebSocket message of its own, which older clients depend on. `onSent` follows if the socket took them. */
   write(frames: readonly Buffer[], onSent: (() => void) | null): void {
-    const asMessage = (frame: Buffer): Buffer[] => [
-      frameHeader(isUtf8(frame) ? OPCODE.text : OPCODE.binary, frame.length),
-      frame,
-    ];
+    const asMessage = (frame: Buffer): Buffer[] => webSocketFrame(isUtf8(frame) ? OPCODE.text : OPCODE.binary, frame);
     if (this.#mode !== 'tcp' && !(this.#mode instanceof WebSocketReader)) return;
     this.#socket.writeThen(this.#mode === 'tcp' ? frames : frames.flatMap(asMessage), (isGone) => {
       if (!isGone) onSent?.();
     });
   }
 
-  end(code: number = CLOSE_CODE.normal, reason = ''): void {
+  end(code = NORMAL_CLOSURE, reason = ''): void {
     if (this.#mode instanceof WebSocketReader)
       this.#writeControl(OPCODE.close, Buffer.concat([Buffer.from([code >> 8, code & 255]), Buffer.from(reason)]));
     this.#mode = 'ended';
@@ -57,7 +58,7 @@ export class Transport {
   }
 
   #writeControl(opcode: number, payload: Buffer): void {
-    this.#socket.write([frameHeader(opcode, payload.length), payload]);
+    this.#socket.write(webSocketFrame(opcode, payload));
   }
 
   #upgrade(request: ByteQueue, chunk: Buffer): void {
@@ -75,21 +76,23 @@ export class Transport {
       this.end();
       return this.#listener.onInputEnd(refusal);
     }
-    this.#mode = new WebSocketReader();
+    this.#mode = new WebSocketReader(Math.max(MESSAGE_BYTES_MAX, this.#server.bodyBytesMax + 2 * HEAD_BYTES_MAX))
+      .on('message', (payload) => this.#listener.onBytes(payload))
+      .on(
+        'ping',
+        (payload) => this.#socket.queuedBytes < PONG_QUEUE_BYTES_MAX && this.#writeControl(OPCODE.pong, payload),
+      )
+      .on('conclude', () => {
+        this.#isInputOver = true;
+        this.#listener.onInputEnd(null);
+      });
     this.#readFrames(this.#mode, input.subarray(end + 4));
   }
 
   #readFrames(reader: WebSocketReader, chunk: Buffer): void {
-    reader.push(chunk);
-    for (let event = reader.next(); event !== null && !this.#isInputOver; event = reader.next()) {
-      if (event.kind === 'data') this.#listener.onBytes(event.payload);
-      else if (event.kind === 'ping' && this.#socket.queuedBytes < PONG_QUEUE_BYTES_MAX)
-        this.#writeControl(OPCODE.pong, event.payload);
-      else if (event.kind === 'close' || event.kind === 'fault') {
-        this.#isInputOver = true;
-        if (event.kind === 'fault') this.end(event.code, event.reason);
-        return this.#listener.onInputEnd(event.kind === 'fault' ? `WebSocket: ${event.reason}` : null);
-      }
-    }
+    const fault = chunk.length === 0 ? null : reader.push(chunk);
+    if (fault === null) return;
+    this.end(fault.code, fault.reason);
+    this.#listener.onInputEnd(fault.reason);
   }
 }
