@@ -57,6 +57,17 @@ export function traitsOf(properties: Table): ClientTraits {
   };
 }
 
+/** In the order of PLAIN. Empty if the table is malformed: the decoder's error would show bytes of the password. */
+function amqPlainFields(response: Buffer): readonly (string | null)[] {
+  try {
+    const table = readFields(new WireReader(response));
+    return ['', textOf(table.get('LOGIN')), textOf(table.get('PASSWORD'))];
+  } catch (error) {
+    if (error instanceof AmqpError) return [];
+    throw error;
+  }
+}
+
 /** Null: the client certificate. Throws `AmqpError`. */
 export function credentialsOf(
   socket: Connection,
@@ -69,9 +80,7 @@ export function credentialsOf(
       `unknown authentication mechanism '${mechanism}'; use ${offered.join(' or ')}`,
     );
   if (mechanism === 'EXTERNAL') return null;
-  const table = mechanism === 'AMQPLAIN' ? readFields(new WireReader(response)) : null;
-  const [, user, password] =
-    table === null ? response.toString().split('\0') : ['', textOf(table.get('LOGIN')), textOf(table.get('PASSWORD'))];
+  const [, user, password] = mechanism === 'PLAIN' ? response.toString().split('\0') : amqPlainFields(response);
   if (user == null || password == null) throw new AmqpError('SYNTAX_ERROR', `malformed ${mechanism} response`);
   return { user, password };
 }

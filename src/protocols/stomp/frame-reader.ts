@@ -63,7 +63,11 @@ export class FrameReader {
     this.#input.skip(start + Math.max(end, 0));
     if (end < 0 && text.length < COMMAND_BYTES_MAX) return null;
     const line = end < 0 ? text : text.slice(0, text[end - 1] === '\r' ? end - 1 : end);
-    return CLIENT_COMMANDS.find((command) => command === line) ?? refusal(`unknown command ${quoted(line)}`);
+    // What follows the first word may be a password.
+    return (
+      CLIENT_COMMANDS.find((command) => command === line) ??
+      refusal(`unknown command ${quoted(line.replace(/([^A-Za-z]).+/s, '$1...'))}`)
+    );
   }
 
   #readHead(command: ClientCommand): Head | Refusal | null {
@@ -95,9 +99,10 @@ export class FrameReader {
     // Clients escape the STOMP frame, which 1.0 does not have, before a version is agreed.
     const hasEscapes = command === 'STOMP' || (command !== 'CONNECT' && this.version !== '1.0');
     const headers = new Map<string, string>();
-    for (const line of lines) {
+    for (const [index, line] of lines.entries()) {
       const colon = line.indexOf(':');
-      if (colon < 1) return refusal(`the header line ${quoted(line)} is not name:value`);
+      // The line may hold a password.
+      if (colon < 1) return refusal(`header line ${index + 1} of ${command} is not name:value`);
       const name = hasEscapes ? unescape(line.slice(0, colon)) : line.slice(0, colon);
       const value = line.slice(colon + 1);
       if (headers.has(name)) continue;

@@ -44,9 +44,9 @@ function isAllowed(origin: string, host: string | undefined, allowed: readonly s
 export function handshake(request: string, origins: readonly string[], crypto: Pick<CryptoPort, 'hash'>): Handshake {
   const [requestLine = '', ...lines] = request.split('\r\n');
   const headers = new Map<string, string>();
-  for (const line of lines) {
+  for (const [index, line] of lines.entries()) {
     const colon = line.indexOf(':');
-    if (colon < 1) return refuseUpgrade('400 Bad Request', `the header line ${quoted(line)} is not name: value`);
+    if (colon < 1) return refuseUpgrade('400 Bad Request', `header line ${index + 1} is not name: value`);
     const [name, value] = [line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim()];
     headers.set(name, headers.has(name) ? `${headers.get(name)},${value}` : value);
   }

@@ -5,6 +5,7 @@ import { CommandReader, PROTOCOL_HEADER } from '../../../src/protocols/amqp/code
 import { FrameWriter } from '../../../src/protocols/amqp/codec/frame-writer.ts';
 import { writeMethod } from '../../../src/protocols/amqp/codec/methods.ts';
 import { writeContentHeader } from '../../../src/protocols/amqp/codec/properties.ts';
+import { credentialsOf } from '../../../src/protocols/amqp/login.ts';
 import { mapProperties, propertiesOf } from '../../../src/protocols/amqp/record-mapping.ts';
 
 const stock = createRequire(import.meta.url)('../../../node_modules/amqplib/lib/defs.js');
@@ -98,4 +99,12 @@ it('delivers a Kafka record with a key, and with binary, null and repeated heade
     'message-id S',
     'flotilla-key S',
   ]);
+});
+
+it('shows no byte of a malformed AMQPLAIN response', () => {
+  // Without its length, the first four bytes of the password are read as one.
+  const response = Buffer.from('\x08PASSWORDSs3cret');
+  expect(() => credentialsOf({}, { mechanism: 'AMQPLAIN', response })).toThrow(
+    /^SYNTAX_ERROR - malformed AMQPLAIN response$/,
+  );
 });

@@ -65,14 +65,42 @@ it.each([
   expect(upgrade({ Origin, Host }, setting)).toMatch(`HTTP/1.1 ${status}`);
 });
 
+const MASK = [0, 0, 0, 0];
+
 it.each([
-  ['not masked', [0x81, 0]],
-  ['reserved bit', [0xc1, 0x80]],
-  ['out of sequence', [0x80, 0x80]],
-  ['at most 125 bytes', [0x89, 0xfe]],
-  ['4 GiB', [0x82, 0xff, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0]],
-])('refuses a WebSocket frame: %s', (reason, bytes) => {
-  const reader = new WebSocketReader();
-  reader.push(Buffer.from(bytes));
-  expect(reader.next()).toMatchObject({ kind: 'fault', reason: expect.stringContaining(reason) });
+  ['no mask', 1002, [0x81, 0]],
+  ['a reserved bit', 1002, [0xc1, 0x80]],
+  ['a fragment out of sequence', 1002, [0x80, 0x80]],
+  ['a long ping', 1002, [0x89, 0xfe]],
+  ['a close code that is not for the wire', 1002, [0x88, 0x82, ...MASK, 0x03, 0xed]],
+  ['text that is not UTF-8', 1007, [0x81, 0x81, ...MASK, 0xff]],
+  ['fragments that end inside a character', 1007, [0x01, 0x81, ...MASK, 0x61, 0x80, 0x81, ...MASK, 0xc3]],
+  ['a message above the limit', 1009, [0x82, 0x80 + 101]],
+])('refuses a WebSocket frame with %s', (_what, code, bytes) => {
+  expect(new WebSocketReader(100).push(Buffer.from(bytes))).toMatchObject({ code });
+});
+
+it('counts an unfinished WebSocket message, and nothing once it is complete', () => {
+  const reader = new WebSocketReader(1 << 20);
+  const half = (first) => Buffer.from([first, 0xfe, 0x27, 0x10, ...MASK, ...Buffer.alloc(10_000)]);
+  const held = [half(0x02), half(0x80).subarray(0, 5008), Buffer.alloc(5000)].map((chunk) => {
+    expect(reader.push(chunk)).toBeNull();
+    return Math.floor(reader.bufferedBytes / 1000);
+  });
+  expect([held, reader.bufferedBytes]).toEqual([[10, 15, 0], 0]);
+});
+
+it.each([
+  'CONNECT\nlogin:alice\npasscode=s3cret\n\n\0',
+  'CONNECT\npasscode:line one\ns3cret\n\n\0',
+  'CONNECT\n:s3cret\n\n\0',
+  'AUTH s3cret\r\n',
+  'pass:s3cret\n',
+])('does not repeat the password in %j', (text) => {
+  expect(read(text)).toEqual({ kind: 'error', message: expect.not.stringContaining('s3cret') });
+});
+
+it('does not repeat a malformed HTTP header', () => {
+  const request = 'GET /?token=s3cret HTTP/1.1\r\nAuthorization Bearer s3cret';
+  expect(handshake(request, [], new SimCrypto(''))).toMatchObject({ refusal: expect.not.stringContaining('s3cret') });
 });
