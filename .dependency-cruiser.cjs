@@ -20,6 +20,7 @@ const layers = [
   ['node'],
   ['protocols'],
   ['operations'],
+  ['server'],
   ['coordinators'],
   ['queue'],
   ['partition'],

@@ -35,13 +35,16 @@ export function parseAccessKeys(bytes: Uint8Array): ReadonlyMap<string, string> 
 export class AccessKeys {
   readonly #path: string;
   readonly #ports: Pick<Ports, 'clock' | 'crypto' | 'disk' | 'log'>;
+  readonly #onRead: (() => void) | undefined;
   /** Null until the file has been read once. */
   #secrets: ReadonlyMap<string, string> | null = null;
   #fault: string | null = null;
   #reload: Timer | null = null;
   #isStopped = false;
 
-  constructor(path: string, ports: Pick<Ports, 'clock' | 'crypto' | 'disk' | 'log'>) {
+  /** @param onRead keys may have been revoked */
+  constructor(path: string, ports: Pick<Ports, 'clock' | 'crypto' | 'disk' | 'log'>, onRead?: () => void) {
+    this.#onRead = onRead;
     this.#path = path;
     this.#ports = ports;
   }
@@ -55,6 +58,7 @@ export class AccessKeys {
       this.#ports.log.log('error', 'cannot use the file of access keys', { path: this.#path, reason: fault });
     this.#fault = fault;
     if (typeof read !== 'string') this.#secrets = read;
+    this.#onRead?.();
     this.#reload = this.#ports.clock.setTimer(RELOAD_INTERVAL, () => void this.start());
   }
 

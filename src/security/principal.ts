@@ -30,6 +30,11 @@ export interface AuthFailure {
 
 export type AuthResult = { readonly kind: 'authenticated'; readonly login: Login } | AuthFailure;
 
+/** A login that neither expires nor can be revoked. */
+export function permanentLogin(principal: Principal): Extract<AuthResult, { kind: 'authenticated' }> {
+  return { kind: 'authenticated', login: { principal, expiresAt: null, isRevoked: () => false } };
+}
+
 export function userName(principal: Principal): string {
   return principal.slice('User:'.length);
 }

@@ -1,7 +1,7 @@
 /** The security services of one node: authentication, the authorizer, quotas and the audit log. They know no protocol. */
 import { SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import type { MetadataImage, SecurityImage } from '../cluster/metadata/index.ts';
-import type { CryptoPort, TokenRules, TokenVerifier } from '../platform/ports/index.ts';
+import type { Clock, CryptoPort, TokenRules, TokenVerifier } from '../platform/ports/index.ts';
 import { AuditLog } from './audit-log.ts';
 import { Authorizer } from './authorizer.ts';
 import type { AuthorizerSettings } from './authorizer.ts';
@@ -9,6 +9,7 @@ import { BootstrapUser } from './bootstrap-user.ts';
 import type { BootstrapOptions, BootstrapSettings } from './bootstrap-user.ts';
 import { mapSubject } from './principal-mapping.ts';
 import type { MappingRule } from './principal-mapping.ts';
+import { permanentLogin } from './principal.ts';
 import type { AuthResult, Principal } from './principal.ts';
 import { Users } from './users.ts';
 import { Quotas } from './quotas/quotas.ts';
@@ -43,6 +44,7 @@ export class Security {
   readonly audit: AuditLog;
   readonly users: Users;
   readonly quotas: Quotas;
+  readonly clock: Clock;
   readonly crypto: CryptoPort;
   readonly #options: SecurityOptions;
   readonly #bootstrap: BootstrapUser | null;
@@ -56,6 +58,7 @@ export class Security {
     const { clock, crypto, log } = options.ports;
     const image = (): SecurityImage => options.image().security;
     this.settings = settings;
+    this.clock = clock;
     this.crypto = crypto;
     this.#options = options;
     this.#waitUntil = clock.now() + READY_WAIT_MS;
@@ -86,12 +89,17 @@ export class Security {
   onImage(image: MetadataImage): void {
     this.quotas.update(image.security.quotas);
     if (this.#options.isCurrent(image)) this.#bootstrap?.createIfPending();
-    const changed = image.security.users !== this.#seen?.users;
+    const changed = image.security.users !== this.#seen?.users || image.security.acls !== this.#seen.acls;
     this.#seen = image.security;
-    if (changed) for (const watcher of [...this.#watchers]) watcher();
+    if (changed) this.onCredentialsChanged();
   }
 
-  /** Calls back whenever a login may have been revoked. Returns the function that unsubscribes. */
+  /** Ends the logins whose credential is no longer valid. */
+  onCredentialsChanged(): void {
+    for (const watcher of [...this.#watchers]) watcher();
+  }
+
+  /** Calls back whenever a login or a permission may have been revoked. Returns the function that unsubscribes. */
   watchUsers(watcher: () => void): () => void {
     this.#watchers.add(watcher);
     return () => void this.#watchers.delete(watcher);
@@ -109,7 +117,7 @@ export class Security {
     if (left > 0 && !this.isReady()) await this.#options.untilApplied(() => this.isReady(), left);
   }
 
-  /** The caller audits a failure and delays its response by `settings.failureDelayMs`. */
+  /** Call it through `ClientLogin`, which audits and delays a failure. */
   async checkPassword(user: string, password: string): Promise<AuthResult> {
     await this.untilReady();
     return this.users.checkPassword(user, password);
@@ -127,6 +135,13 @@ export class Security {
       return { kind: 'failed', reason: `the token has no valid "${tokens.subjectClaim}" claim` };
     const expiresAt = (Number(result.claims['exp']) + tokens.clockSkewSeconds) * 1000;
     return { kind: 'authenticated', login: { principal: `User:${name}`, expiresAt, isRevoked: () => false } };
+  }
+
+  /** Like {@link checkPassword}, for the subject of a verified client certificate. */
+  checkCertificate(subject: string): AuthResult {
+    const principal = this.certificatePrincipal(subject);
+    if (principal !== null) return permanentLogin(principal);
+    return { kind: 'failed', reason: `no rule in ssl.principal.mapping.rules matches ${subject}` };
   }
 
   /** The principal of a verified client certificate. Null: no mapping rule matches, and the client must be refused. */

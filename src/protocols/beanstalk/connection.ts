@@ -5,8 +5,8 @@
  * in the queue service, so they overlap and share commits. Any other command runs alone.
  */
 import type { Connection } from '../../platform/ports/index.ts';
-import type { Caller } from '../../security/index.ts';
-import { Admission } from '../index.ts';
+import type { Principal } from '../../security/index.ts';
+import { Admission, ClientLogin } from '../../server/index.ts';
 import type { ProtocolConnection } from '../index.ts';
 import { CommandReader } from './command-reader.ts';
 import type { Command } from './command-reader.ts';
@@ -44,13 +44,15 @@ export class BeanstalkConnection implements ProtocolConnection {
   /** `ending`: no more bytes will come, but what was received is still executed. */
   #state: 'open' | 'ending' | 'closed' = 'open';
 
-  constructor(server: ServerState, socket: Connection, caller: Caller) {
+  constructor(server: ServerState, socket: Connection, principal: Principal) {
     const { node } = server;
+    const login = new ClientLogin(node.security, socket, null);
+    login.assume(principal);
     this.#server = server;
     this.#socket = socket;
-    this.#session = new Session(server, node.queues.as(caller, 'beanstalk'));
+    this.#session = new Session(server, node.queues.as(login.caller, 'beanstalk'));
     this.#reader = new CommandReader(server.jobBytesMax);
-    this.#admission = new Admission(node, caller, 'beanstalk', () => this.#advance());
+    this.#admission = new Admission(login, 'beanstalk', () => this.#advance(), node.queues.internal);
     if (!node.security.isReady())
       this.#admission.waitFor(node.untilApplied(() => node.security.isReady(), STARTUP_WAIT_MS));
   }

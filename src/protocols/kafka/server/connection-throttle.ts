@@ -6,8 +6,9 @@
  */
 import { API_TABLE, messageBytes } from '../../../kafka-wire/index.ts';
 import type { FetchRequest, FetchResponse, FrameReader, QueueReceiveResponse } from '../../../kafka-wire/index.ts';
-import { acquireAll, QuotaAccount, userName } from '../../../security/index.ts';
-import type { Claim, Cost, Principal, Quotas, QuotaSubject } from '../../../security/index.ts';
+import type { Cost, QuotaAccount, Quotas } from '../../../security/index.ts';
+import { Admission, costsOf } from '../../../server/index.ts';
+import type { ClientLogin } from '../../../server/index.ts';
 
 /** API key, version, correlation id and the length of the client id. */
 const FIXED_HEADER_BYTES = 10;
@@ -24,94 +25,54 @@ const FETCHES: ReadonlySet<number> = new Set(
     API_TABLE.halfCheckBacks,
   ].map(({ schema }) => schema.key),
 );
-
-export interface ThrottledConnection {
-  readonly host: string;
-  /** A relayed request does not count as a new connection. */
-  readonly isRelayed?: boolean;
-  /** Null until the client has authenticated: it must not be able to use up the quota of a client id. */
-  principal(): Principal | null;
-  /** The waiting request may be read. */
-  resume(): void;
-}
+const PUBLISHES: ReadonlySet<number> = new Set([API_TABLE.produce.schema.key, API_TABLE.halfPrepare.schema.key]);
 
 export class ConnectionThrottle {
   readonly #quotas: Quotas;
-  readonly #connection: ThrottledConnection;
-  #last: { readonly principal: Principal | null; readonly clientId: string; readonly account: QuotaAccount } | null =
-    null;
-  /** How many of its subjects (address, then client) have been charged for this connection. */
-  #counted: number;
-  #charged = false;
+  readonly #admission: Admission;
+  #isAdmitted = false;
   #meter: RequestMeter | null = null;
-  #wait: { cancel(): void } | null = null;
 
-  constructor(quotas: Quotas, connection: ThrottledConnection) {
-    this.#quotas = quotas;
-    this.#connection = connection;
-    this.#counted = quotas.enabled && connection.isRelayed !== true ? 0 : Number.POSITIVE_INFINITY;
+  /** @param resume the waiting request may be read */
+  constructor(login: ClientLogin, resume: () => void) {
+    this.#quotas = login.security.quotas;
+    this.#admission = new Admission(login, null, resume);
   }
 
   get waiting(): boolean {
-    return this.#wait !== null;
+    return this.#admission.isWaiting;
   }
 
   /** False while the next request of `frames` must wait. */
   admits(frames: FrameReader): boolean {
-    if (this.#quotas.enabled && !this.#charged) this.#charge(frames);
-    return this.#wait === null;
+    if (this.#quotas.enabled && !this.#isAdmitted && !this.waiting) this.#admit(frames);
+    return !this.waiting;
   }
 
   /** Call when the admitted request has been read. Null: no quota applies to it. */
   takeMeter(): RequestMeter | null {
     const meter = this.#meter;
     this.#meter = null;
-    this.#charged = false;
+    this.#isAdmitted = false;
     return meter;
   }
 
   close(): void {
-    this.#wait?.cancel();
+    this.#admission.close();
   }
 
-  #charge(frames: FrameReader): void {
+  #admit(frames: FrameReader): void {
     const fixed = frames.peek(FIXED_HEADER_BYTES);
     const idBytes = fixed?.bytes.length === FIXED_HEADER_BYTES ? fixed.bytes.readInt16BE(FIXED_HEADER_BYTES - 2) : 0;
     const header = idBytes > 0 ? frames.peek(FIXED_HEADER_BYTES + idBytes) : fixed;
     if (header === null || header.size < 2) return;
-    this.#charged = true;
     const apiKey = header.bytes.readInt16BE(0);
-    const isFetch = FETCHES.has(apiKey);
-    const costs: Cost[] = [
-      ['request_rate', 1],
-      ['request_percentage', 0],
-    ];
-    if (apiKey === API_TABLE.produce.schema.key || apiKey === API_TABLE.halfPrepare.schema.key)
-      costs.push(['producer_byte_rate', header.size]);
-    if (isFetch) costs.push(['consumer_byte_rate', 0]);
-    const claims: Claim[] = [];
-    const account = this.#accountOf(header.bytes.toString('utf8', FIXED_HEADER_BYTES), claims);
-    claims.push(...account.claims(costs));
-    if (claims.length === 0) return;
-    this.#meter = new RequestMeter(account, costs, isFetch);
-    this.#wait = acquireAll(this.#quotas, claims, () => {
-      this.#wait = null;
-      this.#connection.resume();
-    });
-  }
-
-  /** Adds the claims for a new connection to `claims`. */
-  #accountOf(clientId: string, claims: Claim[]): QuotaAccount {
-    const principal = this.#connection.principal();
-    if (this.#last?.clientId === clientId && this.#last.principal === principal) return this.#last.account;
-    const subjects: QuotaSubject[] = [{ ip: this.#connection.host }];
-    if (principal !== null) subjects.push({ user: userName(principal), 'client-id': clientId });
-    claims.push(
-      ...new QuotaAccount(this.#quotas, subjects.slice(this.#counted)).claims([['connection_creation_rate', 1]]),
-    );
-    this.#counted = Math.max(this.#counted, subjects.length);
-    this.#last = { principal, clientId, account: new QuotaAccount(this.#quotas, subjects) };
-    return this.#last.account;
+    const traffic = PUBLISHES.has(apiKey) ? header.size : FETCHES.has(apiKey) ? 'consume' : null;
+    this.#admission.identify(header.bytes.toString('utf8', FIXED_HEADER_BYTES));
+    this.#isAdmitted = this.#admission.admit(traffic);
+    const [{ account }, costs] = [this.#admission, costsOf(traffic)];
+    if (this.#isAdmitted && account.claims(costs).length > 0)
+      this.#meter = new RequestMeter(account, costs, traffic === 'consume');
   }
 }
 

@@ -29,6 +29,7 @@ import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext } from
 import type { RequestAccount, RequestMemory } from './request-memory.ts';
 import type { ResponseMemory } from './response-memory.ts';
 import type { Security } from '../../../security/index.ts';
+import { ClientLogin } from '../../../server/index.ts';
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
@@ -105,6 +106,7 @@ export class KafkaConnection implements ConnectionHandler {
   readonly #turns: Turn[] = [];
   readonly #gone = new Set<() => void>();
   readonly #budget: WorkBudget;
+  readonly #login: ClientLogin;
   readonly #session: ClientSession;
   readonly #usesSasl: boolean;
   readonly #account: RequestAccount;
@@ -137,19 +139,9 @@ export class KafkaConnection implements ConnectionHandler {
     this.#options = options;
     this.#frames = new FrameReader(options.limits.requestBytesMax);
     this.#usesSasl = options.listener.protocol.startsWith('SASL_');
-    this.#session = new ClientSession({
-      security: options.security,
-      clock: options.clock,
-      connection,
-      usesSasl: this.#usesSasl,
-      onRevoked: () => this.#onRevoked(),
-    });
-    this.#throttle = new ConnectionThrottle(options.security.quotas, {
-      host: this.#session.caller.host,
-      isRelayed: connection.relayedFor !== undefined,
-      principal: () => (this.#session.needsLogin ? null : this.#session.caller.principal),
-      resume: () => this.#onQuota(),
-    });
+    this.#login = new ClientLogin(options.security, connection, () => this.#onRevoked());
+    this.#session = new ClientSession(this.#login, connection, this.#usesSasl);
+    this.#throttle = new ConnectionThrottle(this.#login, () => this.#onQuota());
     this.#budget = WorkBudget.of(options.clock);
     this.#account = options.requests.open({
       resume: () => this.#noteBuffered(),
@@ -240,6 +232,7 @@ export class KafkaConnection implements ConnectionHandler {
   /** A client that is changing its own password gets the response first. */
   #onRevoked(): void {
     const [turn] = this.#turns;
+    this.#session.failed = true;
     if (turn?.started !== true || turn.handler.api.schema.key !== ALTER_CREDENTIALS_KEY) this.#drop('at-once');
   }
 
@@ -259,7 +252,7 @@ export class KafkaConnection implements ConnectionHandler {
     this.#closed = true;
     for (const turn of this.#turns.splice(0)) if (!turn.started) this.#account.release(turn.bytes);
     this.#account.close();
-    this.#session.close();
+    this.#login.close();
   }
 
   #onQuota(): void {

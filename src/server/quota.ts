@@ -1,0 +1,136 @@
+/** Decides when a connection may start its next request: it waits for its quotas, and before a publish for the publish buffer. */
+import { acquireAll, QuotaAccount, userName } from '../security/index.ts';
+import type { Caller, Claim, Cost, Quotas, QuotaSubject } from '../security/index.ts';
+import type { ClientLogin } from './login.ts';
+
+/** The size of a publish, `consume` for a request that returns messages, or null for any other request. */
+export type Traffic = number | 'consume' | null;
+
+export interface PublishBuffer {
+  /** Null: there is room. */
+  backpressure(): Promise<void> | null;
+}
+
+export function costsOf(traffic: Traffic): readonly Cost[] {
+  const moved: Cost = typeof traffic === 'number' ? ['producer_byte_rate', traffic] : ['consumer_byte_rate', 0];
+  return [['request_rate', 1], ['request_percentage', 0], ...(traffic === null ? [] : [moved])];
+}
+
+export class Admission {
+  readonly #login: ClientLogin;
+  readonly #quotas: Quotas;
+  readonly #onReady: () => void;
+  readonly #buffer: PublishBuffer | null;
+  #account: QuotaAccount;
+  /** Whose quotas the account holds, besides the address's. */
+  #client: { readonly caller: Caller; readonly clientId: string } | null = null;
+  /** The user and client id have yet to be charged for this connection. */
+  #owesConnection: boolean;
+  #waits = 0;
+  readonly #quotaWaits = new Set<{ cancel(): void }>();
+  #deliveryWait: { cancel(): void } | null = null;
+  #isPaid = false;
+
+  /**
+   * @param clientId null if it is not known yet: call {@link identify} later
+   * @param onReady a wait has ended: call `admit` again
+   */
+  constructor(login: ClientLogin, clientId: string | null, onReady: () => void, buffer: PublishBuffer | null = null) {
+    this.#login = login;
+    this.#quotas = login.security.quotas;
+    this.#onReady = onReady;
+    this.#buffer = buffer;
+    this.#account = new QuotaAccount(this.#quotas, [{ ip: login.caller.host }]);
+    this.#owesConnection = this.#quotas.enabled && !login.isRelayed;
+    if (clientId !== null) this.identify(clientId);
+  }
+
+  get isWaiting(): boolean {
+    return this.#waits > 0;
+  }
+
+  get account(): QuotaAccount {
+    return this.#account;
+  }
+
+  /**
+   * Names the client of the next requests, and charges a new connection to `connection_creation_rate`.
+   * Before the login only the address counts, so that a stranger cannot use up the quota of a client id.
+   */
+  identify(clientId: string): void {
+    const { caller, isAuthenticated } = this.#login;
+    if (this.#client?.clientId === clientId && this.#client.caller === caller) return;
+    const address: QuotaSubject = { ip: caller.host };
+    const claims = new QuotaAccount(this.#quotas, [address]).claims(this.#login.takeConnectionCost());
+    if (isAuthenticated) {
+      const client: QuotaSubject = { user: userName(caller.principal), 'client-id': clientId };
+      if (this.#owesConnection)
+        claims.push(...new QuotaAccount(this.#quotas, [client]).claims([['connection_creation_rate', 1]]));
+      this.#owesConnection = false;
+      this.#client = { caller, clientId };
+      this.#account = new QuotaAccount(this.#quotas, [address, client]);
+    }
+    this.#pay(claims);
+  }
+
+  /** Admits nothing until the promise resolves. */
+  waitFor(event: Promise<unknown>): void {
+    this.#waits += 1;
+    void event.then(() => this.#onWaitOver());
+  }
+
+  /** True: start the request now. False: call again with the same request after `onReady`. It is charged once. */
+  admit(traffic: Traffic): boolean {
+    if (this.#waits > 0) return false;
+    const room = typeof traffic === 'number' ? (this.#buffer?.backpressure() ?? null) : null;
+    if (room !== null) this.waitFor(room);
+    else if (!this.#isPaid && this.#quotas.enabled) {
+      this.#isPaid = true;
+      this.#pay(this.#account.claims(costsOf(traffic)));
+    }
+    if (this.#waits > 0) return false;
+    this.#isPaid = false;
+    return true;
+  }
+
+  /** Charges the time that `work` takes to `request_percentage`. */
+  timed(work: () => void): void {
+    if (this.#quotas.enabled) this.#account.timed(work);
+    else work();
+  }
+
+  chargeDelivery(bytes: number): void {
+    if (this.#quotas.enabled) this.#account.charge('consumer_byte_rate', bytes);
+  }
+
+  /** For protocols that push. False: `consumer_byte_rate` is exceeded, so stop the consumers until `onReady`. */
+  mayDeliver(): boolean {
+    if (this.#deliveryWait === null && this.#quotas.enabled)
+      this.#deliveryWait = acquireAll(this.#quotas, this.#account.claims([['consumer_byte_rate', 0]]), () => {
+        this.#deliveryWait = null;
+        this.#onReady();
+      });
+    return this.#deliveryWait === null;
+  }
+
+  close(): void {
+    for (const wait of this.#quotaWaits) wait.cancel();
+    this.#deliveryWait?.cancel();
+  }
+
+  #onWaitOver(): void {
+    this.#waits -= 1;
+    this.#onReady();
+  }
+
+  #pay(claims: readonly Claim[]): void {
+    if (claims.length === 0) return;
+    const wait = acquireAll(this.#quotas, claims, () => {
+      if (wait !== null) this.#quotaWaits.delete(wait);
+      this.#onWaitOver();
+    });
+    if (wait === null) return;
+    this.#quotaWaits.add(wait);
+    this.#waits += 1;
+  }
+}
