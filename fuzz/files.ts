@@ -5,7 +5,8 @@
  * leaves it; made right again, it lets lies through that no disk tells, and no reader may fall over them either.
  */
 import type { Random } from '../raft/index.ts';
-import { decodeCommand } from '../src/cluster/controller/controller-codec.ts';
+import { CONTROLLER_METHODS } from '../src/cluster/controller/controller-codec.ts';
+import { decoded } from '../src/replication/rpc/index.ts';
 import { dumpFiles } from '../src/cli/log-dump/index.ts';
 import { decodeImage, decodeRecord } from '../src/cluster/metadata/index.ts';
 import { decodeFrame } from '../src/replication/peer/frame.ts';
@@ -20,7 +21,7 @@ import { decodeTermCheckpoint } from '../storage/segment/term-checkpoint.ts';
 import { decodeTimeIndex } from '../storage/segment/time-index.ts';
 import { noise, once } from './dice.ts';
 import { spoilAnywhere } from './mutate.ts';
-import { COMMANDS, mendFrame, mendJournal, mendSnapshot, SALT, samples } from './samples.ts';
+import { mendFrame, mendJournal, mendSnapshot, SALT, samples } from './samples.ts';
 import type { SampleName } from './samples.ts';
 import { memoryDisk } from './memory-disk.ts';
 import type { Case, Target } from './target.ts';
@@ -110,7 +111,9 @@ export const files: Target = {
     fileCase('image', (bytes) => decodeImage(bytes).kind),
     fileCase('metadata-record', (bytes) => decodeRecord(bytes).kind),
     fileCase('frame', runFrame, mendFrame),
-    ...COMMANDS.map((method): Case => fileCase(method, (bytes) => decodeCommand(method, bytes).kind)),
+    ...CONTROLLER_METHODS.map(({ name, codec }) =>
+      fileCase(name as SampleName, (bytes) => decoded(name, () => codec.decodeRequest(bytes)).kind),
+    ),
     dumpCase('segment', `/data/logs/t-0/${BASE}.log`),
     dumpCase('offset-index', `/data/logs/t-0/${BASE}.index`),
     dumpCase('time-index', `/data/logs/t-0/${BASE}.timeindex`),

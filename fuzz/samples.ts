@@ -2,7 +2,7 @@
  * Good files and frames, made by the encoders of the product, and checksums made right again after they were spoiled.
  */
 import { byteCount, directoryId, groupId, incarnation, nodeId, offset, term } from '../raft/index.ts';
-import { encodeCommand } from '../src/cluster/controller/controller-codec.ts';
+import { methodOf } from '../src/cluster/controller/controller-codec.ts';
 import type { RemoteCommand } from '../src/cluster/controller/controller-codec.ts';
 import { applyRecords, emptyImage, encodeImage, encodeRecord } from '../src/cluster/metadata/index.ts';
 import { FrameBuilder } from '../src/replication/peer/frame.ts';
@@ -252,7 +252,7 @@ const SENT: readonly RemoteCommand[] = [
   { kind: 'elect-leaders', election: 'unclean', partitions: [{ topic: 't', partition: 0 }] },
 ];
 
-export const COMMANDS = [
+const COMMANDS = [
   'controller.register',
   'controller.heartbeat',
   'controller.alter-partition',
@@ -286,9 +286,9 @@ const MAKE = {
     COMMANDS.map((method) => [
       method,
       () =>
-        SENT.map(encodeCommand)
-          .filter((sent) => sent.method === method)
-          .map(({ body }) => Buffer.from(body)),
+        SENT.filter((command) => methodOf(command).name === method).map((command) =>
+          Buffer.from(methodOf(command).codec.encodeRequest(command)),
+        ),
     ]),
   ),
 } as const satisfies Readonly<Record<string, () => readonly Buffer[]>>;

@@ -3,18 +3,17 @@
  *
  * High watermarks come from local in-sync replicas, or else from one ListOffsets request per leader.
  */
-import { millis } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { WorkBudget } from '../../storage/index.ts';
 import type { Topic } from '../cluster/metadata/index.ts';
 import { API_TABLE } from '../kafka-wire/index.ts';
-import type { BrokerCalls } from '../kafka-wire/index.ts';
+import { kafkaMethod } from '../replication/legacy-rpc/index.ts';
+import type { RpcClient } from '../replication/rpc/index.ts';
 import type { Hosting } from '../partition/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { GroupCoordinator } from './groups/index.ts';
 
-const LEADER_TIMEOUT = millis(1000);
-const LIST_OFFSETS_VERSION = 1;
+const LIST_OFFSETS = kafkaMethod(API_TABLE.listOffsets.schema, 1, 1000);
 const LATEST = -1;
 const ENTRIES_MAX = 1000;
 
@@ -45,13 +44,13 @@ type Ends = Map<string, (number | undefined)[]>;
 export class ConsumerLag {
   readonly #self: NodeId;
   readonly #groups: GroupCoordinator;
-  readonly #calls: BrokerCalls;
+  readonly #rpc: RpcClient;
   #running: Promise<LagReport> | null = null;
 
-  constructor(self: NodeId, groups: GroupCoordinator, calls: BrokerCalls) {
+  constructor(self: NodeId, groups: GroupCoordinator, rpc: RpcClient) {
     this.#self = self;
     this.#groups = groups;
-    this.#calls = calls;
+    this.#rpc = rpc;
   }
 
   /** Concurrent callers share one measurement. */
@@ -120,14 +119,7 @@ export class ConsumerLag {
       name,
       partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: LATEST })),
     }));
-    const { schema } = API_TABLE.listOffsets;
-    const response = await this.#calls.call(
-      leader,
-      schema,
-      LIST_OFFSETS_VERSION,
-      { replicaId: -1, topics },
-      LEADER_TIMEOUT,
-    );
+    const { value: response } = await this.#rpc.call(leader, LIST_OFFSETS, { replicaId: -1, topics });
     for (const { name, partitions } of response?.topics ?? []) {
       const known = ends.get(name) ?? [];
       for (const { partitionIndex, errorCode, offset } of partitions)

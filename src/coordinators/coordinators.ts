@@ -3,7 +3,7 @@
  *
  * ```
  *  leaderships of internal topics ─▶ groups (__consumer_offsets) │ transactions (__transaction_state)
- *  produce ─▶ verifier ─▶ calls ─▶ transactions ─▶ markers ─▶ calls ─▶ leaders, groups
+ *  produce ─▶ verifier ─▶ rpc ─▶ transactions ─▶ markers ─▶ rpc ─▶ leaders, groups
  * ```
  */
 import { millis } from '../../raft/index.ts';
@@ -15,7 +15,7 @@ import {
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { InternalTopicSettings, NodeConfig } from '../config/index.ts';
-import type { BrokerCalls } from '../kafka-wire/index.ts';
+import type { RpcClient } from '../replication/rpc/index.ts';
 import type { Partition } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import { DEFAULT_COORDINATOR_SETTINGS, GroupCoordinator, OFFSETS_TOPIC } from './groups/index.ts';
@@ -36,7 +36,7 @@ export interface CoordinatorsOptions {
   readonly config: NodeConfig;
   readonly ports: Pick<Ports, 'clock' | 'random' | 'log' | 'patterns'>;
   readonly image: () => MetadataImage;
-  readonly calls: BrokerCalls;
+  readonly rpc: RpcClient;
   readonly producerIds: { next(): Promise<number | null> };
   /** Has an internal topic made, once at a time. */
   readonly ensureTopic: (name: string, settings: InternalTopicSettings) => void;
@@ -49,7 +49,7 @@ export class Coordinators {
   readonly verifier: RemoteVerifier;
 
   constructor(options: CoordinatorsOptions) {
-    const { config, ports, image, calls, producerIds, ensureTopic } = options;
+    const { config, ports, image, rpc, producerIds, ensureTopic } = options;
     const { clock, log: sink } = ports;
     const rewrites = {
       compactionBytesMin: config.thresholds?.coordinatorRewrite ?? DEFAULT_COORDINATOR_SETTINGS.compactionBytesMin,
@@ -73,10 +73,10 @@ export class Coordinators {
       sink,
       image,
       ensureOffsetsTopic: () => ensureTopic(OFFSETS_TOPIC, config.topics.offsets),
-      calls,
+      rpc,
       verify: (request) => this.verifier.verify(request),
     });
-    this.lag = new ConsumerLag(config.node, this.groups, calls);
+    this.lag = new ConsumerLag(config.node, this.groups, rpc);
     const settings = { ...DEFAULT_TRANSACTION_SETTINGS, ...config.transactions, ...rewrites };
     this.transactions = new TransactionCoordinator({
       settings,
@@ -84,11 +84,11 @@ export class Coordinators {
       sink,
       image,
       ensureTopic: () => ensureTopic(TRANSACTIONS_TOPIC, config.topics.transactions),
-      markers: new MarkerSender({ calls, image, clock, sink, settings }),
+      markers: new MarkerSender({ rpc, image, clock, sink, settings }),
       freshProducerId: () => producerIds.next(),
     });
     this.verifier = new RemoteVerifier({
-      calls,
+      rpc,
       topic: this.transactions.topic,
       timeout: VERIFY_TIMEOUT,
       clock,

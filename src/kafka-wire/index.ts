@@ -31,4 +31,3 @@ export * from './schema/share-record.ts';
 export * from './schema/transaction-record.ts';
 export { WireError } from './wire-error.ts';
 export type { WireFault } from './wire-error.ts';
-export type { BrokerCalls } from './broker-calls.ts';

@@ -17,7 +17,6 @@ import {
   BrokerLifecycle,
   Controller,
   ControllerClient,
-  isControllerMethod,
   serveController,
   tellLeaderless,
 } from '../cluster/controller/index.ts';
@@ -46,7 +45,6 @@ import { IgnoredOptions, reportIgnoredConfigs } from '../protocols/index.ts';
 import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
 import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { kafkaProtocol } from '../protocols/kafka/index.ts';
-import { BROKER_CALL, PeerCalls } from '../protocols/kafka/server/index.ts';
 import type { KafkaServer } from '../protocols/kafka/server/index.ts';
 import { NodeQueueEngine } from '../queue/index.ts';
 import { NodeMessages } from '../queue/message-service/index.ts';
@@ -57,6 +55,7 @@ import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import { Replica, Replicas, TurnQueue, SendThrottle } from '../replication/replica/index.ts';
 import type { ReplicaOptions } from '../replication/replica/index.ts';
+import { Rpc } from '../replication/rpc/index.ts';
 import { contactOf, controllerSettings, registration, suspectOf } from './controller-wiring.ts';
 import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
@@ -76,6 +75,7 @@ export class ClusterNode implements NodeServices {
   readonly options: ClusterNodeOptions;
   readonly controller: Controller;
   readonly transport: PeerTransport;
+  readonly rpc: Rpc;
   readonly versions: FeatureLevels;
   readonly replicas: Replicas;
   readonly history: MetadataHistory;
@@ -92,8 +92,6 @@ export class ClusterNode implements NodeServices {
   readonly ignoredOptions: IgnoredOptions;
   readonly lifecycle: BrokerLifecycle;
   readonly server: KafkaServer;
-  /** Further requests that peers may make, added by the process that runs the node. */
-  readonly peerMethods = new Map<string, (body: Uint8Array) => Promise<Uint8Array>>();
   readonly #owner: GroupOwner;
   readonly #client: ControllerClient;
   readonly maintenance: LogMaintenance;
@@ -106,7 +104,6 @@ export class ClusterNode implements NodeServices {
   readonly #topicChanges = new TopicChanges();
   readonly #requests: ControllerRequests;
   readonly #voters: VoterReconciler;
-  readonly #calls: PeerCalls;
   readonly protocols: Record<string, ProtocolServer>;
   readonly #gate: ProtocolGate;
   /** The bound port of each protocol. */
@@ -130,7 +127,10 @@ export class ClusterNode implements NodeServices {
     this.replicas = new Replicas(ports.clock, this.#turns, () => store.status().waitingBytes > writeBacklog);
     this.transport = createPeerTransport(transportOptions(config, ports, store, incarnation), this.#peerEvents());
     this.transport.onRoom(() => this.replicas.onRoom());
-    this.#discovery = new VoterDiscovery(options, this.transport, () => this.#connectPeers(this.image()));
+    const life = { node: config.node, incarnation };
+    this.rpc = new Rpc({ self: life, ports, transport: this.transport });
+    this.rpc.serve(DISCOVER_VOTERS, () => describeVoters(this.image()));
+    this.#discovery = new VoterDiscovery(options, this.transport, this.rpc, () => this.#connectPeers(this.image()));
     const configured = config.join.length > 0 ? [] : config.voters.map(({ node }) => node);
     // The handshakes go on showing an empty directory until somebody leads: others may not have seen all of them yet.
     this.#bootstrap = new Bootstrap(self, store, configured, (voters) => {
@@ -138,12 +138,12 @@ export class ClusterNode implements NodeServices {
     });
     this.versions = new FeatureLevels(options, this.transport, () => this.#voterIds());
     this.controller = this.#makeController();
-    const life = { node: config.node, incarnation };
+    serveController(this.rpc, this.controller);
     this.#client = new ControllerClient(
       {
         self: life,
         clock: ports.clock,
-        transport: this.transport,
+        rpc: this.rpc,
         controller: this.controller,
         knownController: () => this.metadataLeader,
       },
@@ -159,13 +159,12 @@ export class ClusterNode implements NodeServices {
     this.failed = new FailedReplicas({ ...around, fatal: (reason) => ports.host.exit(74, reason) });
     this.losses = new LossAcceptance({ ...around, store, failed: this.failed, waiters: this.#waiters });
     this.#voters = new VoterReconciler({ ...around, metadata: () => this.#metadata?.replica ?? null });
-    this.#calls = new PeerCalls({ self: config.node, request: (...call) => this.transport.request(...call), sink });
     const producerIds = new ProducerIds({ self: config.node, incarnation, commands: this.commands() });
     this.coordinators = new Coordinators({
       config,
       ports,
       image,
-      calls: this.#calls,
+      rpc: this.rpc,
       producerIds,
       ensureTopic: (name, settings) => this.#requests.ensureTopic(name, settings),
     });
@@ -173,7 +172,7 @@ export class ClusterNode implements NodeServices {
       clock,
       sink,
       image,
-      calls: this.#calls,
+      rpc: this.rpc,
       coordinatorOf: (groupId) => this.coordinators.groups.topic.leaderOf(groupId),
       engine: this.queueEngine,
     });
@@ -182,7 +181,7 @@ export class ClusterNode implements NodeServices {
     this.queues = this.#makeQueues(producerIds);
     this.routing = this.#makeRouting();
     this.messages = this.#makeMessages();
-    this.server = kafkaProtocol(this, this.#calls, producerIds);
+    this.server = kafkaProtocol(this, producerIds);
     this.protocols = { kafka: this.server };
     this.#gate = new ProtocolGate(ports, config.timing.brokerSession, this.protocols);
     this.maintenance = new LogMaintenance(options, image, this);
@@ -447,6 +446,7 @@ export class ClusterNode implements NodeServices {
     this.failed.stop();
     this.security.stop();
     this.#client.stop();
+    this.rpc.close();
     await this.transport.stop();
     this.replicas.close();
     await this.queueEngine.close();
@@ -479,21 +479,17 @@ export class ClusterNode implements NodeServices {
         this.queues.relay.onConnected(peer.node);
       },
       onDisconnected: (node) => {
+        this.rpc.onDisconnected(node);
         this.#bootstrap.onDisconnected(node);
         this.replicas.onDisconnected(node);
         this.queues.relay.onDisconnected(node);
       },
+      onCall: (from, item) => this.rpc.onCall(from, item),
       onPost: (from, body) => this.queues.relay.onPost(from.node, body),
       onSuspect: (node, incarnation) => {
         this.options.ports.log.log('info', 'peer suspected down', { node, incarnation });
         this.replicas.onSuspect(node);
         this.controller.onSuspect(node, incarnation);
-      },
-      onRequest: (from, method, body) => {
-        if (isControllerMethod(method)) return serveController(this.controller, from, method, body);
-        if (method === DISCOVER_VOTERS) return Promise.resolve(describeVoters(this.image()));
-        if (method === BROKER_CALL) return this.#calls.serve(from, body);
-        return this.peerMethods.get(method)?.(body) ?? Promise.reject(new Error(`unknown method ${method}`));
       },
     };
   }

@@ -10,16 +10,30 @@ import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { formatAddress } from '../platform/ports/index.ts';
 import type { Endpoint } from '../platform/ports/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
+import type { Method, Rpc } from '../replication/rpc/index.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
 
-export const DISCOVER_VOTERS = 'cluster.voters';
 const RETRY = millis(200);
-const TIMEOUT = millis(5000);
 
-/** The response to {@link DISCOVER_VOTERS}: an image that holds only the registrations of the voters. */
-export function describeVoters({ brokers, voters }: MetadataImage): Uint8Array {
+/** The response is an image that holds only the registrations of the voters. */
+export const DISCOVER_VOTERS: Method<null, MetadataImage> = {
+  name: 'cluster.voters',
+  timeoutMs: 5000,
+  codec: {
+    encodeRequest: () => new Uint8Array(),
+    decodeRequest: () => null,
+    encodeResponse: encodeImage,
+    decodeResponse(bytes) {
+      const decoded = decodeImage(bytes);
+      if (decoded.kind === 'invalid') throw new Error(decoded.reason);
+      return decoded.image;
+    },
+  },
+};
+
+export function describeVoters({ brokers, voters }: MetadataImage): MetadataImage {
   const voting = [...brokers].filter(([node]) => voters.some((voter) => voter.node === node));
-  return encodeImage({ ...emptyImage(), brokers: new Map(voting) });
+  return { ...emptyImage(), brokers: new Map(voting) };
 }
 
 interface Seed {
@@ -33,14 +47,16 @@ interface Seed {
 export class VoterDiscovery {
   readonly #options: ClusterNodeOptions;
   readonly #transport: PeerTransport;
+  readonly #rpc: Rpc;
   readonly #onChange: () => void;
   readonly #seeds: readonly Seed[];
   readonly #addresses = new Map<NodeId, Endpoint>();
   #stopped = false;
 
-  constructor(options: ClusterNodeOptions, transport: PeerTransport, onChange: () => void) {
+  constructor(options: ClusterNodeOptions, transport: PeerTransport, rpc: Rpc, onChange: () => void) {
     this.#options = options;
     this.#transport = transport;
+    this.#rpc = rpc;
     this.#onChange = onChange;
     this.#seeds = options.config.join.map((endpoint) => ({ endpoint, node: null, failure: null, timer: null }));
   }
@@ -87,10 +103,8 @@ export class VoterDiscovery {
       seed.node = node;
       return [{ node, peer: seed.endpoint }];
     }
-    const response = await this.#transport.request(seed.node, DISCOVER_VOTERS, new Uint8Array(), TIMEOUT);
-    if (response.kind !== 'answer') return response.reason;
-    const decoded = decodeImage(response.body);
-    if (decoded.kind === 'invalid') return decoded.reason;
-    return [...decoded.image.brokers.values()].filter(({ node }) => this.#seeds.every((each) => each.node !== node));
+    const response = await this.#rpc.call(seed.node, DISCOVER_VOTERS, null);
+    if (response.kind === 'error') return response.message;
+    return [...response.value.brokers.values()].filter(({ node }) => this.#seeds.every((each) => each.node !== node));
   }
 }

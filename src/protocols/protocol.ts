@@ -18,6 +18,7 @@ import type { RoutingService } from '../queue/routing/index.ts';
 import type { QueueError, QueueService } from '../queue/service/index.ts';
 import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
+import type { Rpc } from '../replication/rpc/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import type { Principal, Security } from '../security/index.ts';
 import type { IgnoredOptions } from './ignored-options.ts';
@@ -30,6 +31,7 @@ export interface NodeServices {
     readonly incarnation: Incarnation;
   };
   readonly transport: PeerTransport;
+  readonly rpc: Rpc;
   readonly versions: { softwareOf(node: NodeId): Software | null };
   readonly hosting: Hosting;
   readonly failed: FailedReplicas;

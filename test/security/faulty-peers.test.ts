@@ -1,8 +1,6 @@
-/** Peers that replay old messages, mix up responses or belong to another cluster change nothing. Raft does not tolerate peers that lie. */
+/** Peers that replay old messages or belong to another cluster change nothing. Raft does not tolerate peers that lie. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
-import { PendingRequests } from '../../src/replication/peer/pending-requests.ts';
-import { TestClock } from '../coordinators/groups/test-clock.ts';
 import { batch, produceBody, startNode } from './raw-clients.ts';
 
 function stateOf(cluster) {
@@ -47,21 +45,6 @@ it('ignores the messages of earlier terms when they are replayed in any order', 
   expect(stateOf(cluster)).toEqual(before);
   await rig.call('produce', 9, produceBody(batch(10)), await rig.connect());
   expect(rig.logEnd()).toBe(4);
-});
-
-it('accepts a response only from the node that was asked, and only once', async () => {
-  const pending = new PendingRequests(new TestClock());
-  const [two, three] = [pending.open(2, 1000), pending.open(3, 1000)];
-  for (const [node, id] of [
-    [3, two.id],
-    [2, three.id],
-    [2, 999],
-  ])
-    pending.settle(node, id, 'swapped');
-  expect(pending.size).toBe(2);
-  for (const result of ['first', 'repeated']) pending.settle(2, two.id, result);
-  expect(await two.result).toBe('first');
-  expect(pending.size).toBe(1);
 });
 
 it('keeps out a node whose data belongs to another cluster', async () => {

@@ -12,16 +12,16 @@
 import { assert, millis } from '../../../raft/index.ts';
 import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import type { PeerTransport, RequestResult } from '../../replication/peer/index.ts';
+import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { BrokerLife, IsrProposal, ItemResult, Outcome } from './command.ts';
 import type { Controller } from './controller.ts';
-import { decodeReply, encodeCommand } from './controller-codec.ts';
+import { methodOf } from './controller-codec.ts';
 import type { RemoteCommand } from './controller-codec.ts';
 
 export interface ControllerClientPorts {
   readonly self: BrokerLife;
   readonly clock: Clock;
-  readonly transport: Pick<PeerTransport, 'request'>;
+  readonly rpc: RpcClient;
   /** This node's own controller, used when it leads. */
   readonly controller: Pick<Controller, 'submit'>;
   /** Leader of the metadata group as this node knows it; null: nobody known. */
@@ -139,39 +139,27 @@ export class ControllerClient {
     return outcome.kind === 'answer' && outcome.answer.kind === 'done' ? outcome.answer.value : null;
   }
 
-  async #askOnce<C extends RemoteCommand>(target: NodeId, command: C, left: Millis): Promise<Outcome<C>> {
-    const { self, controller, transport } = this.#ports;
+  /** Gives up as soon as another controller than `target` is known: a paused one would keep us waiting. */
+  #askOnce<C extends RemoteCommand>(target: NodeId, command: C, left: Millis): Promise<Outcome<C>> {
+    const { self, controller, rpc, knownController } = this.#ports;
     if (target === self.node) return controller.submit(command);
-    const { method, body } = encodeCommand(command);
-    const timeout = millis(Math.min(left, this.#settings.requestTimeout));
-    const result = await this.#whileController(target, transport.request(target, method, body, timeout));
-    switch (result.kind) {
-      case 'answer': {
-        const reply = decodeReply(command, result.body);
-        return reply.kind === 'decoded' ? reply.value : { kind: 'unknown', reason: reply.reason };
-      }
-      case 'error':
-        return { kind: 'unknown', reason: result.reason };
-      case 'unknown':
-        // Not connected: nothing left this node.
-        if (result.reason === 'not-connected') return { kind: 'not-controller', controller: null };
-        return { kind: 'unknown', reason: `node ${target}: ${result.reason}` };
-    }
-  }
-
-  /** The answer, or `unknown` as soon as another controller than `target` is known: a paused one would keep us waiting. */
-  #whileController(target: NodeId, answer: Promise<RequestResult>): Promise<RequestResult> {
     return new Promise((resolve) => {
-      const finish = (result: RequestResult): void => {
+      const finish = (outcome: Outcome<C>): void => {
         this.#listeners.delete(changed);
-        resolve(result);
+        resolve(outcome);
       };
       const changed = (): void => {
-        const known = this.#ports.knownController();
-        if (this.#stopped || (known !== null && known !== target)) finish({ kind: 'unknown', reason: 'disconnected' });
+        if (this.#stopped || (knownController() ?? target) !== target)
+          finish({ kind: 'unknown', reason: `stopped waiting for node ${target}` });
       };
       this.#listeners.add(changed);
-      void answer.then(finish);
+      void rpc
+        .call(target, methodOf(command), command, Math.min(left, this.#settings.requestTimeout))
+        .then((result) => {
+          if (result.kind === 'ok') finish(result.value);
+          else if (result.code === 'unreachable') finish({ kind: 'not-controller', controller: null });
+          else finish({ kind: 'unknown', reason: result.message });
+        });
     });
   }
 

@@ -1,14 +1,14 @@
 /**
- * Commands and answers between nodes: bodies of the transport's `controller.*` requests (proto/controller.proto).
+ * The methods by which nodes send commands to the controller (proto/controller.proto).
  *
- * What is frequent or large (heartbeats, ISR changes, registrations) is protobuf; the rest is JSON in one field. Both
- * directions check at the gate and answer `invalid` instead of throwing.
+ * What is frequent or large (heartbeats, ISR changes, registrations) is protobuf; the rest is JSON in one field.
  */
-import { directoryId, incarnation, nodeId, offset, present, term, unreachable } from '../../../raft/index.ts';
+import { directoryId, incarnation, nodeId, offset, present, term } from '../../../raft/index.ts';
 import type { Member } from '../../../raft/index.ts';
 import { flotilla } from '../../generated/controller.js';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import { readLevelRange } from '../../platform/feature-level/index.ts';
+import type { Method } from '../../replication/rpc/index.ts';
 import { invalidCommand } from './command-gate.ts';
 import type { JsonCommand } from './command-gate.ts';
 import type {
@@ -32,82 +32,47 @@ const wire = flotilla.controller;
 /** Commands that a node may send to the controller. */
 export type RemoteCommand = BrokerCommand | AdminCommand;
 
-export type ControllerMethod =
-  | 'controller.register'
-  | 'controller.heartbeat'
-  | 'controller.alter-partition'
-  | 'controller.command';
-
-export interface EncodedCommand {
-  readonly method: ControllerMethod;
-  readonly body: Uint8Array;
+function method<C extends RemoteCommand>(
+  name: string,
+  encodeRequest: (command: C) => Uint8Array,
+  decodeRequest: (bytes: Uint8Array) => C,
+): Method<RemoteCommand, Outcome<RemoteCommand>> {
+  const codec = { encodeRequest, decodeRequest, encodeResponse: encodeReply, decodeResponse: decodeReply };
+  return { name: `controller.${name}`, timeoutMs: 5000, codec };
 }
 
-export type Decoded<T> =
-  | { readonly kind: 'decoded'; readonly value: T }
-  | { readonly kind: 'invalid'; readonly reason: string };
+const JSON_METHOD = method(
+  'command',
+  (command) => wire.Command.encode({ json: JSON.stringify(command) }).finish(),
+  (bytes) => readJsonCommand(wire.Command.decode(bytes).json),
+);
 
-export function encodeCommand(command: RemoteCommand): EncodedCommand {
-  switch (command.kind) {
-    case 'register-broker':
-      return { method: 'controller.register', body: encodeRegister(command) };
-    case 'broker-heartbeat':
-      return { method: 'controller.heartbeat', body: wire.Heartbeat.encode({ ...command }).finish() };
-    case 'alter-partition': {
-      const proposals = command.proposals.map((each) => ({
-        ...each,
-        isr: each.isr.map((member) => ({ ...member })),
-        expelled: [...each.expelled],
-      }));
-      return {
-        method: 'controller.alter-partition',
-        body: wire.AlterPartition.encode({ ...command, proposals }).finish(),
-      };
-    }
-    case 'report-quorum-leader':
-    case 'report-failed-replicas':
-    case 'accept-loss':
-    case 'allocate-producer-ids':
-    case 'create-topics':
-    case 'delete-topics':
-    case 'create-partitions':
-    case 'alter-configs':
-    case 'raise-feature-level':
-    case 'elect-leaders':
-    case 'reassign-partitions':
-    case 'create-acls':
-    case 'delete-acls':
-    case 'alter-users':
-    case 'alter-quotas':
-    case 'change-routing':
-    case 'change-subscription':
-    case 'change-voter':
-    case 'report-quorum-voters':
-    case 'unregister-broker':
-      return { method: 'controller.command', body: wire.Command.encode({ json: JSON.stringify(command) }).finish() };
-  }
-  return unreachable(command);
+const PROTOBUF_METHODS = new Map<RemoteCommand['kind'], typeof JSON_METHOD>([
+  ['register-broker', method('register', encodeRegister, (bytes) => readRegister(wire.Register.decode(bytes)))],
+  ['broker-heartbeat', method('heartbeat', encodeHeartbeat, (bytes) => readHeartbeat(wire.Heartbeat.decode(bytes)))],
+  [
+    'alter-partition',
+    method('alter-partition', encodeAlterPartition, (bytes) => readAlterPartition(wire.AlterPartition.decode(bytes))),
+  ],
+]);
+
+export const CONTROLLER_METHODS = [JSON_METHOD, ...PROTOBUF_METHODS.values()];
+
+export function methodOf<C extends RemoteCommand>({ kind }: C): Method<C, Outcome<C>> {
+  return (PROTOBUF_METHODS.get(kind) ?? JSON_METHOD) as Method<C, Outcome<C>>;
 }
 
-/** Never throws. */
-export function decodeCommand(method: string, body: Uint8Array): Decoded<RemoteCommand> {
-  return gate(`malformed ${method}`, () => {
-    if (method === 'controller.register') return readRegister(wire.Register.decode(body));
-    if (method === 'controller.heartbeat') return readHeartbeat(wire.Heartbeat.decode(body));
-    if (method === 'controller.alter-partition') return readAlterPartition(wire.AlterPartition.decode(body));
-    if (method === 'controller.command') return readJsonCommand(wire.Command.decode(body).json);
-    throw new Error('unknown method');
-  });
+function encodeHeartbeat(command: BrokerHeartbeat): Uint8Array {
+  return wire.Heartbeat.encode({ ...command }).finish();
 }
 
-/** The one place where what a decoder throws becomes a reason. */
-function gate<T>(what: string, read: () => T): Decoded<T> {
-  try {
-    return { kind: 'decoded', value: read() };
-  } catch (error) {
-    if (error instanceof Error) return { kind: 'invalid', reason: `${what}: ${error.message}` };
-    throw error;
-  }
+function encodeAlterPartition(command: AlterPartition): Uint8Array {
+  const proposals = command.proposals.map((each) => ({
+    ...each,
+    isr: each.isr.map((member) => ({ ...member })),
+    expelled: [...each.expelled],
+  }));
+  return wire.AlterPartition.encode({ ...command, proposals }).finish();
 }
 
 function encodeRegister(command: RegisterBroker): Uint8Array {
@@ -198,8 +163,7 @@ function readJsonCommand(json: string): JsonCommand {
   return value as JsonCommand;
 }
 
-/** The reply to `command`; fresh bytes. */
-export function encodeReply<C extends RemoteCommand>(command: C, outcome: Outcome<C>): Uint8Array {
+function encodeReply(outcome: Outcome<RemoteCommand>, command: RemoteCommand): Uint8Array {
   if (outcome.kind === 'unknown') return wire.Reply.encode({ unknown: outcome.reason }).finish();
   if (outcome.kind === 'not-controller') {
     const { controller } = outcome;
@@ -212,104 +176,55 @@ type ReplyMessage = flotilla.controller.Reply.$Properties;
 
 function replyMessage(command: RemoteCommand, answer: AnswerOf<RemoteCommand>): ReplyMessage {
   // The answer belongs to the command: `Outcome<C>` tied them where both came in.
-  switch (command.kind) {
-    case 'register-broker':
-      return { register: { refusal: refusalOf(answer as AnswerOf<RegisterBroker>) } };
-    case 'broker-heartbeat': {
-      const result = answer as AnswerOf<BrokerHeartbeat>;
-      if (result.kind !== 'done') return { heartbeat: { refusal: result.refusal } };
-      return { heartbeat: { ...result.value, lowOnSpace: [...(result.value.lowOnSpace ?? [])] } };
-    }
-    case 'alter-partition': {
-      const results = answer as AnswerOf<AlterPartition>;
-      const answers = results.map((each) => (each.kind === 'done' ? { ...each.value } : { refusal: each.refusal }));
-      return { alterPartition: { answers } };
-    }
-    case 'report-quorum-leader':
-    case 'report-failed-replicas':
-    case 'accept-loss':
-    case 'allocate-producer-ids':
-    case 'create-topics':
-    case 'delete-topics':
-    case 'create-partitions':
-    case 'alter-configs':
-    case 'raise-feature-level':
-    case 'elect-leaders':
-    case 'reassign-partitions':
-    case 'create-acls':
-    case 'delete-acls':
-    case 'alter-users':
-    case 'alter-quotas':
-    case 'change-routing':
-    case 'change-subscription':
-    case 'change-voter':
-    case 'report-quorum-voters':
-    case 'unregister-broker':
-      return { command: { json: JSON.stringify(answer) } };
+  if (command.kind === 'register-broker')
+    return { register: { refusal: refusalOf(answer as AnswerOf<RegisterBroker>) } };
+  if (command.kind === 'broker-heartbeat') {
+    const result = answer as AnswerOf<BrokerHeartbeat>;
+    if (result.kind !== 'done') return { heartbeat: { refusal: result.refusal } };
+    return { heartbeat: { ...result.value, lowOnSpace: [...(result.value.lowOnSpace ?? [])] } };
   }
+  if (command.kind === 'alter-partition') {
+    const results = answer as AnswerOf<AlterPartition>;
+    const answers = results.map((each) => (each.kind === 'done' ? { ...each.value } : { refusal: each.refusal }));
+    return { alterPartition: { answers } };
+  }
+  return { command: { json: JSON.stringify(answer) } };
 }
 
 function refusalOf(result: ItemResult<unknown>): Refusal | null {
   return result.kind === 'refused' ? result.refusal : null;
 }
 
-/** Reads the reply to `command`. Never throws. */
-export function decodeReply<C extends RemoteCommand>(command: C, bytes: Uint8Array): Decoded<Outcome<C>> {
-  return gate('malformed controller response', () => {
-    const reply: ReplyMessage = wire.Reply.decode(bytes);
-    if (reply.notController) {
-      const { known, controller } = reply.notController;
-      return { kind: 'not-controller', controller: known === true ? nodeId(controller ?? 0) : null };
-    }
-    const answer = readAnswer(command, reply);
-    if (answer !== null) return { kind: 'answer', answer: answer as AnswerOf<C> };
-    return { kind: 'unknown', reason: reply.unknown ?? 'no response from the controller' };
-  });
+function decodeReply(bytes: Uint8Array, command: RemoteCommand): Outcome<RemoteCommand> {
+  const reply: ReplyMessage = wire.Reply.decode(bytes);
+  if (reply.notController) {
+    const { known, controller } = reply.notController;
+    return { kind: 'not-controller', controller: known === true ? nodeId(controller ?? 0) : null };
+  }
+  const answer = readAnswer(command, reply);
+  if (answer !== null) return { kind: 'answer', answer };
+  return { kind: 'unknown', reason: reply.unknown ?? 'no response from the controller' };
 }
 
 /** Null: the reply holds no answer of the command's kind. */
 function readAnswer(command: RemoteCommand, reply: ReplyMessage): AnswerOf<RemoteCommand> | null {
-  switch (command.kind) {
-    case 'register-broker':
-      return reply.register ? readResult(reply.register.refusal, null) : null;
-    case 'broker-heartbeat': {
-      const { heartbeat } = reply;
-      return heartbeat
-        ? readResult(heartbeat.refusal, {
-            fenced: heartbeat.fenced ?? false,
-            mayStop: heartbeat.mayStop ?? false,
-            ...(heartbeat.lowOnSpace?.length ? { lowOnSpace: heartbeat.lowOnSpace.map(nodeId) } : {}),
-          })
-        : null;
-    }
-    case 'alter-partition': {
-      const answers = reply.alterPartition?.answers ?? [];
-      if (answers.length !== command.proposals.length) return null;
-      return answers.map((each) => readResult(each.refusal, { version: each.version ?? 0 }));
-    }
-    case 'report-quorum-leader':
-    case 'report-failed-replicas':
-    case 'accept-loss':
-    case 'allocate-producer-ids':
-    case 'create-topics':
-    case 'delete-topics':
-    case 'create-partitions':
-    case 'alter-configs':
-    case 'raise-feature-level':
-    case 'elect-leaders':
-    case 'reassign-partitions':
-    case 'create-acls':
-    case 'delete-acls':
-    case 'alter-users':
-    case 'alter-quotas':
-    case 'change-routing':
-    case 'change-subscription':
-    case 'change-voter':
-    case 'report-quorum-voters':
-    case 'unregister-broker':
-      // From a node of the same cluster that passed the handshake; its answer is trusted as its records are.
-      return reply.command ? (JSON.parse(reply.command.json ?? 'null') as AnswerOf<JsonCommand>) : null;
+  if (command.kind === 'register-broker') return reply.register ? readResult(reply.register.refusal, null) : null;
+  if (command.kind === 'broker-heartbeat') {
+    const { heartbeat } = reply;
+    if (!heartbeat) return null;
+    return readResult(heartbeat.refusal, {
+      fenced: heartbeat.fenced ?? false,
+      mayStop: heartbeat.mayStop ?? false,
+      ...(heartbeat.lowOnSpace?.length ? { lowOnSpace: heartbeat.lowOnSpace.map(nodeId) } : {}),
+    });
   }
+  if (command.kind === 'alter-partition') {
+    const answers = reply.alterPartition?.answers ?? [];
+    if (answers.length !== command.proposals.length) return null;
+    return answers.map((each) => readResult(each.refusal, { version: each.version ?? 0 }));
+  }
+  // From a node of the same cluster that passed the handshake; its answer is trusted as its records are.
+  return reply.command ? (JSON.parse(reply.command.json ?? 'null') as AnswerOf<JsonCommand>) : null;
 }
 
 function readResult<Value>(

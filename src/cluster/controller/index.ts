@@ -6,7 +6,7 @@ export type { ContactOf } from './sessions.ts';
 export type { ControllerDefaults, Decision, DecisionContext, MemberVersion, NodeVersions } from './decision.ts';
 export { decide, PRODUCER_ID_BLOCK } from './decide.ts';
 export { isLive } from './election.ts';
-export { BadRequest, isControllerMethod, serveController } from './controller-service.ts';
+export { serveController } from './controller-service.ts';
 export { ControllerClient } from './controller-client.ts';
 export type {
   ControllerClientPorts,

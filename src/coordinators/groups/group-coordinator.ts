@@ -16,7 +16,7 @@ import type { LogMarker, PartitionLog } from '../log/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES, WireCodec } from '../../kafka-wire/index.ts';
-import type { BrokerCalls } from '../../kafka-wire/index.ts';
+import type { RpcClient } from '../../replication/rpc/index.ts';
 import { CoordinatorPartition } from './coordinator-partition.ts';
 import { RebalanceHistory } from './rebalance-history.ts';
 import type { CoordinatorSettings } from './settings.ts';
@@ -39,7 +39,7 @@ export interface GroupCoordinatorOptions {
   readonly ensureOffsetsTopic: () => void;
   /** How an offset commit in a transaction is verified: see `TransactionVerifier` of the handlers. */
   readonly verify: VerifyOffsets;
-  readonly calls: BrokerCalls;
+  readonly rpc: RpcClient;
 }
 
 export type VerifyOffsets = (request: {

@@ -16,17 +16,19 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { ERROR_CODES, errorName, writeTxnMarkers } from '../../kafka-wire/index.ts';
-import type { BrokerCalls, WriteTxnMarkersRequest } from '../../kafka-wire/index.ts';
+import type { WriteTxnMarkersRequest } from '../../kafka-wire/index.ts';
+import { kafkaMethod } from '../../replication/legacy-rpc/index.ts';
+import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { MarkerJob, MarkerPort } from './marker-job.ts';
 import { NodeLanes } from './node-lanes.ts';
 
-const VERSION = 2;
+const WRITE_MARKERS = kafkaMethod(writeTxnMarkers, 2);
 /** Partitions in one request. */
 const REQUEST_PARTITIONS_MAX = 10_000;
 
 export interface MarkerSenderOptions {
-  readonly calls: BrokerCalls;
+  readonly rpc: RpcClient;
   readonly image: () => MetadataImage;
   readonly clock: Clock;
   readonly sink: LogSink;
@@ -97,10 +99,9 @@ export class MarkerSender implements MarkerPort {
   }
 
   async #write(node: NodeId, items: readonly Item[]): Promise<void> {
-    const { calls, settings } = this.#options;
+    const { rpc, settings } = this.#options;
     const markers = markersOf(items);
-    const timeout = millis(settings.markerTimeoutMs);
-    const answer = await calls.call(node, writeTxnMarkers, VERSION, { markers }, timeout);
+    const { value: answer } = await rpc.call(node, WRITE_MARKERS, { markers }, settings.markerTimeoutMs);
     const results = new Map<string, number>();
     for (const { producerId, topics } of answer?.markers ?? [])
       for (const { name, partitions } of topics)

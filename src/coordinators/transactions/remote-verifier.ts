@@ -6,16 +6,18 @@
 import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { addPartitionsToTxn, ERROR_CODES } from '../../kafka-wire/index.ts';
-import type { AddPartitionsToTxnRequest, BrokerCalls } from '../../kafka-wire/index.ts';
+import type { AddPartitionsToTxnRequest } from '../../kafka-wire/index.ts';
+import { kafkaMethod } from '../../replication/legacy-rpc/index.ts';
+import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { InternalTopic } from '../log/index.ts';
 import { NodeLanes } from './node-lanes.ts';
 
-const VERSION = 5;
+const ADD_PARTITIONS = kafkaMethod(addPartitionsToTxn, 5);
 /** Transactions in one request. */
 const REQUEST_TRANSACTIONS_MAX = 1000;
 
 export interface VerifierOptions {
-  readonly calls: BrokerCalls;
+  readonly rpc: RpcClient;
   /** `__transaction_state`. */
   readonly topic: InternalTopic;
   readonly timeout: Millis;
@@ -57,9 +59,9 @@ export class RemoteVerifier {
   }
 
   async #ask(node: NodeId, together: readonly Asking[]): Promise<void> {
-    const { calls, timeout } = this.#options;
+    const { rpc, timeout } = this.#options;
     const transactions = together.map(({ request }) => askedOf(request));
-    const answer = await calls.call(node, addPartitionsToTxn, VERSION, { transactions }, timeout);
+    const { value: answer } = await rpc.call(node, ADD_PARTITIONS, { transactions }, timeout);
     for (const { request, answered } of together) {
       const result = answer?.resultsByTransaction.find(
         ({ transactionalId }) => transactionalId === request.transactionalId,

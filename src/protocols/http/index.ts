@@ -24,4 +24,5 @@ export { NodeView } from './node-view.ts';
 export { Inspection } from './inspection/inspection.ts';
 export type { PartitionHistoryView, RebalanceHistoryView } from './inspection/inspection.ts';
 export type { Finding } from '../../operations/index.ts';
-export { API_CALL, lazyApi } from './lazy-api.ts';
+export { lazyApi } from './lazy-api.ts';
+export { RELAY_REQUEST } from './peer-methods.ts';

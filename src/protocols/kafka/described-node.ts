@@ -1,15 +1,13 @@
 /**
  * What a node says of itself through Kafka's own tools: its directory (DescribeLogDirs), and the metadata group (DescribeQuorum).
  */
-import { millis } from '../../../raft/index.ts';
 import type { Millis, NodeId, PeerStatus } from '../../../raft/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
-import type { BrokerCalls } from '../../kafka-wire/index.ts';
+import { kafkaMethod } from '../../replication/legacy-rpc/index.ts';
 import type { NodeServices } from '../index.ts';
 import type { LogDirectory, QuorumReplica, QuorumSource } from './handlers/index.ts';
 
 /** For the leader's answer. */
-const ASK_TIMEOUT = millis(5000);
 
 export function logDirectory(node: NodeServices): LogDirectory {
   const { config, ports } = node.options;
@@ -21,7 +19,7 @@ export function logDirectory(node: NodeServices): LogDirectory {
   };
 }
 
-export function quorumSource(node: NodeServices, calls: BrokerCalls): QuorumSource {
+export function quorumSource(node: NodeServices): QuorumSource {
   const { config, ports } = node.options;
   const self = config.node;
   /** A monotonic instant as wall time. */
@@ -70,8 +68,9 @@ export function quorumSource(node: NodeServices, calls: BrokerCalls): QuorumSour
     ask: async (version, request) => {
       const leader = node.metadataLeader;
       if (leader === null || leader === self) return null;
-      const { schema } = API_TABLE.describeQuorum;
-      return calls.call(leader, schema, version, request, ASK_TIMEOUT);
+      return (
+        (await node.rpc.call(leader, kafkaMethod(API_TABLE.describeQuorum.schema, version), request)).value ?? null
+      );
     },
   };
 }

@@ -12,10 +12,9 @@ import type { ProducerIds } from './handlers/index.ts';
 import { serverHandlers } from './server-handlers.ts';
 import type { ServedBy } from './server-handlers.ts';
 import { KafkaServer } from './server/index.ts';
-import type { PeerCalls } from './server/index.ts';
 import { networkFor } from '../../platform/ports/index.ts';
 
-export function kafkaProtocol(node: NodeServices, calls: PeerCalls, producerIds: ProducerIds): KafkaServer {
+export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): KafkaServer {
   const { config, ports } = node.options;
   return kafkaServer(config, ports, {
     broker: {
@@ -33,10 +32,10 @@ export function kafkaProtocol(node: NodeServices, calls: PeerCalls, producerIds:
     config,
     sessions: new FetchSessions(config.limits.fetchSessionsMax, ports.random.fork('fetch sessions')),
     shares: node.shares,
-    calls,
+    rpc: node.rpc,
     producerIds,
     directory: logDirectory(node),
-    quorum: quorumSource(node, calls),
+    quorum: quorumSource(node),
     controller: () => usableController(node.image(), node.metadataLeader, config.node),
     controllerLevels: () => (node.metadataLeader === null ? null : node.versions.softwareOf(node.metadataLeader)),
     untilApplied: (applied, timeoutMs) => node.untilApplied(applied, timeoutMs),

@@ -57,7 +57,9 @@ import {
 } from './handlers/index.ts';
 import type { BrokerView, FetchSessions, LogDirectory, ProducerIds, QuorumSource } from './handlers/index.ts';
 import { queueHandlers } from './handlers/queues/index.ts';
-import type { ApiHandler, PeerCalls } from './server/index.ts';
+import { servePeers } from './peer-handlers.ts';
+import type { ApiHandler } from './server/index.ts';
+import type { Rpc } from '../../replication/rpc/index.ts';
 import type { Security } from '../../security/index.ts';
 import { secureHandlers } from './access/secure-handlers.ts';
 
@@ -69,7 +71,7 @@ export interface ServedBy {
   readonly fencedError: () => QueueError | null;
   readonly messages: MessageService;
   readonly security: Security;
-  readonly calls: PeerCalls;
+  readonly rpc: Rpc;
   readonly config: NodeConfig;
   readonly sessions: FetchSessions;
   readonly shares: SharePartitions;
@@ -114,7 +116,7 @@ function autoCreates(image: MetadataImage, { node, autoCreateTopics }: NodeConfi
 
 /** @param responseBytesLeft what an answer should keep to, as memory is now */
 export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: () => number): readonly ApiHandler[] {
-  const { broker, calls, commands, config } = by;
+  const { broker, commands, config } = by;
   const { groups, transactions, verifier } = by.coordinators;
   const markers = writeTxnMarkersHandler(broker, {
     onOffsetsMarker: (partition, marker) => groups.transactionEnded(partition.id.index, marker),
@@ -169,7 +171,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...shareHandlers(broker, groups, by.shares, fetchLimits),
     ...transactionHandlers(transactions, groups.topic, groups.options.patterns),
   ];
-  calls.open([
+  servePeers(by.rpc, [
     ...leaderHandlers(transactions),
     markers,
     leaderQuorumHandler(by.quorum),

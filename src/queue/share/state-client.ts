@@ -8,9 +8,11 @@ import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { errorCode, updateShareState } from '../../kafka-wire/index.ts';
-import type { BrokerCalls, UpdateShareStateRequest, UpdateShareStateResponse } from '../../kafka-wire/index.ts';
+import type { UpdateShareStateRequest, UpdateShareStateResponse } from '../../kafka-wire/index.ts';
+import { kafkaMethod } from '../../replication/legacy-rpc/index.ts';
+import type { RpcClient } from '../../replication/rpc/index.ts';
 
-const CALL_TIMEOUT = millis(2000);
+const UPDATE_STATE = kafkaMethod(updateShareState, 0, 2000);
 const RETRY_DELAY = millis(50);
 /** Below the request timeout of clients, which wait for their acknowledgements meanwhile. */
 const GIVE_UP_MS = 20_000;
@@ -28,7 +30,7 @@ export type UpdatedState = UpdateShareStateResponse['partitions'][number];
 
 export interface StateClientOptions {
   readonly clock: Clock;
-  readonly calls: BrokerCalls;
+  readonly rpc: RpcClient;
   readonly coordinatorOf: (groupId: string) => NodeId | null;
 }
 
@@ -69,13 +71,13 @@ export class StateClient {
   }
 
   async #send(groupId: string, items: readonly Queued[]): Promise<void> {
-    const { calls, coordinatorOf } = this.#options;
+    const { rpc, coordinatorOf } = this.#options;
     const node = coordinatorOf(groupId);
     const request = { groupId, partitions: items.map(({ update }) => update) };
-    const response = node === null ? null : await calls.call(node, updateShareState, 0, request, CALL_TIMEOUT);
+    const response = node === null ? undefined : (await rpc.call(node, UPDATE_STATE, request)).value;
     for (const [at, { done }] of items.entries()) {
       const result = response?.partitions[at];
-      if (response === null || RETRIABLE.has(response.errorCode)) done('retry');
+      if (response === undefined || RETRIABLE.has(response.errorCode)) done('retry');
       else done(response.errorCode === 0 && result?.errorCode === 0 ? result : null);
     }
   }

@@ -46,13 +46,16 @@ export interface HelloReply {
   readonly detail: string;
 }
 
+export type CallItem =
+  | { readonly kind: 'request'; readonly id: number; readonly method: string; readonly body: Uint8Array }
+  | { readonly kind: 'answer'; readonly id: number; readonly body: Uint8Array }
+  | { readonly kind: 'failure'; readonly id: number; readonly reason: string };
+
 export type FrameItem =
   | { readonly kind: 'hello'; readonly hello: Hello }
   | { readonly kind: 'hello-reply'; readonly reply: HelloReply }
   | { readonly kind: 'message'; readonly group: GroupId; readonly message: Message }
-  | { readonly kind: 'request'; readonly id: number; readonly method: string; readonly body: Uint8Array }
-  | { readonly kind: 'answer'; readonly id: number; readonly body: Uint8Array }
-  | { readonly kind: 'failure'; readonly id: number; readonly reason: string }
+  | CallItem
   | { readonly kind: 'post'; readonly body: Uint8Array }
   /** `deaf`: the sender has not had all connections of the receiver for a while. */
   | { readonly kind: 'identity'; readonly clusterId: string | null; readonly empty: boolean; readonly deaf: boolean };

@@ -13,8 +13,6 @@ export interface PeerLimits {
   readonly dataQueueBytesMax: ByteCount;
   /** Items beyond this are dropped from a control lane; one that is longer by itself is taken while there is room. */
   readonly controlQueueBytesMax: ByteCount;
-  /** Requests of one peer that may be in hand at once; more are answered as errors. */
-  readonly requestsMax: number;
   /** Nodes that this one talks to. */
   readonly peersMax: number;
   /** Connections accepted that have not shown who they are. */
@@ -50,7 +48,6 @@ export const DEFAULT_PEER_LIMITS: PeerLimits = {
   frameBytesTarget: byteCount(MIB),
   dataQueueBytesMax: byteCount(16 * MIB),
   controlQueueBytesMax: byteCount(16 * MIB),
-  requestsMax: 1000,
   peersMax: 256,
   strangersMax: 64,
 };

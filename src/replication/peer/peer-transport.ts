@@ -3,7 +3,7 @@
  *
  * ```
  *  send(to, group, message, batches) ─▶ queue of this turn ─▶ one frame, one write per lane and turn ─▶ TCP ─▶ onMessage
- *  request(to, method, body)          ─▶ same queue; the answer comes back on the peer's own connection to us
+ *  sendCall(to, item), post(to, body) ─▶ same queue ─▶ onCall, onPost; `../rpc` builds calls and streams on them
  * ```
  *
  * One TCP connection per ordered pair and lane. A node sends on connections that it opened and receives on those
@@ -14,6 +14,7 @@
 import type { DirectoryId, GroupId, Incarnation, Message, Millis, NodeId } from '../../../raft/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
+import type { CallItem } from './frame-item.ts';
 import type { PeerEndpoint } from './peer-address.ts';
 
 /** What a handshake tells about the other side; fixed for the life of a connection. */
@@ -28,13 +29,6 @@ export interface PeerIdentity {
   readonly empty: boolean;
 }
 
-export type RequestResult =
-  | { readonly kind: 'answer'; readonly body: Uint8Array }
-  /** The handler refused or failed; `reason` is for people. */
-  | { readonly kind: 'error'; readonly reason: string }
-  /** Not connected, connection lost, or no answer in time: the request may or may not have been carried out. */
-  | { readonly kind: 'unknown'; readonly reason: 'not-connected' | 'disconnected' | 'timeout' };
-
 export interface PeerEvents {
   /** A group message. `attachment` holds the raw batches (or snapshot chunk) in order; it is the receiver's to keep. */
   onMessage(from: PeerIdentity, group: GroupId, message: Message, attachment: Uint8Array): void;
@@ -47,8 +41,7 @@ export interface PeerEvents {
    * same incarnation again backs off up to the session timeout (docs/internals/controller.md).
    */
   onSuspect(node: NodeId, incarnation: Incarnation): void;
-  /** Answers a request; the promise may reject (answered as `error`). */
-  onRequest(from: PeerIdentity, method: string, body: Uint8Array): Promise<Uint8Array>;
+  onCall?(from: PeerIdentity, item: CallItem): void;
   /** `body` is the receiver's to keep. */
   onPost?(from: PeerIdentity, body: Uint8Array): void;
 }
@@ -90,8 +83,8 @@ export interface PeerTransport {
   post(to: NodeId, body: Uint8Array): boolean;
   /** What is sent inside of `send` is written when it returns, instead of at the end of the turn. */
   together(send: () => void): void;
-  /** Carried out at most once. To the own node: handled here, in a fresh turn. */
-  request(to: NodeId, method: string, body: Uint8Array, timeout: Millis): Promise<RequestResult>;
+  /** Queues a request or a response on the control lane. It is dropped when the peer is not connected, or its queue is full. */
+  sendCall(to: NodeId, item: CallItem): 'queued' | 'dropped' | 'too-large';
   /** The id of the node that listens at `endpoint`, or why it is not known. Keeps no connection. */
   identify(endpoint: Endpoint): Promise<NodeId | { readonly reason: string }>;
   status(node: NodeId): PeerStatus | null;

@@ -37,8 +37,6 @@ export interface PeerOwner {
 
 export class Peer {
   readonly node: NodeId;
-  /** Requests of this peer that are being answered. */
-  requestsInHand = 0;
   readonly #context: PeerContext;
   readonly #owner: PeerOwner;
   readonly #hints: HintBackoff;

@@ -1,14 +1,14 @@
 /**
- * The peer transport: one listener, one {@link Peer} for each other node, one desk for requests.
+ * The peer transport: one listener, and one {@link Peer} for each other node.
  *
  * It decides nothing about groups: it carries their messages in order while connections stand, and says when they do,
  * when they break, and when a process is probably dead.
  */
 import { assert, METADATA_GROUP } from '../../../raft/index.ts';
-import type { GroupId, Message, Millis, NodeId } from '../../../raft/index.ts';
+import type { GroupId, Message, NodeId } from '../../../raft/index.ts';
 import type { Connection, ConnectionHandler, Endpoint, Listener, Ports } from '../../platform/ports/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import type { Hello } from './frame-item.ts';
+import type { CallItem, Hello } from './frame-item.ts';
 import type { ReceivedItem } from './frame.ts';
 import { refusalOfHello, refusalOfLevel } from './handshake.ts';
 import type { Refused } from './handshake.ts';
@@ -19,10 +19,9 @@ import { OutgoingLink } from './outgoing-link.ts';
 import type { PeerContext } from './peer-context.ts';
 import { checkPeerSettings, DEFAULT_PEER_LIMITS, DEFAULT_PEER_TIMINGS } from './peer-settings.ts';
 import type { PeerLimits, PeerTimings } from './peer-settings.ts';
-import type { PeerEvents, PeerIdentity, PeerStatus, PeerTransport, RequestResult } from './peer-transport.ts';
+import type { PeerEvents, PeerIdentity, PeerStatus, PeerTransport } from './peer-transport.ts';
 import { Peer } from './peer.ts';
 import type { PeerOwner } from './peer.ts';
-import { RequestDesk } from './request-desk.ts';
 import type { PeerEndpoint } from './peer-address.ts';
 
 export interface PeerTransportOptions {
@@ -38,6 +37,8 @@ export interface PeerTransportOptions {
 
 /** Upper bound of what a post takes besides its body. */
 const POST_HEADER_BYTES = 32;
+/** The same of a request or a response, besides its body and text. */
+const CALL_HEADER_BYTES = 64;
 
 export function createPeerTransport(options: PeerTransportOptions, events: PeerEvents): PeerTransport {
   return new Transport(options, events);
@@ -47,7 +48,6 @@ class Transport implements PeerTransport {
   readonly #options: PeerTransportOptions;
   readonly #events: PeerEvents;
   readonly #context: PeerContext;
-  readonly #desk: RequestDesk;
   readonly #peers = new Map<NodeId, Peer>();
   readonly #strangers = new Set<IncomingConnection>();
   readonly #roomListeners: ((node: NodeId) => void)[] = [];
@@ -78,7 +78,6 @@ class Transport implements PeerTransport {
       advertised: () => this.#advertised(),
     };
     checkPeerSettings(this.#context.limits, this.#context.timings);
-    this.#desk = new RequestDesk(this.#context, events, (node) => this.#peers.get(node) ?? null);
   }
 
   get port(): number {
@@ -138,9 +137,11 @@ class Transport implements PeerTransport {
     this.#context.turn.together(send);
   }
 
-  request(to: NodeId, method: string, body: Uint8Array, timeout: Millis): Promise<RequestResult> {
-    if (this.#stopped()) return Promise.resolve({ kind: 'unknown', reason: 'not-connected' });
-    return this.#desk.ask(to, method, body, timeout);
+  sendCall(to: NodeId, item: CallItem): ReturnType<PeerTransport['sendCall']> {
+    const text = item.kind === 'request' ? item.method : item.kind === 'failure' ? item.reason : '';
+    const bytes = CALL_HEADER_BYTES + text.length * 3 + (item.kind === 'failure' ? 0 : item.body.length);
+    if (bytes > this.#context.limits.frameBytesMax) return 'too-large';
+    return this.#peers.get(to)?.push('control', item, [], bytes) === true ? 'queued' : 'dropped';
   }
 
   /** Sends a hello that is addressed to its own sender. Every node rejects that, and names itself in the response. */
@@ -198,7 +199,6 @@ class Transport implements PeerTransport {
     const closed = this.#listener?.close();
     for (const peer of [...this.#peers.values()]) peer.stop();
     for (const stranger of [...this.#strangers]) stranger.close(null);
-    this.#desk.disconnectAll();
     await closed;
   }
 
@@ -235,7 +235,6 @@ class Transport implements PeerTransport {
       if (!this.#stopped()) this.#events.onConnected(identity);
     },
     disconnected: (node) => {
-      this.#desk.disconnect(node);
       if (!this.#stopped()) this.#events.onDisconnected(node);
     },
     suspect: (node, incarnation) => {
@@ -329,11 +328,9 @@ class Transport implements PeerTransport {
       case 'message':
         return this.#events.onMessage(from, item.group, item.message, attachment);
       case 'request':
-        return this.#desk.answer(peer, from, item.id, item.method, item.body);
       case 'answer':
-        return this.#desk.settle(from.node, item.id, { kind: 'answer', body: item.body });
       case 'failure':
-        return this.#desk.settle(from.node, item.id, { kind: 'error', reason: item.reason });
+        return this.#events.onCall?.(from, item);
       case 'post':
         return this.#events.onPost?.(from, item.body);
       case 'identity':

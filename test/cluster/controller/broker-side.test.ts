@@ -10,8 +10,7 @@ import type {
   Outcome,
   RemoteCommand,
 } from '../../../src/cluster/controller/index.ts';
-import { decodeCommand, encodeReply } from '../../../src/cluster/controller/controller-codec.ts';
-import type { RequestResult } from '../../../src/replication/peer/index.ts';
+import type { Method, RpcResult } from '../../../src/replication/rpc/index.ts';
 import type { LogSink } from '../../../src/platform/ports/index.ts';
 import { ManualClock } from './manual-clock.ts';
 import { Scene, registration } from './scene.ts';
@@ -32,7 +31,7 @@ class Peers {
     {
       self: life,
       clock: this.clock,
-      transport: { request: (to, method, body) => this.#request(to, method, body) },
+      rpc: { call: (to, method, command) => this.#call(to, method, command) },
       controller: {
         submit: <C extends Command>() => Promise.resolve<Outcome<C>>({ kind: 'not-controller', controller: nodeId(1) }),
       },
@@ -41,17 +40,16 @@ class Peers {
     { requestTimeout: millis(1000), backoffMin: millis(20), backoffMax: millis(200) },
   );
 
-  #request(to: NodeId, method: string, body: Uint8Array): Promise<RequestResult> {
-    const decoded = decodeCommand(method, body);
+  #call(to: NodeId, { codec }: Method<RemoteCommand, unknown>, sent: RemoteCommand): Promise<RpcResult<unknown>> {
     const answer = this.answers.get(to);
-    if (answer === undefined || decoded.kind === 'invalid')
-      return Promise.resolve({ kind: 'unknown', reason: 'not-connected' });
-    this.asked.push({ node: to, command: decoded.value });
-    const outcome = answer(decoded.value);
+    if (answer === undefined) return Promise.resolve({ kind: 'error', code: 'unreachable', message: 'not connected' });
+    const command = codec.decodeRequest(codec.encodeRequest(sent));
+    this.asked.push({ node: to, command });
+    const outcome = answer(command);
     if (outcome === 'silence') return new Promise(() => undefined);
-    if (outcome === 'timeout') return Promise.resolve({ kind: 'unknown', reason: 'timeout' });
-    if (outcome === 'error') return Promise.resolve({ kind: 'error', reason: 'bad' });
-    return Promise.resolve({ kind: 'answer', body: encodeReply(decoded.value, outcome) });
+    if (outcome === 'timeout') return Promise.resolve({ kind: 'error', code: 'timeout', message: 'timeout' });
+    if (outcome === 'error') return Promise.resolve({ kind: 'error', code: 'failed', message: 'bad' });
+    return Promise.resolve({ kind: 'ok', value: codec.decodeResponse(codec.encodeResponse(outcome, command), sent) });
   }
 }
 

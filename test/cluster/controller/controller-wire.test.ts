@@ -2,14 +2,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { incarnation, nodeId, offset, term } from '../../../raft/index.ts';
-import { BadRequest, serveController } from '../../../src/cluster/controller/index.ts';
+import { serveController } from '../../../src/cluster/controller/index.ts';
 import type { Outcome, RemoteCommand } from '../../../src/cluster/controller/index.ts';
-import {
-  decodeCommand,
-  decodeReply,
-  encodeCommand,
-  encodeReply,
-} from '../../../src/cluster/controller/controller-codec.ts';
+import { CONTROLLER_METHODS, methodOf } from '../../../src/cluster/controller/controller-codec.ts';
+import { decoded } from '../../../src/replication/rpc/index.ts';
+import { PeerRig } from '../../replication/peer/peer-rig.ts';
 import { newTopic, registration } from './scene.ts';
 
 const life = { node: nodeId(2), incarnation: incarnation('life-2') };
@@ -105,8 +102,8 @@ const named = CASES.map((each) => ({ ...each, name: each.command.kind }));
 
 describe('commands between nodes', () => {
   it.each(named)('come back from their bytes: $name', ({ command }) => {
-    const { method, body } = encodeCommand(command);
-    expect(decodeCommand(method, body)).toEqual({ kind: 'decoded', value: command });
+    const { codec } = methodOf(command);
+    expect(codec.decodeRequest(codec.encodeRequest(command))).toEqual(command);
   });
 
   it.each(named)('get their answers back: $name', ({ command, answers }) => {
@@ -116,25 +113,26 @@ describe('commands between nodes', () => {
       { kind: 'not-controller', controller: null } as const,
       { kind: 'unknown', reason: 'lost' } as const,
     ];
+    const { codec } = methodOf(command);
     for (const outcome of outcomes)
-      expect(decodeReply(command, encodeReply(command, outcome))).toEqual({ kind: 'decoded', value: outcome });
+      expect(codec.decodeResponse(codec.encodeResponse(outcome, command), command)).toEqual(outcome);
   });
 
   it('that are junk are refused, never thrown', () => {
-    const methods = [
-      'controller.register',
-      'controller.heartbeat',
-      'controller.alter-partition',
-      'controller.command',
-      'other',
-    ];
     fc.assert(
-      fc.property(fc.constantFrom(...methods), fc.uint8Array({ maxLength: 40 }), fc.json(), (method, bytes, json) => {
-        const text = Buffer.from(json);
-        const wrapped = Uint8Array.from([10, text.length & 0x7f, ...text.subarray(0, text.length & 0x7f)]);
-        for (const body of [bytes, wrapped]) expect(['decoded', 'invalid']).toContain(decodeCommand(method, body).kind);
-        for (const { command } of CASES) expect(['decoded', 'invalid']).toContain(decodeReply(command, bytes).kind);
-      }),
+      fc.property(
+        fc.constantFrom(...CONTROLLER_METHODS),
+        fc.uint8Array({ maxLength: 40 }),
+        fc.json(),
+        ({ name, codec }, bytes, json) => {
+          const text = Buffer.from(json);
+          const wrapped = Uint8Array.from([10, text.length & 0x7f, ...text.subarray(0, text.length & 0x7f)]);
+          for (const body of [bytes, wrapped])
+            expect(['ok', 'error']).toContain(decoded(name, () => codec.decodeRequest(body)).kind);
+          for (const { command } of CASES)
+            expect(['ok', 'error']).toContain(decoded(name, () => codec.decodeResponse(bytes, command)).kind);
+        },
+      ),
       { seed: 5, numRuns: 200 },
     );
   });
@@ -152,34 +150,23 @@ describe('commands between nodes', () => {
   ])('as JSON with %s are refused with the path', (_, value, reason) => {
     const text = Buffer.from(JSON.stringify(value));
     const body = Uint8Array.from([10, text.length, ...text]);
-    expect(decodeCommand('controller.command', body)).toEqual({
-      kind: 'invalid',
-      reason: expect.stringContaining(reason),
-    });
+    const { codec } = CONTROLLER_METHODS.find(({ name }) => name === 'controller.command');
+    expect(() => codec.decodeRequest(body)).toThrow(reason);
   });
 });
 
-describe('serving peers', () => {
-  const controller = { submit: () => Promise.resolve({ kind: 'not-controller', controller: nodeId(3) } as const) };
-  const beat = encodeCommand({
-    kind: 'broker-heartbeat',
-    ...life,
-    appliedEnd: offset(7),
-    wantsUnfence: true,
-    wantsShutdown: false,
-  });
-
-  it('refuses a broker that speaks for another node, or for another life of its own', async () => {
-    const others = [
-      { ...life, node: nodeId(1) },
-      { ...life, incarnation: incarnation('life-1') },
-    ];
-    for (const from of others)
-      await expect(serveController(controller, from, beat.method, beat.body)).rejects.toThrow(BadRequest);
-    await expect(serveController(controller, life, beat.method, beat.body)).resolves.toBeInstanceOf(Uint8Array);
-  });
-
-  it('refuses what is malformed with a reason', async () => {
-    await expect(serveController(controller, life, 'controller.nothing', beat.body)).rejects.toThrow('unknown method');
-  });
+it('refuses a broker that speaks for another node, or for another incarnation of its own', async () => {
+  const rig = new PeerRig('controller');
+  const [one, two] = [rig.start(1), rig.start(2)];
+  await rig.connect(one, two);
+  const outcome = { kind: 'not-controller', controller: nodeId(3) } as const;
+  serveController(one.rpc, { submit: () => Promise.resolve(outcome) });
+  const send = (node: number, claimed: string) => {
+    const beat = { kind: 'broker-heartbeat', node, incarnation: claimed, appliedEnd: offset(7) } as RemoteCommand;
+    return rig.world.complete(two.rpc.call(one.id, methodOf(beat), beat));
+  };
+  const refusal = { code: 'failed', message: expect.stringContaining('names a different incarnation') };
+  expect(await send(1, two.life)).toMatchObject(refusal);
+  expect(await send(2, 'life-2-0')).toMatchObject(refusal);
+  expect(await send(2, two.life)).toEqual({ kind: 'ok', value: outcome });
 });

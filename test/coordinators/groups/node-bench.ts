@@ -159,7 +159,7 @@ export class NodeBench {
       image: () => this.image,
       ensureOffsetsTopic: () => (this.topicsAsked += 1),
       verify: (request) => this.verify(request),
-      calls: { call: () => Promise.resolve(null) },
+      rpc: { call: () => Promise.resolve({ kind: 'error', code: 'unreachable', message: 'no peers' }) },
     });
   }
 

@@ -1,8 +1,7 @@
 /** Calls between nodes that wait until the test answers them. */
 import { present } from '../../../raft/index.ts';
-import type { BrokerCalls } from '../../../src/kafka-wire/broker-calls.ts';
-import { WireCodec } from '../../../src/kafka-wire/index.ts';
-import type { ApiSchema, Decoded, Encodable } from '../../../src/kafka-wire/index.ts';
+import { API_TABLE } from '../../../src/kafka-wire/index.ts';
+import type { Method, RpcClient, RpcResult } from '../../../src/replication/rpc/index.ts';
 
 export interface Call {
   readonly node: number;
@@ -18,24 +17,23 @@ export function bodyOf<Request>(call: Call | undefined): Request {
   return present(call, 'a call').body as Request;
 }
 
-export class HeldCalls implements BrokerCalls {
+export class HeldCalls implements RpcClient {
   readonly calls: Call[] = [];
-  readonly #codec = new WireCodec();
 
-  call<Api extends ApiSchema>(
+  call<Request, Response>(
     node: number,
-    api: Api,
-    version: number,
-    body: Encodable<Api['request']>,
-  ): Promise<Decoded<Api['response']> | null> {
-    const bytes = Buffer.concat(this.#codec.encodeRequest(api, version, body).finish());
-    const decoded = this.#codec.decodeRequest(api, version, bytes);
+    method: Method<Request, Response>,
+    request: Request,
+  ): Promise<RpcResult<Response>> {
+    const body = method.codec.decodeRequest(method.codec.encodeRequest(request));
+    const selector = Buffer.from(method.selector);
+    const { schema } = Object.values(API_TABLE).find((api) => api.schema.key === selector.readInt16BE(0));
     return new Promise((resolve) => {
-      const answer = async (given: unknown): Promise<void> => {
-        resolve(given as Decoded<Api['response']> | null);
+      const answer = async (value: Response | null): Promise<void> => {
+        resolve(value === null ? { kind: 'error', code: 'timeout', message: 'no response' } : { kind: 'ok', value });
         for (let job = 0; job < 10; job += 1) await Promise.resolve();
       };
-      this.calls.push({ node, api: api.name, version, body: decoded, answer });
+      this.calls.push({ node, api: schema.name, version: selector.readInt16BE(2), body, answer });
     });
   }
 }

@@ -14,7 +14,7 @@ class Bench {
   readonly calls = new HeldCalls();
   image = image([topic('t', topicId(1), [1, 2, 1]), topic('u', topicId(2), [2])]);
   readonly sender = new MarkerSender({
-    calls: this.calls,
+    rpc: this.calls,
     image: () => this.image,
     clock: this.clock,
     sink: SILENT,

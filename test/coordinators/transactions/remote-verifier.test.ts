@@ -18,7 +18,7 @@ class Bench {
   asked = 0;
   image = image([topic('__transaction_state', topicId(0), [2])]);
   readonly verifier = new RemoteVerifier({
-    calls: this.calls,
+    rpc: this.calls,
     topic: new InternalTopic({
       name: '__transaction_state',
       image: () => this.image,

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { invalidTopicName } from '../../../src/cluster/metadata/index.ts';
 import { queueNameOfTopic, topicOfQueueName } from '../../../src/queue/service/queue-name.ts';
-import { readValues, ValueWriter } from '../../../src/queue/service/relay/value-codec.ts';
+import { readValues, ValueWriter } from '../../../src/replication/rpc/value-codec.ts';
 
 it('values survive the relay, and truncated input is rejected', () => {
   const value = {

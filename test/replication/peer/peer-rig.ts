@@ -19,6 +19,7 @@ import {
 import type { Append, GroupId, Message, NodeId } from '../../../raft/index.ts';
 import { createPeerTransport } from '../../../src/replication/peer/index.ts';
 import type { PeerIdentity, PeerTransport, PeerTransportOptions } from '../../../src/replication/peer/index.ts';
+import { Rpc } from '../../../src/replication/rpc/index.ts';
 import type { Endpoint } from '../../../src/platform/ports/endpoint.ts';
 import type { Network, Ports } from '../../../src/platform/ports/index.ts';
 import { THIS_SOFTWARE } from '../../../src/platform/feature-level/index.ts';
@@ -33,7 +34,6 @@ export interface StartOptions extends Pick<PeerTransportOptions, 'limits' | 'tim
   readonly peers?: readonly number[];
   /** Puts something between the transport and its network. */
   readonly network?: (network: Network) => Network;
-  readonly onRequest?: (from: PeerIdentity, method: string, body: Uint8Array) => Promise<Uint8Array>;
 }
 
 export interface TestNode {
@@ -41,6 +41,7 @@ export interface TestNode {
   readonly machine: Machine;
   readonly ports: Ports;
   readonly transport: PeerTransport;
+  readonly rpc: Rpc;
   /** `connected 2`, `disconnected 2`, `suspect 2 life-2-1`, `message 1 append`, in order. */
   readonly happened: string[];
   /** Attachments of the messages, in order. */
@@ -87,7 +88,7 @@ export class PeerRig {
     const happened: string[] = [];
     const attachments: Uint8Array[] = [];
     const network = (options.network ?? ((each) => each))(ports.network);
-    const { limits = {}, timings = {}, onRequest = (_from, _method, body) => Promise.resolve(body) } = options;
+    const { limits = {}, timings = {} } = options;
     const self: PeerIdentity = {
       node: nodeId(node),
       incarnation: incarnation(life),
@@ -105,14 +106,18 @@ export class PeerRig {
           attachments.push(attachment);
         },
         onConnected: (peer) => happened.push(`connected ${peer.node}`),
-        onDisconnected: (peer) => happened.push(`disconnected ${peer}`),
+        onDisconnected: (peer) => {
+          rpc.onDisconnected(peer);
+          happened.push(`disconnected ${peer}`);
+        },
         onSuspect: (peer, suspected) => happened.push(`suspect ${peer} ${suspected}`),
-        onRequest,
+        onCall: (from, item) => rpc.onCall(from, item),
       },
     );
+    const rpc = new Rpc({ self, ports, transport });
     transport.setPeers(endpoints(options.peers ?? [1, 2, 3]));
     void transport.start();
-    return { id: nodeId(node), machine, ports, transport, happened, attachments, life };
+    return { id: nodeId(node), machine, ports, transport, rpc, happened, attachments, life };
   }
 
   /** Runs until every one of `nodes` is connected to every other. */

@@ -180,7 +180,6 @@ describe('suspicion', () => {
         onConnected: () => undefined,
         onDisconnected: () => undefined,
         onSuspect: () => undefined,
-        onRequest: () => Promise.reject(new Error('none')),
       },
     );
     twin.setPeers(endpoints([2]));

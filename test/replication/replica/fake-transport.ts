@@ -65,7 +65,7 @@ export class FakeNetwork {
       together: (send) => send(),
       send: (to, group, message, attachment = []) =>
         this.#send({ from: node, to, group, message, attachment: Buffer.concat(attachment) }),
-      request: () => Promise.resolve({ kind: 'unknown', reason: 'not-connected' }),
+      sendCall: () => 'dropped',
       post: () => false,
       status: () => null,
       room: (to) => (this.#connected(node, to) ? this.room : 0),

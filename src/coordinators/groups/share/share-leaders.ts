@@ -1,13 +1,14 @@
 /** Asks partition leaders about a share group's partitions, or has them reset or delete its subscriptions. */
-import { millis } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { errorCode, manageSharePartitions, SHARE_OPERATIONS } from '../../../kafka-wire/index.ts';
-import type { BrokerCalls, ManagedSharePartition } from '../../../kafka-wire/index.ts';
+import type { ManagedSharePartition } from '../../../kafka-wire/index.ts';
+import { kafkaMethod } from '../../../replication/legacy-rpc/index.ts';
+import type { RpcClient } from '../../../replication/rpc/index.ts';
 import { stateKey } from './share-groups.ts';
 import type { PartitionKey } from './share-record.ts';
 
-const LEADER_TIMEOUT = millis(5000);
+const MANAGE_PARTITIONS = kafkaMethod(manageSharePartitions, 0, 5000);
 
 const NO_LEADER: ManagedSharePartition = {
   errorCode: errorCode('LEADER_NOT_AVAILABLE'),
@@ -19,7 +20,7 @@ const NO_LEADER: ManagedSharePartition = {
 
 /** One call per leader. Returns a lookup of the results. */
 export async function askLeaders(
-  { calls, image }: { readonly calls: BrokerCalls; readonly image: () => MetadataImage },
+  { rpc, image }: { readonly rpc: RpcClient; readonly image: () => MetadataImage },
   groupId: string,
   operation: keyof typeof SHARE_OPERATIONS,
   targets: readonly (PartitionKey & { readonly startOffset?: number })[],
@@ -36,7 +37,7 @@ export async function askLeaders(
   await Promise.all(
     [...byLeader].map(async ([leader, partitions]) => {
       const request = { groupId, operation: SHARE_OPERATIONS[operation], partitions };
-      const response = await calls.call(leader, manageSharePartitions, 0, request, LEADER_TIMEOUT);
+      const { value: response } = await rpc.call(leader, MANAGE_PARTITIONS, request);
       for (const [at, target] of partitions.entries()) results.set(stateKey(target), response?.partitions[at]);
     }),
   );

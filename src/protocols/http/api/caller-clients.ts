@@ -4,7 +4,6 @@ import { KafkaClient, Producer } from '../../../client/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
 import type { Caller } from '../../../security/index.ts';
 import type { NodeServices } from '../../index.ts';
-import type { NodeCalls } from './node-calls.ts';
 import { relayNetwork, THIS_NODE } from './relay-network.ts';
 
 interface KeptProducer {
@@ -22,13 +21,11 @@ const PRODUCERS_MAX = 100;
 
 export class CallerClients {
   readonly #node: NodeServices;
-  readonly #calls: NodeCalls;
   readonly #producers = new Map<string, KeptProducer>();
   #opened = 0;
 
-  constructor(node: NodeServices, calls: NodeCalls) {
+  constructor(node: NodeServices) {
     this.#node = node;
-    this.#calls = calls;
   }
 
   /** The caller closes it. */
@@ -37,7 +34,7 @@ export class CallerClients {
     // Handlers order requests by their remote address, so each client gets a port number that no socket has.
     const remote = `${host.includes(':') ? `[${host}]` : host}:${config.node}${String(++this.#opened).padStart(12, '0')}`;
     const listener = present(config.listeners[0], 'a listener').name;
-    const network = relayNetwork(this.#node, this.#calls, { principal, remote, listener });
+    const network = relayNetwork(this.#node, { principal, remote, listener });
     return new KafkaClient(
       { clock: ports.clock, random: ports.random.fork(`http ${this.#opened}`), network },
       {

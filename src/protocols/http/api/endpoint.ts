@@ -7,7 +7,6 @@ import type { AdminView } from '../admin-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Route, RouteCall } from '../route.ts';
 import type { CallerClients } from './caller-clients.ts';
-import type { NodeCalls } from './node-calls.ts';
 import type { Sessions } from './sessions.ts';
 
 export const API_ROOT = '/api/v1';
@@ -15,7 +14,6 @@ export const API_ROOT = '/api/v1';
 export interface ApiServices {
   readonly node: ObservedNode;
   readonly view: AdminView;
-  readonly calls: NodeCalls;
   readonly clients: CallerClients;
   readonly sessions: Sessions;
   readonly timeline: ClusterTimeline;

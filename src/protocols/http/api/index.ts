@@ -21,15 +21,12 @@ import { RECORD_ENDPOINTS } from './endpoints/records.ts';
 import { ROUTING_ENDPOINTS } from './endpoints/routing.ts';
 import { SESSION_ENDPOINTS } from './endpoints/session.ts';
 import { TOPIC_ENDPOINTS } from './endpoints/topics.ts';
-import { NodeCalls } from './node-calls.ts';
-import type { ServeRelayed } from './node-calls.ts';
 import { nodeReports } from './node-reports.ts';
 import { openApiDocument } from './openapi.ts';
 import { Sessions } from './sessions.ts';
 
 export interface ApiOptions extends Pick<ApiServices, 'node' | 'view' | 'faultController'> {
   readonly findings: () => Promise<readonly Finding[]>;
-  readonly serveRelayed: ServeRelayed;
   readonly readConsoleFile: ReadConsoleFile;
 }
 
@@ -53,19 +50,11 @@ export const ENDPOINTS: readonly Endpoint[] = [
   }),
 ];
 
-export function httpApi({
-  node,
-  view,
-  faultController,
-  findings,
-  serveRelayed,
-  readConsoleFile,
-}: ApiOptions): LoadedApi {
+export function httpApi({ node, view, faultController, findings, readConsoleFile }: ApiOptions): LoadedApi {
   const { ports } = node.options;
-  const calls = new NodeCalls(node, nodeReports(node, view, findings), serveRelayed);
   const sessions = new Sessions(ports);
   const timeline = new ClusterTimeline(node.history, WorkBudget.of(ports.clock));
-  const services = { node, view, faultController, calls, sessions, timeline, clients: new CallerClients(node, calls) };
+  const services = { node, view, faultController, sessions, timeline, clients: new CallerClients(node) };
   const routes = [
     ...consoleRoutes(readConsoleFile, faultController?.url ?? null),
     ...endpointRoutes(ENDPOINTS, services),
@@ -74,7 +63,7 @@ export function httpApi({
   return {
     answer: async (request) =>
       'flotilla-console' in request.headers ? withoutChallenge(await answer(request)) : answer(request),
-    servePeer: (request) => calls.serve(request),
+    reports: nodeReports(node, view, findings),
   };
 }
 

@@ -3,17 +3,18 @@
  * the caller's principal and address. The HTTP API thus has no permissions of its own, and needs no credentials for a listener.
  */
 import type { Buffer } from 'node:buffer';
+import type { NodeId } from '../../../../raft/index.ts';
 import { brokersOn } from '../../../cluster/metadata/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, Network } from '../../../platform/ports/index.ts';
 import type { NodeServices, RelayedClient } from '../../index.ts';
-import type { NodeCalls } from './node-calls.ts';
+import { RELAY_REQUEST } from '../peer-methods.ts';
 
 /** The address of the node itself, before the client has metadata. */
 export const THIS_NODE = { host: 'this node', port: 0 };
 
-export function relayNetwork(node: NodeServices, calls: NodeCalls, client: RelayedClient): Network {
+export function relayNetwork(node: NodeServices, client: RelayedClient): Network {
   const { config, ports } = node.options;
-  const nodeAt = (host: string, port: number): number | undefined =>
+  const nodeAt = (host: string, port: number): NodeId | undefined =>
     host === THIS_NODE.host
       ? config.node
       : brokersOn(node.image(), client.listener).find(({ kafka }) => kafka.host === host && kafka.port === port)?.node;
@@ -25,7 +26,9 @@ export function relayNetwork(node: NodeServices, calls: NodeCalls, client: Relay
         if (isCancelled) return;
         const target = nodeAt(host, port);
         if (target === undefined) return failed('unreachable');
-        openConnection(ports.clock, `node ${target}`, (frame) => calls.relay(target, client, frame), opened);
+        const send = async (frame: readonly Uint8Array[]): Promise<Buffer | null> =>
+          (await node.rpc.call(target, RELAY_REQUEST, { client, frame })).value ?? null;
+        openConnection(ports.clock, `node ${target}`, send, opened);
       });
       return { cancel: () => void (isCancelled = true) };
     },

@@ -4,4 +4,3 @@ export type { ApiHandler, Handle, HandlerResult, RequestContext } from './api-ha
 export type { ConnectionLimits } from './kafka-connection.ts';
 export { KafkaServer } from './kafka-server.ts';
 export type { KafkaServerOptions } from './kafka-server.ts';
-export { BROKER_CALL, PeerCalls } from './peer-calls.ts';

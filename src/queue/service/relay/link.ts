@@ -11,7 +11,7 @@ import type { PartitionRef } from '../queue-service.ts';
 import type { Result } from '../result.ts';
 import { Phase } from './end-of-turn.ts';
 import type { EndOfTurn } from './end-of-turn.ts';
-import { readValues, ValueWriter } from './value-codec.ts';
+import { readValues, ValueWriter } from '../../../replication/rpc/index.ts';
 
 export type Item =
   | {

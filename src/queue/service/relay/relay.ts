@@ -10,7 +10,7 @@ import { queueError } from '../result.ts';
 import type { QueueError, Result } from '../result.ts';
 import { Link, postReset, RESET } from './link.ts';
 import type { EnvelopeHeader, Item, LinkContext, WireItem } from './link.ts';
-import { readValues } from './value-codec.ts';
+import { readValues } from '../../../replication/rpc/index.ts';
 
 export interface CallerListener {
   onMessage(message: unknown): void;

@@ -15,13 +15,14 @@ import {
   readPlacement,
 } from '../../../../operations/index.ts';
 import { onCluster } from '../../route.ts';
+import { gather } from '../gather.ts';
+import { REPORTS } from '../../peer-methods.ts';
 import { orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { Cluster, Count, Findings, input, Page, Reassignments, Timeline } from '../schemas/index.ts';
 
 const CHANGE_WAIT_MS = 2000;
-const CHECKS_TIMEOUT_MS = 5000;
 const MOVES_MAX = 200;
 const STUCK = { stuckAfter: 300, observe: 6 };
 
@@ -31,8 +32,8 @@ const cluster = endpoint({
   summary: 'Health, nodes, traffic and replica lag',
   requires: onCluster('describe'),
   returns: Cluster,
-  async handle({ calls, view, node }) {
-    const { reports } = await calls.gather('summary', null);
+  async handle({ view, node }) {
+    const { reports } = await gather(node, REPORTS.summary, null);
     const status = view.status();
     const { clusterId, controller, metadataTerm, metadataEnd, verdict, reasons, topics, partitions } = status;
     const nodes = status.brokers.map(
@@ -131,19 +132,19 @@ const reassignments = endpoint({
 });
 
 async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
-  const { calls, view, node } = call;
+  const { view, node } = call;
   const { clock } = node.options.ports;
   const kafka = call.kafka();
   const access = { kafka, groups: new GroupAdmin(kafka), leaderTimeoutMs: kafka.requestTimeoutMs };
   const sent = clock.wallNow();
-  const clocks = await calls.gather('clock', null);
+  const clocks = await gather(node, REPORTS.clock, null);
   const offsets = [...clocks.reports].map(([id, time]) => ({
     node: id,
     low: time - clock.wallNow(),
     high: time - sent,
   }));
   const [{ reports, missingNodes }, consumers] = await Promise.all([
-    calls.gather('findings', null, CHECKS_TIMEOUT_MS),
+    gather(node, REPORTS.findings, null),
     checkConsumers({ access, attempt: orClientError, note: () => undefined }, STUCK),
   ]);
   const silent = missingNodes.map((id) => ({

@@ -5,6 +5,8 @@ import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import { GROUP_REASONS, planSeek } from '../../../../operations/index.ts';
 import type { Operation } from '../../../../security/index.ts';
 import type { Permission } from '../../route.ts';
+import { gather } from '../gather.ts';
+import { REPORTS } from '../../peer-methods.ts';
 import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
@@ -108,8 +110,8 @@ const rebalances = endpoint({
   summary: 'Recent rebalances with their causes, newest first',
   requires: onGroup('describe'),
   returns: Rebalances,
-  async handle({ calls, param }) {
-    const { reports, missingNodes } = await calls.gather('rebalances', param('group'));
+  async handle({ node, param }) {
+    const { reports, missingNodes } = await gather(node, REPORTS.rebalances, param('group'));
     const all = [...reports.values()].flat().map(({ time, generation, durationMs, members, causes }) => ({
       ...{ time, generation, durationMs, members },
       causes: causes.map(({ reason, member }) => ({ reason, explanation: GROUP_REASONS[reason], member })),

@@ -11,6 +11,8 @@ import {
 import type { MetadataImage, Partition, Topic } from '../../../../cluster/metadata/index.ts';
 import { configValue } from '../../../../operations/index.ts';
 import { onTopic } from '../../route.ts';
+import { gather } from '../gather.ts';
+import { REPORTS } from '../../peer-methods.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
@@ -54,8 +56,8 @@ export function untilTopic(
 }
 
 /** A fenced node leads nothing, so no figure lacks its share. */
-async function gatherUsage({ calls, node }: ApiCall, topic: string | null) {
-  const { reports, missingNodes } = await calls.gather('topics', topic);
+async function gatherUsage({ node }: ApiCall, topic: string | null) {
+  const { reports, missingNodes } = await gather(node, REPORTS.topics, topic);
   const serving = [...node.image().brokers.values()]
     .filter(({ fenced }) => !fenced)
     .map((broker): number => broker.node);
@@ -147,7 +149,7 @@ const partitions = endpoint({
       liveLeader(before, each) === null || isUnderReplicated(before, each);
     const all = topicOf(call).partitions.filter((each) => !call.query.problems || hasProblem(each));
     const wanted = pageOf(all, call.query).map(({ index }) => index);
-    const { reports } = await call.calls.gather('replicas', { topic: call.param('topic'), partitions: wanted });
+    const { reports } = await gather(call.node, REPORTS.replicas, { topic: call.param('topic'), partitions: wanted });
     const [image, topic] = [call.node.image(), topicOf(call)];
     const rows = wanted
       .flatMap((index) => topic.partitions[index] ?? [])

@@ -127,3 +127,16 @@ export function readValues(bytes: Uint8Array): unknown[] | null {
     return null;
   }
 }
+
+export function encodeValue(value: unknown): Uint8Array {
+  const writer = new ValueWriter();
+  writer.write(value);
+  return writer.finish();
+}
+
+/** Throws unless the bytes are exactly one value. */
+export function decodeValue(bytes: Uint8Array): unknown {
+  const values = new ValueReader(bytes).all();
+  if (values.length !== 1) throw new RangeError(`expected one value, found ${values.length}`);
+  return values[0];
+}
