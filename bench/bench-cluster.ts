@@ -89,10 +89,13 @@ export async function startBenchCluster(flush: string, config: readonly string[]
 }
 
 /** Creates a topic of replication factor 3 and waits for whole ISRs, and for leaders that know that they lead. */
-export async function makeTopic(client: KafkaClient, name: string, partitions: number): Promise<void> {
-  await client.retry(() =>
-    new AdminClient(client).createTopic({ name, partitions, replicationFactor: 3, configs: {} }),
-  );
+export async function makeTopic(
+  client: KafkaClient,
+  name: string,
+  partitions: number,
+  configs: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  await client.retry(() => new AdminClient(client).createTopic({ name, partitions, replicationFactor: 3, configs }));
   await until(`topic ${name}`, 30_000, async () => {
     await client.refresh([name]);
     const known = client.metadata.topics.get(name)?.partitions ?? [];

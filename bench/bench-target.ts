@@ -7,6 +7,8 @@ export interface RunningCluster {
   readonly bootstrap: readonly string[];
   /** Of its servers on this machine. Without them, server CPU and memory are not reported. */
   readonly pids: readonly number[];
+  /** Of every topic that the benchmark creates. */
+  readonly topicConfig: Readonly<Record<string, string>>;
 }
 
 export interface BenchTarget {
@@ -32,7 +34,7 @@ export async function openTarget(flush: string, running: RunningCluster | null):
     topic: async (owner, label, partitions) => {
       const name = `flotilla-bench-${label}-${Date.now()}`;
       topics.push(name);
-      await makeTopic(owner, name, partitions);
+      await makeTopic(owner, name, partitions, running?.topicConfig);
       return name;
     },
     close: async () => {

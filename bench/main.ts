@@ -1,8 +1,8 @@
 /**
  * `npm run bench [-- NAMES… --flush always|os|interval --secure --quick --json]`: the built product under load, as it ships.
  *
- * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3]` measures a running Kafka-compatible
- * cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
+ * Endurance and scale workloads run only when named. `--bootstrap HOST:PORT [--pids 1,2,3] [--topic-config KEY=VALUE]`
+ * measures a running Kafka-compatible cluster of at least three brokers instead, and `--amqp URL` a running AMQP broker.
  *
  * Prints each figure as it comes, then a table, or with `--json` one line a figure, machine and settings first. The
  * client shares the machine with the servers: look at "other work", run it on a quiet machine, and compare ratios.
@@ -14,9 +14,10 @@ import { VERSION } from '../src/version.ts';
 import type { RunningCluster } from './bench-target.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
-import { amqp } from './workloads/amqp.ts';
+import { amqp, amqpRate } from './workloads/amqp.ts';
 import { amqpScale } from './workloads/amqp-scale.ts';
 import { compaction, compactionOfAll } from './workloads/compaction.ts';
+import { COMPARISON_WORKLOADS } from './workloads/comparison.ts';
 import { endToEnd } from './workloads/end-to-end.ts';
 import { ENDURANCE } from './workloads/endurance.ts';
 import { failover } from './workloads/failover.ts';
@@ -38,7 +39,8 @@ import { IS_SECURE } from './secure.ts';
 
 /** These use only Kafka's protocol. */
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, stream100, streamWide, endToEnd, manyPartitions];
-const ON_REQUEST: readonly Workload[] = [...ENDURANCE, scale, logSize];
+const LONG_WORKLOADS: readonly Workload[] = [...ENDURANCE, scale, logSize];
+const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, ...COMPARISON_WORKLOADS, amqpRate];
 const ALL_WORKLOADS: readonly Workload[] = [
   start,
   idle,
@@ -54,8 +56,9 @@ const ALL_WORKLOADS: readonly Workload[] = [
   timers,
   ...QUEUE_WORKLOADS,
   amqp,
+  amqpRate,
   amqpScale,
-  ...ON_REQUEST,
+  ...LONG_WORKLOADS,
 ];
 const WORKLOADS = IS_SECURE ? [idle, ...KAFKA_WORKLOADS] : ALL_WORKLOADS;
 const FLUSHES = ['always', 'os'] as const;
@@ -74,6 +77,7 @@ const OPTIONS = {
   bootstrap: { type: 'string' },
   amqp: { type: 'string' },
   pids: { type: 'string' },
+  'topic-config': { type: 'string', multiple: true },
   secure: { type: 'boolean' },
   quick: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
@@ -90,11 +94,16 @@ function readArguments(args: readonly string[]): Arguments | string {
   if (bootstrap !== undefined && (flush !== undefined || IS_SECURE)) return '--bootstrap excludes --flush and --secure';
   if (values.pids !== undefined && (bootstrap === undefined || !/^\d+(,\d+)*$/.test(values.pids)))
     return '--pids takes the process ids of the servers at --bootstrap, separated by commas';
+  const configs = (values['topic-config'] ?? []).map((text) => text.split(/=(.*)/s, 2));
+  if (configs.some(([, value]) => value === undefined || bootstrap === undefined))
+    return '--topic-config takes KEY=VALUE, for the topics at --bootstrap';
+  const topicConfig = Object.fromEntries(configs) as Record<string, string>;
   const running =
     bootstrap === undefined
       ? null
-      : { bootstrap: bootstrap.split(','), pids: values.pids?.split(',').map(Number) ?? [] };
-  const offered = amqpUrl !== null ? [amqp] : running === null ? WORKLOADS : KAFKA_WORKLOADS;
+      : { bootstrap: bootstrap.split(','), pids: values.pids?.split(',').map(Number) ?? [], topicConfig };
+  const offered =
+    amqpUrl !== null ? [amqp, amqpRate] : running === null ? WORKLOADS : [...COMPARISON_WORKLOADS, ...KAFKA_WORKLOADS];
   const unknown = names.find((name) => offered.every((workload) => workload.name !== name));
   if (unknown !== undefined)
     return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(14)}${about}`).join('\n')}`;

@@ -85,35 +85,49 @@ async function deliveryLatency(rig: Rig, count: number, figures: Figures): Promi
   figures.latencies('1,000 a second, due to delivered', times);
 }
 
-async function measure(url: string, figures: Figures, scale: number): Promise<void> {
+type Phases = (rig: Rig, scale: number, figures: Figures) => Promise<void>;
+
+async function measure(url: string, phases: Phases, figures: Figures, scale: number): Promise<void> {
   const [producers, consumers] = [await connect(url, { noDelay: true }), await connect(url, { noDelay: true })];
   const publisher = await producers.createConfirmChannel();
   const { queue } = await publisher.assertQueue(`flotilla-bench-${Date.now()}`, { arguments: QUEUE_ARGUMENTS });
   const rig = { publisher, consumers, queue };
   try {
-    for (const each of [new Figures('warm-up', '', () => undefined), figures]) {
-      await throughput(rig, 20_000 * scale, each);
-      await confirmLatency(rig, 1000 * scale, each);
-      await deliveryLatency(rig, 2000 * scale, each);
-    }
+    for (const each of [new Figures('warm-up', '', () => undefined), figures]) await phases(rig, scale, each);
   } finally {
     await publisher.deleteQueue(queue);
     await Promise.all([producers.close(), consumers.close()]);
   }
 }
 
-export const amqp: Workload = {
-  name: 'amqp',
-  about: 'one quorum queue over AMQP: throughput, confirm latency and delivery latency',
-  run: async (flush, figures, { quick, amqpUrl }) => {
-    const scale = quick ? 1 : 8;
-    if (amqpUrl !== null) return measure(amqpUrl, figures, scale);
-    const cluster = await RealCluster.create({ args: ['--protocols', 'amqp'], config: [`flush=${flush}`] });
-    try {
-      await cluster.up();
-      await measure(`amqp://${cluster.node(1).amqp}`, figures, scale);
-    } finally {
-      await cluster.close();
-    }
+function amqpWorkload(name: string, about: string, phases: Phases): Workload {
+  return {
+    name,
+    about,
+    run: async (flush, figures, { quick, amqpUrl }) => {
+      const scale = quick ? 1 : 8;
+      if (amqpUrl !== null) return measure(amqpUrl, phases, figures, scale);
+      const cluster = await RealCluster.create({ args: ['--protocols', 'amqp'], config: [`flush=${flush}`] });
+      try {
+        await cluster.up();
+        await measure(`amqp://${cluster.node(1).amqp}`, phases, figures, scale);
+      } finally {
+        await cluster.close();
+      }
+    },
+  };
+}
+
+const rates: Phases = (rig, scale, figures) => throughput(rig, 20_000 * scale, figures);
+
+export const amqpRate = amqpWorkload('amqp-rate', 'only the throughput of the workload amqp', rates);
+
+export const amqp = amqpWorkload(
+  'amqp',
+  'one quorum queue over AMQP: throughput, confirm latency and delivery latency',
+  async (rig, scale, figures) => {
+    await rates(rig, scale, figures);
+    await confirmLatency(rig, 1000 * scale, figures);
+    await deliveryLatency(rig, 2000 * scale, figures);
   },
-};
+);

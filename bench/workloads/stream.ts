@@ -38,7 +38,7 @@ export function warmMemory(): void {
   }
 }
 
-async function stream(
+export async function stream(
   bench: BenchTarget,
   figures: Figures,
   { valueBytes, partitions }: Shape,
@@ -87,7 +87,7 @@ async function stream(
 }
 
 /** Reads a topic from its beginning: answers of about a megabyte, one fetch on the way. */
-async function catchUp(
+export async function catchUp(
   bench: BenchTarget,
   figures: Figures,
   topic: string,
