@@ -5,7 +5,16 @@
  * Needs a build; `npm run package` and `npm run check` make one before.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -115,16 +124,35 @@ describe('installed offline into an empty folder', () => {
     expect(npm(folder, 'exec', '--', 'flotilla', '--version').trim()).toContain(version);
   });
 
-  it('the guides run as they are written', async () => {
-    const pages = packed.files
-      .map(({ path }) => path)
-      .filter((path) => /^(docs|raft)\/.*\.md$/.test(path))
-      .filter((path) => readFileSync(join(root, path), 'utf8').includes('```console'));
-    expect(pages).toEqual(expect.arrayContaining(['docs/getting-started.md', 'raft/README.md']));
-    for (const page of pages) {
-      await followPage(readFileSync(join(root, page), 'utf8'), folder, await freeBasePort(3));
+  const runnablePages = (): readonly string[] =>
+    packed.files
+      .filter(({ path }) => /^(docs|raft)\/.*\.md$/.test(path))
+      .map(({ path }) => readFileSync(join(root, path), 'utf8'))
+      .filter((page) => page.includes('```console'));
+  const startsCluster = (page: string): boolean => /^```console\n[^`]*flotilla up/m.test(page);
+
+  it('the guides that start a cluster run as they are written', async () => {
+    const steps: string[] = [];
+    for (const page of runnablePages().filter(startsCluster)) {
+      steps.push(...(await followPage(page, folder, await freeBasePort(3))));
       rmSync(join(folder, 'flotilla-data'), { recursive: true, force: true });
     }
+    expect(steps).toContain('node worker.mjs');
+  });
+
+  it('the other guides run as they are written, on one cluster', async () => {
+    mkdirSync(join(scratch, 'node_modules'));
+    for (const client of ['amqplib', 'kafkajs', 'rocketmq-client-nodejs'])
+      symlinkSync(join(root, 'node_modules', client), join(scratch, 'node_modules', client));
+    const basePort = await freeBasePort(3);
+    const type = (command: string): Promise<unknown> =>
+      followPage(`\`\`\`console\n$ ${command}\n\`\`\``, folder, basePort);
+    await type('flotilla up --detach --temp --protocols all');
+    const pages = runnablePages().filter((page) => !startsCluster(page));
+    const runs = pages.map((page) => followPage(page, folder, basePort));
+    const steps = await Promise.all(runs).finally(() => Promise.allSettled(runs));
+    await type('flotilla down');
+    expect(steps.flat()).toEqual(expect.arrayContaining(['node emails.mjs', 'node amqp.mjs', 'node grpc.mjs']));
   });
 
   it('`import` finds each entry point', () => {

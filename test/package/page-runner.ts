@@ -11,6 +11,8 @@ import { until } from '../e2e/deadline.ts';
 const TIMEOUT_MS = 150_000;
 /** The reader repeats these until they show what the page shows. */
 const QUERIES = /flotilla (cluster status|dlq show|message find)/;
+/** From a protocol's usual port to its distance from another base port. */
+const PROTOCOL_OFFSETS = { 5672: 300, 8081: 400 };
 const NODE_ROW = /^ +(\d) .*http:\S+ +(\d+)$/gm;
 
 function stepsOf(page) {
@@ -41,14 +43,16 @@ class Reader {
   withPorts(text) {
     return text
       .replaceAll(/127\.0\.0\.1:(909[2-4]|964[4-6])/g, (_, port) => `127.0.0.1:${Number(port) - 9092 + this.basePort}`)
+      .replaceAll(/127\.0\.0\.1:(5672|8081)/g, (_, port) => `127.0.0.1:${PROTOCOL_OFFSETS[port] + this.basePort}`)
       .replace(/^npm start$/, `$& -- --base-port ${this.basePort}`)
-      .replace(/^npx flotilla up/, `$& --base-port ${this.basePort}`);
+      .replace(/^(npx )?flotilla up/, `$& --base-port ${this.basePort}`);
   }
 
   start(command) {
     const kept = Object.entries(process.env).filter(([name]) => !/^(npm_|FLOTILLA_|VITEST|NODE_OPTIONS)/i.test(name));
     const env = {
       ...Object.fromEntries(kept),
+      PATH: `${join(this.folder, 'node_modules/.bin')}:${process.env.PATH}`,
       npm_config_offline: 'true',
       XDG_CONFIG_HOME: join(this.folder, '.config'),
     };
