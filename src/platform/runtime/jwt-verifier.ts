@@ -1,15 +1,18 @@
 /**
  * Verifies JWTs against a JSON Web Key Set with `jose`, which is loaded with the first token.
  *
- * Keys are reloaded when they are old or a token names an unknown key. If a reload fails, the previous keys stay in use.
+ * Keys are reloaded when they are old or a token names an unknown key. If a reload fails or is slow, the previous keys stay in use.
  */
 import { createReadStream } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
 import type { TokenResult, TokenRules } from '../ports/index.ts';
 
 /** Minimum interval between loads, so that invalid tokens cannot flood the identity provider. */
 const COOLDOWN_MS = 5000;
 const LOAD_TIMEOUT_MS = 5000;
+/** How long after its start a reload holds up tokens that the previous keys can check. */
+const GRACE_MS = 500;
 const JWKS_BYTES_MAX = 1 << 20;
 
 export class JwtVerifier {
@@ -20,6 +23,7 @@ export class JwtVerifier {
   #loadedAt = Number.NEGATIVE_INFINITY;
   #triedAt = Number.NEGATIVE_INFINITY;
   #loading = Promise.resolve();
+  #grace = Promise.resolve();
   #loadError: string | null = null;
 
   constructor(rules: TokenRules, now: () => number = () => performance.now()) {
@@ -29,13 +33,13 @@ export class JwtVerifier {
 
   async verify(token: string): Promise<TokenResult> {
     const { issuer, audiences, clockSkewSeconds, refreshMs } = this.#rules;
-    if (this.#now() - this.#loadedAt >= refreshMs) await this.#reload();
+    if (this.#now() - this.#loadedAt >= refreshMs) await this.#reload(this.#keys === null);
     if (this.#keys === null) return this.#unavailable();
     const { jwtVerify, decodeProtectedHeader } = await import('jose');
     try {
       const { kid } = decodeProtectedHeader(token);
       if (!this.#keyIds.includes(kid)) {
-        await this.#reload();
+        await this.#reload(kid !== undefined);
         if (this.#loadError !== null && kid !== undefined) return this.#unavailable();
       }
       const { payload } = await jwtVerify(token, this.#keys, {
@@ -60,12 +64,14 @@ export class JwtVerifier {
     return { kind: 'unavailable', reason: `cannot load sasl.oauthbearer.jwks.endpoint.url: ${this.#loadError}` };
   }
 
-  #reload(): Promise<void> {
+  #reload(isNeeded: boolean): Promise<void> {
     if (this.#now() - this.#triedAt >= COOLDOWN_MS) {
       this.#triedAt = this.#now();
       this.#loading = this.#load();
+      if (this.#loadError === null)
+        this.#grace = Promise.race([this.#loading, sleep(GRACE_MS, undefined, { ref: false })]);
     }
-    return this.#loading;
+    return isNeeded ? this.#loading : this.#grace;
   }
 
   async #load(): Promise<void> {

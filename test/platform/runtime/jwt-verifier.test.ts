@@ -16,6 +16,7 @@ const [first, second] = [await newKey('first'), await newKey('second')];
 const provider = { keys: [first.jwk], status: 200, requests: 0 };
 const server = createServer((_request, response) => {
   provider.requests += 1;
+  if (provider.unanswered !== undefined) return void provider.unanswered.push(response);
   response.writeHead(provider.status, { connection: 'close' }).end(JSON.stringify({ keys: provider.keys }));
 }).listen(0, '127.0.0.1');
 await once(server, 'listening');
@@ -81,4 +82,20 @@ it('follows a key rotation, limits reloads and survives an outage of the provide
   provider.status = 503;
   now += 60_000;
   expect([await kindOf(second), await kindOf(first), provider.requests]).toEqual(['valid', 'unavailable', 3]);
+});
+
+it('accepts tokens of the previous keys while a reload hangs', async () => {
+  let now = 0;
+  Object.assign(provider, { keys: [first.jwk], status: 200 });
+  const verifier = new JwtVerifier(rules, () => now);
+  const kindOf = async (key) => (await verifier.verify(await sign({}, key))).kind;
+  await kindOf(first);
+  provider.unanswered = [];
+  now += 60_000;
+  const arrived = once(server, 'request');
+  const rotated = kindOf(second);
+  await arrived;
+  expect([await kindOf(first), await kindOf({ ...first, kid: undefined })]).toEqual(['valid', 'valid']);
+  provider.unanswered[0].writeHead(200, { connection: 'close' }).end(JSON.stringify({ keys: [second.jwk] }));
+  expect([await rotated, await kindOf(first)]).toEqual(['valid', 'failed']);
 });
