@@ -46,6 +46,8 @@ export interface LocalCluster {
   readonly temporary: boolean;
   /** Started with `--secure`. */
   readonly secure?: boolean;
+  /** Started with `--require-tls`. */
+  readonly requireTls?: boolean;
 }
 
 function clusterFile(dataDir: string): string {

@@ -18,6 +18,7 @@ interface UpFlags {
   readonly data?: string;
   readonly temp?: boolean;
   readonly secure?: boolean;
+  readonly requireTls?: boolean;
   readonly restartNodes?: boolean;
   readonly chaos?: boolean;
   readonly protocols?: string;
@@ -34,6 +35,7 @@ function upArguments(flags: UpFlags, settings: readonly string[]): readonly stri
     ...(flags.basePort === undefined ? [] : ['--base-port', String(flags.basePort)]),
     ...(flags.data === undefined ? [] : ['--data', flags.data]),
     ...(flags.secure === undefined ? [] : [flags.secure ? '--secure' : '--no-secure']),
+    ...(flags.requireTls === undefined ? [] : [flags.requireTls ? '--require-tls' : '--no-require-tls']),
     ...(flags.temp === true ? ['--temp'] : []),
     ...(flags.restartNodes === true ? ['--restart-nodes'] : []),
     ...(flags.chaos === true ? ['--chaos'] : []),
@@ -57,6 +59,8 @@ function upCommand(setExitCode: SetExitCode): Command {
     .option('--restart-nodes', 'restart nodes that exit')
     .option('--secure', 'use TLS, logins and ACLs, with a new CA and admin user')
     .option('--no-secure', 'restart a secure cluster without them')
+    .option('--require-tls', 'like --secure, with TLS on the ports of all protocols')
+    .option('--no-require-tls', 'restart such a cluster as with --secure alone')
     .option('--chaos', 'accept faults from `flotilla fault` and the console; for tests only')
     .option('--protocols <list>', 'also serve these protocols, such as beanstalk; or all, or none')
     .option('--detach', 'run in the background; stop with `flotilla down`')

@@ -20,7 +20,7 @@ export type { SettingKey } from './settings.ts';
 export { memoryBudget } from './memory-budget.ts';
 export { NODE_CERTIFICATE_NAME } from './listener-settings.ts';
 export type { ListenerConfig, ProtocolConfig } from './listeners.ts';
-export { enabledProtocols, PROTOCOL_NAMES, PROTOCOLS } from './protocols.ts';
+export { enabledProtocols, parentProtocol, PROTOCOL_NAMES, PROTOCOLS } from './protocols.ts';
 export type { ProtocolName } from './protocols.ts';
 export { isLoopback, openListeners } from './open-listeners.ts';
 export { adminRequiresLogin } from './admin-access.ts';

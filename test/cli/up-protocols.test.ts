@@ -1,7 +1,7 @@
 /** The ports that `up` gives to optional protocols. */
 import { expect, it } from 'vitest';
 import { upLine } from '../../src/cli/commands/up.ts';
-import { freePortsNeeded, nodeArguments, planCluster } from '../../src/cli/up/cluster-plan.ts';
+import { freePortsNeeded, nodeArguments, plaintextPorts, planCluster } from '../../src/cli/up/cluster-plan.ts';
 
 function plan(given, before = null) {
   const options = { nodes: 2, dataDir: '/data', temporary: false, settings: [], ...given };
@@ -35,6 +35,20 @@ it('uses TLS where a secure cluster would otherwise get plain passwords', () => 
   const tlsOf = (cluster) => nodeArguments(cluster, cluster.nodes[0]).filter((each) => /^(amqp|stomp)\.tls/.test(each));
   const open = plan({ settings: ['protocols=stomp'] });
   expect([tlsOf(open), tlsOf({ ...open, secure: true })]).toEqual([[], ['stomp.tls=true']]);
+});
+
+it('names the ports that stay in plain text, and leaves none with --require-tls', () => {
+  const all = ['protocols=all'];
+  expect(plaintextPorts(plan({ secure: true, settings: all }))).toEqual(['beanstalk', 'rocketmq', 'rocketmq.grpc']);
+  const strict = plan({ requireTls: true, settings: all });
+  expect([strict.secure, plaintextPorts(strict), plaintextPorts(plan({}, strict))]).toEqual([true, [], []]);
+  expect(plaintextPorts(plan({ requireTls: true, settings: ['protocols=rocketmq.grpc'] }))).toEqual([]);
+  expect(plaintextPorts(plan({ requireTls: false }, strict))).toContain('beanstalk');
+  expect(plan({ secure: false }, strict)).not.toHaveProperty('requireTls');
+  expect(() => plan({ settings: ['stomp.tls=false', 'peer.tls=allow'] }, strict)).toThrow(
+    /plain text on: peer, stomp$/,
+  );
+  expect(() => plan({ secure: false, requireTls: true })).toThrow(/cannot be used together/);
 });
 
 it('refuses bad settings', () => {

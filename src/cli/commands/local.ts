@@ -22,7 +22,7 @@ import type { Format } from '../output.ts';
 import { ChildNode, logFileOf, STOP_ALL } from '../up/child-node.ts';
 import type { NodeReport } from '../up/child-node.ts';
 import { callFaultController, faultEndpointOf } from './fault.ts';
-import { upTable } from './up.ts';
+import { upTable, warnAboutPlaintext } from './up.ts';
 import type { UpLine } from './up.ts';
 
 const POLL_MS = 50;
@@ -218,6 +218,7 @@ export async function upDetached(options: DetachOptions): Promise<number> {
   stdout.destroy();
   child.unref();
   const line = JSON.parse(text) as UpLine;
+  warnAboutPlaintext(line);
   const directory = dataDir ?? resolve(line.nodes[0]?.dataDir ?? '.', '..');
   process.stdout.write(
     await render({ value: line, table: () => upTable(line, null, directory, true) }, options.format),

@@ -16,7 +16,7 @@ import { addressOf, adminUrl, kafkaAddress, readStoppedCluster, rememberStarted 
 import type { LocalCluster } from '../local-cluster.ts';
 import { asTyped, PROGRAM, render, table } from '../output.ts';
 import type { Format } from '../output.ts';
-import { freePortsNeeded, planCluster, settingValue } from '../up/cluster-plan.ts';
+import { freePortsNeeded, plaintextPorts, planCluster, settingValue } from '../up/cluster-plan.ts';
 import type { FaultEndpoint, FaultPlugin } from '../../node/index.ts';
 import { loadFaultPlugin, removeFaultEndpoint } from '../up/faults.ts';
 import { isOwned, serveOwner } from '../up/owner.ts';
@@ -30,6 +30,7 @@ export interface UpOptions {
   readonly data?: string;
   readonly temp?: boolean;
   readonly secure?: boolean;
+  readonly requireTls?: boolean;
   readonly restartNodes?: boolean;
   readonly chaos?: boolean;
   readonly config?: readonly string[];
@@ -41,6 +42,8 @@ export interface UpLine {
   readonly clusterId: string;
   readonly bootstrap: string;
   readonly security?: ClientAccess;
+  /** The ports that a secure cluster serves without TLS, if there are any. */
+  readonly plaintext?: readonly string[];
   /** With `--chaos`. */
   readonly faults?: FaultEndpoint;
   /** From the start of the process to the readiness of all nodes. */
@@ -114,6 +117,14 @@ export function upTable(line: UpLine, controller: number | null, dataDir: string
   ].join('\n');
 }
 
+export function warnAboutPlaintext({ plaintext }: UpLine): void {
+  if (plaintext === undefined) return;
+  const ports = plaintext.join(', ');
+  process.stderr.write(
+    `flotilla: warning: these ports accept plain text: ${ports}; --require-tls turns TLS on for all ports\n`,
+  );
+}
+
 async function plan(options: UpOptions, dataDir: string): Promise<LocalCluster> {
   const before = readStoppedCluster(dataDir);
   const count = freePortsNeeded(
@@ -130,6 +141,7 @@ async function plan(options: UpOptions, dataDir: string): Promise<LocalCluster> 
       settings: options.config ?? [],
       freePorts: free,
       secure: options.secure,
+      requireTls: options.requireTls,
     },
     before,
   );
@@ -194,11 +206,14 @@ async function supervise(running: Running, options: UpOptions): Promise<number> 
   if (await supervisor.start()) {
     // Commands typed here do not mean the cluster of a test that runs.
     if (!isOwned()) rememberStarted(process.cwd(), dataDir);
+    const plaintext = cluster.secure === true ? plaintextPorts(cluster) : [];
     const line = {
       ...upLine(cluster, supervisor.clusterId, performance.now(), (id) => supervisor.pidOf(id)),
       ...(cluster.secure === true && { security: clientAccess(securityDirectoryOf(dataDir)) }),
+      ...(plaintext.length > 0 && { plaintext }),
       ...(faults !== undefined && { faults: faults.endpoint }),
     };
+    warnAboutPlaintext(line);
     process.stdout.write(
       await render({ value: line, table: () => upTable(line, supervisor.controller, dataDir, false) }, options.format),
     );

@@ -7,12 +7,13 @@ import { dirname, resolve } from 'node:path';
 import {
   enabledProtocols,
   nodeConfig,
+  parentProtocol,
   PROTOCOL_NAMES,
   PROTOCOLS,
   readEnvironment,
   readSettings,
 } from '../../config/index.ts';
-import type { ProtocolName } from '../../config/index.ts';
+import type { NodeConfig, ProtocolName } from '../../config/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { addressOf } from '../local-cluster.ts';
 import type { LocalCluster, LocalNode } from '../local-cluster.ts';
@@ -27,6 +28,8 @@ export interface PlanOptions {
   readonly temporary: boolean;
   /** Undefined: what the directory remembers. */
   readonly secure?: boolean | undefined;
+  /** Implies `secure`. Undefined: what the directory remembers. */
+  readonly requireTls?: boolean | undefined;
   /** `key=value`; `{id}` in a value stands for the id of each node. */
   readonly settings: readonly string[];
   /** As many as {@link freePortsNeeded} says. */
@@ -121,17 +124,38 @@ function protocolPort(name: ProtocolName, index: number, basePort: number, free:
 }
 
 /** Refuses settings that the nodes would refuse: the directory remembers them, and no later `up` could start it. */
-function checkSettings(cluster: LocalCluster): LocalCluster {
+function configOf(cluster: LocalCluster): NodeConfig {
   const [first] = cluster.nodes;
   const flags = first === undefined ? cluster.settings : settingsOf(cluster, first);
   const read = readSettings({ file: null, environment: nodeEnvironment(process.env), flags });
   const checked = read.kind === 'settings' ? nodeConfig(read) : read;
-  if (checked.kind === 'config') return cluster;
+  if (checked.kind === 'config') return checked.config;
   const problems = checked.problems.join('\n  ');
   throw new CliError(
     EXIT.config,
     `bad configuration:\n  ${problems}`,
     'list all settings with `flotilla config describe`',
+  );
+}
+
+/** The ports that accept connections without TLS, by name. */
+export function plaintextPorts(cluster: LocalCluster): readonly string[] {
+  const { listeners, peer, admin, protocols } = configOf(cluster);
+  return [
+    ...listeners.map(({ name, tls }) => ({ name: `listener ${name}`, tls })),
+    { name: 'peer', tls: peer.tls },
+    { name: 'admin', tls: admin.tls },
+    ...protocols,
+  ].flatMap(({ name, tls }) => (tls === null || tls.acceptsPlaintext === true ? [name] : []));
+}
+
+function checkSettings(cluster: LocalCluster): LocalCluster {
+  const plaintext = plaintextPorts(cluster);
+  if (cluster.requireTls !== true || plaintext.length === 0) return cluster;
+  throw new CliError(
+    EXIT.config,
+    `--require-tls is set, but the settings allow plain text on: ${plaintext.join(', ')}`,
+    'turn TLS on for these ports with --config, or pass --no-require-tls',
   );
 }
 
@@ -170,7 +194,10 @@ export function planCluster(options: PlanOptions, before: LocalCluster | null): 
   });
   const host = settingValue(settings, 'advertised.host') ?? settingValue(settings, 'host') ?? '127.0.0.1';
   const clusterId = before?.clusterId ?? null;
-  const secure = options.secure ?? before?.secure ?? false;
+  if (options.secure === false && options.requireTls === true)
+    throw new CliError(EXIT.usage, '--no-secure and --require-tls cannot be used together');
+  const secure = options.secure ?? (options.requireTls === true || before?.secure === true);
+  const requireTls = secure && (options.requireTls ?? before?.requireTls ?? false);
   return checkSettings({
     version: 1,
     host,
@@ -180,12 +207,14 @@ export function planCluster(options: PlanOptions, before: LocalCluster | null): 
     supervisor: null,
     temporary,
     ...(secure && { secure }),
+    ...(requireTls && { requireTls }),
   });
 }
 
 /** `key=value` of everything that one node is told. */
 function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
   const voters = cluster.nodes.map(({ id, peerPort }) => `${id}@${addressOf(cluster, peerPort)}`).join(',');
+  const ports = node.protocolPorts ?? {};
   const own = [
     `node.id=${node.id}`,
     `data.dir=${node.dataDir}`,
@@ -193,7 +222,7 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
     `kafka.port=${node.kafkaPort}`,
     `peer.port=${node.peerPort}`,
     `admin.port=${node.adminPort}`,
-    ...Object.entries(node.protocolPorts ?? {}).map(([name, port]) => `${name}.port=${port}`),
+    ...Object.entries(ports).map(([name, port]) => `${name}.port=${port}`),
   ];
   const secure =
     cluster.secure === true
@@ -201,9 +230,10 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
       : [];
   return [
     ...secure.map((setting) => setting.join('=')),
-    ...PASSWORD_PROTOCOLS.filter((name) => cluster.secure === true && name in (node.protocolPorts ?? {})).map(
-      (name) => `${name}.tls=true`,
-    ),
+    ...(cluster.requireTls === true ? PROTOCOL_NAMES : PASSWORD_PROTOCOLS)
+      // A second port takes its parent's mode, which may be mutual.
+      .filter((name) => cluster.secure === true && name in ports && !((parentProtocol(name) ?? '') in ports))
+      .map((name) => `${name}.tls=true`),
     ...cluster.settings.map((setting) => setting.replaceAll('{id}', String(node.id))),
     ...own,
   ];
