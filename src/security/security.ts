@@ -1,7 +1,7 @@
 /** The security services of one node: authentication, the authorizer, quotas and the audit log. They know no protocol. */
 import { SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import type { MetadataImage, SecurityImage } from '../cluster/metadata/index.ts';
-import type { Clock, CryptoPort, TokenRules, TokenVerifier } from '../platform/ports/index.ts';
+import type { CertificateSubject, Clock, CryptoPort, TokenRules, TokenVerifier } from '../platform/ports/index.ts';
 import { AuditLog } from './audit-log.ts';
 import { Authorizer } from './authorizer.ts';
 import type { AuthorizerSettings } from './authorizer.ts';
@@ -9,7 +9,6 @@ import { BootstrapUser } from './bootstrap-user.ts';
 import type { BootstrapOptions, BootstrapSettings } from './bootstrap-user.ts';
 import { mapSubject } from './principal-mapping.ts';
 import type { MappingRule } from './principal-mapping.ts';
-import { permanentLogin } from './principal.ts';
 import type { AuthResult, Principal } from './principal.ts';
 import { Users } from './users.ts';
 import { Quotas } from './quotas/quotas.ts';
@@ -50,6 +49,7 @@ export class Security {
   readonly #bootstrap: BootstrapUser | null;
   readonly #verifyToken: TokenVerifier | null;
   readonly #watchers = new Set<() => void>();
+  readonly #principals = new WeakMap<SecurityImage, ReadonlySet<string>>();
   readonly #waitUntil: number;
   #seen: SecurityImage | null = null;
   #ready = false;
@@ -89,7 +89,7 @@ export class Security {
   onImage(image: MetadataImage): void {
     this.quotas.update(image.security.quotas);
     if (this.#options.isCurrent(image)) this.#bootstrap?.createIfPending();
-    const changed = image.security.users !== this.#seen?.users || image.security.acls !== this.#seen.acls;
+    const changed = image.security !== this.#seen;
     this.#seen = image.security;
     if (changed) this.onCredentialsChanged();
   }
@@ -137,15 +137,39 @@ export class Security {
     return { kind: 'authenticated', login: { principal: `User:${name}`, expiresAt, isRevoked: () => false } };
   }
 
-  /** Like {@link checkPassword}, for the subject of a verified client certificate. */
-  checkCertificate(subject: string): AuthResult {
-    const principal = this.certificatePrincipal(subject);
-    if (principal !== null) return permanentLogin(principal);
-    return { kind: 'failed', reason: `no rule in ssl.principal.mapping.rules matches ${subject}` };
+  /**
+   * Like {@link checkPassword}, for the subject of a verified client certificate. The principal comes from Java's spelling, as in
+   * Kafka. Earlier releases used OpenSSL's, which stays in force while the cluster refers to it or the rules match no other.
+   */
+  checkCertificate(subject: CertificateSubject): AuthResult {
+    const { java, openssl } = typeof subject === 'string' ? { java: subject, openssl: subject } : subject;
+    const [usual, older] = [java, openssl].map((each) => mapSubject(this.settings.mappingRules, each));
+    const choose = (): Principal | null =>
+      (older != null && older !== usual && this.#isReferredTo(older) ? older : (usual ?? older)) ?? null;
+    const principal = choose();
+    if (principal === null) return { kind: 'failed', reason: `no rule in ssl.principal.mapping.rules matches ${java}` };
+    return { kind: 'authenticated', login: { principal, expiresAt: null, isRevoked: () => choose() !== principal } };
   }
 
-  /** The principal of a verified client certificate. Null: no mapping rule matches, and the client must be refused. */
-  certificatePrincipal(subject: string): Principal | null {
-    return mapSubject(this.settings.mappingRules, subject);
+  /** Null: no mapping rule matches, and the client must be refused. */
+  certificatePrincipal(subject: CertificateSubject): Principal | null {
+    const result = this.checkCertificate(subject);
+    return result.kind === 'authenticated' ? result.login.principal : null;
+  }
+
+  /** Whether `super.users`, an ACL or a quota names the principal. */
+  #isReferredTo(principal: Principal): boolean {
+    const image = this.#options.image().security;
+    const known =
+      this.#principals.get(image) ??
+      new Set([
+        ...this.settings.superUsers,
+        ...[...image.acls.values()].map((acl) => acl.principal),
+        ...[...image.quotas.values()].flatMap(({ entity }) =>
+          entity.flatMap(({ type, name }) => (type === 'user' && name !== null ? [`User:${name}`] : [])),
+        ),
+      ]);
+    this.#principals.set(image, known);
+    return known.has(principal);
   }
 }

@@ -124,7 +124,12 @@ it('a name cannot pose as further attributes or alternative names', async () => 
   const server = await serve({ clientAuth: 'requested' });
   for (const name of ['a,CN=admin', 'a\nCN=admin', 'a + CN=admin']) await ping(client(await issue(name)), server);
   await ping(client(), server);
-  expect(server.accepted).toEqual(['CN=a\\,CN=admin', 'CN=a\\0ACN=admin', 'CN=a \\+ CN=admin', null]);
+  expect(server.accepted).toEqual([
+    { java: 'CN=a\\,CN\\=admin', openssl: 'CN=a\\,CN=admin' },
+    { java: 'CN=a\nCN\\=admin', openssl: 'CN=a\\0ACN=admin' },
+    { java: 'CN=a \\+ CN\\=admin', openssl: 'CN=a \\+ CN=admin' },
+    null,
+  ]);
   expect(await ping(client(await issue('a', ['a, DNS:flotilla-node, DNS:b'])), await serve(PEER))).toMatch(/^closed/);
   expect(peerNameMismatch('DNS:A.kafka.svc', ['*.kafka.svc'])).toBeNull();
   expect(peerNameMismatch('DNS:a.b.kafka.svc, DNS:*.svc', ['*.kafka.svc', 'kafka.svc'])).not.toBeNull();

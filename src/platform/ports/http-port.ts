@@ -3,10 +3,12 @@
  *
  * Real: `src/platform/runtime/node-http.ts` (node:http). Tests call {@link HttpAnswerer} directly.
  */
+import type { CertificateSubject } from './network.ts';
+
 export interface HttpRequest {
   readonly method: string;
-  /** Subject of the verified client certificate, in RFC 2253 form. */
-  readonly certificateSubject?: string | undefined;
+  /** Of the verified client certificate. */
+  readonly certificateSubject?: CertificateSubject | undefined;
   /** Path and query as they were sent; at most what the server's header limit allows. From outside: check before use. */
   readonly target: string;
   /** `host:port` of the client. */

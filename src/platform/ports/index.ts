@@ -15,7 +15,15 @@ export { formatAddress, ListenError } from './network.ts';
 export { isTlsHandshake, networkFor, SECURITY_PROTOCOLS } from './tls.ts';
 export type { ClientAuth, SecurityProtocol, Tls, TlsFiles, TlsPolicy } from './tls.ts';
 export type { TopicPatterns } from './topic-patterns.ts';
-export type { CloseReason, Connection, ConnectionHandler, Listener, ListenErrorKind, Network } from './network.ts';
+export type {
+  CertificateSubject,
+  CloseReason,
+  Connection,
+  ConnectionHandler,
+  Listener,
+  ListenErrorKind,
+  Network,
+} from './network.ts';
 
 import type { Random } from '../../../raft/index.ts';
 import type { Clock, Disk, KeyValueOpener } from '../../../storage/index.ts';

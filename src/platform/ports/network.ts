@@ -24,11 +24,14 @@ export interface ConnectionHandler {
   onClose(reason: CloseReason, tlsFailure?: string): void;
 }
 
+/** The subject of a certificate in RFC 2253 form, or both spellings where those of Java and OpenSSL differ. */
+export type CertificateSubject = string | { readonly java: string; readonly openssl: string };
+
 export interface Connection {
   /** `host:port` of the other side. */
   readonly remote: string;
-  /** Subject of the verified client certificate, in RFC 2253 form. */
-  readonly certificateSubject?: string | null;
+  /** Of the verified client certificate. */
+  readonly certificateSubject?: CertificateSubject | null;
   /** Set if this is no socket, but a request that a node relays for a client that it has authenticated. */
   readonly relayedFor?: `User:${string}`;
   /** Bytes accepted by `write` and not yet handed to the operating system. */

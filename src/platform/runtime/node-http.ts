@@ -8,7 +8,7 @@
 import { createServer as createListener } from 'node:net';
 import type { Socket } from 'node:net';
 import type { Server } from 'node:http';
-import type { HttpAnswerer, HttpListener, HttpPort } from '../ports/index.ts';
+import type { CertificateSubject, HttpAnswerer, HttpListener, HttpPort } from '../ports/index.ts';
 import { listenError } from './node-network.ts';
 import { acceptorOf } from './socket-security.ts';
 import type { SocketSecurity } from './socket-security.ts';
@@ -21,7 +21,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 async function makeServer(
   answer: HttpAnswerer,
   requestMs: number,
-  subjects: WeakMap<Socket, string>,
+  subjects: WeakMap<Socket, CertificateSubject>,
   connections: HttpConnections,
 ): Promise<Server> {
   const { createServer } = await import('node:http');
@@ -65,8 +65,8 @@ export class NodeHttp implements HttpPort {
   listen(host: string, port: number, answer: HttpAnswerer): Promise<HttpListener> {
     let loading: Promise<Server> | null = null;
     const connections = new HttpConnections();
-    const subjects = new WeakMap<Socket, string>();
-    const take = (socket: Socket, subject: string | null): void => {
+    const subjects = new WeakMap<Socket, CertificateSubject>();
+    const take = (socket: Socket, subject: CertificateSubject | null): void => {
       if (subject !== null) subjects.set(socket, subject);
       connections.add(socket);
       socket.on('error', () => socket.destroy());

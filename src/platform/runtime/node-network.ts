@@ -8,7 +8,14 @@ import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { formatAddress, ListenError } from '../ports/index.ts';
 import type { ListenErrorKind } from '../ports/index.ts';
-import type { CloseReason, Connection, ConnectionHandler, Listener, Network } from '../ports/index.ts';
+import type {
+  CertificateSubject,
+  CloseReason,
+  Connection,
+  ConnectionHandler,
+  Listener,
+  Network,
+} from '../ports/index.ts';
 import { NameResolver } from './name-resolver.ts';
 import { acceptorOf, describeTlsError } from './socket-security.ts';
 import type { SocketSecurity } from './socket-security.ts';
@@ -47,14 +54,14 @@ function tlsFailureOf(error: Error): string | undefined {
 
 class NodeConnection implements Connection {
   readonly remote: string;
-  readonly certificateSubject: string | null;
+  readonly certificateSubject: CertificateSubject | null;
   readonly #socket: Socket;
   #closed = false;
   #local = false;
   #drainWanted = false;
   readonly #received: (bytes: number) => void;
 
-  constructor(socket: Socket, received: (bytes: number) => void, certificateSubject: string | null = null) {
+  constructor(socket: Socket, received: (bytes: number) => void, certificateSubject: CertificateSubject | null = null) {
     this.certificateSubject = certificateSubject;
     this.#socket = socket;
     this.#received = received;

@@ -1,7 +1,8 @@
 /** How TLS plugs into the real network and HTTP ports, which do not load node:tls themselves. */
 import type { Socket } from 'node:net';
+import type { CertificateSubject } from '../ports/index.ts';
 
-export type AcceptSocket = (socket: Socket, certificateSubject: string | null) => void;
+export type AcceptSocket = (socket: Socket, certificateSubject: CertificateSubject | null) => void;
 
 export interface SocketAcceptor {
   take(socket: Socket): void;

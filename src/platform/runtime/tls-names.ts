@@ -1,9 +1,12 @@
 /** The names in a certificate. node:crypto escapes commas and control characters inside values, so splitting is safe. */
 import type { X509Certificate } from 'node:crypto';
+import type { CertificateSubject } from '../ports/index.ts';
+import { javaSubject } from './java-subject.ts';
 
-/** The subject in RFC 2253 form, as Kafka uses it for principals. */
-export function subjectOf({ subject = '' }: Partial<X509Certificate>): string {
-  return subject.split('\n').reverse().join(',').replaceAll(' + ', '+');
+export function subjectOf({ subject = '', raw }: Partial<X509Certificate>): CertificateSubject {
+  const openssl = subject.split('\n').reverse().join(',').replaceAll(' + ', '+');
+  const java = (raw && javaSubject(raw)) ?? openssl;
+  return java === openssl ? java : { java, openssl };
 }
 
 /** Why a certificate is not a node's; null if it is. The CA alone does not decide, because it may also sign for clients. */
