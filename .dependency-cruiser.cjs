@@ -29,7 +29,8 @@ const layers = [
   ['cluster'],
   ['replication', 'client'],
   ['message'],
-  ['kafka-wire', 'platform', 'generated'],
+  ['kafka-wire'],
+  ['platform', 'generated'],
 ];
 
 /** Captures the module of a file: a layer, or one folder of a layer that has several modules. */

@@ -1,4 +1,5 @@
 /** The beanstalkd command reader. However the input is split into chunks, it must give the same commands. */
+import { ChunkBuffer } from '../src/platform/bytes/index.ts';
 import { CommandReader, LINE_BYTES_MAX } from '../src/protocols/beanstalk/command-reader.ts';
 import type { Command } from '../src/protocols/beanstalk/command-reader.ts';
 import { once, pick } from './dice.ts';
@@ -26,12 +27,13 @@ const PIECES = [
 ];
 
 function read(bytes: Buffer, chunkBytes: number): readonly Command[] {
-  const reader = new CommandReader(JOB_BYTES_MAX);
+  const input = new ChunkBuffer();
+  const reader = new CommandReader(input, JOB_BYTES_MAX);
   const commands: Command[] = [];
   for (let at = 0; at < bytes.length; at += chunkBytes) {
-    reader.push(bytes.subarray(at, at + chunkBytes));
+    input.push(bytes.subarray(at, at + chunkBytes));
     for (let command = reader.next(); command !== null; command = reader.next()) commands.push(command);
-    if (reader.bufferedBytes >= LINE_BYTES_MAX) throw new Wrong(`${reader.bufferedBytes} bytes stay buffered`);
+    if (input.length >= LINE_BYTES_MAX) throw new Wrong(`${input.length} bytes stay buffered`);
   }
   return commands;
 }

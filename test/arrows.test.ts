@@ -44,7 +44,7 @@ const plants: readonly (readonly [rule: string, path: string, code: string])[] =
   ['real-ports-only-at-the-edge', 'src/partition/bad-disk.ts', `import '../../storage/node-disk.ts';`],
   ['nobody-imports-the-cli', 'src/partition/bad-cli.ts', `import '../cli/index.ts';`],
   ['config-imports-only-lower-layers', 'src/config/bad-up.ts', `import '../partition/index.ts';`],
-  ['kafka-wire-imports-only-lower-layers', 'src/kafka-wire/bad-side.ts', `import '../platform/ports/index.ts';`],
+  ['kafka-wire-imports-only-lower-layers', 'src/kafka-wire/bad-up.ts', `import '../config/index.ts';`],
   ['every-folder-has-a-layer', 'src/unlisted/index.ts', `import '../config/index.ts';`],
   ['protocols-are-independent', 'src/protocols/http/bad-kafka.ts', `import '../kafka/index.ts';`],
   ['through-the-face-of-a-folder', 'src/platform/runtime/bad-inner.ts', `import '../ports/inner.ts';`],

@@ -38,13 +38,13 @@ export type Holder = 'peers' | 'clients' | 'disk';
 
 /** @param numbers of all nodes */
 export function heldBytes(
-  { transport, server, options }: ClusterNode,
+  { transport, clients, options }: ClusterNode,
   numbers: readonly number[],
 ): Readonly<Record<Holder, number>> {
   const queues = numbers.map((peer) => transport.status(nodeId(peer))?.queuedBytes ?? 0);
   return {
     peers: queues.reduce((sum, bytes) => sum + bytes, 0),
-    clients: server.memory.queued,
+    clients: clients.responses.queued,
     disk: options.store.status().waitingBytes,
   };
 }

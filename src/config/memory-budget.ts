@@ -15,6 +15,8 @@ export interface MemoryBudget {
   readonly total: number;
   readonly requests: number;
   readonly responses: number;
+  /** State that only a client can end, such as the open transactions of AMQP and STOMP. */
+  readonly sessions: number;
   readonly tail: number;
   /** Batches waiting for the disk before the node rejects more. */
   readonly writeBacklog: number;
@@ -37,6 +39,7 @@ export function memoryBudget(config: Pick<NodeConfig, 'settings'>, host: Host): 
     total,
     requests: configured('queued.max.request.bytes') ?? share(16, 128),
     responses: configured('queued.responses.max.bytes') ?? share(16, 256),
+    sessions: share(8, 512),
     tail: configured('tail.max.bytes') ?? share(16, 64),
     writeBacklog: share(8, 256),
     compactionKeys: share(16, 64),

@@ -22,7 +22,7 @@ import {
 } from '../cluster/controller/index.ts';
 import type { CommandPort, LifecycleState } from '../cluster/controller/index.ts';
 import { Bootstrap, MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
-import { emptyImage, ImageWaiters, TopicChanges } from '../cluster/metadata/index.ts';
+import { emptyImage, ImageWaiters, integerOf, setBrokerConfig, TopicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { memoryBudget } from '../config/index.ts';
 import { Coordinators } from '../coordinators/index.ts';
@@ -67,6 +67,7 @@ import { loadProtocol } from './protocol-servers.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discovery.ts';
 import { Security } from '../security/index.ts';
+import { ClientServer } from '../server/index.ts';
 
 /** Between heartbeats while something is being waited for: what a start or a shutdown costs. */
 const EAGER_INTERVAL = millis(5);
@@ -91,6 +92,7 @@ export class ClusterNode implements NodeServices {
   readonly messages: NodeMessages;
   readonly ignoredOptions: IgnoredOptions;
   readonly lifecycle: BrokerLifecycle;
+  readonly clients: ClientServer;
   readonly server: KafkaServer;
   readonly #owner: GroupOwner;
   readonly #client: ControllerClient;
@@ -181,6 +183,7 @@ export class ClusterNode implements NodeServices {
     this.queues = this.#makeQueues(producerIds);
     this.routing = this.#makeRouting();
     this.messages = this.#makeMessages();
+    this.clients = this.#makeClients();
     this.server = kafkaProtocol(this, producerIds);
     this.protocols = { kafka: this.server };
     this.#gate = new ProtocolGate(ports, config.timing.brokerSession, this.protocols);
@@ -218,6 +221,19 @@ export class ClusterNode implements NodeServices {
       image: () => this.image(),
       isCurrent: (image) => image.brokers.get(config.node)?.incarnation === incarnation,
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
+    });
+  }
+
+  #makeClients(): ClientServer {
+    const { config, ports } = this.options;
+    const { connectionsMax, connectionsPerAddressMax } = config.limits;
+    const defaults = { 'max.connections': connectionsMax, 'max.connections.per.ip': connectionsPerAddressMax };
+    return new ClientServer({
+      ports,
+      security: this.security,
+      memory: memoryBudget(config, ports.host),
+      limit: (key) => integerOf(setBrokerConfig(this.image(), config.node, key) ?? `${defaults[key]}`),
+      isBackedUp: () => this.queues.internal.backpressure() !== null,
     });
   }
 
@@ -433,6 +449,7 @@ export class ClusterNode implements NodeServices {
     await this.lifecycle.shutdown(config.timing.controlledShutdown);
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
+    this.clients.stop();
     this.routing.close();
     this.queues.close();
     await this.maintenance.stop();

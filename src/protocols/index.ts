@@ -1,5 +1,6 @@
 /** Public API of the contract that every protocol builds on. */
-export type { NodeServices, ProtocolServer, ProtocolStats, RelayedClient } from './protocol.ts';
+export type { NodeServices, ProtocolServer, RelayedClient } from './protocol.ts';
+export type { ProtocolStats } from '../server/index.ts';
 export { ProtocolListener } from './protocol-listener.ts';
 export type { ProtocolConnection } from './protocol-listener.ts';
 export { reportIgnoredConfigs } from './ignored-configs.ts';

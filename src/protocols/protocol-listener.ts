@@ -3,7 +3,8 @@ import { integerOf, setBrokerConfig } from '../cluster/metadata/index.ts';
 import type { ProtocolConfig } from '../config/index.ts';
 import { limitedLog, networkFor } from '../platform/ports/index.ts';
 import type { Connection, ConnectionHandler, Listener, LogSink } from '../platform/ports/index.ts';
-import type { NodeServices, ProtocolServer, ProtocolStats } from './protocol.ts';
+import type { ProtocolStats } from '../server/index.ts';
+import type { NodeServices, ProtocolServer } from './protocol.ts';
 
 export interface ProtocolConnection extends ConnectionHandler {
   onHalfClose(): void;

@@ -21,6 +21,7 @@ import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import type { Principal, Security } from '../security/index.ts';
+import type { ClientServer, ProtocolStats } from '../server/index.ts';
 import type { IgnoredOptions } from './ignored-options.ts';
 
 export interface NodeServices {
@@ -39,6 +40,7 @@ export interface NodeServices {
   readonly coordinators: Coordinators;
   readonly shares: SharePartitions;
   readonly security: Security;
+  readonly clients: ClientServer;
   readonly queueEngine: QueueEngine;
   readonly queues: QueueService;
   readonly messages: MessageService;
@@ -54,18 +56,6 @@ export interface NodeServices {
   commands(): CommandPort;
   /** Resolves with true once the applied metadata satisfies `applied`, or with false on timeout. */
   untilApplied(applied: (image: MetadataImage) => boolean, timeoutMs: number): Promise<boolean>;
-}
-
-/** For the metrics. The listener counts the connections, and the protocol the rest. */
-export interface ProtocolStats {
-  connections: number;
-  refused: number;
-  published: number;
-  delivered: number;
-  /** Messages that could not be stored, from clients that asked for no confirmation. */
-  dropped: number;
-  /** Errors that closed a connection or a channel. */
-  errors: number;
 }
 
 export interface ProtocolServer {

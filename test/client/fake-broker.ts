@@ -11,6 +11,7 @@ import { KafkaClient } from '../../src/client/index.ts';
 import { apiHandler, KafkaServer, respond } from '../../src/protocols/kafka/server/index.ts';
 import type { ApiHandler, HandlerResult } from '../../src/protocols/kafka/server/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
+import { testClients } from '../server/test-clients.ts';
 
 export const PORT = 9092;
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
@@ -282,19 +283,11 @@ export async function fakeCluster(options: FakeOptions): Promise<FakeCluster> {
       pendingRequestsMax: 64,
       pendingBytesMax: 1 << 22,
       unsentBytesMax: 1 << 20,
-      connectionsMax: () => 100,
-      connectionsPerAddressMax: () => 100,
-      responseBytesMax: 100 << 20,
       requestMs: 60_000,
       idleMs: 600_000,
     };
-    const server = new KafkaServer({
-      security: { quotas: { enabled: false } },
-      listeners: [
-        { name: 'PLAINTEXT', protocol: 'PLAINTEXT', network: own.network, host: `broker${node}`, port: PORT },
-      ],
-      clock: own.clock,
-      sink: own.log,
+    const server = new KafkaServer(testClients(own), {
+      listeners: [{ name: 'PLAINTEXT', protocol: 'PLAINTEXT', tls: null, host: `broker${node}`, port: PORT }],
       handlers,
       limits,
     });

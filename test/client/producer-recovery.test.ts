@@ -5,6 +5,7 @@ import { KafkaClient, Producer } from '../../src/client/index.ts';
 import { apiVersionsHandler } from '../../src/protocols/kafka/handlers/index.ts';
 import { apiHandler, KafkaServer, respond } from '../../src/protocols/kafka/server/index.ts';
 import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
+import { testClients } from '../server/test-clients.ts';
 
 /** Answers produce request number `index` (from 0), after so many milliseconds. */
 type Script = (index: number) => { readonly errorCode: number; readonly after: number };
@@ -51,21 +52,14 @@ async function broker(world: World, script: Script): Promise<void> {
   const handlers = [metadata, produce];
   const limits = {
     requestBytesMax: 1 << 20,
-    connectionsMax: () => 10,
-    connectionsPerAddressMax: () => 100,
-    responseBytesMax: 100 << 20,
     pendingRequestsMax: 64,
     pendingBytesMax: 1 << 20,
     unsentBytesMax: 1 << 20,
     requestMs: 30_000,
     idleMs: 600_000,
   };
-  const { network, clock, log: sink } = ports;
-  const server = new KafkaServer({
-    security: { quotas: { enabled: false } },
-    listeners: [{ name: 'PLAINTEXT', protocol: 'PLAINTEXT', network, host: 'broker', port: 9092 }],
-    clock,
-    sink,
+  const server = new KafkaServer(testClients(ports), {
+    listeners: [{ name: 'PLAINTEXT', protocol: 'PLAINTEXT', tls: null, host: 'broker', port: 9092 }],
     handlers: [...handlers, apiVersionsHandler(handlers, () => 2)],
     limits,
   });

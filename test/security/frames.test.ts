@@ -45,7 +45,7 @@ describe.each([{}, { producer_byte_rate: 1e6 }])('with the quotas %o', (quotas) 
       await rig.cluster.until(() => !link.open, 1000, name);
       expect(link.received, name).toBe(0);
     }
-    expect(rig.node.server.requests.bytes).toBe(0);
+    expect(rig.node.clients.requests.bytes).toBe(0);
     await rig.expectServing();
   });
 

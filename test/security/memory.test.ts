@@ -26,7 +26,7 @@ it('keeps to fetch.max.bytes when a fetch asks for 2 GiB a thousand times', asyn
 
 it('holds no records for parked fetches, and forgets them with their connections', async () => {
   const rig = await startNode();
-  const { server } = rig.node;
+  const { server, clients } = rig.node;
   const before = server.connections;
   await rig.produce(batch(100_000));
   const links = await rig.cluster.wait(Promise.all(times(200, () => rig.open())));
@@ -35,7 +35,7 @@ it('holds no records for parked fetches, and forgets them with their connections
   await rig.cluster.run(100);
   await rig.expectServing();
   expect(links.filter(({ received }) => received > 0)).toEqual([]);
-  expect(server.requests.bytes + server.memory.queued).toBe(0);
+  expect(clients.requests.bytes + clients.responses.queued).toBe(0);
   for (const link of links) link.destroy();
   await rig.cluster.run(100);
   expect(server.connections).toBe(before);
@@ -56,7 +56,7 @@ it('rejects acks=all below min.insync.replicas without keeping it', async () => 
   );
   for (const { responses } of results)
     expect(responses[0].partitionResponses[0].errorCode).toBe(errorCode('NOT_ENOUGH_REPLICAS'));
-  expect(rig.cluster.node(leader).node.server.requests.bytes).toBe(0);
+  expect(rig.cluster.node(leader).node.clients.requests.bytes).toBe(0);
   expect(rig.cluster.replica(leader, 't', 0).replica.log.sizeBytes).toBe(0);
 });
 

@@ -85,7 +85,7 @@ it.each([
   times(connections, () => rig.portsOf('10.0.0.1').network.connect('node1', 9092, flood, expect.unreachable));
   await rig.cluster.run(10_000);
   expectTenPerSecond(rig.logEnd());
-  expect(rig.node.server.requests.bytes).toBeLessThan(50_000);
+  expect(rig.node.clients.requests.bytes).toBeLessThan(50_000);
   await rig.expectServing();
   await rig.cluster.run(10_000);
   expect(rig.logEnd()).toBe(201);

@@ -26,7 +26,7 @@ it('keeps nothing of a flood of short connections, and logs a bounded number of 
   await rig.expectServing();
   await rig.cluster.run(11_000);
   expect(rig.node.server.connections).toBe(before);
-  expect(rig.node.server.requests.accounts.size).toBe(before);
+  expect(rig.node.clients.requests.accounts.size).toBe(before);
   expect(lines.filter(({ message }) => message.includes('request refused'))).toHaveLength(100);
   expect(lines.at(-1)).toMatchObject({ message: 'log lines suppressed', count: 400 });
 });
@@ -42,8 +42,8 @@ it.each([
   link.stopReading();
   link.write([Buffer.concat(times(10_000, () => request))]);
   await rig.cluster.run(1000);
-  expect(rig.node.server.memory.queued).toBeGreaterThan(0);
-  expect(rig.node.server.memory.queued).toBeLessThan(5 << 20);
+  expect(rig.node.clients.responses.queued).toBeGreaterThan(0);
+  expect(rig.node.clients.responses.queued).toBeLessThan(5 << 20);
   await rig.expectServing();
 });
 

@@ -19,7 +19,7 @@ import { RetentionLoop } from './retention-loop.ts';
 interface MaintainedNode {
   readonly hosting: Pick<Hosting, 'all'>;
   /** The cleaner gives way to answers to clients, and messages of peers. */
-  readonly server: { readonly memory: { readonly answers: number } };
+  readonly clients: { readonly responses: { readonly answers: number } };
   readonly replicas: Pick<Replicas, 'messages'>;
 }
 
@@ -40,7 +40,7 @@ export class LogMaintenance {
     this.#retention = new RetentionLoop(clock, config.timing.retentionCheck, partitions);
     const { compactionKeys } = memoryBudget(config, ports.host);
     const settings = (): CleanerSettings => cleanerSettings(image(), config.node, compactionKeys);
-    const load = (): number => node.server.memory.answers + node.replicas.messages;
+    const load = (): number => node.clients.responses.answers + node.replicas.messages;
     this.#compaction = new CompactionLoop({ clock, sink, settings, partitions, load });
   }
 

@@ -2,6 +2,7 @@
  * Splits the bytes of a connection into commands (beanstalkd's doc/protocol.txt). Malformed input becomes a `refused` command with
  * the response that beanstalkd gives, and reading continues after it. Only one line or one job is ever buffered beyond the input.
  */
+import type { ChunkBuffer } from '../../platform/bytes/index.ts';
 
 /** Including the CRLF. */
 export const LINE_BYTES_MAX = 224;
@@ -9,8 +10,8 @@ const UINT32_MAX = 2 ** 32 - 1;
 const TUBE_NAME = /^[A-Za-z0-9+/;.$_()][-A-Za-z0-9+/;.$_()]{0,199}$/;
 /** beanstalkd recognizes these commands by their prefix, and the others by their name and the space after it. */
 const KNOWN_PREFIX = /^(peek-(ready|delayed|buried)|reserve|stats|list-tubes|list-tube-used|pause-tube)/;
-const CRLF = Buffer.from('\r\n');
-const NOTHING: Buffer = Buffer.alloc(0);
+const [CR, LF] = [13, 10];
+const CRLF_BYTES = 2;
 
 /** The arguments of each command. A `tube` comes first; the others are numbers. */
 const SYNTAX = {
@@ -91,92 +92,77 @@ type State =
   | { readonly kind: 'body'; readonly put: CommandOf<'put'> }
   | { readonly kind: 'large-body'; left: number };
 
-export class CommandReader {
-  readonly #jobBytesMax: number;
-  #buffer = NOTHING;
-  #at = 0;
-  /** Chunks after `#buffer`. They are joined only when that completes something, so a slow sender costs no quadratic copying. */
-  #later: Buffer[] = [];
-  #laterBytes = 0;
-  #state: State = { kind: 'line' };
+const LINE: State = { kind: 'line' };
+const LONG_LINE: State = { kind: 'long-line' };
 
-  constructor(jobBytesMax: number) {
+export class CommandReader {
+  readonly #input: ChunkBuffer;
+  readonly #jobBytesMax: number;
+  #state: State = LINE;
+
+  /** Job bodies may be views of the chunks of `input`. */
+  constructor(input: ChunkBuffer, jobBytesMax: number) {
+    this.#input = input;
     this.#jobBytesMax = jobBytesMax;
   }
 
-  get bufferedBytes(): number {
-    return this.#buffer.length - this.#at + this.#laterBytes;
-  }
-
-  /** The reader keeps `chunk`, and job bodies may be views of it. */
-  push(chunk: Buffer): void {
-    this.#later.push(chunk);
-    this.#laterBytes += chunk.length;
+  /** The size of the job that is being received. */
+  get expectedBytes(): number {
+    return this.#state.kind === 'body' ? this.#state.put.bytes : 0;
   }
 
   /** Null until more bytes arrive. */
   next(): Command | null {
-    for (;;) {
-      const state = this.#state;
-      if (state.kind === 'body') return this.#body(state.put);
-      const command = state.kind === 'large-body' ? this.#skipBody(state) : this.#line();
-      if (command !== null) return command;
-      if (this.#state !== state) continue;
-      if (this.#later.length === 0) return null;
-      this.#join();
-    }
+    const command = this.#state.kind === 'line' || this.#state.kind === 'long-line' ? this.#line() : null;
+    if (this.#state.kind === 'body') return this.#body(this.#state.put);
+    return this.#state.kind === 'large-body' ? this.#skipBody(this.#state) : command;
   }
 
-  #join(): void {
-    const parts = this.#at < this.#buffer.length ? [this.#buffer.subarray(this.#at), ...this.#later] : this.#later;
-    this.#buffer = parts.length === 1 ? (parts[0] ?? NOTHING) : Buffer.concat(parts);
-    this.#at = 0;
-    this.#later = [];
-    this.#laterBytes = 0;
+  /** The length of the next line with its CRLF, or 0 if it is incomplete. */
+  #findLine(): number {
+    const input = this.#input;
+    for (let end = input.indexOf(LF, 1); end > 0; end = input.indexOf(LF, end + 1)) {
+      input.gather(end + 1);
+      if (input.head[input.offset + end - 1] === CR) return end + 1;
+      if (end < LINE_BYTES_MAX) continue;
+      this.#state = LONG_LINE;
+      input.skip(end);
+      end = 0;
+    }
+    if (input.length < LINE_BYTES_MAX) return 0;
+    this.#state = LONG_LINE;
+    // The last byte may be the CR.
+    input.skip(input.length - 1);
+    return 0;
   }
 
   #line(): Command | null {
-    const start = this.#at;
-    const end = this.#buffer.indexOf(CRLF, start);
-    if (end < 0) {
-      if (this.#buffer.length - start < LINE_BYTES_MAX) return null;
-      // The last byte may be the CR.
-      this.#at = this.#buffer.length - 1;
-      this.#state = { kind: 'long-line' };
-      return null;
-    }
-    this.#at = end + CRLF.length;
-    const isLong = this.#state.kind === 'long-line' || this.#at - start > LINE_BYTES_MAX;
-    const command = isLong ? BAD_FORMAT : parseLine(this.#buffer.toString('latin1', start, end));
-    if (command.name !== 'put') {
-      this.#state = { kind: 'line' };
-      return command;
-    }
-    this.#state =
-      command.bytes > this.#jobBytesMax
-        ? { kind: 'large-body', left: command.bytes + CRLF.length }
-        : { kind: 'body', put: command };
-    return null;
+    const length = this.#findLine();
+    if (length === 0) return null;
+    const { head, offset } = this.#input;
+    const isLong = this.#state === LONG_LINE || length > LINE_BYTES_MAX;
+    const command = isLong ? BAD_FORMAT : parseLine(head.toString('latin1', offset, offset + length - CRLF_BYTES));
+    this.#input.skip(length);
+    if (command.name !== 'put') this.#state = LINE;
+    else if (command.bytes > this.#jobBytesMax) this.#state = { kind: 'large-body', left: command.bytes + CRLF_BYTES };
+    else this.#state = { kind: 'body', put: command };
+    return command;
   }
 
   #body(put: CommandOf<'put'>): Command | null {
-    const length = put.bytes + CRLF.length;
-    if (this.bufferedBytes < length) return null;
-    if (this.#buffer.length - this.#at < length) this.#join();
-    const end = this.#at + put.bytes;
-    const body = this.#buffer.subarray(this.#at, end);
-    this.#at += length;
-    this.#state = { kind: 'line' };
-    const isTerminated = this.#buffer[end] === CRLF[0] && this.#buffer[end + 1] === CRLF[1];
-    return isTerminated ? Object.assign(put, { body }) : { name: 'refused', response: 'EXPECTED_CRLF' };
+    if (!this.#input.gather(put.bytes + CRLF_BYTES)) return null;
+    const { head, offset } = this.#input;
+    const end = offset + put.bytes;
+    this.#input.skip(put.bytes + CRLF_BYTES);
+    this.#state = LINE;
+    if (head[end] !== CR || head[end + 1] !== LF) return { name: 'refused', response: 'EXPECTED_CRLF' };
+    return Object.assign(put, { body: head.subarray(offset, end) });
   }
 
   #skipBody(state: { left: number }): Command | null {
-    const skipped = Math.min(state.left, this.#buffer.length - this.#at);
-    this.#at += skipped;
-    state.left -= skipped;
+    state.left -= this.#input.skip(state.left);
     if (state.left > 0) return null;
-    this.#state = { kind: 'line' };
+    this.#state = LINE;
     return { name: 'refused', response: 'JOB_TOO_BIG' };
   }
 }

@@ -1,13 +1,11 @@
 /**
- * One beanstalkd connection: starts commands, writes their responses in order, and stops reading when it must wait.
+ * One beanstalkd connection: decides when a command starts, and writes the responses in order.
  *
  * Clients pipeline, and expect each command to see the effects of those before it. Puts and deletes of reserved jobs keep their order
  * in the queue service, so they overlap and share commits. Any other command runs alone.
  */
-import type { Connection } from '../../platform/ports/index.ts';
-import type { Principal } from '../../security/index.ts';
-import { Admission, ClientLogin } from '../../server/index.ts';
-import type { ProtocolConnection } from '../index.ts';
+import { Admission, OrderedReplies } from '../../server/index.ts';
+import type { ClientConnection, ConsumerInfo, Session as ServerSession } from '../../server/index.ts';
 import { CommandReader } from './command-reader.ts';
 import type { Command } from './command-reader.ts';
 import { errorLine } from './responses.ts';
@@ -17,103 +15,109 @@ import { Session } from './session.ts';
 
 /** Commands without a written response. */
 const PIPELINE_MAX = 4096;
-/** Reading continues below this while commands wait, so that a client that hangs up is noticed. */
-const READ_AHEAD_BYTES = 64 << 10;
+/** What a command takes besides its job. */
+const COMMAND_BYTES = 512;
 const STARTUP_WAIT_MS = 30_000;
 
 interface Slot {
   readonly name: Command['name'];
-  response: Response | null;
+  reply: Response | null;
 }
 
 const isReserve = ({ name }: Pick<Command, 'name'>): boolean => name === 'reserve' || name === 'reserve-with-timeout';
 
-export class BeanstalkConnection implements ProtocolConnection {
+export class BeanstalkConnection implements ServerSession<Command> {
   readonly #server: ServerState;
-  readonly #socket: Connection;
+  readonly #connection: ClientConnection;
   readonly #session: Session;
   readonly #reader: CommandReader;
   readonly #admission: Admission;
-  readonly #slots: Slot[] = [];
-  /** Read, but not started. */
-  #next: Command | null = null;
+  readonly #replies = new OrderedReplies<Slot>();
   readonly #running = { puts: 0, deletes: 0, others: 0 };
-  #isSocketFull = false;
-  #isPaused = false;
-  #isFlushDue = false;
-  /** `ending`: no more bytes will come, but what was received is still executed. */
-  #state: 'open' | 'ending' | 'closed' = 'open';
 
-  constructor(server: ServerState, socket: Connection, principal: Principal) {
+  constructor(server: ServerState, connection: ClientConnection) {
     const { node } = server;
-    const login = new ClientLogin(node.security, socket, null);
-    login.assume(principal);
+    const { login } = connection;
+    login.assume(server.principal);
     this.#server = server;
-    this.#socket = socket;
-    this.#session = new Session(server, node.queues.as(login.caller, 'beanstalk'));
-    this.#reader = new CommandReader(server.jobBytesMax);
-    this.#admission = new Admission(login, 'beanstalk', () => this.#advance(), node.queues.internal);
+    this.#connection = connection;
+    this.#session = new Session(server, node.queues.as(login.caller, 'beanstalk'), connection);
+    this.#reader = new CommandReader(connection.input, server.jobBytesMax);
+    this.#admission = new Admission(login, 'beanstalk', () => connection.advance(), node.queues.internal);
+    connection.meter = this.#admission;
     if (!node.security.isReady())
       this.#admission.waitFor(node.untilApplied(() => node.security.isReady(), STARTUP_WAIT_MS));
   }
 
-  onData(chunk: Buffer): void {
-    this.#reader.push(chunk);
-    this.#advance();
+  read(): Command | null {
+    return this.#reader.next();
   }
 
-  onDrain(): void {
-    this.#isSocketFull = false;
-    this.#advance();
+  sizeOf(command: Command): number {
+    return COMMAND_BYTES + (command.name === 'put' ? command.bytes : 0);
   }
 
-  onHalfClose(): void {
-    if (this.#state !== 'open') return;
-    this.#state = 'ending';
-    this.#session.reservations.stopWaiting();
-    this.#advance();
+  expectedBytes(): number {
+    return this.#reader.expectedBytes;
+  }
+
+  start(command: Command): boolean {
+    if (command.name === 'quit') {
+      this.finish();
+      return false;
+    }
+    if (!this.#mayStart(command) || !this.#admit(command)) return false;
+    const slot = this.#replies.add({ name: command.name, reply: null });
+    const kind = !this.#session.isPipelined(command) ? 'others' : command.name === 'put' ? 'puts' : 'deletes';
+    const outcome = command.name === 'refused' ? command.response : this.#session.execute(command);
+    if (command.name === 'put') this.#connection.countPublished();
+    if (outcome instanceof Promise) this.#await(slot, kind, outcome);
+    else this.#complete(slot, outcome);
+    return true;
+  }
+
+  flush(): void {
+    const buffers: Uint8Array[] = [];
+    let text = '';
+    for (const { name, reply } of this.#replies.takeReady()) {
+      if (typeof reply === 'string') text += `${reply}\r\n`;
+      else if (reply.kind === 'data') {
+        buffers.push(Buffer.from(`${text}${reply.line}\r\n`, 'latin1'), reply.body);
+        text = '\r\n';
+      } else {
+        // The protocol has no room for a reason.
+        const fields = { command: name, remote: this.#connection.remote, reason: reply.message };
+        this.#server.log.log('warn', 'beanstalk command failed', fields);
+        text += `${errorLine(reply)}\r\n`;
+      }
+    }
+    if (text !== '') this.#connection.write([...buffers, Buffer.from(text, 'latin1')]);
+  }
+
+  onHangUp(): void {
+    const { reservations } = this.#session;
+    if (!this.#connection.isGone) reservations.stopWaiting();
+    // Its jobs must not stay reserved until its quota allows the remaining commands.
+    else if (this.#admission.isWaiting) this.#connection.close();
+    else reservations.onClientGone();
+  }
+
+  finish(): void {
+    if (this.#replies.length === 0) this.#connection.close();
   }
 
   onClose(): void {
-    // Waiting for a quota would keep a connection that no limit counts any more.
-    if (this.#admission.isWaiting || this.#isSocketFull) return this.shutDown();
-    this.#session.reservations.onClientGone();
-    this.onHalfClose();
-  }
-
-  shutDown(): void {
-    if (this.#state === 'closed') return;
-    this.#flush();
-    this.#state = 'closed';
     this.#admission.close();
     this.#session.close();
-    this.#socket.end();
   }
 
-  #advance(): void {
-    if (this.#state === 'closed') return;
-    this.#admission.timed(() => this.#startCommands());
-    const isDone = this.#next === null ? this.#state === 'ending' : this.#next.name === 'quit';
-    if (isDone && this.#slots.length === 0) return this.shutDown();
-    const shouldPause = this.#next !== null && this.#reader.bufferedBytes >= READ_AHEAD_BYTES;
-    if (shouldPause === this.#isPaused) return;
-    this.#isPaused = shouldPause;
-    if (shouldPause) this.#socket.pause();
-    else this.#socket.resume();
-  }
-
-  #startCommands(): void {
-    for (;;) {
-      const command = (this.#next ??= this.#reader.next());
-      if (command === null || command.name === 'quit' || !this.#mayStart(command) || !this.#admit(command)) return;
-      this.#next = null;
-      this.#start(command);
-    }
+  consumers(): readonly ConsumerInfo[] {
+    return this.#session.reservations.describe();
   }
 
   #mayStart(command: Command): boolean {
     const { puts, deletes, others } = this.#running;
-    if (others > 0 || this.#isSocketFull || this.#slots.length >= PIPELINE_MAX) return false;
+    if (others > 0 || this.#connection.isCongested || this.#replies.length >= PIPELINE_MAX) return false;
     if (this.#session.isPipelined(command)) return true;
     return puts === 0 && (deletes === 0 || isReserve(command));
   }
@@ -124,54 +128,21 @@ export class BeanstalkConnection implements ProtocolConnection {
     return this.#admission.admit(/^(reserve|peek)/.test(command.name) ? 'consume' : null);
   }
 
-  #start(command: Exclude<Command, { readonly name: 'quit' }>): void {
-    const slot: Slot = { name: command.name, response: null };
-    this.#slots.push(slot);
-    const kind = !this.#session.isPipelined(command) ? 'others' : command.name === 'put' ? 'puts' : 'deletes';
-    const outcome = command.name === 'refused' ? command.response : this.#session.execute(command);
-    if (!(outcome instanceof Promise)) return this.#complete(slot, outcome);
+  #await(slot: Slot, kind: 'puts' | 'deletes' | 'others', outcome: Promise<Response>): void {
     this.#running[kind] += 1;
     void outcome.then((response) => {
       this.#running[kind] -= 1;
       this.#complete(slot, response);
       // The next command may join this turn's batches.
-      if (kind === 'others') this.#advance();
+      if (kind === 'others') this.#connection.advance();
     });
   }
 
   #complete(slot: Slot, response: Response): void {
-    slot.response = response;
-    const hasJob = typeof response !== 'string' && response.kind === 'data' && /^(reserve|peek)/.test(slot.name);
-    if (hasJob) this.#admission.chargeDelivery(response.body.length);
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    this.#server.clock.defer(() => {
-      this.#isFlushDue = false;
-      this.#flush();
-      this.#advance();
-    });
-  }
-
-  #flush(): void {
-    if (this.#state === 'closed') return;
-    const pending = this.#slots.findIndex(({ response }) => response === null);
-    const buffers: Uint8Array[] = [];
-    let text = '';
-    for (const { name, response } of this.#slots.splice(0, pending < 0 ? this.#slots.length : pending)) {
-      if (response === null || typeof response === 'string') text += `${response}\r\n`;
-      else if (response.kind === 'data') {
-        buffers.push(Buffer.from(`${text}${response.line}\r\n`, 'latin1'), response.body);
-        text = '\r\n';
-      } else {
-        // The protocol has no room for a reason.
-        this.#server.log.log('warn', 'beanstalk command failed', {
-          command: name,
-          remote: this.#socket.remote,
-          reason: response.message,
-        });
-        text += `${errorLine(response)}\r\n`;
-      }
-    }
-    if (text !== '' && !this.#socket.write([...buffers, Buffer.from(text, 'latin1')])) this.#isSocketFull = true;
+    slot.reply = response;
+    this.#connection.flushSoon();
+    if (typeof response === 'string' || response.kind !== 'data' || !/^(reserve|peek)/.test(slot.name)) return;
+    this.#admission.chargeDelivery(response.body.length);
+    if (slot.name.startsWith('reserve')) this.#connection.countDelivered();
   }
 }

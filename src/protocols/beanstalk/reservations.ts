@@ -1,8 +1,9 @@
 /** The jobs that one connection has reserved, and its waiting `reserve`. One consumer of the queue service holds them all. */
 import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
-import { ok } from '../../queue/service/index.ts';
+import { ok, queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Consumer, Delivery, Queues, Result, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
+import type { ConsumerInfo } from '../../server/index.ts';
 import { jobId } from './job-ids.ts';
 import type { JobPlace } from './job-ids.ts';
 import { NOT_FOUND, notFoundOr, withBody } from './responses.ts';
@@ -48,6 +49,16 @@ export class Reservations {
 
   holds(id: number): boolean {
     return this.#jobs.has(id);
+  }
+
+  /** One entry for each tube that is consumed or has a reserved job. */
+  describe(): ConsumerInfo[] {
+    const counts = new Map(this.#consumed.map((tube) => [tube, 0]));
+    for (const { source } of this.#jobs.values()) {
+      const tube = queueNameOfTopic(source.topic) ?? source.topic;
+      counts.set(tube, (counts.get(tube) ?? 0) + 1);
+    }
+    return [...counts].map(([queue, unacknowledged]) => ({ queue, tag: '', prefetch: null, unacknowledged }));
   }
 
   /** A tube that is ignored loses its consumer, or it would not disappear. Later commands must wait for the promise to see that. */

@@ -1,6 +1,8 @@
 /** What the beanstalkd connections of one node share: settings, job ids, and the counters that `stats` reports. */
+import type { ProtocolConfig } from '../../config/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
+import type { Principal } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
 import { JobIds } from './job-ids.ts';
 
@@ -20,6 +22,7 @@ export class ServerState {
   readonly clock: Clock;
   readonly log: Pick<LogSink, 'log'>;
   readonly jobBytesMax: number;
+  readonly principal: Principal;
   readonly ids: JobIds;
   readonly startedAt: number;
   readonly clients = new Set<ClientState>();
@@ -28,12 +31,13 @@ export class ServerState {
   readonly pauses = new Map<string, { readonly count: number; readonly seconds: number }>();
   totalConnections = 0;
 
-  constructor(node: NodeServices, jobBytesMax: number) {
+  constructor(node: NodeServices, { settings }: ProtocolConfig) {
     const { clock, log } = node.options.ports;
     this.node = node;
     this.clock = clock;
     this.log = limitedLog(log, clock);
-    this.jobBytesMax = jobBytesMax;
+    this.jobBytesMax = Number(settings['beanstalk.max.job.bytes']);
+    this.principal = settings['beanstalk.principal'] as Principal;
     this.ids = new JobIds(() => node.image());
     this.startedAt = clock.now();
   }

@@ -2,6 +2,7 @@
 import { DEFAULT_PRIORITY, DURATION_MAX_MS, optionHeaders } from '../../message/index.ts';
 import { queueError, topicOfQueueName } from '../../queue/service/index.ts';
 import type { NewMessage, PeekedMessage, Queues } from '../../queue/service/index.ts';
+import type { ClientConnection } from '../../server/index.ts';
 import type { Command, CommandOf } from './command-reader.ts';
 import { jobId } from './job-ids.ts';
 import type { JobPlace } from './job-ids.ts';
@@ -14,6 +15,8 @@ import { jobStats, listTubes, serverStats, tubeStats } from './stats.ts';
 import { countsOf, declareTube, forgetPause, isInUse, notATube, sourceOf } from './tubes.ts';
 
 const WATCHED_MAX = 1000;
+/** What a watched tube takes here and in the consumer. */
+const WATCH_BYTES = 1024;
 const DELAY_TOO_LONG = queueError('invalid', `delay must be at most ${DURATION_MAX_MS / 1000} seconds`);
 
 type Executable = Exclude<Command, { readonly name: 'quit' | 'refused' }>;
@@ -24,6 +27,7 @@ export class Session {
   readonly reservations: Reservations;
   readonly #server: ServerState;
   readonly #queues: Queues;
+  readonly #connection: ClientConnection;
   readonly #client: ClientState = {
     used: DEFAULT_TUBE,
     watched: new Set([DEFAULT_TUBE]),
@@ -36,12 +40,14 @@ export class Session {
   #lastPut: (Pick<CommandOf<'put'>, 'priority' | 'seconds' | 'ttr'> & Required<Pick<NewMessage, 'headers'>>) | null =
     null;
 
-  constructor(server: ServerState, queues: Queues) {
+  constructor(server: ServerState, queues: Queues, connection: ClientConnection) {
     this.#server = server;
+    this.#connection = connection;
     this.#queues = queues;
     this.reservations = new Reservations(server, queues, this.#client);
     server.clients.add(this.#client);
     server.totalConnections += 1;
+    connection.retain(WATCH_BYTES);
   }
 
   /** Whether the command keeps its order among others of its kind without waiting for their responses. */
@@ -153,6 +159,9 @@ export class Session {
     if (change === 'delete' && watched.size === 1 && watched.has(tube)) return 'NOT_IGNORED';
     if (change === 'add' && watched.size >= WATCHED_MAX && !watched.has(tube))
       return queueError('full', `a connection can watch at most ${WATCHED_MAX} tubes`);
+    if (change === 'delete' && watched.has(tube)) this.#connection.unretain(WATCH_BYTES);
+    if (change === 'add' && !watched.has(tube) && !this.#connection.retain(WATCH_BYTES))
+      return queueError('full', 'the session memory of this node is full; watch fewer tubes');
     watched[change](tube);
     const response = `WATCHING ${watched.size}`;
     return this.reservations.onWatchListChanged()?.then(() => response) ?? response;

@@ -44,7 +44,7 @@ export function nodeMetrics(
 ): readonly MetricSample[] {
   const { ports, store } = node.options;
   const { throttled } = node.security.quotas;
-  const { requests } = node.server;
+  const { requests, responses } = node.clients;
   const storage = store.status();
   const led = node.hosting.all().filter((partition) => partition.leading !== null);
   const bytes = node.hosting.all().reduce((sum, partition) => sum + partition.replica.log.sizeBytes, 0);
@@ -58,16 +58,16 @@ export function nodeMetrics(
     counter('throttled_seconds_total', 'Time that requests waited for quotas.', throttled.milliseconds / 1000),
     gauge('request_bytes', 'Request bytes buffered for clients.', requests.bytes),
     gauge('request_waiting_connections', 'Connections paused because the request buffer is full.', requests.waiting),
-    gauge('response_bytes', 'Response bytes buffered for clients.', node.server.memory.queued),
+    gauge('response_bytes', 'Response bytes buffered for clients.', responses.queued),
     counter(
       'response_shortages_total',
       'Times that requests waited because the response buffer was full.',
-      node.server.memory.shortages,
+      responses.shortages,
     ),
     counter(
       'stuck_connections_total',
       'Slow connections closed while the response buffer was full.',
-      node.server.stuckEnded,
+      node.clients.stuckClosed,
     ),
     gauge('controller', '1 if this node is the controller.', status.controller === status.node ? 1 : 0),
     gauge('metadata_term', 'Term of the metadata group.', status.metadataTerm),

@@ -9,8 +9,5 @@ export interface ObservedNode extends NodeServices {
     readonly connections: number;
     readonly refused: number;
     readonly latency: ReadonlyMap<string, LatencyHistogram>;
-    readonly stuckEnded: number;
-    readonly requests: { readonly bytes: number; readonly waiting: number };
-    readonly memory: { readonly queued: number; readonly shortages: number };
   };
 }

@@ -19,7 +19,7 @@ describe('what a process holds', () => {
   it('is bounded, and given back when all is well: L6', async () => {
     const stage = await new Stage({ seed: 'memory', nodes: 1 }).open();
     const { cluster } = stage;
-    const memory = cluster.node(1)?.node.server.memory;
+    const memory = cluster.node(1)?.node.clients.responses;
     await memoryGivenBack(cluster, 1);
     memory?.note(100);
     await expect(memoryGivenBack(cluster, 0.01)).rejects.toThrow(/L6: .*node 1 holds 100 bytes for its clients/);

@@ -1,12 +1,14 @@
 /** The responses to malformed input are those of beanstalkd 1.13. */
 import { expect, it } from 'vitest';
+import { ChunkBuffer } from '../../../src/platform/bytes/index.ts';
 import { CommandReader } from '../../../src/protocols/beanstalk/command-reader.ts';
 
 function read(text, chunkBytes) {
-  const reader = new CommandReader(8);
+  const input = new ChunkBuffer();
+  const reader = new CommandReader(input, 8);
   const commands = [];
   for (let at = 0; at < text.length; at += chunkBytes) {
-    reader.push(Buffer.from(text.slice(at, at + chunkBytes), 'latin1'));
+    input.push(Buffer.from(text.slice(at, at + chunkBytes), 'latin1'));
     for (let command = reader.next(); command !== null; command = reader.next()) commands.push(command);
   }
   return commands;

@@ -25,7 +25,6 @@ const LOGIN_APIS: readonly ApiSchema[] = [
   API_TABLE.saslHandshake.schema,
   API_TABLE.saslAuthenticate.schema,
 ];
-const LOGIN_TIMEOUT_MS = 30_000;
 
 export class ClientSession {
   /** The connection closes after the current response. The cause is in the audit log. */
@@ -34,15 +33,17 @@ export class ClientSession {
   expectsRawToken = false;
   readonly #login: ClientLogin;
   readonly #usesSasl: boolean;
-  readonly #openedAt: number;
   #mechanism: SaslMechanism | null = null;
   #exchange: SaslExchange | null = null;
   #expiresAt: number | null = null;
 
-  constructor(login: ClientLogin, { certificateSubject, relayedFor }: Connection, usesSasl: boolean) {
+  constructor(
+    login: ClientLogin,
+    { certificateSubject, relayedFor }: Pick<Connection, 'certificateSubject' | 'relayedFor'>,
+    usesSasl: boolean,
+  ) {
     this.#login = login;
     this.#usesSasl = usesSasl;
-    this.#openedAt = login.security.clock.now();
     if (usesSasl) return;
     const result = certificateSubject == null ? null : login.security.checkCertificate(certificateSubject);
     if (result === null || result.kind === 'authenticated')
@@ -69,13 +70,6 @@ export class ClientSession {
     else if (this.#expiresAt !== null && this.#login.security.clock.now() > this.#expiresAt)
       this.#fail(`the session of ${this.caller.principal} expired without re-authentication`);
     return !this.failed;
-  }
-
-  /** Fails a session that has not logged in within the time limit. */
-  timesOut(): boolean {
-    if (!this.needsLogin || this.#login.security.clock.now() - this.#openedAt <= LOGIN_TIMEOUT_MS) return false;
-    this.#fail(`no login within ${LOGIN_TIMEOUT_MS} ms`);
-    return true;
   }
 
   handshake(requested: string, version: number): SaslHandshakeResponse {

@@ -39,14 +39,14 @@ export class ConnectionThrottle {
     this.#admission = new Admission(login, null, resume);
   }
 
-  get waiting(): boolean {
+  get isWaiting(): boolean {
     return this.#admission.isWaiting;
   }
 
   /** False while the next request of `frames` must wait. */
   admits(frames: FrameReader): boolean {
-    if (this.#quotas.enabled && !this.#isAdmitted && !this.waiting) this.#admit(frames);
-    return !this.waiting;
+    if (this.#quotas.enabled && !this.#isAdmitted && !this.isWaiting) this.#admit(frames);
+    return !this.isWaiting;
   }
 
   /** Call when the admitted request has been read. Null: no quota applies to it. */

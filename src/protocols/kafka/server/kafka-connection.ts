@@ -1,21 +1,20 @@
 /**
- * One client connection: frames in, handlers called in order, responses out in the order of the requests.
+ * The Kafka protocol on one connection: frames in, handlers called in order, responses out in the order of the requests.
  *
  * ```
- *  bytes ─▶ FrameReader ─▶ header, version, decode ─▶ turns (one at a time; produces side by side) ─▶ handler
+ *  input ─▶ FrameReader ─▶ header, version, decode ─▶ turns (one at a time; produces side by side) ─▶ handler
  *                                                          └── responses leave in the order of the requests ─▶ write
  * ```
  *
  * Whatever cannot be understood closes the connection with one log line (an unknown version of ApiVersions alone is
- * answered, so that clients can fall back). Reading stops while too much is unanswered or unread by the client, and requests
- * that were read wait while there is no memory for answers or the work budget is used up. A request
- * that comes in drop by drop, and a connection on which nothing happens, are ended when the server looks (`overdue`).
+ * answered, so that clients can fall back). Requests that were read wait while the connection is congested or the work budget
+ * is used up.
  */
 import { Buffer } from 'node:buffer';
 import { present } from '../../../../raft/index.ts';
 import { LatencyHistogram, WorkBudget } from '../../../../storage/index.ts';
 import type { Steps } from '../../../../storage/index.ts';
-import type { Clock, Connection, ConnectionHandler, CloseReason, LogSink } from '../../../platform/ports/index.ts';
+import type { Clock } from '../../../platform/ports/index.ts';
 import {
   accepts,
   FrameReader,
@@ -26,42 +25,26 @@ import {
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, Encodable, SaslAuthenticateResponse, WireCodec } from '../../../kafka-wire/index.ts';
 import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext } from './api-handler.ts';
-import type { RequestAccount, RequestMemory } from './request-memory.ts';
-import type { ResponseMemory } from './response-memory.ts';
-import type { Security } from '../../../security/index.ts';
-import { ClientLogin } from '../../../server/index.ts';
+import type { ClientConnection, CloseCause, Session } from '../../../server/index.ts';
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
 
-export interface ConnectionLimits {
+export interface RequestLimits {
   /** Largest request, without its size field (Kafka: socket.request.max.bytes). */
   readonly requestBytesMax: number;
   /** Requests of one connection that may be waiting for their answer before reading stops. */
   readonly pendingRequestsMax: number;
   /** Bytes of such requests before reading stops; one request may be larger. */
   readonly pendingBytesMax: number;
-  /** Unsent response bytes of one connection before reading stops. */
-  readonly unsentBytesMax: number;
-  /** A request has to be complete this many milliseconds after its first byte; each 32 KiB of it buy a second more. */
-  readonly requestMs: number;
-  /** Kafka: connections.max.idle.ms. Nothing received, nothing under way: the connection ends. */
-  readonly idleMs: number;
 }
 
 export interface ConnectionOptions {
-  readonly listener: ListenerIdentity;
   readonly codec: WireCodec;
   readonly handlers: ReadonlyMap<number, ApiHandler>;
-  readonly limits: ConnectionLimits;
+  readonly limits: RequestLimits;
   readonly clock: Clock;
-  readonly sink: Pick<LogSink, 'log'>;
-  readonly security: Security;
-  /** Shared by all connections of the listener. */
-  readonly memory: ResponseMemory;
-  readonly requests: RequestMemory;
   readonly latency: Map<string, LatencyHistogram>;
-  readonly onClosed: (connection: KafkaConnection) => void;
 }
 
 /** A request from its arrival until its response is written. */
@@ -96,180 +79,116 @@ const TLS_HANDSHAKE = 0x1603;
 const API_VERSIONS_KEY = 18;
 const SASL_AUTHENTICATE_KEY = 36;
 const ALTER_CREDENTIALS_KEY = 51;
-/** Slowest rate at which a large request may come in. */
-const BYTES_PER_MS = 32;
+/** The reason is in the audit log. */
+const LOGIN_FAILED: CloseCause = { kind: 'done', message: 'the login has failed' };
 
-export class KafkaConnection implements ConnectionHandler {
-  readonly #connection: Connection;
+export class KafkaConnection implements Session<Buffer> {
+  readonly #connection: ClientConnection;
+  readonly #listener: ListenerIdentity;
   readonly #options: ConnectionOptions;
   readonly #frames: FrameReader;
   readonly #turns: Turn[] = [];
   readonly #gone = new Set<() => void>();
   readonly #budget: WorkBudget;
-  readonly #login: ClientLogin;
   readonly #session: ClientSession;
   readonly #usesSasl: boolean;
-  readonly #account: RequestAccount;
+  readonly #account: ClientConnection['account'];
   readonly #throttle: ConnectionThrottle;
-  /** The client has gone, but requests of it still wait for their quota. */
-  #pendingClose: CloseReason | null = null;
-  #paused = false;
-  /** The socket is not read because request memory is full. */
-  #starved = false;
   /** A request waits for the work budget. */
   #yielded = false;
   #closed = false;
-  /** The client does not read: more than the network's high mark waits, until it drains. */
-  #clogged = false;
   #pendingBytes = 0;
-  /** Of the responses that were written: bytes that the client has not taken, as the shared memory counts them. */
-  #unsent = 0;
-  /** When it took something last, or when they began to wait. */
-  #tookAt: number;
-  /** A request waits for memory. */
-  #held = false;
-  /** When something came in or went out last, and when the first byte of the incomplete request came in. */
-  #activeAt: number;
-  #requestAt: number | null = null;
-  /** Frames are being taken: answers that come at once must not take them again, one call inside the other. */
-  #reading = false;
 
-  constructor(connection: Connection, options: ConnectionOptions) {
-    this.#connection = connection;
-    this.#options = options;
-    this.#frames = new FrameReader(options.limits.requestBytesMax);
-    this.#usesSasl = options.listener.protocol.startsWith('SASL_');
-    this.#login = new ClientLogin(options.security, connection, () => this.#onRevoked());
-    this.#session = new ClientSession(this.#login, connection, this.#usesSasl);
-    this.#throttle = new ConnectionThrottle(this.#login, () => this.#onQuota());
-    this.#budget = WorkBudget.of(options.clock);
-    this.#account = options.requests.open({
-      resume: () => this.#noteBuffered(),
-      evict: (bytes) =>
-        this.#refuse(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`),
+  constructor(connection: ClientConnection, listener: ListenerIdentity, options: ConnectionOptions) {
+    const throttle = new ConnectionThrottle(connection.login, () => {
+      connection.activeAt = options.clock.now();
+      this.#resume();
     });
-    this.#activeAt = options.clock.now();
-    this.#tookAt = this.#activeAt;
+    this.#connection = connection;
+    this.#listener = listener;
+    this.#options = options;
+    this.#frames = new FrameReader(options.limits.requestBytesMax, connection.input);
+    this.#usesSasl = listener.protocol.startsWith('SASL_');
+    this.#session = new ClientSession(connection.login, connection.socket, this.#usesSasl);
+    this.#budget = WorkBudget.of(options.clock);
+    this.#account = connection.account;
+    this.#throttle = connection.meter = throttle;
   }
 
-  /** Bytes of responses that the client has not taken. */
-  get unsent(): number {
-    return this.#unsent;
+  isBusy(): boolean {
+    const { pendingRequestsMax, pendingBytesMax } = this.#options.limits;
+    // Before the login, each response decides how the next frame is read.
+    const turnsMax = this.#session.needsLogin ? 1 : pendingRequestsMax;
+    const isFull = this.#turns.length >= turnsMax || this.#pendingBytes >= pendingBytesMax;
+    if (!this.#connection.isGone && (isFull || this.#connection.isCongested)) return true;
+    return !this.#throttle.admits(this.#frames);
   }
 
-  /** Milliseconds since the client took something; 0 when nothing waits for it. */
-  get stuckMs(): number {
-    return this.#unsent === 0 ? 0 : this.#options.clock.now() - this.#tookAt;
-  }
-
-  onData(chunk: Buffer): void {
-    if (this.#closed) return;
-    this.#activeAt = this.#options.clock.now();
-    this.#frames.push(chunk);
-    this.#readFrames();
-  }
-
-  onDrain(): void {
-    this.#clogged = false;
-    this.#activeAt = this.#options.clock.now();
-    this.#onTaken();
-  }
-
-  /** There is memory for responses again. */
-  onRoom(): void {
-    if (this.#held || this.#paused) this.#goOn();
-  }
-
-  onClose(reason: CloseReason): void {
-    this.#pendingClose = reason === 'local' || this.#takeReceivedFrames() ? null : reason;
-    if (this.#pendingClose !== null) return;
-    this.#throttle.close();
-    if (!this.#closed && reason !== 'ended' && reason !== 'local' && reason !== 'reset') {
-      this.#options.sink.log('debug', 'connection lost', { remote: this.#connection.remote, reason });
-    }
-    const received = this.#closed || reason === 'local' ? [] : this.#takeReceivedProduces();
-    this.#close();
-    this.#startAfterClose(received);
-    for (const callback of [...this.#gone]) callback();
-    this.#gone.clear();
-    this.#count(0);
-    this.#options.onClosed(this);
-  }
-
-  /** Closes after what is queued has been sent. */
-  end(): void {
-    if (this.#pendingClose !== null) this.onClose('local');
-    this.#connection.end();
-  }
-
-  /** Ends the connection when its client is too slow or too quiet. */
-  endOverdue(): void {
-    if (this.#session.timesOut()) return this.#drop('at-once');
-    if (this.#closed) return;
-    const now = this.#options.clock.now();
-    const { requestMs, idleMs } = this.#options.limits;
-    const pending = this.#frames.pending();
-    if (this.#requestAt !== null && now - this.#requestAt > requestMs + pending / BYTES_PER_MS) {
-      return this.#refuse(
-        `request incomplete after ${Math.round(now - this.#requestAt)} ms, ${pending} bytes received`,
+  read(): Buffer | null {
+    const bytesMax = this.#session.requestBytesMax(this.#options.limits.requestBytesMax);
+    const result = this.#frames.next(bytesMax);
+    if (result.kind === 'frame') return result.bytes;
+    if (result.kind === 'refused' && !this.#connection.isGone)
+      this.#refuse(
+        result.size >>> 16 === TLS_HANDSHAKE
+          ? 'TLS handshake on a plaintext port'
+          : `request size ${result.size} is outside 0 to ${bytesMax} bytes`,
       );
-    }
-    const waiting = this.#throttle.waiting || (this.#turns.length > 0 && !this.#clogged);
-    if (waiting || now - this.#activeAt <= idleMs) return;
-    this.#options.sink.log('debug', 'connection closed: idle', { remote: this.#connection.remote });
-    this.#drop('at-once');
+    return null;
   }
 
-  /** Ends the connection to free what its client does not take. */
-  endStuck(): void {
-    if (this.#closed) return;
-    const bytes = this.#unsent;
-    const { remote } = this.#connection;
-    this.#options.sink.log('warn', 'connection closed: client is not reading responses', { remote, bytes });
-    this.#drop('at-once');
+  start(frame: Buffer): true {
+    this.#onFrame(frame);
+    if (!this.#connection.isGone) this.#startTurns();
+    return true;
+  }
+
+  sizeOf(frame: Buffer): number {
+    return frame.length;
+  }
+
+  partialBytes(): number {
+    return this.#frames.taken();
+  }
+
+  expectedBytes(): number {
+    return this.#frames.expected();
+  }
+
+  isWorking(): boolean {
+    return this.#turns.length > 0;
+  }
+
+  onCongestion(isCongested: boolean): void {
+    if (isCongested) this.#connection.advance();
+    else this.#startTurns();
   }
 
   /** A client that is changing its own password gets the response first. */
-  #onRevoked(): void {
+  onLoginEnded(message: string): void {
     const [turn] = this.#turns;
     this.#session.failed = true;
-    if (turn?.started !== true || turn.handler.api.schema.key !== ALTER_CREDENTIALS_KEY) this.#drop('at-once');
+    if (turn?.started !== true || turn.handler.api.schema.key !== ALTER_CREDENTIALS_KEY)
+      this.#connection.abort({ kind: 'done', message });
   }
 
-  #refuse(reason: string, how: 'at-once' | 'gently' = 'at-once'): void {
-    this.#options.sink.log('warn', 'connection closed: request refused', { remote: this.#connection.remote, reason });
-    this.#drop(how);
+  finish(): void {
+    this.#connection.close();
   }
 
-  #drop(how: 'at-once' | 'gently'): void {
-    this.#close();
-    if (how === 'gently') return this.#connection.end();
-    this.#connection.destroy();
-    this.#count(0);
-  }
-
-  #close(): void {
+  onClose({ kind }: CloseCause): void {
+    const received =
+      kind === 'done' && this.#connection.isGone && !this.#session.failed ? this.#takeReceivedProduces() : [];
     this.#closed = true;
+    this.#throttle.close();
     for (const turn of this.#turns.splice(0)) if (!turn.started) this.#account.release(turn.bytes);
-    this.#account.close();
-    this.#login.close();
+    this.#startAfterClose(received);
+    for (const callback of [...this.#gone]) callback();
+    this.#gone.clear();
   }
 
-  #onQuota(): void {
-    this.#activeAt = this.#options.clock.now();
-    if (this.#pendingClose !== null) this.onClose(this.#pendingClose);
-    this.#goOn();
-  }
-
-  /** False if one of them must wait for its quota. */
-  #takeReceivedFrames(): boolean {
-    while (!this.#closed) {
-      if (!this.#throttle.admits(this.#frames)) return false;
-      const next = this.#frames.next();
-      if (next.kind !== 'frame') break;
-      this.#onFrame(next.bytes);
-    }
-    return true;
+  #refuse(message: string): void {
+    this.#connection.abort({ kind: 'error', message });
   }
 
   /** A client with acks=0 may close right after sending. What has arrived of it is still appended. */
@@ -286,46 +205,6 @@ export class KafkaConnection implements ConnectionHandler {
       turns.shift();
       this.#start(turn);
     }
-  }
-
-  #readFrames(): void {
-    if (this.#reading) return;
-    this.#reading = true;
-    while (!this.#closed && !this.#paused && this.#throttle.admits(this.#frames)) {
-      const bytesMax = this.#session.requestBytesMax(this.#options.limits.requestBytesMax);
-      const result = this.#frames.next(bytesMax);
-      if (result.kind === 'more') break;
-      if (result.kind === 'refused') {
-        this.#refuse(
-          result.size >>> 16 === TLS_HANDSHAKE
-            ? 'TLS handshake on a plaintext port'
-            : `request size ${result.size} is outside 0 to ${bytesMax} bytes`,
-        );
-        break;
-      }
-      this.#requestAt = null;
-      this.#onFrame(result.bytes);
-      this.#startTurns();
-      this.#adjustReading();
-    }
-    this.#reading = false;
-    if (this.#throttle.waiting) this.#adjustReading();
-    this.#noteBuffered();
-  }
-
-  /** Accounts for the partial request, and stops or resumes reading as request memory allows. */
-  #noteBuffered(): void {
-    if (this.#closed) return;
-    // A throttled connection holds about one read, and must not be evicted as stalled.
-    const buffered = this.#throttle.waiting ? 0 : this.#frames.pending();
-    const starved = !this.#account.receiving(this.#frames.expected(), buffered);
-    const changed = starved !== this.#starved;
-    this.#starved = starved;
-    if (changed && starved) this.#connection.pause();
-    else if (changed && !this.#paused) this.#connection.resume();
-    // What is left while reading goes on is a request's beginning; while it is paused the client is not to blame.
-    if (this.#paused || starved || !this.#frames.begun()) this.#requestAt = null;
-    else this.#requestAt ??= this.#options.clock.now();
   }
 
   #onFrame(frame: Buffer): void {
@@ -354,7 +233,7 @@ export class KafkaConnection implements ConnectionHandler {
     }
     const { schema } = handler.api;
     if (!this.#session.admits(schema)) {
-      this.#drop('at-once');
+      this.#connection.abort(LOGIN_FAILED);
       return null;
     }
     if (!accepts(handler.api, start.apiVersion)) {
@@ -364,6 +243,7 @@ export class KafkaConnection implements ConnectionHandler {
     }
     const header = readRequestHeader(frame, schema);
     const read = (): unknown => this.#options.codec.decodeRequest(schema, start.apiVersion, frame, header.bodyAt);
+    this.#connection.clientName = header.clientId;
     const context = this.#contextOf(start.apiVersion, header.clientId);
     const { correlationId } = start;
     return {
@@ -372,7 +252,7 @@ export class KafkaConnection implements ConnectionHandler {
       context,
       read,
       bytes: frame.length,
-      receivedAt: this.#activeAt,
+      receivedAt: this.#connection.activeAt,
       started: false,
       result: null,
     };
@@ -388,7 +268,7 @@ export class KafkaConnection implements ConnectionHandler {
       context,
       read,
       bytes: 0,
-      receivedAt: this.#activeAt,
+      receivedAt: this.#connection.activeAt,
       started: false,
       result: null,
     };
@@ -416,7 +296,7 @@ export class KafkaConnection implements ConnectionHandler {
       version,
       clientId,
       remote: this.#connection.remote,
-      listener: this.#options.listener,
+      listener: this.#listener,
       caller: this.#session.caller,
       sasl: this.#usesSasl ? this.#session : null,
       onGone: (callback) => {
@@ -436,8 +316,7 @@ export class KafkaConnection implements ConnectionHandler {
       const sideBySide = first.handler.pipelined && turn.handler === first.handler;
       if (turn !== first && !sideBySide) return;
       if (!turn.started) {
-        this.#held = this.#mustWait();
-        if (this.#held || this.#yields()) return;
+        if (this.#connection.isCongested || this.#yields()) return;
         this.#start(turn);
       }
       if (this.#closed) return;
@@ -451,7 +330,7 @@ export class KafkaConnection implements ConnectionHandler {
     this.#yielded = true;
     this.#budget.later(() => {
       this.#yielded = false;
-      this.#goOn();
+      this.#resume();
     });
     return true;
   }
@@ -515,9 +394,8 @@ export class KafkaConnection implements ConnectionHandler {
     if (this.#turns[0] !== turn) return;
     this.#writeReady();
     if (this.#closed) return;
-    if (this.#session.failed) return this.#drop('gently');
-    this.#startTurns();
-    this.#adjustReading();
+    if (this.#session.failed) return this.#connection.close(LOGIN_FAILED);
+    this.#resume();
   }
 
   /** Writes the responses of the finished turns at the front, as one write. */
@@ -532,8 +410,8 @@ export class KafkaConnection implements ConnectionHandler {
       const { result } = turn;
       if (result.kind === 'close') {
         // What was answered before still leaves.
-        if (buffers.length > 0) this.#write(buffers);
-        return this.#refuse(result.reason, 'gently');
+        if (buffers.length > 0) this.#connection.write(buffers);
+        return this.#connection.fail(result.reason);
       }
       if (result.kind === 'none') continue;
       const frame =
@@ -545,11 +423,9 @@ export class KafkaConnection implements ConnectionHandler {
       if (result.onWritten !== undefined) onWritten.push(result.onWritten);
     }
     if (buffers.length === 0) return;
-    this.#activeAt = now;
-    if (onWritten.length === 0) return this.#write(buffers);
-    this.#write(buffers, (isGone) => {
+    if (onWritten.length === 0) return void this.#connection.write(buffers);
+    this.#connection.write(buffers, (isGone) => {
       if (!isGone) for (const callback of onWritten) callback();
-      this.#onTaken();
     });
   }
 
@@ -560,41 +436,9 @@ export class KafkaConnection implements ConnectionHandler {
     latency.get(name)?.record(now - receivedAt);
   }
 
-  #write(buffers: readonly Uint8Array[], written: (isGone: boolean) => void = this.#onTaken): void {
-    const before = this.#unsent;
-    if (!this.#connection.writeThen(buffers, written)) this.#clogged = true;
-    if (before === 0) this.#tookAt = this.#activeAt;
-    this.#count(this.#connection.queuedBytes);
-  }
-
-  /** The client has taken a response. */
-  readonly #onTaken = (): void => {
-    // Also after the connection was ended gently: what is left is counted until it is gone.
-    if (this.#unsent === 0) return;
-    const before = this.#unsent;
-    this.#count(this.#connection.queuedBytes);
-    if (this.#unsent < before) this.#tookAt = this.#options.clock.now();
-    if (this.#held || this.#paused) this.#goOn();
-  };
-
-  #count(unsent: number): void {
-    const change = unsent - this.#unsent;
-    this.#unsent = unsent;
-    if (change !== 0) this.#options.memory.note(change);
-  }
-
-  /** There is no memory for the answer to another request: here, or on the whole node. */
-  #mustWait(): boolean {
-    const { memory, limits } = this.#options;
-    if (memory.full || (memory.over && this.#unsent > 0)) return true;
-    // Only a clogged connection will drain; waiting for any other would be waiting for ever.
-    return this.#clogged && this.#connection.queuedBytes > limits.unsentBytesMax;
-  }
-
-  #goOn(): void {
-    if (this.#closed) return;
+  #resume(): void {
     this.#startTurns();
-    this.#adjustReading();
+    if (this.#connection.isPaused) this.#connection.advance();
   }
 
   /** Null when the body does not fit the wire (a text that repeats an overlong name): the connection is closed. */
@@ -615,20 +459,6 @@ export class KafkaConnection implements ConnectionHandler {
       this.#refuse(`cannot encode the response: ${error.message}`);
       return null;
     }
-  }
-
-  #adjustReading(): void {
-    if (this.#closed) return;
-    const { pendingRequestsMax, pendingBytesMax } = this.#options.limits;
-    // Before the login, each response decides how the next frame is read.
-    const turnsMax = this.#session.needsLogin ? 1 : pendingRequestsMax;
-    const busy = this.#turns.length >= turnsMax || this.#pendingBytes >= pendingBytesMax;
-    const full = busy || this.#throttle.waiting || this.#mustWait();
-    if (full === this.#paused) return;
-    this.#paused = full;
-    if (full) return this.#connection.pause();
-    if (!this.#starved) this.#connection.resume();
-    this.#readFrames();
   }
 }
 

@@ -1,13 +1,8 @@
 /** A client connection in memory: what the server writes is kept, and its queue fills and drains as the test says. */
 import { apiHandler, respond } from '../../../../src/protocols/kafka/server/index.ts';
-import type {
-  ApiHandler,
-  ConnectionLimits,
-  HandlerResult,
-  RequestContext,
-} from '../../../../src/protocols/kafka/server/index.ts';
-import { RequestMemory } from '../../../../src/protocols/kafka/server/request-memory.ts';
-import { ResponseMemory } from '../../../../src/protocols/kafka/server/response-memory.ts';
+import type { ApiHandler, HandlerResult, RequestContext } from '../../../../src/protocols/kafka/server/index.ts';
+import type { ClientServer } from '../../../../src/server/index.ts';
+import { testClients } from '../../../server/test-clients.ts';
 import { KafkaConnection } from '../../../../src/protocols/kafka/server/kafka-connection.ts';
 import {
   API_TABLE,
@@ -17,11 +12,11 @@ import {
   WireCodec,
 } from '../../../../src/kafka-wire/index.ts';
 import type { ApiSchema, Encodable, MetadataRequest, ProduceRequest } from '../../../../src/kafka-wire/index.ts';
-import type { CloseReason, Connection } from '../../../../src/platform/ports/index.ts';
+import type { CloseReason, Connection, ConnectionHandler } from '../../../../src/platform/ports/index.ts';
 import { TestClock } from '../../../coordinators/groups/test-clock.ts';
 import { keepingSink } from '../../../replication/replica/fake-transport.ts';
 
-export const LIMITS: ConnectionLimits = {
+export const LIMITS = {
   requestBytesMax: 100_000,
   pendingRequestsMax: 4,
   pendingBytesMax: 50_000,
@@ -101,7 +96,7 @@ export class HeldHandler {
 export interface ServerRig {
   readonly clock: TestClock;
   readonly connection: FakeConnection;
-  readonly server: KafkaConnection;
+  readonly server: ConnectionHandler;
   readonly produces: HeldHandler;
   readonly fetches: HeldHandler;
   readonly lines: readonly string[];
@@ -144,16 +139,15 @@ export function metadataFrame(correlationId: number, name = 't'): Buffer {
 }
 
 export function serverRig(
-  limits: Partial<ConnectionLimits> = {},
+  limits: Partial<typeof LIMITS> = {},
   more: readonly ApiHandler[] = [],
-  shared: { readonly memory?: ResponseMemory; readonly clock?: TestClock; readonly requests?: RequestMemory } = {},
+  shared: { readonly clock?: TestClock; readonly clients?: ClientServer } = {},
 ): ServerRig {
   const clock = shared.clock ?? new TestClock();
   const connection = new FakeConnection();
   const produces = new HeldHandler();
   const fetches = new HeldHandler();
   const { sink, lines } = keepingSink();
-  let closed = 0;
   const handlers = [
     apiHandler(API_TABLE.produce, (request: ProduceRequest, context) => produces.hold(request, context), {
       pipelined: true,
@@ -170,19 +164,21 @@ export function serverRig(
     }),
     ...more,
   ];
-  const server = new KafkaConnection(connection, {
-    listener: { name: 'PLAINTEXT', protocol: 'PLAINTEXT' },
+  const options = {
     latency: new Map(),
-    security: { quotas: { enabled: false } },
     codec,
     handlers: new Map(handlers.map((handler) => [handler.api.schema.key, handler])),
     limits: { ...LIMITS, ...limits },
     clock,
-    sink,
-    memory: shared.memory ?? new ResponseMemory(Number.POSITIVE_INFINITY, () => undefined),
-    requests: shared.requests ?? new RequestMemory(Number.POSITIVE_INFINITY, clock),
-    onClosed: () => (closed += 1),
+  };
+  const listener = (shared.clients ?? testClients({ clock, log: sink })).listener({
+    protocol: 'kafka',
+    ports: [],
+    errorMessage: 'refused',
+    limits: { ...options.limits, readAheadBytes: 0 },
+    open: (opened, port) => new KafkaConnection(opened, port, options),
   });
+  const server = listener.accept(connection, { name: 'PLAINTEXT', protocol: 'PLAINTEXT' });
   return {
     clock,
     connection,
@@ -190,7 +186,7 @@ export function serverRig(
     produces,
     fetches,
     lines,
-    closedCount: () => closed,
+    closedCount: () => 1 - listener.stats.connections,
     send: (...frames) => server.onData(Buffer.concat(frames)),
     answered: () => {
       const reader = new FrameReader(1 << 30);

@@ -215,25 +215,21 @@ describe('slow and idle clients', () => {
     const frame = produceFrame(1, -1, 2_000_000);
     rig.send(frame.subarray(0, 10));
     await rig.clock.advance(29_000);
-    rig.server.endOverdue();
     expect(rig.connection.closed).toBe('no');
     rig.send(frame.subarray(10, 1_000_000));
     await rig.clock.advance(25_000);
-    rig.server.endOverdue();
     expect(rig.connection.closed).toBe('no');
-    await rig.clock.advance(10_000);
-    rig.server.endOverdue();
+    await rig.clock.advance(11_000);
     expect(rig.connection.closed).toBe('destroyed');
-    expect(rig.lines.join()).toMatch(/incomplete after 64000 ms, 999996 bytes received/);
+    expect(rig.lines.join()).toMatch(/incomplete after 65000 ms, 1000000 bytes received/);
   });
 
   it('a byte now and then does not help', async () => {
     const rig = serverRig();
     const frame = metadataFrame(1, 'x'.repeat(500));
-    for (let at = 0; at < 32; at += 1) {
+    for (let at = 0; at < 35; at += 1) {
       rig.send(frame.subarray(at, at + 1));
       await rig.clock.advance(1000);
-      rig.server.endOverdue();
     }
     expect(rig.connection.closed).toBe('destroyed');
   });
@@ -245,12 +241,9 @@ describe('slow and idle clients', () => {
     parked.send(fetchFrame(1));
     await idle.clock.advance(600_000);
     await parked.clock.advance(600_000);
-    idle.server.endOverdue();
     expect(idle.connection.closed).toBe('no');
-    await idle.clock.advance(1);
+    await idle.clock.advance(5000);
     await parked.clock.advance(3_000_000);
-    idle.server.endOverdue();
-    parked.server.endOverdue();
     expect([idle.connection.closed, parked.connection.closed]).toEqual(['destroyed', 'no']);
   });
 
@@ -258,7 +251,6 @@ describe('slow and idle clients', () => {
     const rig = serverRig({ pendingRequestsMax: 1 });
     rig.send(produceFrame(1), produceFrame(2).subarray(0, 9));
     await rig.clock.advance(100_000);
-    rig.server.endOverdue();
     expect(rig.connection.closed).toBe('no');
   });
 });

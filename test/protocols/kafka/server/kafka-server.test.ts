@@ -4,13 +4,16 @@ import { apiHandler, KafkaServer, respond } from '../../../../src/protocols/kafk
 import type { ApiHandler } from '../../../../src/protocols/kafka/server/index.ts';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
 import type { MetadataRequest } from '../../../../src/kafka-wire/index.ts';
-import type { Connection, ConnectionHandler, Network } from '../../../../src/platform/ports/index.ts';
+import type { ConnectionHandler } from '../../../../src/platform/ports/index.ts';
+import type { ClientServer } from '../../../../src/server/index.ts';
 import { TestClock } from '../../../coordinators/groups/test-clock.ts';
 import { keepingSink } from '../../../replication/replica/fake-transport.ts';
+import { manualNetwork, testClients } from '../../../server/test-clients.ts';
 import { FakeConnection, LIMITS, metadataFrame } from './fake-connection.ts';
 
 interface Listening {
   readonly server: KafkaServer;
+  readonly shared: ClientServer;
   readonly clock: TestClock;
   readonly lines: readonly string[];
   connect(remote?: string): { readonly connection: FakeConnection; readonly handler: ConnectionHandler };
@@ -26,36 +29,26 @@ async function listening(
 ): Promise<Listening> {
   const clock = new TestClock();
   const { sink, lines } = keepingSink();
-  let accept: ((connection: Connection) => ConnectionHandler) | null = null;
-  const network: Network = {
-    listen: (_host, _port, accepted) => {
-      accept = accepted;
-      return Promise.resolve({ port: 9092, close: () => Promise.resolve() });
-    },
-    connect: () => ({ cancel: () => undefined }),
-  };
-  const server = new KafkaServer({
-    security: { quotas: { enabled: false } },
-    listeners: [{ name: 'PLAINTEXT', protocol: 'PLAINTEXT', network, host: 'localhost', port: 0 }],
-    clock,
-    sink,
+  const network = manualNetwork();
+  const limits = { 'max.connections': connectionsMax, 'max.connections.per.ip': more.perAddress };
+  const shared = testClients(
+    { clock, log: sink, network },
+    { limits, memory: { responses: more.responseBytesMax ?? 1 << 30 } },
+  );
+  const server = new KafkaServer(shared, {
+    listeners: [{ name: 'PLAINTEXT', protocol: 'PLAINTEXT', tls: null, host: 'localhost', port: 0 }],
     handlers: more.handlers ?? [],
-    limits: {
-      ...LIMITS,
-      connectionsMax: () => connectionsMax,
-      connectionsPerAddressMax: () => more.perAddress ?? 100,
-      responseBytesMax: more.responseBytesMax ?? 1 << 30,
-    },
+    limits: LIMITS,
   });
   expect(await server.start()).toBe(9092);
   return {
     server,
+    shared,
     clock,
     lines,
     connect: (remote) => {
-      if (accept === null) throw new Error('not listening');
       const connection = new FakeConnection(remote);
-      return { connection, handler: accept(connection) };
+      return { connection, handler: network.accept(connection) };
     },
   };
 }
@@ -92,9 +85,10 @@ describe('Kafka server', () => {
   });
 
   it('stopping ends all connections gently and leaves no timer', async () => {
-    const { connect, server, clock } = await listening(10);
+    const { connect, server, shared, clock } = await listening(10);
     const { connection } = connect();
     await server.stop();
+    shared.stop();
     expect(connection.closed).toBe('ended');
     expect(clock.timers).toBe(0);
   });
@@ -110,7 +104,7 @@ describe('connections from one address', () => {
     expect(connect('10.0.0.2:1').connection.closed).toBe('no');
     expect(connect('[::1]:7').connection.closed).toBe('no');
     expect(lines).toHaveLength(1);
-    expect(lines[0]).toMatch(/connectionsPerAddressMax":2.*"count":1/);
+    expect(lines[0]).toMatch(/max.connections.per.ip.*"count":1/);
     for (const { handler } of refused) handler.onClose('local');
     first.handler.onClose('ended');
     expect(connect('10.0.0.1:5').connection.closed).toBe('no');
@@ -141,16 +135,16 @@ describe('answers that clients do not take', () => {
   }
 
   it('make those wait who have some, while others are served; what they take gives the others room', async () => {
-    const { clients, ask, answers, server, clock } = await asking(3, 1000);
+    const { clients, ask, answers, shared, clock } = await asking(3, 1000);
     const [slow, slower, quick] = clients.map(({ connection }) => connection);
     if (slow === undefined || slower === undefined || quick === undefined) throw new Error('three');
     slow.stalled = true;
     slower.stalled = true;
     ask(0, 450);
     ask(1, 450);
-    expect([server.memory.over, answers(0), answers(1)]).toEqual([false, 1, 1]);
+    expect([shared.responses.over, answers(0), answers(1)]).toEqual([false, 1, 1]);
     ask(0, 300);
-    expect([server.memory.over, answers(0)]).toEqual([true, 2]);
+    expect([shared.responses.over, answers(0)]).toEqual([true, 2]);
     ask(0, 10);
     ask(1, 10);
     ask(2, 10);
@@ -164,28 +158,28 @@ describe('answers that clients do not take', () => {
     ]);
     slow.take();
     await clock.advance(1);
-    expect([server.memory.over, answers(0), answers(1), slower.paused]).toEqual([false, 3, 2, false]);
-    expect(server.memory.shortages).toBe(1);
+    expect([shared.responses.over, answers(0), answers(1), slower.paused]).toEqual([false, 3, 2, false]);
+    expect(shared.responses.shortages).toBe(1);
   });
 
   it('make everybody wait beyond twice the bound', async () => {
-    const { clients, ask, answers, server, clock } = await asking(3, 1000);
+    const { clients, ask, answers, shared, clock } = await asking(3, 1000);
     const [slow, other, quick] = clients.map(({ connection }) => connection);
     if (slow === undefined || other === undefined || quick === undefined) throw new Error('three');
     slow.stalled = true;
     other.stalled = true;
     ask(0, 900);
     ask(1, 1500);
-    expect(server.memory.full).toBe(true);
+    expect(shared.responses.full).toBe(true);
     ask(2, 10);
     expect([answers(2), quick.paused]).toEqual([0, true]);
     slow.take();
     await clock.advance(1);
-    expect([server.memory.full, server.memory.over, answers(2), quick.paused]).toEqual([false, true, 1, false]);
+    expect([shared.responses.full, shared.responses.over, answers(2), quick.paused]).toEqual([false, true, 1, false]);
   });
 
   it('end the connections that take nothing for ten seconds, the greatest first, until there is room', async () => {
-    const { clients, ask, answers, server, clock, lines } = await asking(4, 1000);
+    const { clients, ask, answers, shared, clock, lines } = await asking(4, 1000);
     for (const { connection } of clients) connection.stalled = true;
     ask(0, 200);
     ask(1, 800);
@@ -201,7 +195,7 @@ describe('answers that clients do not take', () => {
     expect(lines.at(-1)).toMatch(/is not reading responses.*10\.0\.0\.1:1/);
     clients[1]?.handler.onClose('local');
     await clock.advance(1);
-    expect([server.memory.over, server.stuckEnded]).toEqual([false, 1]);
+    expect([shared.responses.over, shared.stuckClosed]).toEqual([false, 1]);
     ask(0, 10);
     expect(answers(0)).toBe(2);
   });
@@ -216,12 +210,12 @@ describe('answers that clients do not take', () => {
   });
 
   it('are forgotten with their connections', async () => {
-    const { clients, ask, server } = await asking(2, 1000);
+    const { clients, ask, shared } = await asking(2, 1000);
     for (const { connection } of clients) connection.stalled = true;
     ask(0, 600);
     ask(1, 600);
-    expect(server.memory.queued).toBeGreaterThan(1200);
+    expect(shared.responses.queued).toBeGreaterThan(1200);
     for (const { handler } of clients) handler.onClose('reset');
-    expect([server.memory.queued, server.memory.over]).toEqual([0, false]);
+    expect([shared.responses.queued, shared.responses.over]).toEqual([0, false]);
   });
 });

@@ -1,8 +1,9 @@
 /** Connections share the request memory and the work budget of their node. */
 import { expect, it } from 'vitest';
 import { API_TABLE } from '../../../../src/kafka-wire/index.ts';
-import { RequestMemory } from '../../../../src/protocols/kafka/server/request-memory.ts';
 import { TestClock } from '../../../coordinators/groups/test-clock.ts';
+import { keepingSink } from '../../../replication/replica/fake-transport.ts';
+import { testClients } from '../../../server/test-clients.ts';
 import { fetchFrame, frameOf, gone, metadataFrame, PRODUCED, produceFrame, serverRig } from './fake-connection.ts';
 
 const MIB = 1 << 20;
@@ -11,11 +12,13 @@ const CHUNK = 65_536;
 /** A node with two pools of 2 MiB, whose clients send as fast as they are read. */
 function node() {
   const clock = new TestClock();
-  const requests = new RequestMemory(4 * MIB, clock);
+  const { sink, lines } = keepingSink();
+  const shared = testClients({ clock, log: sink }, { memory: { requests: 4 * MIB } });
+  const { requests } = shared;
   const clients = [];
-  const state = { requests, peak: 0, isDiskStalled: false, connect, run };
+  const state = { requests, lines, peak: 0, isDiskStalled: false, connect, run };
   function connect(unsent) {
-    const rig = serverRig({ requestBytesMax: 100 * MIB, pendingBytesMax: 32 * MIB }, [], { clock, requests });
+    const rig = serverRig({ requestBytesMax: 100 * MIB, pendingBytesMax: 32 * MIB }, [], { clock, clients: shared });
     clients.push({ rig, unsent });
     return rig;
   }
@@ -70,7 +73,7 @@ it.each([
   expect(small.answered()).toEqual([1]);
   await server.run(10_000, 20);
   expect(producer.answered()).toEqual([1]);
-  expect(idle.flatMap(({ lines }) => lines).join()).toContain('queued.max.request.bytes');
+  expect(server.lines.join()).toContain('queued.max.request.bytes');
   for (const client of idle) gone(client, 'local');
   expect(server.requests.bytes).toBe(0);
 });
@@ -113,12 +116,12 @@ it.each([
   [100_000, [1, 2], /^$/],
   [100_001, [], /topics has 100001 entries/],
 ])('handles a request for %i topics outside the turn in which it arrives', async (count, answered, logged) => {
-  const { connect, requests } = node();
+  const { connect, requests, lines } = node();
   const rig = connect(Buffer.alloc(0));
   rig.clock.creep = 5;
   rig.send(frameOf(API_TABLE.metadata.schema, 1, 1, { topics: times(count, () => ({ name: 't' })) }), metadataFrame(2));
   expect(rig.answered()).toEqual([]);
   await rig.clock.advance(1000);
   expect([rig.answered(), requests.bytes]).toEqual([answered, 0]);
-  expect(rig.lines.join()).toMatch(logged);
+  expect(lines.join()).toMatch(logged);
 });

@@ -6,15 +6,15 @@
  * - A pool full of partial requests would never drain, so one connection at a time may overdraw it to finish its request.
  * - While others wait, connections that hold memory without making progress are closed.
  */
-import { millis } from '../../../../raft/index.ts';
-import type { Clock } from '../../../../storage/index.ts';
+import { millis } from '../../raft/index.ts';
+import type { Clock } from '../../storage/index.ts';
 
 /** Clients send requests of up to 1 MiB by default. */
 const LARGE_BYTES = 2 << 20;
 const FREE_BYTES = 64 << 10;
 /** Progress is receiving this many bytes, or starting or finishing a request. */
 const PROGRESS_BYTES = 256 << 10;
-const STALLED_MS = 3000;
+const STALLED_CHECKS = 3;
 const CHECK_INTERVAL = millis(1000);
 
 export interface RequestOwner {
@@ -22,24 +22,25 @@ export interface RequestOwner {
   resume(): void;
   /** Closes the connection, which must release what it holds. */
   evict(bytes: number): void;
+  /** True while its requests wait for the node, so that the client is not the one who is slow. */
+  waitsForNode?(): boolean;
 }
 
 class Pool {
-  readonly #max: number;
-  readonly #clock: Clock;
-  readonly #accounts: ReadonlySet<RequestAccount>;
+  readonly max: number;
+  readonly #memory: RequestMemory;
   /** In order of arrival. */
   readonly waiting = new Set<RequestAccount>();
   overdrawnBy: RequestAccount | null = null;
   partialBytes = 0;
   completeBytes = 0;
   #wakeDue = false;
-  #checkDue = false;
+  /** Set from an eviction until nobody waits: those who have waited longest are then the likeliest to stall too. */
+  #isNewestFirst = false;
 
-  constructor(max: number, clock: Clock, accounts: ReadonlySet<RequestAccount>) {
-    this.#max = max;
-    this.#clock = clock;
-    this.#accounts = accounts;
+  constructor(max: number, memory: RequestMemory) {
+    this.max = max;
+    this.#memory = memory;
   }
 
   get bytes(): number {
@@ -47,42 +48,45 @@ class Pool {
   }
 
   admits(account: RequestAccount): boolean {
-    return this.bytes < this.#max || account.bytes < FREE_BYTES || this.overdrawnBy === account;
+    return this.bytes < this.max || account.bytes < FREE_BYTES || this.overdrawnBy === account;
   }
 
   /** Call when memory was released or a connection started to wait. */
   changed(): void {
     if (this.waiting.size === 0) return;
-    if (!this.#wakeDue) this.#clock.defer(() => this.#wake());
-    if (!this.#checkDue) this.#clock.setTimer(CHECK_INTERVAL, () => this.#evictStalled());
+    if (!this.#wakeDue) this.#memory.clock.defer(() => this.#wake());
     this.#wakeDue = true;
-    this.#checkDue = true;
+    this.#memory.checkLater();
   }
 
   #wake(): void {
     this.#wakeDue = false;
-    for (const account of [...this.waiting]) {
+    for (const account of this.#isNewestFirst ? [...this.waiting].reverse() : [...this.waiting]) {
       const needsOverdraft = !this.admits(account) && account.partialBytes > 0;
-      if (needsOverdraft && this.completeBytes <= this.#max / 4) this.overdrawnBy ??= account;
+      if (needsOverdraft && this.completeBytes <= this.max / 4) this.overdrawnBy ??= account;
       if (!this.admits(account)) continue;
       this.waiting.delete(account);
-      account.progressAt = this.#clock.now();
+      account.noteProgress();
       account.owner.resume();
     }
   }
 
-  #evictStalled(): void {
-    this.#checkDue = false;
-    const before = this.#clock.now() - STALLED_MS;
-    const stalled = [...this.#accounts].filter(
-      (account) => account.idleBytes(this) > 0 && account.progressAt <= before,
+  evictStalled(): void {
+    this.#isNewestFirst &&= this.waiting.size > 0;
+    if (this.waiting.size === 0) return;
+    const before = this.#memory.checks - STALLED_CHECKS;
+    const stalled = [...this.#memory.accounts].filter(
+      (account) => account.progressAt < before && account.idleBytes(this) > 0,
     );
     // These keep everyone else from overdrawing the pool.
     const blockers = stalled.filter((account) => account === this.overdrawnBy || account.bytes > account.partialBytes);
     // A paused client may be healthy. But after one has wasted its turn, trying the others one by one would take too long.
     const others = stalled.filter((account) => blockers.length > 0 || !this.waiting.has(account));
-    for (const account of new Set([...blockers, ...others.sort((left, right) => left.progressAt - right.progressAt)])) {
-      if (this.bytes <= this.#max * 0.75 && account !== this.overdrawnBy) continue;
+    const candidates = [...new Set([...blockers, ...others.sort((left, right) => left.progressAt - right.progressAt)])];
+    const isSmall = (account: RequestAccount): number => Number(account.bytes < FREE_BYTES);
+    for (const account of candidates.sort((left, right) => isSmall(left) - isSmall(right))) {
+      if (this.bytes <= this.max * 0.75 && account !== this.overdrawnBy) continue;
+      this.#isNewestFirst = true;
       account.owner.evict(account.bytes);
     }
     this.changed();
@@ -96,11 +100,13 @@ export class RequestAccount {
   /** The pool of the request being received. */
   #pool: Pool;
   partialBytes = 0;
-  readonly #completeBytes = new Map<Pool, number>();
+  /** The part of the complete requests that is in the large pool. */
+  #largeBytes = 0;
   /** Partial and complete requests. */
   bytes = 0;
   /** Requests that hold memory while the node works on them: the client is not the one who is slow. */
   running = 0;
+  /** The value of `RequestMemory.checks` at its last progress. Reading the clock for each message would cost too much. */
   progressAt = 0;
 
   constructor(memory: RequestMemory, owner: RequestOwner) {
@@ -111,14 +117,23 @@ export class RequestAccount {
 
   /** The bytes that closing this connection would return to `pool`. */
   idleBytes(pool: Pool): number {
-    if (this.running > 0) return 0;
-    return (pool === this.#pool ? this.partialBytes : 0) + (this.#completeBytes.get(pool) ?? 0);
+    if (this.running > 0 || this.owner.waitsForNode?.() === true) return 0;
+    const ordinaryBytes = this.bytes - this.partialBytes - this.#largeBytes;
+    return (
+      (pool === this.#pool ? this.partialBytes : 0) + (pool === this.#memory.large ? this.#largeBytes : ordinaryBytes)
+    );
+  }
+
+  /** False: the pool is full, and what is buffered already must wait too, because it grows when it is decoded. */
+  get mayDecode(): boolean {
+    const pool = this.#largeBytes > 0 ? this.#memory.large : this.#pool;
+    return this.bytes - this.partialBytes < FREE_BYTES || pool.bytes < pool.max || this.#pool.overdrawnBy === this;
   }
 
   /** `bytes` of a request of `size` are buffered. False: stop reading until `resume` is called. */
   receiving(size: number, bytes: number): boolean {
     const advanced = Math.floor(bytes / PROGRESS_BYTES) > Math.floor(this.partialBytes / PROGRESS_BYTES);
-    if (this.bytes === 0 || advanced) this.progressAt = this.#memory.clock.now();
+    if (this.bytes === 0 || advanced) this.noteProgress();
     const pool = this.#memory.poolFor(size);
     if (pool !== this.#pool) this.#dropPartial();
     this.#pool = pool;
@@ -132,9 +147,13 @@ export class RequestAccount {
     return false;
   }
 
-  /** The request being received is complete. It counts until {@link release}, even if the connection closes. */
+  /** The request being received is complete. */
+  received(): void {
+    if (this.partialBytes > 0 || this.#pool.overdrawnBy === this) this.#dropPartial();
+  }
+
+  /** Counts a complete request until {@link release} of the same size, even if the connection closes. */
   hold(size: number): void {
-    this.#dropPartial();
     this.#addComplete(size, size);
   }
 
@@ -144,6 +163,17 @@ export class RequestAccount {
     this.#pool.changed();
   }
 
+  releaseAll(): void {
+    const large = this.#largeBytes;
+    this.#addComplete(0, large + this.partialBytes - this.bytes);
+    if (large > 0) this.release(large);
+    this.#memory.poolFor(0).changed();
+  }
+
+  noteProgress(): void {
+    this.progressAt = this.#memory.checks;
+  }
+
   close(): void {
     this.#dropPartial();
     this.#memory.accounts.delete(this);
@@ -151,10 +181,10 @@ export class RequestAccount {
 
   #addComplete(size: number, change: number): void {
     const pool = this.#memory.poolFor(size);
-    if (change < 0 || this.bytes === 0) this.progressAt = this.#memory.clock.now();
+    if (change < 0 || this.bytes === 0) this.noteProgress();
     pool.completeBytes += change;
     this.bytes += change;
-    this.#completeBytes.set(pool, (this.#completeBytes.get(pool) ?? 0) + change);
+    if (size > LARGE_BYTES) this.#largeBytes += change;
   }
 
   #setPartial(bytes: number): void {
@@ -171,26 +201,29 @@ export class RequestAccount {
   }
 }
 
-/** One per listener. */
+/** One per node. */
 export class RequestMemory {
   readonly clock: Clock;
   readonly accounts = new Set<RequestAccount>();
   readonly #ordinary: Pool;
-  readonly #large: Pool;
+  readonly large: Pool;
+  /** Counts the seconds in which connections waited. */
+  checks = 0;
+  #checkDue = false;
 
   constructor(maxBytes: number, clock: Clock) {
     this.clock = clock;
-    this.#ordinary = new Pool(maxBytes / 2, clock, this.accounts);
-    this.#large = new Pool(maxBytes / 2, clock, this.accounts);
+    this.#ordinary = new Pool(maxBytes / 2, this);
+    this.large = new Pool(maxBytes / 2, this);
   }
 
   get bytes(): number {
-    return this.#ordinary.bytes + this.#large.bytes;
+    return this.#ordinary.bytes + this.large.bytes;
   }
 
   /** Connections that are not being read for lack of memory. */
   get waiting(): number {
-    return this.#ordinary.waiting.size + this.#large.waiting.size;
+    return this.#ordinary.waiting.size + this.large.waiting.size;
   }
 
   open(owner: RequestOwner): RequestAccount {
@@ -199,7 +232,18 @@ export class RequestMemory {
     return account;
   }
 
+  checkLater(): void {
+    if (this.#checkDue) return;
+    this.#checkDue = true;
+    this.clock.setTimer(CHECK_INTERVAL, () => {
+      this.#checkDue = false;
+      this.checks += 1;
+      this.#ordinary.evictStalled();
+      this.large.evictStalled();
+    });
+  }
+
   poolFor(size: number): Pool {
-    return size > LARGE_BYTES ? this.#large : this.#ordinary;
+    return size > LARGE_BYTES ? this.large : this.#ordinary;
   }
 }

@@ -13,10 +13,10 @@
 /** What a single answer may always hold. */
 const ANSWER_BYTES_MIN = 64 << 10;
 
-/** One per listener. */
+/** One per node. */
 export class ResponseMemory {
   readonly #max: number;
-  readonly #onRoom: () => void;
+  readonly #onChange: () => void;
   #queued = 0;
   #over = false;
   #full = false;
@@ -25,11 +25,11 @@ export class ResponseMemory {
 
   /**
    * @param max bytes
-   * @param onRoom called when it is over or full no longer; may be called inside {@link note}
+   * @param onChange called when `over` or `full` changes, inside {@link note}
    */
-  constructor(max: number, onRoom: () => void) {
+  constructor(max: number, onChange: () => void) {
     this.#max = max;
-    this.#onRoom = onRoom;
+    this.#onChange = onChange;
   }
 
   /** Bytes. */
@@ -57,11 +57,6 @@ export class ResponseMemory {
     return this.#answers;
   }
 
-  /** Bytes to be given up for it to be over no longer. */
-  get excess(): number {
-    return this.#over ? this.#queued - this.#max * 0.75 : 0;
-  }
-
   /** Bytes that the next answer should keep to. */
   get left(): number {
     return Math.max(ANSWER_BYTES_MIN, this.#max - this.#queued);
@@ -73,10 +68,10 @@ export class ResponseMemory {
     if (change > 0) this.#answers += 1;
     const over = this.#queued > this.#max * (this.#over ? 0.75 : 1);
     const full = this.#queued > this.#max * (this.#full ? 1.75 : 2);
-    const room = (this.#over && !over) || (this.#full && !full);
+    const hasChanged = over !== this.#over || full !== this.#full;
     if (over && !this.#over) this.#shortages += 1;
     this.#over = over;
     this.#full = full;
-    if (room) this.#onRoom();
+    if (hasChanged) this.#onChange();
   }
 }

@@ -1,0 +1,92 @@
+/**
+ * Received bytes that are not decoded yet. Memory follows the bytes that have arrived, never a length that the sender announced.
+ *
+ * Bytes within one chunk are returned as a view of it, and bytes that span chunks are joined by one copy. A view never changes,
+ * but it keeps its whole chunk alive: copy a small one that is stored for long.
+ */
+import { Buffer } from 'node:buffer';
+
+const EMPTY: Buffer = Buffer.alloc(0);
+/** Smaller chunks are merged, because each costs some hundred bytes besides its content. */
+const SMALL_BYTES = 1024;
+
+export class ChunkBuffer {
+  /** The first chunk, which is unread from `offset` on. Decoders that must not allocate read it in place, after {@link gather}. */
+  head = EMPTY;
+  offset = 0;
+  /** Unread bytes. */
+  length = 0;
+  #rest: Buffer[] = [];
+
+  /** `chunk` must not change afterwards. */
+  push(chunk: Buffer): void {
+    if (chunk.length === 0) return;
+    const last = this.#rest.at(-1);
+    if (this.length === 0) this.head = chunk;
+    else if (last === undefined || last.length >= SMALL_BYTES || chunk.length >= SMALL_BYTES) this.#rest.push(chunk);
+    else this.#rest[this.#rest.length - 1] = Buffer.concat([last, chunk]);
+    this.length += chunk.length;
+  }
+
+  /** Makes the next `count` bytes contiguous in `head`. False if fewer have arrived. */
+  gather(count: number): boolean {
+    if (this.head.length - this.offset >= count) return true;
+    if (this.length < count) return false;
+    const joined = Buffer.allocUnsafe(count);
+    let filled = this.head.copy(joined, 0, this.offset);
+    let used = 0;
+    for (const chunk of this.#rest) {
+      const copied = chunk.copy(joined, filled);
+      filled += copied;
+      if (copied < chunk.length) this.#rest[used] = chunk.subarray(copied);
+      else used += 1;
+      if (filled === count) break;
+    }
+    this.#rest.splice(0, used);
+    this.head = joined;
+    this.offset = 0;
+    return true;
+  }
+
+  /** The next `count` bytes, or all if there are fewer. They stay unread. */
+  peek(count: number): Buffer {
+    const length = Math.min(count, this.length);
+    this.gather(length);
+    return this.head.subarray(this.offset, this.offset + length);
+  }
+
+  /** Removes and returns the next `count` bytes, or all if there are fewer. */
+  take(count: number): Buffer {
+    const bytes = this.peek(count);
+    this.skip(bytes.length);
+    return bytes;
+  }
+
+  /** Discards up to `count` bytes, and returns how many. */
+  skip(count: number): number {
+    const skipped = Math.min(count, this.length);
+    this.length -= skipped;
+    this.offset += skipped;
+    while (this.offset >= this.head.length && this.head !== EMPTY) {
+      this.offset -= this.head.length;
+      this.head = this.#rest.shift() ?? EMPTY;
+    }
+    return skipped;
+  }
+
+  /** The position of the first `byte` at or after `from`, or -1. Pass the length at the last miss, so that each byte is scanned once. */
+  indexOf(byte: number, from = 0): number {
+    const found = this.head.indexOf(byte, this.offset + from);
+    if (found >= 0) return found - this.offset;
+    // From the end, because a search that is resumed starts in one of the last chunks.
+    let index = this.#rest.length;
+    let start = this.length;
+    while (index > 0 && start > from) start -= this.#rest[--index]?.length ?? 0;
+    for (let chunk = this.#rest[index]; chunk !== undefined; chunk = this.#rest[++index]) {
+      const at = chunk.indexOf(byte, Math.max(0, from - start));
+      if (at >= 0) return start + at;
+      start += chunk.length;
+    }
+    return -1;
+  }
+}

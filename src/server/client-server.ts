@@ -1,0 +1,132 @@
+/** What all client ports of a node share: the registry, the connection limits, the memory budgets and one timer for deadlines. */
+import { millis } from '../../raft/index.ts';
+import type { Clock, Timer } from '../platform/ports/index.ts';
+import type { Security } from '../security/index.ts';
+import type { ClientConnection } from './connection.ts';
+import { ConnectionRegistry } from './connections.ts';
+import { ClientListener } from './listener.ts';
+import type { ListenerHost, ListenerOptions, ListenerPort } from './listener.ts';
+import { RequestMemory } from './request-memory.ts';
+import { ResponseMemory } from './response-memory.ts';
+import { SessionMemory } from './session-memory.ts';
+
+export type ConnectionLimitKey = 'max.connections' | 'max.connections.per.ip';
+
+export interface ClientServerOptions {
+  readonly ports: ListenerHost['ports'];
+  readonly security: Security;
+  /** In bytes. */
+  readonly memory: { readonly requests: number; readonly responses: number; readonly sessions: number };
+  /** The current value, which can change while the node runs. */
+  readonly limit: (key: ConnectionLimitKey) => number;
+  readonly isBackedUp: () => boolean;
+}
+
+/** A missed deadline is noticed this late at most, and within a tenth of the idle time. */
+const CHECK_INTERVAL_MS = 5000;
+/** While response memory is short, connections that have taken nothing for this long are closed, the largest first. */
+const STUCK_MS = 10_000;
+/** The same while all clients wait for it. */
+const STUCK_FULL_MS = 2000;
+const REFUSAL_LOG_INTERVAL_MS = 10_000;
+
+export class ClientServer implements ListenerHost {
+  readonly ports: ListenerHost['ports'];
+  readonly clock: Clock;
+  readonly security: Security;
+  readonly connections = new ConnectionRegistry();
+  readonly requests: RequestMemory;
+  readonly responses: ResponseMemory;
+  readonly sessions: SessionMemory;
+  readonly limit: ClientServerOptions['limit'];
+  readonly isBackedUp: () => boolean;
+  /** Connections that were closed because they did not read while response memory was short. */
+  stuckClosed = 0;
+  /** With the relayed requests, which the registry leaves out. */
+  readonly #open = new Set<ClientConnection>();
+  #lastId = 0;
+  #checkIntervalMs = CHECK_INTERVAL_MS;
+  /** Set while there are connections. */
+  #check: Timer | null = null;
+  #isNoticeDue = false;
+  #refusals = { unlogged: 0, loggedAt: -Infinity };
+
+  constructor({ ports, security, memory, limit, isBackedUp }: ClientServerOptions) {
+    this.ports = ports;
+    this.clock = ports.clock;
+    this.security = security;
+    this.limit = limit;
+    this.isBackedUp = isBackedUp;
+    this.requests = new RequestMemory(memory.requests, ports.clock);
+    this.responses = new ResponseMemory(memory.responses, () => this.#onResponseMemory());
+    this.sessions = new SessionMemory(memory.sessions);
+  }
+
+  listener<Port extends ListenerPort>(options: ListenerOptions<Port>): ClientListener<Port> {
+    this.#checkIntervalMs = Math.min(this.#checkIntervalMs, Math.ceil((options.limits?.idleMs ?? Infinity) / 10));
+    return new ClientListener(this, options);
+  }
+
+  nextId(): number {
+    return (this.#lastId += 1);
+  }
+
+  admits(protocol: string, remote: string): boolean {
+    const isFull = this.connections.size >= this.limit('max.connections');
+    if (!isFull && this.connections.countFrom(remote) < this.limit('max.connections.per.ip')) return true;
+    // A client that connects again and again must not fill the log.
+    const count = (this.#refusals.unlogged += 1);
+    const now = this.clock.now();
+    if (now - this.#refusals.loggedAt < REFUSAL_LOG_INTERVAL_MS) return false;
+    this.#refusals = { unlogged: 0, loggedAt: now };
+    const limit = isFull ? 'max.connections' : 'max.connections.per.ip';
+    this.ports.log.log('warn', 'connection closed: connection limit reached', { protocol, remote, limit, count });
+    return false;
+  }
+
+  attach(connection: ClientConnection): void {
+    this.#open.add(connection);
+    if (connection.socket.relayedFor === undefined) this.connections.add(connection);
+    if (this.#check === null) this.#checkLater();
+  }
+
+  detach(connection: ClientConnection): void {
+    this.#open.delete(connection);
+    this.connections.delete(connection);
+  }
+
+  /** Call it after the listeners have stopped. */
+  stop(): void {
+    this.#check?.cancel();
+  }
+
+  /** Deferred, because it is called from within the work of one connection. */
+  #onResponseMemory(): void {
+    if (this.#isNoticeDue) return;
+    this.#isNoticeDue = true;
+    this.clock.defer(() => {
+      this.#isNoticeDue = false;
+      for (const connection of [...this.#open]) connection.onResponseMemory();
+    });
+  }
+
+  #checkLater(): void {
+    this.#check = this.clock.setTimer(millis(this.#checkIntervalMs), () => {
+      this.#check = null;
+      const now = this.clock.now();
+      for (const connection of [...this.#open]) connection.checkDeadlines(now);
+      if (this.responses.over) this.#closeStuck();
+      if (this.#open.size > 0) this.#checkLater();
+    });
+  }
+
+  #closeStuck(): void {
+    const leastMs = this.responses.full ? STUCK_FULL_MS : STUCK_MS;
+    const stuck = [...this.#open].filter(({ stuckMs }) => stuckMs >= leastMs);
+    for (const connection of stuck.sort((left, right) => right.unsentBytes - left.unsentBytes)) {
+      if (!this.responses.over) return;
+      this.stuckClosed += 1;
+      connection.abort({ kind: 'stuck', message: 'the client does not read its responses' });
+    }
+  }
+}

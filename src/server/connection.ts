@@ -1,0 +1,507 @@
+/**
+ * One client connection of any protocol: the read loop, back-pressure, deadlines, memory charges and counters.
+ *
+ * ```
+ *  socket ─▶ input ─▶ session.read() ─▶ session.start() … flushSoon() ─▶ session.flush() ─▶ write() ─▶ socket
+ * ```
+ * The socket is not read while request memory is full, or while a request waits and the read-ahead is buffered.
+ */
+import { ChunkBuffer } from '../platform/bytes/index.ts';
+import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
+import type { Principal, Security } from '../security/index.ts';
+import type { ConnectionInfo } from './connections.ts';
+import { ClientLogin } from './login.ts';
+import { Output } from './output.ts';
+import type { RequestAccount, RequestMemory } from './request-memory.ts';
+import type { ResponseMemory } from './response-memory.ts';
+import type { SessionMemory } from './session-memory.ts';
+import type { CloseCause, ConsumerInfo, Session } from './session.ts';
+
+export interface ConnectionLimits {
+  /** Includes the time for which a starting node holds logins back. */
+  loginMs: number;
+  /** The largest incomplete request before the login. */
+  loginBytesMax: number;
+  /** A request must be complete this long after its first byte, plus a second for each 32 KB of it. */
+  requestMs: number;
+  /** Without traffic and without work. */
+  idleMs: number;
+  /** Reading continues below this while a request waits, so that heartbeats and a hang-up are noticed. */
+  readAheadBytes: number;
+  /** Above this the connection is congested. */
+  unsentBytesMax: number;
+}
+
+/** For the metrics, by protocol. */
+export interface ProtocolStats {
+  connections: number;
+  refused: number;
+  published: number;
+  delivered: number;
+  /** Messages that could not be stored, from clients that asked for no confirmation. */
+  dropped: number;
+  /** Errors that closed a connection or a channel. */
+  errors: number;
+}
+
+/** What the connections of a node share. */
+export interface SharedResources {
+  readonly clock: Clock;
+  readonly security: Security;
+  readonly requests: RequestMemory;
+  readonly responses: ResponseMemory;
+  readonly sessions: SessionMemory;
+  /** True while the node takes no publishes. */
+  isBackedUp(): boolean;
+  nextId(): number;
+}
+
+export interface ConnectionOptions {
+  readonly shared: SharedResources;
+  readonly protocol: string;
+  readonly limits: ConnectionLimits;
+  readonly stats: ProtocolStats;
+  readonly log: Pick<LogSink, 'log'>;
+  /** The log message for a connection that an error has closed. */
+  readonly errorMessage: string;
+  /** The socket and the session have both ended. */
+  readonly onEnded: (connection: ClientConnection) => void;
+}
+
+/** The slowest rate at which a large request may arrive. */
+const BYTES_PER_MS = 32;
+const THROTTLED_FREE_BYTES = 128 << 10;
+export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
+export const SHUTDOWN: CloseCause = { kind: 'shutdown', message: 'the node is shutting down or fenced' };
+const OPENING: Session = { read: () => null, start: () => false, sizeOf: () => 0, finish() {}, onClose() {} };
+
+export class ClientConnection implements ConnectionInfo {
+  readonly id: number;
+  readonly protocol: string;
+  readonly remote: string;
+  readonly connectedAt: number;
+  readonly socket: Pick<Connection, 'remote' | 'certificateSubject' | 'relayedFor'>;
+  readonly login: ClientLogin;
+  readonly input = new ChunkBuffer();
+  /** A copy of the listener's, which the session may change. */
+  readonly limits: ConnectionLimits;
+  /** For a session that needs more than {@link hold}. */
+  readonly account: RequestAccount;
+  clientName = '';
+  /** The connection's quotas, once it has any. The time of the read loop is charged to them. */
+  meter: { readonly isWaiting: boolean; timed?(work: () => void): void } | null = null;
+  bytesIn = 0;
+  published = 0;
+  delivered = 0;
+  /** When bytes last came in or went out. */
+  activeAt: number;
+  /** The socket has closed. */
+  isGone = false;
+  readonly #socket: Connection;
+  readonly #options: ConnectionOptions;
+  readonly #output: Output;
+  readonly #openedAt: number;
+  #session = OPENING;
+  #cause: CloseCause | null = null;
+  /** Decoded, but not started, and the bytes that are charged for it. */
+  #next: unknown = null;
+  #nextBytes = 0;
+  /** When the first byte of the incomplete request arrived. */
+  #requestAt: number | null = null;
+  #heldRequests = 0;
+  #retainedBytes = 0;
+  /** The read loop has stopped for another reason than a lack of input. */
+  #isWaiting = false;
+  #isOutOfMemory = false;
+  #isStreamPaused = false;
+  #isPaused = false;
+  #isInputOver = false;
+  #isAdvancing = false;
+  #mustRepeat = false;
+  #isFlushDue = false;
+  #isWritable = true;
+
+  constructor(socket: Connection, options: ConnectionOptions) {
+    const { clock, security, requests, responses } = options.shared;
+    this.socket = this.#socket = socket;
+    this.#options = options;
+    this.id = options.shared.nextId();
+    this.protocol = options.protocol;
+    this.remote = socket.remote;
+    this.limits = { ...options.limits };
+    this.connectedAt = clock.wallNow();
+    this.activeAt = this.#openedAt = clock.now();
+    this.login = new ClientLogin(security, socket, (message) => this.#onLoginEnded(message));
+    this.#output = new Output(socket, {
+      clock,
+      responses,
+      unsentBytesMax: options.limits.unsentBytesMax,
+      onCongestion: (isCongested) => this.#onCongestion(isCongested),
+    });
+    this.account = requests.open({
+      resume: () => this.advance(),
+      evict: (bytes) =>
+        this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
+      waitsForNode: () => this.#next !== null && options.shared.isBackedUp(),
+    });
+  }
+
+  get principal(): Principal | null {
+    return this.login.isAuthenticated ? this.login.caller.principal : null;
+  }
+
+  get bytesOut(): number {
+    return this.#output.bytes;
+  }
+
+  get isClosed(): boolean {
+    return this.#cause !== null;
+  }
+
+  /** The node does not read the socket now, so the client's silence means nothing. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** True: this client or the node has too many unsent bytes. Deliver nothing, and start nothing that has a large reply. */
+  get isCongested(): boolean {
+    return this.#output.isCongested;
+  }
+
+  get unsentBytes(): number {
+    return this.#output.unsent;
+  }
+
+  get stuckMs(): number {
+    return this.#output.stuckMs;
+  }
+
+  consumers(): readonly ConsumerInfo[] {
+    return [...(this.#session.consumers?.() ?? [])];
+  }
+
+  /** Starts `session`, and returns the handler of the socket's events. */
+  attach(session: Session): ConnectionHandler {
+    this.#session = session;
+    if (this.#cause !== null) session.onClose(this.#cause);
+    return {
+      onData: (chunk) => this.#onData(chunk),
+      onDrain: () => this.#onDrain(),
+      onClose: (reason) => this.#onSocketClosed(reason),
+      ...(session.onHangUp !== undefined && { onHalfClose: () => this.#onHangUp() }),
+    };
+  }
+
+  /** Starts the requests that can start. Call it when something that a request waited for has happened. */
+  advance(): void {
+    this.#mustRepeat = true;
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    while (this.#mustRepeat && this.#cause === null) {
+      this.#mustRepeat = false;
+      if (this.meter?.timed === undefined) this.#startRequests();
+      else this.meter.timed(this.#startRequests);
+      if (this.#isInputOver && !this.#isWaiting && this.#cause === null) this.#session.finish();
+      if (this.#cause === null) this.#regulateInput();
+    }
+    this.#isAdvancing = false;
+  }
+
+  /** For a session that decodes outside `read`: a request is complete, so the deadline of the next one starts anew. */
+  requestReceived(): void {
+    this.#requestAt = null;
+    this.account.received();
+  }
+
+  /** One write. `written` is called when the operating system has the bytes, or with `isGone` when it never will. */
+  write(buffers: readonly Uint8Array[], written?: (isGone: boolean) => void): boolean {
+    if (!this.#isWritable || this.isGone) {
+      if (written !== undefined) this.#options.shared.clock.defer(() => written(true));
+      return true;
+    }
+    if (this.limits.idleMs !== Infinity) this.activeAt = this.#options.shared.clock.now();
+    return this.#output.write(buffers, written);
+  }
+
+  /** Calls the session's `flush` at the end of this turn, so that its replies leave in one write, and then advances. */
+  flushSoon(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    this.#options.shared.clock.defer(this.#flush);
+  }
+
+  /** Counts response bytes that wait outside the socket's queue, such as behind HTTP/2's flow control. */
+  noteUnsent(change: number): void {
+    this.#output.noteUnsent(change);
+  }
+
+  /**
+   * Charges a request that the node will finish without the client's help. While memory is full, reading pauses.
+   * Not for a publish, which the publish buffer counts: a queue without a leader must not fill this memory.
+   */
+  hold(bytes: number): void {
+    if (this.#cause !== null) return;
+    this.#heldRequests += 1;
+    this.account.running += 1;
+    this.account.hold(bytes);
+  }
+
+  /** Ends one `hold` of the same size. Closing ends all. */
+  release(bytes: number): void {
+    if (this.#cause !== null) return;
+    this.#heldRequests -= 1;
+    this.account.running -= 1;
+    this.account.release(bytes);
+    if (this.#isWaiting && this.#next === null) this.flushSoon();
+  }
+
+  /** Charges state that only the client can end, after the login. False: it does not fit, so refuse the request. */
+  retain(bytes: number): boolean {
+    const { sessions } = this.#options.shared;
+    const before = this.#retainedBytes;
+    if (this.#cause !== null || !sessions.resize(this.login.caller.principal, before, before + bytes)) return false;
+    this.#retainedBytes += bytes;
+    return true;
+  }
+
+  /** Any part of what was retained. Closing frees all. */
+  unretain(bytes: number): void {
+    this.retain(-bytes);
+  }
+
+  countPublished(count = 1): void {
+    this.published += count;
+    this.#options.stats.published += count;
+  }
+
+  countDelivered(count = 1): void {
+    this.delivered += count;
+    this.#options.stats.delivered += count;
+  }
+
+  countDropped(count = 1): void {
+    this.#options.stats.dropped += count;
+  }
+
+  /** For an error that leaves the connection open. */
+  countError(): void {
+    this.#options.stats.errors += 1;
+  }
+
+  /** Logs and counts an error that ends the connection. `fail` calls it. */
+  report(reason: string): void {
+    this.countError();
+    this.#options.log.log('warn', this.#options.errorMessage, { remote: this.remote, reason });
+  }
+
+  /** Ends the session now, and the socket once what is queued has been sent. */
+  close(cause: CloseCause = DONE): void {
+    if (this.#endSession(cause)) this.#socket.end();
+  }
+
+  fail(message: string): void {
+    this.close(error(message));
+  }
+
+  /** Like `close`, but drops what is queued unless the session has last words for a client that reads. */
+  abort(cause: CloseCause): void {
+    const [before, wasReading] = [this.bytesOut, this.unsentBytes === 0];
+    const wasOpen = this.#endSession(cause);
+    if (wasOpen && wasReading && this.bytesOut > before) return this.#socket.end();
+    this.#socket.destroy();
+    this.#output.discard();
+  }
+
+  /** This connection for a library that expects a socket. Pass it the chunks of the session's `onData`. */
+  asStream(): Connection {
+    const socket = this.#socket;
+    const setPaused = (isPaused: boolean): void => {
+      this.#isStreamPaused = isPaused;
+      this.advance();
+    };
+    return {
+      remote: this.remote,
+      certificateSubject: socket.certificateSubject ?? null,
+      get queuedBytes() {
+        return socket.queuedBytes;
+      },
+      write: (buffers) => this.write(buffers),
+      writeThen: (buffers, written) => this.write(buffers, written),
+      pause: () => setPaused(true),
+      resume: () => setPaused(false),
+      end: () => this.close(),
+      destroy: () => this.abort(DONE),
+    };
+  }
+
+  /** The node's response memory has become short, or has room again. */
+  onResponseMemory(): void {
+    this.#output.update();
+  }
+
+  /** Closes the connection if its client is too slow or too quiet. */
+  checkDeadlines(now: number): void {
+    if (this.#cause !== null) return;
+    const { loginMs, requestMs, idleMs } = this.limits;
+    if (!this.login.isAuthenticated && now - this.#openedAt > loginMs)
+      return this.abort({ kind: 'login-timeout', message: `no login within ${loginMs} ms` });
+    const elapsed = now - (this.#requestAt ?? now);
+    const bytes = this.#bufferedBytes;
+    if (elapsed > requestMs + bytes / BYTES_PER_MS)
+      return this.abort(error(`request incomplete after ${Math.round(elapsed)} ms, ${bytes} bytes received`));
+    const isWorking =
+      this.meter?.isWaiting === true || (this.#session.isWorking?.() === true && !this.#output.isClogged);
+    if (!isWorking && now - this.activeAt > idleMs) this.abort({ kind: 'idle', message: `idle for ${idleMs} ms` });
+  }
+
+  get #bufferedBytes(): number {
+    return this.input.length + (this.#session.partialBytes?.() ?? 0);
+  }
+
+  #onData(chunk: Buffer): void {
+    if (this.#cause !== null) return;
+    this.bytesIn += chunk.length;
+    this.activeAt = this.#options.shared.clock.now();
+    if (this.#session.onData === undefined) this.input.push(chunk);
+    else this.#session.onData(chunk);
+    this.advance();
+  }
+
+  #onDrain(): void {
+    this.activeAt = this.#options.shared.clock.now();
+    this.#output.onDrain();
+    if (this.#cause === null) this.#session.onDrain?.();
+    this.advance();
+  }
+
+  #onCongestion(isCongested: boolean): void {
+    if (this.#cause !== null) return;
+    this.#session.onCongestion?.(isCongested);
+    if (!isCongested) this.advance();
+  }
+
+  #onLoginEnded(message: string): void {
+    if (this.#session.onLoginEnded === undefined) this.fail(message);
+    else this.#session.onLoginEnded(message);
+  }
+
+  #onHangUp(): void {
+    if (this.#cause !== null) return;
+    this.#isInputOver = true;
+    this.#session.onHangUp?.();
+    this.advance();
+  }
+
+  #onSocketClosed(reason: CloseReason): void {
+    const wasClosed = this.#cause !== null;
+    this.isGone = true;
+    if (reason === 'local') this.#endSession(SHUTDOWN);
+    else if (!wasClosed && reason !== 'ended' && reason !== 'reset')
+      this.#options.log.log('debug', 'connection lost', { remote: this.remote, reason });
+    this.#onHangUp();
+    this.#output.discard();
+    if (wasClosed) this.#options.onEnded(this);
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
+    if (this.#cause === null) this.#session.flush?.();
+    this.advance();
+  };
+
+  readonly #startRequests = (): void => {
+    const session = this.#session;
+    const { account } = this;
+    while (this.#cause === null) {
+      this.#isWaiting = true;
+      if (this.#next === null) {
+        if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
+        this.#next = session.read();
+        this.#isWaiting = this.#next !== null;
+        if (this.#next === null || this.#cause !== null) return;
+        this.requestReceived();
+      }
+      if (!session.start(this.#next)) return this.#chargeNext();
+      this.#dropNext();
+    }
+  };
+
+  #chargeNext(): void {
+    if (this.#nextBytes > 0 || this.#cause !== null) return;
+    this.#nextBytes = this.#session.sizeOf(this.#next);
+    this.account.hold(this.#nextBytes);
+  }
+
+  #dropNext(): void {
+    if (this.#nextBytes > 0) this.account.release(this.#nextBytes);
+    this.#next = null;
+    this.#nextBytes = 0;
+  }
+
+  /** Charges the buffered input, and stops or resumes reading. */
+  #regulateInput(): void {
+    const { loginBytesMax, readAheadBytes } = this.limits;
+    const bytes = this.#bufferedBytes;
+    const isWaiting = this.#isWaiting;
+    if (!isWaiting && bytes > loginBytesMax && !this.login.isAuthenticated)
+      return this.abort(error(`a request before the login exceeds ${loginBytesMax} bytes`));
+    // A throttled connection must not be evicted as stalled for its read-ahead.
+    const charged = isWaiting && this.meter?.isWaiting === true ? Math.max(0, bytes - THROTTLED_FREE_BYTES) : bytes;
+    const isOutOfMemory = !this.account.receiving(Math.max(this.#session.expectedBytes?.() ?? 0, charged), charged);
+    const isPaused = isOutOfMemory || this.#isStreamPaused || (isWaiting && bytes >= readAheadBytes);
+    // While the node does not read, the client is not to blame.
+    if (isPaused || isWaiting || bytes === 0) this.#requestAt = null;
+    else this.#requestAt ??= this.#options.shared.clock.now();
+    if (isPaused !== this.#isPaused) {
+      this.#isPaused = isPaused;
+      if (isPaused) this.#socket.pause();
+      else this.#socket.resume();
+    }
+    if (isOutOfMemory === this.#isOutOfMemory) return;
+    this.#isOutOfMemory = isOutOfMemory;
+    this.#session.onBlocked?.(isOutOfMemory);
+  }
+
+  /** False if it had ended before. */
+  #endSession(cause: CloseCause): boolean {
+    if (this.#cause !== null) return false;
+    this.unretain(this.#retainedBytes);
+    this.#cause = cause;
+    this.#log(cause);
+    this.#session.flush?.();
+    this.#session.onClose(cause);
+    this.#isWritable = false;
+    this.login.close();
+    this.#dropNext();
+    this.input.skip(this.input.length);
+    if (this.#heldRequests > 0) this.account.releaseAll();
+    this.account.close();
+    if (this.isGone) this.#options.onEnded(this);
+    return true;
+  }
+
+  #log({ kind, message }: CloseCause): void {
+    const { log } = this.#options;
+    const { protocol, remote } = this;
+    if (kind === 'error') this.report(message);
+    else if (kind === 'login-timeout') this.#onLoginTimeout(message);
+    else if (kind === 'idle') log.log('debug', 'connection closed: idle', { protocol, remote });
+    else if (kind === 'operator')
+      log.log('info', 'connection closed by an operator', { protocol, remote, reason: message });
+    else if (kind === 'stuck')
+      log.log('warn', 'connection closed: client is not reading responses', {
+        protocol,
+        remote,
+        bytes: this.unsentBytes,
+      });
+  }
+
+  #onLoginTimeout(message: string): void {
+    this.countError();
+    this.login.fail(this.protocol, message);
+  }
+}
+
+function error(message: string): CloseCause {
+  return { kind: 'error', message };
+}

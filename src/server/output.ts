@@ -1,0 +1,102 @@
+/** The writing side of a connection: counts what the client has not taken against the node's response memory. */
+import type { Clock, Connection } from '../platform/ports/index.ts';
+import type { ResponseMemory } from './response-memory.ts';
+
+export interface OutputOptions {
+  readonly clock: Clock;
+  readonly responses: ResponseMemory;
+  readonly unsentBytesMax: number;
+  /** Congestion has begun or ended. */
+  readonly onCongestion: (isCongested: boolean) => void;
+}
+
+export class Output {
+  /** Since the connection was opened. */
+  bytes = 0;
+  /** Bytes that the client has not taken. */
+  unsent = 0;
+  /** More than the network's high mark is queued, so a drain will follow. */
+  isClogged = false;
+  readonly #socket: Connection;
+  readonly #options: OutputOptions;
+  /** Unsent bytes outside the socket's queue. */
+  #elsewhere = 0;
+  /** When the client last took something, or when bytes began to wait. */
+  #tookAt = 0;
+  #wasCongested = false;
+  /** Somebody was told to wait, possibly between two updates. */
+  #isAwaited = false;
+  #isOver = false;
+
+  constructor(socket: Connection, options: OutputOptions) {
+    this.#socket = socket;
+    this.#options = options;
+  }
+
+  get isCongested(): boolean {
+    const { responses, unsentBytesMax } = this.#options;
+    if (this.#isOver) return false;
+    const isBacklogged = (this.isClogged || this.#elsewhere > 0) && this.unsent > unsentBytesMax;
+    const isCongested = isBacklogged || responses.full || (responses.over && this.unsent > 0);
+    this.#isAwaited ||= isCongested;
+    return isCongested;
+  }
+
+  /** Milliseconds since the client took something; 0 if nothing waits for it. */
+  get stuckMs(): number {
+    return this.unsent === 0 ? 0 : this.#options.clock.now() - this.#tookAt;
+  }
+
+  write(buffers: readonly Uint8Array[], written?: (isGone: boolean) => void): boolean {
+    for (const buffer of buffers) this.bytes += buffer.length;
+    const onWritten = (isGone: boolean): void => {
+      written?.(isGone);
+      this.#onTaken();
+    };
+    const hasRoom = this.#socket.writeThen(buffers, written === undefined ? this.#onTaken : onWritten);
+    this.isClogged ||= !hasRoom;
+    // The end of congestion starts requests, which must not happen inside a write.
+    this.#count();
+    if (this.isCongested) this.#notify(true);
+    return hasRoom;
+  }
+
+  noteUnsent(change: number): void {
+    this.#elsewhere += change;
+    this.update();
+  }
+
+  onDrain(): void {
+    this.isClogged = false;
+    this.update();
+  }
+
+  /** The socket has dropped its queue. */
+  discard(): void {
+    this.#isOver = true;
+    this.update();
+  }
+
+  update(): void {
+    this.#count();
+    this.#notify(this.isCongested);
+  }
+
+  #count(): void {
+    const unsent = this.#isOver ? 0 : this.#socket.queuedBytes + this.#elsewhere;
+    const change = unsent - this.unsent;
+    if (unsent > 0 && (change < 0 || this.unsent === 0)) this.#tookAt = this.#options.clock.now();
+    this.unsent = unsent;
+    if (change !== 0) this.#options.responses.note(change);
+  }
+
+  #notify(isCongested: boolean): void {
+    if (isCongested ? this.#wasCongested : !this.#isAwaited) return;
+    this.#wasCongested = this.#isAwaited = isCongested;
+    this.#options.onCongestion(isCongested);
+  }
+
+  readonly #onTaken = (): void => {
+    if (this.unsent > 0) this.update();
+  };
+}

@@ -1,0 +1,65 @@
+/** The contract between a connection and the protocol that is spoken on it. */
+
+/** Why a connection is closed. `message` may be sent to the client. */
+export interface CloseCause {
+  readonly kind:
+    /** The client has said goodbye, or has hung up and its requests are finished. */
+    | 'done'
+    /** The node is stopping or fenced. */
+    | 'shutdown'
+    | 'operator'
+    /** The client broke a rule or a limit. Logged and counted. */
+    | 'error'
+    | 'login-timeout'
+    | 'idle'
+    /** The client does not read, and others need the response memory. */
+    | 'stuck';
+  readonly message: string;
+}
+
+export interface ConsumerInfo {
+  /** The name that the protocol's clients use. */
+  readonly queue: string;
+  /** The consumer tag, subscription id or group; empty if the protocol has none. */
+  readonly tag: string;
+  /** Null: unlimited. */
+  readonly prefetch: number | null;
+  readonly unacknowledged: number;
+}
+
+/** One protocol's codec and state for one connection. The connection calls it; `read` and `start` are never re-entered. */
+export interface Session<Request = unknown> {
+  /** Decodes the next request from `connection.input`. Null: more bytes are needed. */
+  read(): Request | null;
+  /** False: the request must wait. It is offered again by `connection.advance()`, after a flush and when congestion ends. */
+  start(request: Request): boolean;
+  /** The memory that a decoded request takes. It is charged while the request waits. */
+  sizeOf(request: Request): number;
+  /** True: `read` is not called now. */
+  isBusy?(): boolean;
+  /** Bytes of incomplete requests that the session has taken out of `input`. At most one request of the largest size. */
+  partialBytes?(): number;
+  /** The announced size of the incomplete request. */
+  expectedBytes?(): number;
+  /** True while the client waits for the node, and so is not idle. */
+  isWorking?(): boolean;
+  /** Writes what is ready. Called once in a turn with `connection.flushSoon()`, and before `onClose`. */
+  flush?(): void;
+  /** Receives the bytes instead of `connection.input`, for WebSocket and HTTP/2. */
+  onData?(chunk: Buffer): void;
+  /** The socket's queue is empty again. Only needed with `connection.asStream()`. */
+  onDrain?(): void;
+  /** `connection.isCongested` has changed: stop or resume deliveries. */
+  onCongestion?(isCongested: boolean): void;
+  /** The socket is not read for lack of request memory, or is read again. Under load this changes many times a second. */
+  onBlocked?(isBlocked: boolean): void;
+  /** The user was deleted or has a new password, or the token has expired. Without this method the connection fails. */
+  onLoginEnded?(message: string): void;
+  /** The client will send no more, and with `connection.isGone` receives no more. Without this method a half-close ends both directions. */
+  onHangUp?(): void;
+  /** The client has hung up and all its requests have started: close once they are finished. Called after every further advance. */
+  finish(): void;
+  /** Called once. Releases what the client holds. What it writes is still sent. */
+  onClose(cause: CloseCause): void;
+  consumers?(): Iterable<ConsumerInfo>;
+}

@@ -1,0 +1,25 @@
+/** The server layer without a node around it. */
+import { ClientServer } from '../../src/server/index.ts';
+
+export function testClients(ports, { memory = {}, limits = {}, isBackedUp = () => false } = {}): ClientServer {
+  const audit = { authenticationFailed: (_host, _mechanism, { reason }) => ports.log.log('warn', reason) };
+  return new ClientServer({
+    ports,
+    security: { clock: ports.clock, quotas: { enabled: false }, audit },
+    memory: { requests: Infinity, responses: Infinity, sessions: Infinity, ...memory },
+    limit: (key) => limits[key] ?? 10_000,
+    isBackedUp,
+  });
+}
+
+/** A network whose connections the test makes: `accept(socket)` reaches the last listener. */
+export function manualNetwork() {
+  const network = {
+    accept: null,
+    listen: (_host, _port, accept) => {
+      network.accept = accept;
+      return Promise.resolve({ port: 9092, close: () => Promise.resolve() });
+    },
+  };
+  return network;
+}
