@@ -18,25 +18,29 @@ export interface ConnectionInfo {
   readonly bytesOut: number;
   readonly published: number;
   readonly delivered: number;
+  /** The connection limits do not count it, because its port has a limit of its own. */
+  readonly isExempt?: true;
   consumers(): readonly ConsumerInfo[];
   close(cause: CloseCause): void;
 }
 
 /** A connection stays registered until its socket and its session have both ended. */
-export class ConnectionRegistry<Entry extends ConnectionInfo = ConnectionInfo> {
-  readonly #byId = new Map<number, Entry>();
+export class ConnectionRegistry {
+  readonly #byId = new Map<number, ConnectionInfo>();
   readonly #byAddress = new Map<string, number>();
+  #counted = 0;
 
+  /** The connections that the limits count. */
   get size(): number {
-    return this.#byId.size;
+    return this.#counted;
   }
 
   /** Oldest first. */
-  list(): Entry[] {
+  list(): ConnectionInfo[] {
     return [...this.#byId.values()];
   }
 
-  get(id: number): Entry | undefined {
+  get(id: number): ConnectionInfo | undefined {
     return this.#byId.get(id);
   }
 
@@ -45,14 +49,19 @@ export class ConnectionRegistry<Entry extends ConnectionInfo = ConnectionInfo> {
     return this.#byAddress.get(hostOf(remote)) ?? 0;
   }
 
-  add(entry: Entry): void {
+  add(entry: ConnectionInfo): void {
     this.#byId.set(entry.id, entry);
-    this.#byAddress.set(hostOf(entry.remote), this.countFrom(entry.remote) + 1);
+    this.#count(entry, 1);
   }
 
-  delete({ id, remote }: Entry): void {
-    if (!this.#byId.delete(id)) return;
-    const left = this.countFrom(remote) - 1;
+  delete(entry: ConnectionInfo): void {
+    if (this.#byId.delete(entry.id)) this.#count(entry, -1);
+  }
+
+  #count({ remote, isExempt }: ConnectionInfo, change: number): void {
+    if (isExempt) return;
+    this.#counted += change;
+    const left = this.countFrom(remote) + change;
     if (left > 0) this.#byAddress.set(hostOf(remote), left);
     else this.#byAddress.delete(hostOf(remote));
   }

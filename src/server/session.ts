@@ -20,6 +20,8 @@ export interface CloseCause {
 export interface ConsumerInfo {
   /** The name that the protocol's clients use. */
   readonly queue: string;
+  /** The stored topic, or the routing table's key of a temporary queue. */
+  readonly topic: string;
   /** The consumer tag, subscription id or group; empty if the protocol has none. */
   readonly tag: string;
   /** Null: unlimited. */

@@ -53,12 +53,15 @@ export class Reservations {
 
   /** One entry for each tube that is consumed or has a reserved job. */
   describe(): ConsumerInfo[] {
-    const counts = new Map(this.#consumed.map((tube) => [tube, 0]));
-    for (const { source } of this.#jobs.values()) {
-      const tube = queueNameOfTopic(source.topic) ?? source.topic;
-      counts.set(tube, (counts.get(tube) ?? 0) + 1);
-    }
-    return [...counts].map(([queue, unacknowledged]) => ({ queue, tag: '', prefetch: null, unacknowledged }));
+    const counts = new Map(this.#consumed.map((tube) => [sourceOf(tube).topic, 0]));
+    for (const { source } of this.#jobs.values()) counts.set(source.topic, (counts.get(source.topic) ?? 0) + 1);
+    return [...counts].map(([topic, unacknowledged]) => ({
+      queue: queueNameOfTopic(topic) ?? topic,
+      topic,
+      tag: '',
+      prefetch: null,
+      unacknowledged,
+    }));
   }
 
   /** A tube that is ignored loses its consumer, or it would not disappear. Later commands must wait for the promise to see that. */
