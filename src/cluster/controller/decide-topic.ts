@@ -215,7 +215,7 @@ export function randomId(random: Random): string {
 }
 
 /** An internal queue with this prefix holds the delayed RocketMQ messages of a topic. */
-const DELAY_TOPIC_PREFIX = '__delay.';
+export const DELAY_TOPIC_PREFIX = '__delay.';
 
 /** It must be deleted with the topic, or its messages would reach a later topic of the same name. */
 export function delayTopicOf(image: MetadataImage, name: string): Topic | null {

@@ -52,3 +52,4 @@ export type { AlterQuotas, QuotaChange, SecurityCommand, UserChange } from './se
 export type { ChangeSubscription } from './decide-subscription.ts';
 export type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknownVhost } from './routing-rules.ts';
+export { DELAY_TOPIC_PREFIX, delayTopicOf } from './decide-topic.ts';

@@ -1,10 +1,7 @@
-/**
- * Stores messages: at once, after a delay, or as half messages.
- *
- * A delayed message waits in an internal queue that forwards it when it is due, so no consumer of the topic can see it earlier.
- */
+/** Stores messages: at once, after a delay, or as half messages. */
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { DELAY_LEVELS_MS, DURATION_MAX_MS, HEADERS, textHeader } from '../../message/index.ts';
+import { DELAY_LEVELS_MS, DURATION_MAX_MS } from '../../message/index.ts';
+import { DelayQueues } from '../../queue/delay/index.ts';
 import type { Messages } from '../../queue/message-service/index.ts';
 import { ok, queueError } from '../../queue/service/index.ts';
 import type { MessageId, QueueError, Result } from '../../queue/service/index.ts';
@@ -13,8 +10,6 @@ import type { NodeServices } from '../index.ts';
 import { reportProperties } from './ignored.ts';
 import { PROPERTY, toRecord } from './message.ts';
 import type { RocketMessage, RocketRecord } from './message.ts';
-import { rocketSettings } from './settings.ts';
-import { delayQueueOf, recordBytesMax } from './topics.ts';
 
 const TIMERS = [PROPERTY.delaySeconds, PROPERTY.delayMs, PROPERTY.deliverAt] as const;
 
@@ -45,14 +40,13 @@ export function delayOf({ properties }: RocketMessage, now: number): Result<numb
 export class Sender {
   /** For `decide` and `checkBacks`. */
   readonly messages: Messages;
+  readonly delays: DelayQueues;
   readonly #node: NodeServices;
-  readonly #bodyBytesMax: number;
-  readonly #declaring = new Map<string, Promise<Result<{ readonly created: boolean }>>>();
 
   /** Make one per connection. */
   constructor(node: NodeServices, caller: Caller, request: string) {
     this.#node = node;
-    this.#bodyBytesMax = rocketSettings(node).messageBytesMax;
+    this.delays = new DelayQueues(node);
     this.messages = node.messages.as(caller, request);
   }
 
@@ -62,8 +56,7 @@ export class Sender {
    */
   send(topic: Topic, partition: number | null, message: RocketMessage, delayMs = 0): Promise<Result<MessageId>> {
     reportProperties(this.#node, topic.name, message);
-    const refusal = this.#oversized(message);
-    return refusal === null ? this.store(topic, partition, toRecord(message), delayMs) : Promise.resolve(refusal);
+    return this.store(topic, partition, toRecord(message), delayMs);
   }
 
   /** Why the topic would refuse one of these messages whatever its state. Call it before sending any of a batch. */
@@ -77,7 +70,11 @@ export class Sender {
 
   /** Like `send`, for a record. */
   store(topic: Topic, partition: number | null, record: RocketRecord, delayMs: number): Promise<Result<MessageId>> {
-    if (delayMs > 0) return this.#sendLater(topic, record, delayMs);
+    if (delayMs > 0) {
+      // Once the record is due, the producer could not be told.
+      const refusal = this.#refusedByTopic(topic, record);
+      return refusal === null ? this.delays.publish(topic.name, record, delayMs) : Promise.resolve(refusal);
+    }
     const { key, value, headers } = record;
     return this.#node.queues.internal.publish(
       topic.name,
@@ -86,57 +83,16 @@ export class Sender {
   }
 
   /** Stores a half message of the producer group, and returns the id for `messages.decide`. */
-  async prepare(
-    group: string,
-    topic: Topic,
-    partition: number | null,
-    message: RocketMessage,
-  ): Promise<Result<string>> {
+  prepare(group: string, topic: Topic, partition: number | null, message: RocketMessage): Promise<Result<string>> {
     reportProperties(this.#node, topic.name, message);
     const seconds = message.properties.get(PROPERTY.checkAfterSeconds) ?? '';
     const checkAfterMs = /^\d{1,8}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
     const record = { ...toRecord(message), ...(partition !== null && { partition }) };
-    const refusal = this.#oversized(message);
-    return refusal ?? (await this.messages.prepare(group, topic.name, record, { checkAfterMs }));
-  }
-
-  #oversized({ body }: RocketMessage): QueueError | null {
-    return body.length > this.#bodyBytesMax
-      ? queueError(
-          'too-large',
-          `a body of ${body.length} bytes exceeds rocketmq.max.message.bytes (${this.#bodyBytesMax})`,
-        )
-      : null;
+    return this.messages.prepare(group, topic.name, record, { checkAfterMs });
   }
 
   #refusedByTopic(topic: Topic, record: RocketRecord): QueueError | null {
     const refusal = this.#node.queueEngine.forwardCheck.refuseMessage(topic.name, record);
     return refusal && queueError(refusal.code, refusal.message);
-  }
-
-  async #sendLater(topic: Topic, record: RocketRecord, delayMs: number): Promise<Result<MessageId>> {
-    // Once the record is due, the producer could not be told.
-    const refusal = this.#refusedByTopic(topic, record);
-    if (refusal !== null) return refusal;
-    const queue = delayQueueOf(topic.name);
-    const { internal } = this.#node.queues;
-    if (!this.#node.image().topicsByName.has(queue)) {
-      const configs = { 'queue.forward.topic': topic.name, 'max.message.bytes': String(recordBytesMax(this.#node)) };
-      const declaring = this.#declaring.get(queue) ?? internal.declare(queue, { configs, internal: true });
-      this.#declaring.set(queue, declaring);
-      const declared = await declaring;
-      this.#declaring.delete(queue);
-      if (declared.kind === 'error') return declared;
-      if (!this.#node.image().topicsByName.has(topic.name)) {
-        const deleted = declared.value.created ? await internal.delete(queue) : null;
-        return deleted?.kind === 'error' ? deleted : queueError('not-found', `topic ${topic.name} was deleted`);
-      }
-    }
-    if (this.#node.image().topicsByName.get(queue)?.internal !== true)
-      return queueError('conflict', `the name of topic ${queue} is needed for delayed messages: delete it`);
-    return await internal.publish(queue, {
-      ...record,
-      headers: [...record.headers, textHeader(HEADERS.delay, delayMs)],
-    });
   }
 }

@@ -4,13 +4,11 @@
  *
  * A group's retry and dead-letter topics belong to the group: READ on the group allows reading, writing and creating them.
  */
-import { millis } from '../../../raft/index.ts';
-import { noAnswer } from '../../cluster/controller/index.ts';
-import type { Command } from '../../cluster/controller/index.ts';
+import { delayTopicOf } from '../../cluster/controller/index.ts';
 import { QUEUE_MODE } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { OK, ok, queueError } from '../../queue/service/index.ts';
-import type { QueueError, Result } from '../../queue/service/index.ts';
+import { changeTopic, OK, ok, queueError } from '../../queue/service/index.ts';
+import type { QueueError, Result, TopicCommand } from '../../queue/service/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Operation } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
@@ -22,17 +20,10 @@ export const QUEUES_MAX = 4096;
 /** Most queues of a topic that a send creates. */
 export const DEFAULT_QUEUES = 8;
 
-const TIMEOUT = millis(10_000);
 /** Room for the largest properties as headers. */
 const RECORD_OVERHEAD_BYTES = 256 << 10;
 /** Publishes stop when the disk has no room for two more segments, so the usual 1 GiB would be wasteful. */
 const SEGMENT_BYTES = 128 << 20;
-const NOT_APPLIED = queueError('unavailable', "the change is committed, but has not reached this node's metadata");
-
-type TopicCommand = Extract<
-  Command,
-  { readonly kind: 'create-topics' | 'create-partitions' | 'delete-topics' | 'alter-configs' }
->;
 
 export class Topics {
   readonly access: RequestAccess;
@@ -112,11 +103,9 @@ export class Topics {
       `delete topic ${topic}`,
       () => !this.#node.image().topicsById.has(id),
     );
-    const delays = this.#node.image().topicsByName.get(delayQueueOf(topic));
+    const delays = delayTopicOf(this.#node.image(), topic);
     // A controller of an earlier release leaves the delay queue behind.
-    return deleted.kind === 'ok' && delays?.internal === true
-      ? this.#node.queues.internal.delete(delays.name)
-      : deleted;
+    return deleted.kind === 'ok' && delays !== null ? this.#node.queues.internal.delete(delays.name) : deleted;
   }
 
   /** Sets group configs. The caller has authorized that. */
@@ -161,7 +150,7 @@ export class Topics {
       return queueError('denied', `not authorized to create topic ${name}`);
     const configs = Object.entries({
       [QUEUE_MODE]: 'subscriptions',
-      'max.message.bytes': String(recordBytesMax(this.#node)),
+      'max.message.bytes': String(rocketSettings(this.#node).messageBytesMax + RECORD_OVERHEAD_BYTES),
       'segment.bytes': String(SEGMENT_BYTES),
     }).map(([key, value]) => ({ key, value }));
     const topics = [{ name: topic, partitions, replicationFactor: null, assignments: null, configs, internal: false }];
@@ -171,21 +160,10 @@ export class Topics {
   }
 
   async #change(command: TopicCommand, change: string, isApplied: () => boolean): Promise<Result> {
-    const outcome = await this.#node.commands().submit(command, TIMEOUT);
-    if (outcome.kind !== 'answer') return queueError('unavailable', noAnswer(outcome).message);
-    const [result] = outcome.answer;
-    if (result?.kind !== 'refused') this.#node.security.audit.change(this.#caller, this.#request, { change });
-    else if (!['topic-already-exists', 'unknown-topic-id'].includes(result.refusal.reason))
-      return queueError('invalid', result.refusal.message);
-    return (await this.#node.untilApplied(isApplied, TIMEOUT)) ? OK : NOT_APPLIED;
+    const node = this.#node;
+    const context = { commands: node.commands(), untilApplied: node.untilApplied.bind(node) };
+    const changed = await changeTopic(context, command, isApplied);
+    if (changed.kind === 'ok' && changed.value) node.security.audit.change(this.#caller, this.#request, { change });
+    return changed.kind === 'ok' ? OK : changed;
   }
-}
-
-/** The internal queue that holds a topic's delayed messages until they are due. */
-export function delayQueueOf(topic: string): string {
-  return `__delay.${topic}`;
-}
-
-export function recordBytesMax(node: NodeServices): number {
-  return rocketSettings(node).messageBytesMax + RECORD_OVERHEAD_BYTES;
 }

@@ -1,6 +1,8 @@
 /** Public API of the node-wide queue service. */
 export type * from './messages.ts';
 export { failuresOf } from './messages.ts';
+export { changeTopic } from './queue-admin.ts';
+export type { TopicCommand } from './queue-admin.ts';
 export { queueNameOfTopic, topicOfQueueName } from './queue-name.ts';
 export type * from './queue-service.ts';
 export { OK, ok, queueError } from './result.ts';

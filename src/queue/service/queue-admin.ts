@@ -4,12 +4,12 @@
  */
 import { millis } from '../../../raft/index.ts';
 import { noAnswer } from '../../cluster/controller/index.ts';
-import type { CommandPort } from '../../cluster/controller/index.ts';
+import type { Command, CommandPort } from '../../cluster/controller/index.ts';
 import { QUEUE_MODE, subscriptionsOf } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { StartPosition } from './messages.ts';
 import type { QueueDeclaration } from './queue-service.ts';
-import { OK, ok, queueError } from './result.ts';
+import { ok, queueError } from './result.ts';
 import type { Result } from './result.ts';
 
 const TIMEOUT = millis(10_000);
@@ -20,9 +20,28 @@ export interface AdminContext {
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;
 }
 
-/** Resolves to false if a topic of that name existed already. */
-export async function createQueue(
+export type TopicCommand = Extract<
+  Command,
+  { readonly kind: 'create-topics' | 'create-partitions' | 'delete-topics' | 'alter-configs' }
+>;
+
+/** Submits a command for one resource. Resolves to false if the topic was already created or deleted. */
+export async function changeTopic(
   { commands, untilApplied }: AdminContext,
+  command: TopicCommand,
+  isApplied: (image: MetadataImage) => boolean,
+): Promise<Result<boolean>> {
+  const outcome = await commands.submit(command, TIMEOUT);
+  if (outcome.kind !== 'answer') return queueError('unavailable', noAnswer(outcome).message);
+  const [result] = outcome.answer;
+  if (result?.kind === 'refused' && !['topic-already-exists', 'unknown-topic-id'].includes(result.refusal.reason))
+    return queueError('invalid', result.refusal.message);
+  return (await untilApplied(isApplied, TIMEOUT)) ? ok(result?.kind === 'done') : NOT_APPLIED;
+}
+
+/** Resolves to false if a topic of that name existed already. */
+export function createQueue(
+  context: AdminContext,
   name: string,
   { partitions = 1, replicationFactor, configs = {}, internal = false }: QueueDeclaration,
 ): Promise<Result<boolean>> {
@@ -34,23 +53,18 @@ export async function createQueue(
     configs: Object.entries({ ...configs, [QUEUE_MODE]: 'queue' }).map(([key, value]) => ({ key, value })),
     internal,
   };
-  const outcome = await commands.submit({ kind: 'create-topics', topics: [topic], validateOnly: false }, TIMEOUT);
-  if (outcome.kind !== 'answer') return queueError('unavailable', noAnswer(outcome).message);
-  const [result] = outcome.answer;
-  if (result?.kind === 'refused' && result.refusal.reason !== 'topic-already-exists')
-    return queueError('invalid', result.refusal.message);
-  return (await untilApplied((image) => image.topicsByName.has(name), TIMEOUT))
-    ? ok(result?.kind === 'done')
-    : NOT_APPLIED;
+  return changeTopic(context, { kind: 'create-topics', topics: [topic], validateOnly: false }, (image) =>
+    image.topicsByName.has(name),
+  );
 }
 
-export async function deleteQueue({ commands, untilApplied }: AdminContext, { id }: Topic): Promise<Result> {
-  const outcome = await commands.submit({ kind: 'delete-topics', topics: [{ kind: 'id', id }] }, TIMEOUT);
-  if (outcome.kind !== 'answer') return queueError('unavailable', noAnswer(outcome).message);
-  const [result] = outcome.answer;
-  if (result?.kind === 'refused' && result.refusal.reason !== 'unknown-topic-id')
-    return queueError('invalid', result.refusal.message);
-  return (await untilApplied((image) => !image.topicsById.has(id), TIMEOUT)) ? OK : NOT_APPLIED;
+export async function deleteQueue(context: AdminContext, { id }: Topic): Promise<Result> {
+  const deleted = await changeTopic(
+    context,
+    { kind: 'delete-topics', topics: [{ kind: 'id', id }] },
+    (image) => !image.topicsById.has(id),
+  );
+  return deleted.kind === 'ok' ? ok(null) : deleted;
 }
 
 /** Resolves to the topic with the subscription, and with every partition that was added before it. */

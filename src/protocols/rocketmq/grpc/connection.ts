@@ -9,6 +9,7 @@ import type {
   LogSink,
   Timer,
 } from '../../../platform/ports/index.ts';
+import type { CheckBacks } from '../../../queue/check-backs/index.ts';
 import type { AccessKeys, Caller } from '../../../security/index.ts';
 import type { NodeServices, ProtocolConnection, ProtocolStats } from '../../index.ts';
 import { Code, isRefusal, refusal } from './api.ts';
@@ -26,6 +27,7 @@ import { Telemetry } from './telemetry.ts';
 export interface ServerParts {
   readonly node: NodeServices;
   readonly filters: GroupFilters;
+  readonly checkBacks: CheckBacks;
   readonly http2: Http2;
   readonly keys: AccessKeys | null;
   readonly log: Pick<LogSink, 'log'>;
@@ -136,6 +138,10 @@ export class GrpcConnection implements ProtocolConnection {
       remote: this.#connection.remote,
       stats: this.#stats,
     });
-    return { client, consuming: new Consuming(client, this.#parts.filters), telemetry: new Telemetry(client) };
+    return {
+      client,
+      consuming: new Consuming(client, this.#parts.filters),
+      telemetry: new Telemetry(client, this.#parts.checkBacks),
+    };
   }
 }

@@ -4,6 +4,7 @@
  * The invisible duration is a lock, and a receipt handle holds the lock's token. A push consumer asks for automatic renewal
  * instead, and keeps its messages while it is connected, for up to three hours.
  */
+import { Inbox } from '../../../queue/inbox/index.ts';
 import type { Delivery, Receipt, Result, Settlement } from '../../../queue/service/index.ts';
 import { reportIgnored } from '../ignored.ts';
 import { Code, commonStatus, isRefusal, millisOf, refusal, refusalOf, SUCCESS, timeOf, v2 } from './api.ts';
@@ -14,7 +15,6 @@ import { filterOf } from './filters.ts';
 import type { GroupFilters } from './group-filters.ts';
 import { consumedBy, prepareDeadLetters, reportGroupConfigs, startOf } from './groups.ts';
 import type { Consumed } from './groups.ts';
-import { Inbox } from './inbox.ts';
 import { writeMessage } from './message.ts';
 
 type ReceiveRequest = apache.rocketmq.v2.ReceiveMessageRequest;

@@ -2,6 +2,7 @@
 import { present } from '../../../../raft/index.ts';
 import type { ProtocolConfig } from '../../../config/index.ts';
 import { limitedLog } from '../../../platform/ports/index.ts';
+import { CheckBacks } from '../../../queue/check-backs/index.ts';
 import { ProtocolListener } from '../../index.ts';
 import type { NodeServices, ProtocolServer } from '../../index.ts';
 import { accessKeysOf } from '../credentials.ts';
@@ -15,6 +16,7 @@ export function createServer(node: NodeServices, config: ProtocolConfig): Protoc
     node,
     keys,
     filters: new GroupFilters(node),
+    checkBacks: new CheckBacks(clock),
     http2: present(http2, 'the HTTP/2 port'),
     log: limitedLog(log, clock),
     selfSignedTls: config.tls === null,

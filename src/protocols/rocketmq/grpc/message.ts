@@ -94,19 +94,11 @@ export function readMessage(message: Message, { remote, now, bodyBytesMax }: Ori
   if (invalid !== null) return invalid;
   if (v2.Encoding[system.bodyEncoding ?? 0] === undefined)
     return refusal(Code.MESSAGE_CORRUPTED, 'body_encoding must be IDENTITY or GZIP');
-  let body = message.body instanceof Uint8Array ? message.body : new Uint8Array();
-  if (system.bodyEncoding === v2.Encoding.GZIP) {
-    const plain = decompressBody('gzip', body, bodyBytesMax);
-    if (plain.kind === 'error') return refusalOf(plain, { invalid: Code.MESSAGE_CORRUPTED });
-    body = plain.value;
-  }
-  if (body.length > bodyBytesMax)
-    return refusal(
-      Code.MESSAGE_BODY_TOO_LARGE,
-      `a body of ${body.length} bytes exceeds rocketmq.max.message.bytes (${bodyBytesMax})`,
-    );
+  const given = message.body instanceof Uint8Array ? message.body : new Uint8Array();
+  const body = decompressBody(system.bodyEncoding === v2.Encoding.GZIP ? 'gzip' : null, given, bodyBytesMax);
+  if (body.kind === 'error') return refusalOf(body, { invalid: Code.MESSAGE_CORRUPTED });
   const bornTimestamp = clampTime(system.bornTimestamp ? millisOf(system.bornTimestamp) : Math.floor(now));
-  return { body, properties, flag: 0, bornTimestamp, bornHost: remote, reconsumeTimes: 0 };
+  return { body: body.value, properties, flag: 0, bornTimestamp, bornHost: remote, reconsumeTimes: 0 };
 }
 
 function integerIn(text: string | undefined, digits: number): number | null {

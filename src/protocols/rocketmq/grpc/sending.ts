@@ -9,7 +9,6 @@ import { reportIgnored } from '../ignored.ts';
 import { fromRecord, PROPERTY } from '../message.ts';
 import type { RocketMessage } from '../message.ts';
 import { delayOf } from '../sender.ts';
-import { delayQueueOf } from '../topics.ts';
 import { Code, commonStatus, isRefusal, refusal, refusalOf, SUCCESS, v2 } from './api.ts';
 import type { apache, Refusal, Status } from './api.ts';
 import type { Client } from './client.ts';
@@ -25,7 +24,6 @@ type Entry = apache.rocketmq.v2.SendResultEntry.$Properties & { readonly status:
 
 /** The place in the delay queue, and the message id. */
 const RECALL_HANDLE = /^(\d{1,4}):(\d{1,15}):(.+)$/;
-const NOT_WAITING = refusal(Code.BAD_REQUEST, 'the message is not waiting: it is due, or was recalled before');
 
 function outgoingOf(
   client: Client,
@@ -126,15 +124,13 @@ export async function recallMessage(
   if (isRefusal(topic)) return topic;
   const [, partition, offset, messageId] = RECALL_HANDLE.exec(request.recallHandle) ?? [];
   if (messageId === undefined) return refusal(Code.BAD_REQUEST, 'recall_handle must be one that SendMessage returned');
-  const source = { topic: delayQueueOf(topic.name) };
-  if (client.node.image().topicsByName.get(source.topic)?.internal !== true) return NOT_WAITING;
   const id = { partition: Number(partition), offset: Number(offset) };
-  const { internal } = client.node.queues;
-  const peeked = await internal.peek(source, id);
-  if (peeked.kind === 'error') return peeked.code === 'not-found' ? NOT_WAITING : refusalOf(peeked);
-  // Offsets can be guessed, so the id proves that the caller sent the message.
-  if (!peeked.value.some((each) => fromRecord(each).properties.get(PROPERTY.id) === messageId)) return NOT_WAITING;
-  const cancelled = await internal.cancel(source, id, ['delayed']);
-  if (cancelled.kind === 'error') return cancelled.code === 'not-found' ? NOT_WAITING : refusalOf(cancelled);
-  return { status: SUCCESS, messageId };
+  const recalled = await client.sender.delays.recall(
+    topic.name,
+    id,
+    (each) => fromRecord(each).properties.get(PROPERTY.id) === messageId,
+  );
+  return recalled.kind === 'ok'
+    ? { status: SUCCESS, messageId }
+    : refusalOf(recalled, { 'not-found': Code.BAD_REQUEST });
 }

@@ -1,7 +1,7 @@
 /** The Telemetry stream of a connection. The node answers the client's settings with its own, and sends producers their check-backs. */
-import { millis } from '../../../../raft/index.ts';
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import { QUEUE_GROUP, subscriptionPolicy } from '../../../queue/index.ts';
+import type { CheckBacks, Producer } from '../../../queue/check-backs/index.ts';
 import type { CheckBack } from '../../../queue/half/index.ts';
 import { invalidTopic, nameOf, topicOf } from '../names.ts';
 import { Code, isRefusal, refusal, SUCCESS, timeOf, v2 } from './api.ts';
@@ -14,9 +14,6 @@ import { writeMessage } from './message.ts';
 type Settings = apache.rocketmq.v2.Settings.$Properties;
 type Subscription = apache.rocketmq.v2.Subscription.$Properties;
 
-/** A check-back that is taken after its producer has gone is repeated only 30 s later, so the poll is short. */
-const CHECK_POLL = { max: 16, waitMs: 2000 };
-const CHECK_RETRY = millis(1000);
 const CHECKED_TOPICS_MAX = 1000;
 const ATTEMPTS_UNLIMITED = 2 ** 31 - 1;
 const NO_TOPIC = { name: '', configs: new Map<string, string>() };
@@ -50,10 +47,22 @@ export class Telemetry {
   readonly #client: Client;
   /** The producer's stream. */
   #call: Call | null = null;
-  readonly #checked = new Set<string>();
+  readonly #checkBacks: CheckBacks;
+  readonly #producer: Producer;
 
-  constructor(client: Client) {
+  constructor(client: Client, checkBacks: CheckBacks) {
     this.#client = client;
+    this.#checkBacks = checkBacks;
+    const {
+      topics: { access },
+      sender: { messages },
+    } = client;
+    this.#producer = {
+      access,
+      messages,
+      producerGroups: new Set(),
+      onCheckBack: (group, check) => this.#send(group, check),
+    };
   }
 
   /** Other commands are responses to requests that the node never sends. */
@@ -70,11 +79,9 @@ export class Telemetry {
 
   /** Sends the producer the undecided messages of this topic, for as long as it has a stream. */
   checkBack(topic: string): void {
-    const isAllowed =
-      invalidTopic(topic) === null && this.#client.topics.access.allows('write', 'transactional-id', topic);
-    if (!isAllowed || this.#checked.has(topic) || this.#checked.size >= CHECKED_TOPICS_MAX) return;
-    this.#checked.add(topic);
-    void this.#poll(topic);
+    const exists = invalidTopic(topic) === null && this.#client.node.image().topicsByName.has(topicOf(topic));
+    if (exists && this.#call?.isOver === false && this.#producer.producerGroups.size < CHECKED_TOPICS_MAX)
+      this.#checkBacks.join(topic, this.#producer);
   }
 
   #settingsFor({ clientType, publishing, subscription }: Settings, call: Call): Settings | Refusal {
@@ -82,23 +89,14 @@ export class Telemetry {
       return refusal(Code.UNSUPPORTED, 'lite consumers are not supported');
     if (subscription) return consumerSettings(this.#client, subscription);
     if (!publishing) return refusal(Code.UNRECOGNIZED_CLIENT_TYPE, 'settings must have publishing or subscription');
+    if (call !== this.#call)
+      call.onOver(() => (this.#call === call ? this.#checkBacks.leave(this.#producer) : undefined));
     this.#call = call;
     for (const { name } of publishing.topics ?? []) this.checkBack(name ?? '');
     return {
       backoffPolicy: SEND_BACKOFF,
       publishing: { ...publishing, maxBodySize: this.#client.bodyBytesMax, validateMessageType: false },
     };
-  }
-
-  async #poll(topic: string): Promise<void> {
-    const { sender, node } = this.#client;
-    while (this.#call?.isOver === false) {
-      const checks = await sender.messages.checkBacks(topic, CHECK_POLL);
-      if (checks.kind === 'ok') for (const check of checks.value) this.#send(topic, check);
-      else if (checks.code === 'denied' || checks.code === 'invalid') break;
-      else await new Promise<void>((resolve) => void node.options.ports.clock.setTimer(CHECK_RETRY, resolve));
-    }
-    this.#checked.delete(topic);
   }
 
   #send(name: string, check: CheckBack): void {

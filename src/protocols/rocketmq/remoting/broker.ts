@@ -1,24 +1,23 @@
 /** What the remoting connections of one node share: its address, and the services behind the request handlers. */
 import type { ProtocolConfig } from '../../../config/index.ts';
+import { GroupMembers, GroupOffsets, Replies } from '../../../coordinators/pull-groups/index.ts';
 import { formatAddress, limitedLog } from '../../../platform/ports/index.ts';
 import type { Clock, LogSink } from '../../../platform/ports/index.ts';
+import { CheckBacks } from '../../../queue/check-backs/index.ts';
+import { defineLogCalls } from '../../../queue/pull/index.ts';
+import type { LogCalls } from '../../../queue/pull/index.ts';
 import type { AccessKeys } from '../../../security/index.ts';
 import type { NodeServices } from '../../index.ts';
 import { accessKeysOf } from '../credentials.ts';
 import { rocketSettings } from '../settings.ts';
 import type { Client } from './client.ts';
 import type { Response } from './codes.ts';
-import { ConsumerGroups } from './consumer-groups.ts';
-import { GroupOffsets } from './group-offsets.ts';
-import { LeaderPull } from './leader-pull.ts';
-import { defineLogCalls } from './log-calls.ts';
-import type { LogCalls } from './log-calls.ts';
+import { logFormat } from './log-format.ts';
+import type { Pull } from './log-format.ts';
 import { MessageEncoder } from './message-codec.ts';
 import { encodeAddress } from './message-id.ts';
-import { Replies } from './replies.ts';
 import type { Request } from './request.ts';
 import { Filters } from './subscription.ts';
-import { Transactions } from './transactions.ts';
 
 export type Handler = (broker: Broker, client: Client, request: Request) => Response | Promise<Response>;
 
@@ -34,12 +33,11 @@ export class Broker {
   readonly accessKeys: AccessKeys | null;
   readonly filters = new Filters();
   readonly encoder = new MessageEncoder();
-  readonly logs: LogCalls;
+  readonly logs: LogCalls<Pull>;
   readonly offsets: GroupOffsets;
-  readonly groups: ConsumerGroups;
-  readonly transactions: Transactions;
+  readonly groups: GroupMembers;
+  readonly checkBacks: CheckBacks;
   readonly replies: Replies;
-  readonly #pulls: LeaderPull;
 
   constructor(node: NodeServices, config: ProtocolConfig) {
     this.node = node;
@@ -49,17 +47,16 @@ export class Broker {
     this.storeHost = encodeAddress(this.address);
     this.messageBytesMax = rocketSettings(node).messageBytesMax;
     this.accessKeys = accessKeysOf(node);
-    this.#pulls = new LeaderPull(this.clock, this.filters);
-    this.logs = defineLogCalls(node.queues.leaders, this.#pulls);
+    this.logs = defineLogCalls(node.queues.leaders, this.clock, logFormat(this.filters, this.encoder));
     this.offsets = new GroupOffsets(node);
-    this.groups = new ConsumerGroups(node);
-    this.transactions = new Transactions(node, this.storeHost);
+    this.groups = new GroupMembers(node);
+    this.checkBacks = new CheckBacks(this.clock);
     this.replies = new Replies(node);
   }
 
   onDisconnected(client: Client): void {
     client.isOpen = false;
-    for (const group of client.producerGroups) this.transactions.leave(group, client);
+    this.checkBacks.leave(client);
     for (const group of client.consumerIds.keys()) {
       void this.offsets.flush(group);
       this.groups.leave(group, client);
@@ -68,7 +65,7 @@ export class Broker {
 
   stop(): void {
     this.accessKeys?.stop();
-    this.#pulls.stop();
+    this.logs.stop();
     this.offsets.stop();
     this.groups.stop();
     this.replies.stop();

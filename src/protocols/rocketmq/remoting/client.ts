@@ -1,8 +1,12 @@
 /** An authenticated connection, as request handlers see it. */
-import type { Caller } from '../../../security/index.ts';
+import type { GroupClient } from '../../../coordinators/pull-groups/index.ts';
+import type { Producer } from '../../../queue/check-backs/index.ts';
+import type { CheckBack, Messages } from '../../../queue/message-service/index.ts';
+import type { Caller, RequestAccess } from '../../../security/index.ts';
 import type { NodeServices, ProtocolStats } from '../../index.ts';
 import { Sender } from '../sender.ts';
 import { Topics } from '../topics.ts';
+import { REQUEST } from './codes.ts';
 import type { Response } from './codes.ts';
 import { PullPositions } from './pull-positions.ts';
 
@@ -14,10 +18,13 @@ export interface ClientLink {
   readonly remote: string;
   readonly stats: ProtocolStats;
   notify(request: Response): void;
+  checkRequest(group: string, check: CheckBack): Response;
   disconnect(): void;
 }
 
-export class Client {
+export class Client implements GroupClient, Producer {
+  readonly access: RequestAccess;
+  readonly messages: Messages;
   readonly caller: Caller;
   readonly topics: Topics;
   readonly sender: Sender;
@@ -34,6 +41,16 @@ export class Client {
     this.topics = new Topics(node, caller, AUDITED_AS);
     this.sender = new Sender(node, caller, AUDITED_AS);
     this.link = link;
+    this.access = this.topics.access;
+    this.messages = this.sender.messages;
+  }
+
+  onRebalance(group: string): void {
+    this.notify({ code: REQUEST.consumersChanged, fields: { consumerGroup: group } });
+  }
+
+  onCheckBack(group: string, check: CheckBack): void {
+    this.notify(this.link.checkRequest(group, check));
   }
 
   /** Sends the client a one-way request. */

@@ -18,6 +18,7 @@ import { encodeHead, FLAG, FrameReader } from './frame.ts';
 import type { Frame, Header } from './frame.ts';
 import { HANDLERS } from './handlers/index.ts';
 import { Request } from './request.ts';
+import { checkRequest } from './transactions.ts';
 
 /** Requests without a response. Each consumed message queue has one. */
 const RUNNING_MAX = 16_384;
@@ -177,6 +178,7 @@ export class RemotingConnection implements ProtocolConnection {
       remote: this.#socket.remote,
       stats: this.#stats,
       notify: (request) => this.#notify(request),
+      checkRequest: (group, check) => checkRequest(this.#broker.encoder, this.#broker.storeHost, group, check),
       disconnect: () => this.shutDown(),
     });
     return { login, client, admission: new Admission(node, caller, AUDITED_AS, () => this.#advance()) };

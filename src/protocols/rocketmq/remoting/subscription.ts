@@ -9,12 +9,6 @@ export interface Expression {
   readonly text: string;
 }
 
-export interface Subscription extends Expression {
-  readonly topic: string;
-  /** Rises when the client changes the expression. */
-  readonly version: number;
-}
-
 export type MessageFilter = (message: RocketMessage) => boolean;
 
 const SQL = 'SQL92';

@@ -1,4 +1,5 @@
 /** Heartbeats, the members of a consumer group, and the queue locks of orderly consumers. */
+import type { Subscription } from '../../../../coordinators/pull-groups/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
 import type { QueueError } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
@@ -9,7 +10,7 @@ import { errorResponse, jsonResponse, REQUEST, RESPONSE, SUCCESS } from '../code
 import { isObject, objectsOf, textOf } from '../json.ts';
 import type { JsonObject } from '../json.ts';
 import { EVERYTHING } from '../subscription.ts';
-import type { Subscription } from '../subscription.ts';
+import { halfTopicOf } from '../transactions.ts';
 
 const GROUPS_MAX = 1000;
 const CLIENT_ID_LENGTH_MAX = 255;
@@ -51,7 +52,9 @@ export const heartbeat: Handler = (broker, client, request) => {
   if (invalid !== null) return errorResponse(invalid);
   for (const producer of objectsOf(data['producerDataSet'])) {
     const group = textOf(producer['groupName']);
-    if (invalidGroup(group) === null) broker.transactions.join(group, client);
+    // A group that has never sent a half message costs nothing.
+    if (invalidGroup(group) === null && halfTopicOf(broker.node, group) !== undefined)
+      broker.checkBacks.join(group, client);
   }
   const [refusal] = objectsOf(data['consumerDataSet']).flatMap(
     (each) => joinConsumer(broker, client, clientId, each) ?? [],
@@ -60,7 +63,7 @@ export const heartbeat: Handler = (broker, client, request) => {
 };
 
 export const unregister: Handler = async (broker, client, request) => {
-  broker.transactions.leave(request.text('producerGroup', ''), client);
+  broker.checkBacks.leave(client, [request.text('producerGroup', '')]);
   const group = request.text('consumerGroup', '');
   if (!client.consumerIds.has(group)) return SUCCESS;
   // The next owners of its queues must find its last offsets.

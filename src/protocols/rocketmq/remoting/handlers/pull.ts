@@ -1,5 +1,6 @@
 /** Pulls, and the requests for the offsets of message queues and consumer groups. */
 import type { Topic } from '../../../../cluster/metadata/index.ts';
+import type { Pulled } from '../../../../queue/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { PartitionRef, Result } from '../../../../queue/service/index.ts';
 import type { Operation } from '../../../../security/index.ts';
@@ -8,7 +9,6 @@ import type { Broker, Handler } from '../broker.ts';
 import type { Client } from '../client.ts';
 import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
-import type { Pulled } from '../leader-pull.ts';
 import { topicNumberOf } from '../message-id.ts';
 import type { Request } from '../request.ts';
 import { EVERYTHING } from '../subscription.ts';

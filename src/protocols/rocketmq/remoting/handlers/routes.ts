@@ -4,7 +4,7 @@
  * A node names itself as the master of the one broker. Clients thus use a node that they could reach a moment ago, and move to
  * another one with their next route request if it fails.
  */
-import { millis } from '../../../../../raft/index.ts';
+import { sleep } from '../../../../queue/forwarding/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
 import type { Result } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
@@ -20,7 +20,7 @@ import type { Request } from '../request.ts';
 const READ_WRITE = 6;
 const INHERIT = 1;
 /** Longer than an election, and shorter than the clients' timeout of 3 s. */
-const CONTROLLER_WAIT_MS = millis(2000);
+const CONTROLLER_WAIT_MS = 2000;
 
 function brokerData({ address }: Broker): object {
   return { brokerAddrs: { 0: address }, brokerName: BROKER_NAME, cluster: CLUSTER_NAME };
@@ -34,7 +34,7 @@ function routeOf(broker: Broker, queues: number, perm = READ_WRITE): Response {
   });
 }
 
-export function responseOf(result: Result): Response {
+export function responseOf(result: Result<unknown>): Response {
   return result.kind === 'ok' ? SUCCESS : errorResponse(result);
 }
 
@@ -42,7 +42,7 @@ export const route: Handler = async (broker, client, request) => {
   const { node, clock } = broker;
   const name = request.text('topic');
   if (request.fault !== null) return errorResponse(request.fault);
-  if (node.metadataLeader === null) await new Promise<void>((done) => void clock.setTimer(CONTROLLER_WAIT_MS, done));
+  if (node.metadataLeader === null) await sleep(clock, CONTROLLER_WAIT_MS);
   if (node.metadataLeader === null) {
     // Java clients try another name server only when the connection fails.
     client.link.disconnect();

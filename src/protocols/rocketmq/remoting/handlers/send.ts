@@ -1,4 +1,5 @@
 /** Sends of single messages, batches, half messages and replies, and the end of a transaction. */
+import { delayTopicOf } from '../../../../cluster/controller/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { QueueError, Result } from '../../../../queue/service/index.ts';
@@ -9,20 +10,21 @@ import { PROPERTY } from '../../message.ts';
 import type { RocketMessage } from '../../message.ts';
 import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
 import { delayOf } from '../../sender.ts';
-import { DEFAULT_QUEUES, delayQueueOf } from '../../topics.ts';
+import { DEFAULT_QUEUES } from '../../topics.ts';
 import type { Broker, Handler } from '../broker.ts';
 import type { Client } from '../client.ts';
 import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
 import { decodeBatch, parseProperties, SENT_PROPERTIES_BYTES_MAX } from '../message-codec.ts';
-import { messageIds, topicNumberOf } from '../message-id.ts';
-import { AWAITED_MAX, replyKeyOf } from '../replies.ts';
+import { messageIds, topicNumberOf, unpackLocation } from '../message-id.ts';
 import type { Request } from '../request.ts';
-import { halfLocation } from '../transactions.ts';
+import { halfLocation, halfTopicOf } from '../transactions.ts';
 import { responseOf } from './routes.ts';
 
 export const RECONSUME_TIMES_DEFAULT = 16;
 
+const AWAITED_MAX = 10_000;
+const REPLY_KEY_LENGTH_MAX = 512;
 const COMPRESSED = 1;
 /** By bits 8 to 10 of `sysFlag`. */
 const COMPRESSIONS: readonly BodyCompression[] = ['zlib', 'lz4', 'zstd', 'zlib'];
@@ -95,6 +97,13 @@ function readSend(request: Request): Send {
   };
 }
 
+/** Null unless the message is a request or a reply. */
+function replyKeyOf(properties: RocketMessage['properties']): string | null {
+  const client = properties.get(PROPERTY.replyTo);
+  const correlation = client === undefined ? undefined : properties.get(PROPERTY.correlationId);
+  return correlation === undefined ? null : `${correlation} ${client}`.slice(0, REPLY_KEY_LENGTH_MAX);
+}
+
 function illegal(remark: string): Response {
   return { code: RESPONSE.messageIllegal, remark };
 }
@@ -110,20 +119,10 @@ function sent(msgId: string, queueId: number, queueOffset: number, transactionId
   return { code: RESPONSE.success, fields };
 }
 
-function plainBody({ messageBytesMax }: Broker, { sysFlag }: Send, body: Buffer): Result<Uint8Array> {
-  if (body.length > messageBytesMax)
-    return queueError(
-      'too-large',
-      `a body of ${body.length} bytes exceeds rocketmq.max.message.bytes (${messageBytesMax})`,
-    );
-  if ((sysFlag & COMPRESSED) === 0) return ok(body);
-  const compression = COMPRESSIONS[(sysFlag >> 8) & 7];
-  if (compression === undefined) return queueError('invalid', 'sysFlag names an unknown compression');
-  return decompressBody(compression, body, messageBytesMax);
-}
-
 function messagesOf(broker: Broker, client: Client, send: Send, given: Buffer): Result<readonly RocketMessage[]> {
-  const body = plainBody(broker, send, given);
+  const compression = send.sysFlag & COMPRESSED ? COMPRESSIONS[(send.sysFlag >> 8) & 7] : null;
+  if (compression === undefined) return queueError('invalid', 'sysFlag names an unknown compression');
+  const body = decompressBody(compression, given, broker.messageBytesMax);
   if (body.kind === 'error') return body;
   if (
     send.properties.length * 3 > SENT_PROPERTIES_BYTES_MAX &&
@@ -181,7 +180,7 @@ async function store(
       offsets.length === 0 ? '' : `; ${offsets.length} of the batch's ${messages.length} messages were stored`;
     return refused({ ...failure, message: failure.message + stored });
   }
-  const holder = delayMs > 0 ? (broker.node.image().topicsByName.get(delayQueueOf(topic.name)) ?? topic) : topic;
+  const holder = delayMs > 0 ? (delayTopicOf(broker.node.image(), topic.name) ?? topic) : topic;
   const ids = messageIds(broker.storeHost, { topicNumber: topicNumberOf(holder), partition }, offsets);
   return sent(ids, partition, offsets[0] ?? 0, messages[0]?.properties.get(PROPERTY.id));
 }
@@ -196,7 +195,7 @@ async function prepare(
   const id = invalidGroup(group) ?? (await client.sender.prepare(group, topic, partition, message));
   if (id.kind === 'error') return refused(id);
   client.link.stats.published += 1;
-  broker.transactions.join(group, client);
+  if (client.isOpen) broker.checkBacks.join(group, client);
   const location = halfLocation(id.value);
   const msgId = messageIds(broker.storeHost, location, [location.offset]);
   return sent(msgId, partition, location.offset, message.properties.get(PROPERTY.id));
@@ -227,7 +226,13 @@ function sendTo(
       if (client.awaitedReplies >= AWAITED_MAX)
         return errorResponse(queueError('full', `the connection already waits for ${AWAITED_MAX} replies`));
       const timeout = Number(message.properties.get(PROPERTY.replyTimeout));
-      void broker.replies.expect(client, replyKey, (timeout + 1) * send.timeoutUnitMs);
+      client.awaitedReplies += 1;
+      void broker.replies
+        .expect(client.caller.principal, replyKey, (timeout + 1) * send.timeoutUnitMs)
+        .then((answer) => {
+          client.awaitedReplies -= 1;
+          if (answer !== null) client.notify({ code: REQUEST.pushReply, ...answer });
+        });
     }
     if (delay.value > 0) return store(broker, client, topic, partition, messages, delay.value);
   }
@@ -281,5 +286,8 @@ export const endTransaction: Handler = async (broker, client, request) => {
   const decision = DECISIONS[request.integer('commitOrRollback')];
   if (request.fault !== null) return errorResponse(request.fault);
   if (decision === undefined) return SUCCESS;
-  return responseOf(await broker.transactions.decide(client, group, offset, packed, decision));
+  const half = halfTopicOf(broker.node, group);
+  if (half === undefined || topicNumberOf(half) !== unpackLocation(packed).topicNumber)
+    return errorResponse(queueError('invalid', 'commitLogOffset names no half message of this producer group'));
+  return responseOf(await client.messages.decide(group, `${half.id}:${offset}`, decision));
 };

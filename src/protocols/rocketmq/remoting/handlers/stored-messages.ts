@@ -2,6 +2,7 @@
 import { isTraced } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { HEADER_PREFIX, HEADERS } from '../../../../message/index.ts';
+import type { KeySearch } from '../../../../queue/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Result, StoredMessage } from '../../../../queue/service/index.ts';
 import { fromRecord, PROPERTY, toRecord } from '../../message.ts';
@@ -11,7 +12,6 @@ import { delayOfLevel } from '../../sender.ts';
 import type { Broker, Handler } from '../broker.ts';
 import type { Client } from '../client.ts';
 import { errorResponse, RESPONSE, SUCCESS } from '../codes.ts';
-import type { KeySearch } from '../log-calls.ts';
 import { messageIds, topicNumberOf, unpackLocation } from '../message-id.ts';
 import { RECONSUME_TIMES_DEFAULT } from './send.ts';
 
@@ -72,7 +72,7 @@ async function findByKey(
   search: KeySearch,
 ): Promise<Result<StoredMessage[]>> {
   if (isTraced(topic) && !search.isId) {
-    const found = await client.sender.messages.find(topic.name, Buffer.from(search.key), 1000);
+    const found = await client.messages.find(topic.name, Buffer.from(search.key), 1000);
     if (found.kind === 'error') return found;
     const inRange = found.value.filter(({ timestamp }) => timestamp >= search.begin && timestamp <= search.end);
     return ok(inRange.flatMap(({ message }) => message ?? []));

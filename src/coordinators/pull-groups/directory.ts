@@ -4,23 +4,31 @@
  * Every node reports the members that are connected to it, and the coordinator holds its response until the group changes. The
  * reports are leases and repeat everything, so a new coordinator only has to wait for them before it responds.
  */
-import { millis } from '../../../../raft/index.ts';
-import type { Partition } from '../../../partition/index.ts';
-import type { Clock, Timer } from '../../../platform/ports/index.ts';
-import { ok } from '../../../queue/service/index.ts';
-import type { Result } from '../../../queue/service/index.ts';
-import { NOT_LEADING } from './log-pages.ts';
-import type { Subscription } from './subscription.ts';
+import { millis } from '../../../raft/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { LEADER_CHANGED } from '../../queue/forwarding/index.ts';
+import { ok } from '../../queue/service/index.ts';
+import type { Result } from '../../queue/service/index.ts';
 
 /** As in RocketMQ. Clients renew every 20 s, and stop consuming after 30 s without a renewal. */
 export const LOCK_MS = 60_000;
-export const LOCKS_MAX = 65_536;
+const LOCKS_MAX = 65_536;
 
 const HOLD_MS = 5000;
 const LEASE_MS = 8000;
 const RECOVERY_MS = 500;
 
-export interface HeldLock {
+/** A member's filter for one topic. Groups only store it. */
+export interface Subscription {
+  readonly topic: string;
+  readonly type: string;
+  readonly text: string;
+  /** Rises when the client changes the filter. */
+  readonly version: number;
+}
+
+interface HeldLock {
   /** `topic/queueId` */
   readonly queue: string;
   readonly clientId: string;
@@ -132,7 +140,7 @@ export class GroupDirectory {
     while (this.#clock.now() < recoveredAt) await this.#wait(group, recoveredAt - this.#clock.now());
     group.update(this.#clock.now());
     if (request.version === version()) await this.#wait(group, HOLD_MS);
-    if (partition.leading !== leading) return NOT_LEADING;
+    if (partition.leading !== leading) return LEADER_CHANGED;
     const { kind, clientId = '', queues = [] } = request.locking ?? {};
     if (kind === 'unlock') group.unlock(queues, clientId);
     const granted = kind === 'lock' ? queues.filter((queue) => group.lock(queue, clientId, this.#clock.now())) : [];

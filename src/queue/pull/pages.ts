@@ -3,24 +3,23 @@
  *
  * A pull takes 32 messages, and a stored batch may hold thousands. What a pull leaves of a page is kept for the next one.
  */
-import { byteCount, millis } from '../../../../raft/index.ts';
-import { nextBatch, readBatchHeader } from '../../../../storage/batch/index.ts';
-import type { LogRecord } from '../../../../storage/batch/index.ts';
-import { decompressedBytesMax } from '../../../../storage/compression/index.ts';
-import { openBatches } from '../../../client/index.ts';
-import type { Partition } from '../../../partition/index.ts';
-import type { Clock, Timer } from '../../../platform/ports/index.ts';
-import { ok, queueError } from '../../../queue/service/index.ts';
-import type { Result } from '../../../queue/service/index.ts';
+import { byteCount, millis } from '../../../raft/index.ts';
+import { nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
+import type { LogRecord } from '../../../storage/batch/index.ts';
+import { decompressedBytesMax } from '../../../storage/compression/index.ts';
+import { openBatches } from '../../client/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { LEADER_CHANGED } from '../forwarding/index.ts';
+import { ok, queueError } from '../service/index.ts';
+import type { Result } from '../service/index.ts';
 
 const PAGE_BYTES = 256 << 10;
 const KEPT_BYTES_MAX = 32 << 20;
 /** Heap that a decoded record takes besides its bytes. */
 const RECORD_OVERHEAD = 512;
 const KEPT_MS = millis(5000);
-const VIEW = { term: null, lastFetchedTerm: null, isolation: 'committed' } as const;
-
-export const NOT_LEADING = queueError('unavailable', 'the leader of the message queue is changing');
+export const VIEW = { term: null, lastFetchedTerm: null, isolation: 'committed' } as const;
 
 export interface Page {
   readonly records: readonly LogRecord[];
@@ -43,7 +42,7 @@ function hasCompressedBatch(batches: Buffer): boolean {
 export async function readPage(partition: Partition, from: number, wanted?: Buffer): Promise<Result<Page | null>> {
   const read = await partition.read(from, byteCount(PAGE_BYTES), true, VIEW);
   if (read.kind === 'offset-out-of-range') return ok(null);
-  if (read.kind !== 'read') return NOT_LEADING;
+  if (read.kind !== 'read') return LEADER_CHANGED;
   const { run } = read;
   if (run === null) return ok({ records: [], next: from, bytes: 0 });
   const bytes = Buffer.concat(run.buffers);

@@ -1,23 +1,26 @@
 /** The consumers that are connected to this node. Reports them to their coordinators, and tells them when to rebalance. */
-import { millis } from '../../../../raft/index.ts';
-import type { Clock, Timer } from '../../../platform/ports/index.ts';
-import { ok } from '../../../queue/service/index.ts';
-import type { Result } from '../../../queue/service/index.ts';
-import type { NodeServices } from '../../index.ts';
-import type { Client } from './client.ts';
-import { REQUEST } from './codes.ts';
-import { defineCoordinatorCall } from './coordinator-calls.ts';
-import type { CoordinatorCall } from './coordinator-calls.ts';
-import { GroupDirectory, LOCK_MS } from './group-directory.ts';
-import type { GroupRequest, GroupView, NodeReport } from './group-directory.ts';
-import type { Subscription } from './subscription.ts';
+import { millis } from '../../../raft/index.ts';
+import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { ok } from '../../queue/service/index.ts';
+import type { Result } from '../../queue/service/index.ts';
+import { defineCoordinatorCall } from './coordinator-call.ts';
+import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
+import { GroupDirectory, LOCK_MS } from './directory.ts';
+import type { GroupRequest, GroupView, NodeReport, Subscription } from './directory.ts';
 
 /** As in RocketMQ. Clients send a heartbeat every 30 s. */
 const MEMBER_TIMEOUT_MS = 120_000;
 const RETRY_MS = millis(1000);
 
+/** A connection. */
+export interface GroupClient {
+  /** Its client id in each group. */
+  readonly consumerIds: ReadonlyMap<string, string>;
+  onRebalance(group: string): void;
+}
+
 interface Member {
-  readonly client: Client;
+  readonly client: GroupClient;
   readonly subscriptions: ReadonlyMap<string, Subscription>;
   readonly expiresAt: number;
 }
@@ -39,7 +42,7 @@ function newest(subscriptions: Iterable<Subscription>): Map<string, Subscription
   return byTopic;
 }
 
-export class ConsumerGroups {
+export class GroupMembers {
   readonly #clock: Clock;
   readonly #self: string;
   readonly #directory: GroupDirectory;
@@ -48,7 +51,7 @@ export class ConsumerGroups {
   #sequence = 0;
   #isStopped = false;
 
-  constructor(node: NodeServices) {
+  constructor(node: GroupNode) {
     this.#clock = node.options.ports.clock;
     this.#self = node.options.incarnation;
     this.#directory = new GroupDirectory(this.#clock);
@@ -58,7 +61,7 @@ export class ConsumerGroups {
   }
 
   /** For every heartbeat. */
-  join(group: string, clientId: string, client: Client, subscriptions: readonly Subscription[]): void {
+  join(group: string, clientId: string, client: GroupClient, subscriptions: readonly Subscription[]): void {
     const local = this.#local(group);
     const expiresAt = this.#clock.now() + MEMBER_TIMEOUT_MS;
     local.members.set(clientId, { client, subscriptions: newest(subscriptions), expiresAt });
@@ -66,7 +69,7 @@ export class ConsumerGroups {
   }
 
   /** Removes the members of that connection. Their locks stay until they are released or expire, as in RocketMQ. */
-  leave(group: string, client: Client): void {
+  leave(group: string, client: GroupClient): void {
     const local = this.#groups.get(group);
     const own = [...(local?.members ?? [])].filter(([, member]) => member.client === client);
     if (local === undefined || own.length === 0) return;
@@ -75,7 +78,7 @@ export class ConsumerGroups {
   }
 
   /** The subscription of that connection, else the newest of the group on this node. */
-  subscription(group: string, topic: string, client: Client): Subscription | undefined {
+  subscription(group: string, topic: string, client: GroupClient): Subscription | undefined {
     const members = this.#groups.get(group)?.members;
     const own = members?.get(client.consumerIds.get(group) ?? '')?.subscriptions.get(topic);
     return (
@@ -150,9 +153,7 @@ export class ConsumerGroups {
   }
 
   #onView(group: string, local: LocalGroup, { version }: GroupView): void {
-    if (version !== local.version)
-      for (const { client } of local.members.values())
-        client.notify({ code: REQUEST.consumersChanged, fields: { consumerGroup: group } });
+    if (version !== local.version) for (const { client } of local.members.values()) client.onRebalance(group);
     local.version = version;
     this.#report(group, local);
   }

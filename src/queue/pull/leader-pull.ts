@@ -1,29 +1,32 @@
 /** Serves a pull at the partition's leader: waits for messages, filters them and encodes them for the client. */
-import { millis } from '../../../../raft/index.ts';
-import type { Partition } from '../../../partition/index.ts';
-import type { Clock } from '../../../platform/ports/index.ts';
-import { ok, queueError } from '../../../queue/service/index.ts';
-import type { Result } from '../../../queue/service/index.ts';
-import { fromRecord } from '../message.ts';
-import { NOT_LEADING, PageRemainders, readPage } from './log-pages.ts';
-import type { Page } from './log-pages.ts';
-import { MessageEncoder } from './message-codec.ts';
-import type { Envelope, PlacedMessage } from './message-codec.ts';
-import type { Expression, Filters, MessageFilter } from './subscription.ts';
+import { byteCount, millis } from '../../../raft/index.ts';
+import type { LogRecord } from '../../../storage/batch/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import type { Clock } from '../../platform/ports/index.ts';
+import { LEADER_CHANGED } from '../forwarding/index.ts';
+import { ok } from '../service/index.ts';
+import type { Result } from '../service/index.ts';
+import { PageRemainders, readPage, VIEW } from './pages.ts';
+import type { Page } from './pages.ts';
 
 /** Pages without a match before the client is told how far the search got. */
-const PAGES_MAX = 8;
-const MESSAGE_OVERHEAD = 256;
+export const PAGES_MAX = 8;
 
 export interface PullRequest {
-  readonly envelope: Envelope;
-  readonly expression: Expression;
   readonly offset: number;
+  /** 0: only waits. The status is `no-match` once there is something to read. */
   readonly max: number;
   /** The first message is returned whatever its size. */
   readonly bytesMax: number;
   readonly waitMs: number;
 }
+
+/** Filters the first records of a page and encodes the matches. Without a match, it examines all of them. */
+export type Selector = (records: readonly LogRecord[]) => {
+  readonly examined: number;
+  readonly count: number;
+  readonly body: Uint8Array | null;
+};
 
 export interface Pulled {
   readonly status: 'found' | 'no-new' | 'no-match' | 'moved';
@@ -34,51 +37,35 @@ export interface Pulled {
   readonly body: Uint8Array | null;
 }
 
-function select(page: Page, partition: number, filter: MessageFilter, request: PullRequest): [PlacedMessage[], number] {
-  const selected: PlacedMessage[] = [];
-  let room = request.bytesMax;
-  let examined = 0;
-  for (const record of page.records) {
-    if (selected.length === request.max) break;
-    const message = fromRecord(record);
-    if (filter(message)) {
-      room -= MESSAGE_OVERHEAD + message.body.length;
-      for (const value of message.properties.values()) room -= value.length;
-      if (room < 0 && selected.length > 0) break;
-      selected.push({ message, partition, offset: record.offset, timestamp: record.timestamp });
-    }
-    examined += 1;
-  }
-  return [selected, examined];
+/** Reads nothing. Null if `from` is outside the log, and a `next` beyond `from` if it has records. */
+async function probe(partition: Partition, from: number): Promise<Result<Page | null>> {
+  const read = await partition.read(from, byteCount(0), false, VIEW);
+  if (read.kind === 'offset-out-of-range') return ok(null);
+  return read.kind === 'read' ? ok({ records: [], next: Math.max(from, read.end), bytes: 0 }) : LEADER_CHANGED;
 }
 
 export class LeaderPull {
   readonly #clock: Clock;
-  readonly #filters: Filters;
   readonly #remainders: PageRemainders;
-  readonly #encoder = new MessageEncoder();
   readonly #waiting = new Set<() => void>();
   #isStopped = false;
 
-  constructor(clock: Clock, filters: Filters) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#filters = filters;
     this.#remainders = new PageRemainders(clock);
   }
 
-  async serve(partition: Partition, request: PullRequest): Promise<Result<Pulled>> {
-    const filter = this.#filters.compile(request.expression);
-    if (typeof filter === 'string') return queueError('invalid', filter);
+  async serve(partition: Partition, request: PullRequest, select: Selector): Promise<Result<Pulled>> {
     const deadline = this.#clock.now() + request.waitMs;
-    const pulled = (status: Pulled['status'], next: number, count = 0, body: Buffer | null = null): Result<Pulled> =>
+    const pulled = (status: Pulled['status'], next: number, count = 0, body: Pulled['body'] = null): Result<Pulled> =>
       ok({ status, next, start: partition.logStart, end: partition.highWatermark, count, body });
     let from = request.offset;
     let hasSkipped = false;
     for (let pages = 0; pages < PAGES_MAX;) {
-      if (this.#isStopped || typeof partition.latest('committed') !== 'number') return NOT_LEADING;
+      if (this.#isStopped || typeof partition.latest('committed') !== 'number') return LEADER_CHANGED;
       const { moves } = partition;
-      const kept = this.#remainders.take(partition, from);
-      const read = kept === null ? await readPage(partition, from) : ok(kept);
+      const kept = request.max === 0 ? null : this.#remainders.take(partition, from);
+      const read = kept === null ? await (request.max === 0 ? probe : readPage)(partition, from) : ok(kept);
       if (read.kind === 'error') return read;
       const page = read.value;
       if (page === null)
@@ -89,12 +76,12 @@ export class LeaderPull {
         if (partition.moves === moves) await this.#untilMoved(partition, leftMs);
         continue;
       }
-      const [selected, examined] = select(page, partition.id.index, filter, request);
+      if (request.max === 0) break;
+      const { examined, count, body } = select(page.records);
       from = page.records[examined]?.offset ?? page.next;
       if (examined < page.records.length)
         this.#remainders.keep(partition, from, { ...page, records: page.records.slice(examined) });
-      if (selected.length > 0)
-        return pulled('found', from, selected.length, this.#encoder.encode(request.envelope, selected));
+      if (count > 0) return pulled('found', from, count, body);
       hasSkipped ||= examined > 0;
       pages += 1;
     }

@@ -1,8 +1,19 @@
 /** Calls to the coordinator of a group: the leader of its partition of `__consumer_offsets`, as for Kafka's groups. */
-import { OFFSETS_TOPIC } from '../../../coordinators/groups/index.ts';
-import { queueError } from '../../../queue/service/index.ts';
-import type { LeaderHandler, Result } from '../../../queue/service/index.ts';
-import type { NodeServices } from '../../index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { Ports } from '../../platform/ports/index.ts';
+import { queueError } from '../../queue/service/index.ts';
+import type { LeaderHandler, QueueService, Result } from '../../queue/service/index.ts';
+import { OFFSETS_TOPIC } from '../groups/index.ts';
+import type { GroupCoordinator } from '../groups/index.ts';
+
+/** What pull groups need from their node. */
+export interface GroupNode {
+  readonly options: { readonly ports: Pick<Ports, 'clock' | 'log'>; readonly incarnation: string };
+  readonly coordinators: { readonly groups: GroupCoordinator };
+  readonly queues: QueueService;
+  image(): MetadataImage;
+  untilApplied(applied: (image: MetadataImage) => boolean, timeoutMs: number): Promise<boolean>;
+}
 
 const CREATION_MS = 10_000;
 
@@ -12,8 +23,9 @@ export type CoordinatorCall<Request, Response> = (
   timeoutMs?: number,
 ) => Promise<Result<Response>>;
 
+/** The name, and the fields of the request and the response, are wire format between nodes. */
 export function defineCoordinatorCall<Request, Response>(
-  node: NodeServices,
+  node: GroupNode,
   name: string,
   handler: LeaderHandler<Request, Response>,
 ): CoordinatorCall<Request, Response> {

@@ -4,16 +4,15 @@
  * Every pull carries an offset, so those are collected and written once a second. A group has one write in flight, which keeps
  * its commits in order.
  */
-import { millis } from '../../../../raft/index.ts';
-import { offsetCommit, offsetFetch } from '../../../coordinators/groups/index.ts';
-import { ERROR_CODES } from '../../../kafka-wire/index.ts';
-import { limitedLog } from '../../../platform/ports/index.ts';
-import type { LogSink, Timer } from '../../../platform/ports/index.ts';
-import { OK, ok, queueError } from '../../../queue/service/index.ts';
-import type { QueueError, Result } from '../../../queue/service/index.ts';
-import type { NodeServices } from '../../index.ts';
-import { defineCoordinatorCall } from './coordinator-calls.ts';
-import type { CoordinatorCall } from './coordinator-calls.ts';
+import { millis } from '../../../raft/index.ts';
+import { offsetCommit, offsetFetch } from '../groups/index.ts';
+import { ERROR_CODES } from '../../kafka-wire/index.ts';
+import { limitedLog } from '../../platform/ports/index.ts';
+import type { LogSink, Timer } from '../../platform/ports/index.ts';
+import { OK, ok, queueError } from '../../queue/service/index.ts';
+import type { QueueError, Result } from '../../queue/service/index.ts';
+import { defineCoordinatorCall } from './coordinator-call.ts';
+import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 
 const COLLECT_MS = millis(1000);
 /** Clients repeat unchanged offsets every 5 s. Writing them this often keeps them from expiring. */
@@ -51,13 +50,13 @@ function errorOf(code: number, group: string): QueueError {
   return queueError('conflict', `the coordinator of group ${group} reports ${name}; do Kafka consumers use the group?`);
 }
 
-function isCurrent({ coordinators, options }: NodeServices, { group, topic, partition, offset }: GroupOffset): boolean {
+function isCurrent({ coordinators, options }: GroupNode, { group, topic, partition, offset }: GroupOffset): boolean {
   const found = coordinators.groups.find(group, true);
   const stored = found.kind === 'here' ? found.partition.image.offset(group, topic, partition) : null;
   return stored?.offset === offset && options.ports.clock.wallNow() - stored.committedAt < REFRESH_MS;
 }
 
-async function commitHere(node: NodeServices, offsets: readonly GroupOffset[]): Promise<Result> {
+async function commitHere(node: GroupNode, offsets: readonly GroupOffset[]): Promise<Result> {
   const changed = offsets.filter((each) => !isCurrent(node, each));
   const groupId = changed[0]?.group;
   if (groupId === undefined) return OK;
@@ -75,7 +74,7 @@ async function commitHere(node: NodeServices, offsets: readonly GroupOffset[]): 
   return failed === undefined ? OK : errorOf(failed.errorCode, groupId);
 }
 
-async function fetchHere(node: NodeServices, { group, topic, partition }: GroupQueue): Promise<Result<number | null>> {
+async function fetchHere(node: GroupNode, { group, topic, partition }: GroupQueue): Promise<Result<number | null>> {
   const topics = [{ name: topic, partitionIndexes: [partition] }];
   const request = { groupId: group, topics, groups: [], requireStable: false };
   const response = await offsetFetch(node.coordinators.groups, request, CONTEXT);
@@ -86,13 +85,13 @@ async function fetchHere(node: NodeServices, { group, topic, partition }: GroupQ
 }
 
 export class GroupOffsets {
-  readonly #node: NodeServices;
+  readonly #node: GroupNode;
   readonly #log: Pick<LogSink, 'log'>;
   readonly #commit: CoordinatorCall<readonly GroupOffset[], null>;
   readonly #fetch: CoordinatorCall<GroupQueue, number | null>;
   readonly #pending = new Map<string, Pending>();
 
-  constructor(node: NodeServices) {
+  constructor(node: GroupNode) {
     this.#node = node;
     this.#log = limitedLog(node.options.ports.log, node.options.ports.clock);
     this.#commit = defineCoordinatorCall(node, 'commit', (_partition, offsets) => commitHere(node, offsets));

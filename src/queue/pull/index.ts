@@ -1,13 +1,28 @@
-/** The reads that any node asks of a partition's leader: pulls, offsets, single messages and searches by key. */
-import { offset as toOffset } from '../../../../raft/index.ts';
-import type { LogRecord } from '../../../../storage/batch/index.ts';
-import type { Partition } from '../../../partition/index.ts';
-import { ok, queueError } from '../../../queue/service/index.ts';
-import type { LeaderCalls, LeaderHandler, PartitionRef, Result, StoredMessage } from '../../../queue/service/index.ts';
-import { fromRecord, PROPERTY } from '../message.ts';
-import type { LeaderPull, Pulled, PullRequest } from './leader-pull.ts';
-import { NOT_LEADING, readPage } from './log-pages.ts';
-import { unwrapOffset } from './message-id.ts';
+/**
+ * The reads that any node asks of a partition's leader for consumers that keep their own offsets: pulls, offsets, single messages
+ * and searches by key. Only RocketMQ's remoting protocol loads this module.
+ */
+import { offset as toOffset } from '../../../raft/index.ts';
+import type { LogRecord } from '../../../storage/batch/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import type { Clock } from '../../platform/ports/index.ts';
+import { LEADER_CHANGED } from '../forwarding/index.ts';
+import { storedMessage } from '../service/leader-read.ts';
+import { ok, queueError } from '../service/index.ts';
+import type { LeaderCalls, LeaderHandler, PartitionRef, QueueError, Result, StoredMessage } from '../service/index.ts';
+import { LeaderPull } from './leader-pull.ts';
+import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
+import { readPage } from './pages.ts';
+
+export type { Pulled, PullRequest, Selector } from './leader-pull.ts';
+
+/** How the protocol sees records. The leader applies it, so that skipped records never cross the network. */
+export interface LogFormat<Pull> {
+  selector(request: Pull, partition: number): Selector | QueueError;
+  hasKey(record: LogRecord, search: KeySearch): boolean;
+  /** The offset that a client's message id means, in a log with this end. */
+  offsetOf(id: number, end: number): number;
+}
 
 export interface Extent {
   readonly start: number;
@@ -17,7 +32,7 @@ export interface Extent {
 
 export interface KeySearch {
   readonly key: string;
-  /** The key is a message's `UNIQ_KEY`, not one of its `KEYS`. */
+  /** The key is a message's id, not one of its lookup keys. */
   readonly isId: boolean;
   readonly begin: number;
   readonly end: number;
@@ -33,24 +48,21 @@ type Call<Request, Response> = (
   timeoutMs?: number,
 ) => Promise<Result<Response>>;
 
-export interface LogCalls {
-  readonly pull: Call<PullRequest, Pulled>;
+export interface LogCalls<Pull = PullRequest> {
+  readonly pull: Call<Pull, Pulled>;
   readonly extent: Call<null, Extent>;
   /** The first message stored at or after the time. If there is none: the end, and the timestamp -1. */
   readonly atTime: Call<number, { readonly offset: number; readonly timestamp: number }>;
-  /** By the offset of a packed location. */
+  /** By {@link LogFormat.offsetOf}. */
   readonly message: Call<number, StoredMessage | null>;
   /** The newest matches, oldest first. */
   readonly search: Call<KeySearch, readonly StoredMessage[]>;
-}
-
-function stored({ id }: Partition, { offset, timestamp, key, value, headers }: LogRecord): StoredMessage {
-  return { partition: id.index, offset, timestamp, key, value, headers };
+  stop(): void;
 }
 
 function extentOf(partition: Partition): Result<Extent> {
   const end = partition.latest('committed');
-  if (typeof end !== 'number') return NOT_LEADING;
+  if (typeof end !== 'number') return LEADER_CHANGED;
   return ok({ start: partition.logStart, end, bytes: partition.replica.log.sizeBytes });
 }
 
@@ -61,27 +73,25 @@ async function atTime(partition: Partition, time: number): ReturnType<LogCalls['
   return partition.replica.log.findTimestamp(Math.max(time, 0), toOffset(end)).then(
     (found) => ok({ offset: found?.offset ?? end, timestamp: found?.timestamp ?? -1 }),
     // The log reports its own failure, and another replica takes over.
-    () => NOT_LEADING,
+    () => LEADER_CHANGED,
   );
 }
 
-async function message(partition: Partition, wrapped: number): ReturnType<LogCalls['message']> {
+async function message(partition: Partition, id: number, format: LogFormat<never>): ReturnType<LogCalls['message']> {
   const extent = extentOf(partition);
   if (extent.kind === 'error') return extent;
-  const offset = unwrapOffset(wrapped, extent.value.end);
+  const offset = format.offsetOf(id, extent.value.end);
   const page = await readPage(partition, offset);
   if (page.kind === 'error') return page;
   const record = page.value?.records[0];
-  return ok(record?.offset === offset ? stored(partition, record) : null);
+  return ok(record?.offset === offset ? storedMessage(partition.id.index, record) : null);
 }
 
-function matches(record: LogRecord, { key, isId, begin, end }: KeySearch): boolean {
-  if (record.timestamp < begin || record.timestamp > end) return false;
-  const { properties } = fromRecord(record);
-  return isId ? properties.get(PROPERTY.id) === key : properties.get(PROPERTY.keys)?.split(' ').includes(key) === true;
-}
-
-async function search(partition: Partition, request: KeySearch): ReturnType<LogCalls['search']> {
+async function search(
+  partition: Partition,
+  request: KeySearch,
+  format: LogFormat<never>,
+): ReturnType<LogCalls['search']> {
   const [first, last] = [await atTime(partition, request.begin), await atTime(partition, request.end + 1)];
   if (first.kind === 'error') return first;
   if (last.kind === 'error') return last;
@@ -94,8 +104,10 @@ async function search(partition: Partition, request: KeySearch): ReturnType<LogC
     const page = await readPage(partition, Math.max(from, partition.logStart), wanted);
     if (page.kind === 'error') return page;
     if (page.value === null || page.value.next <= from) break;
-    for (const record of page.value.records.filter((each) => matches(each, request))) {
-      found.push(stored(partition, record));
+    for (const record of page.value.records) {
+      if (record.timestamp < request.begin || record.timestamp > request.end || !format.hasKey(record, request))
+        continue;
+      found.push(storedMessage(partition.id.index, record));
       foundBytes += record.value?.length ?? 0;
       while (found.length > 1 && (found.length > request.max || foundBytes > request.foundBytesMax))
         foundBytes -= found.shift()?.value?.length ?? 0;
@@ -105,7 +117,13 @@ async function search(partition: Partition, request: KeySearch): ReturnType<LogC
   return ok(found);
 }
 
-export function defineLogCalls(leaders: LeaderCalls, pulls: LeaderPull): LogCalls {
+/** The names, and the fields of requests and responses, are wire format between nodes. */
+export function defineLogCalls<Pull extends PullRequest>(
+  leaders: LeaderCalls,
+  clock: Clock,
+  format: LogFormat<Pull>,
+): LogCalls<Pull> {
+  const pulls = new LeaderPull(clock);
   const define = <Request, Response>(
     name: string,
     handler: LeaderHandler<Request, Response>,
@@ -117,10 +135,14 @@ export function defineLogCalls(leaders: LeaderCalls, pulls: LeaderPull): LogCall
       ),
     );
   return {
-    pull: define('pull', (partition, request: PullRequest) => pulls.serve(partition, request)),
+    pull: define('pull', (partition, request: Pull) => {
+      const select = format.selector(request, partition.id.index);
+      return 'kind' in select ? Promise.resolve(select) : pulls.serve(partition, request, select);
+    }),
     extent: define('extent', (partition) => Promise.resolve(extentOf(partition))),
     atTime: define('at-time', atTime),
-    message: define('message', message),
-    search: define('search', search),
+    message: define('message', (partition, id: number) => message(partition, id, format)),
+    search: define('search', (partition, request: KeySearch) => search(partition, request, format)),
+    stop: () => pulls.stop(),
   };
 }

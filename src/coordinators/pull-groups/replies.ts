@@ -2,26 +2,19 @@
  * Request-reply across nodes. The requester's node waits at the coordinator of the correlation id, and the replier's node hands
  * the reply over there. Replies are not stored: one that arrives after its request has timed out is refused.
  */
-import { millis } from '../../../../raft/index.ts';
-import type { Clock } from '../../../platform/ports/index.ts';
-import { ok } from '../../../queue/service/index.ts';
-import type { Result } from '../../../queue/service/index.ts';
-import type { NodeServices } from '../../index.ts';
-import { PROPERTY } from '../message.ts';
-import type { RocketMessage } from '../message.ts';
-import type { Client } from './client.ts';
-import { REQUEST } from './codes.ts';
-import { defineCoordinatorCall } from './coordinator-calls.ts';
-import type { CoordinatorCall } from './coordinator-calls.ts';
-
-export const AWAITED_MAX = 10_000;
+import { millis } from '../../../raft/index.ts';
+import type { Clock } from '../../platform/ports/index.ts';
+import { sleep } from '../../queue/forwarding/index.ts';
+import { ok } from '../../queue/service/index.ts';
+import type { Result } from '../../queue/service/index.ts';
+import { defineCoordinatorCall } from './coordinator-call.ts';
+import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 
 const TIMEOUT_DEFAULT_MS = 3000;
 const TIMEOUT_MAX_MS = 600_000;
-const KEY_LENGTH_MAX = 512;
 /** A reply can overtake the call that waits for it. */
 const EARLY_ATTEMPTS = 20;
-const EARLY_RETRY_MS = millis(50);
+const EARLY_RETRY_MS = 50;
 
 export interface Reply {
   readonly fields: Readonly<Record<string, string>>;
@@ -34,32 +27,23 @@ interface Waiting {
   readonly timeoutMs: number;
 }
 
-/** Null unless the message is a request or a reply. */
-export function replyKeyOf(properties: RocketMessage['properties']): string | null {
-  const client = properties.get(PROPERTY.replyTo);
-  const correlation = client === undefined ? undefined : properties.get(PROPERTY.correlationId);
-  return correlation === undefined ? null : `${correlation} ${client}`.slice(0, KEY_LENGTH_MAX);
-}
-
 export class Replies {
   readonly #clock: Clock;
   readonly #waiting = new Map<string, { readonly principal: string; readonly end: (reply: Reply | null) => void }>();
   readonly #await: CoordinatorCall<Waiting, Reply | null>;
   readonly #deliver: CoordinatorCall<{ readonly key: string; readonly reply: Reply }, boolean>;
 
-  constructor(node: NodeServices) {
+  constructor(node: GroupNode) {
     this.#clock = node.options.ports.clock;
     this.#await = defineCoordinatorCall(node, 'await-reply', (_partition, waiting) => this.#awaitHere(waiting));
     this.#deliver = defineCoordinatorCall(node, 'reply', (_partition, { key, reply }) => this.#deliverHere(key, reply));
   }
 
-  /** Pushes the reply to the client if one arrives within the request's timeout. */
-  async expect(client: Client, key: string, givenMs: number): Promise<void> {
+  /** Null if no reply arrives within the request's timeout. */
+  async expect(principal: string, key: string, givenMs: number): Promise<Reply | null> {
     const timeoutMs = givenMs > 0 ? Math.min(Math.ceil(givenMs), TIMEOUT_MAX_MS) : TIMEOUT_DEFAULT_MS;
-    client.awaitedReplies += 1;
-    const reply = await this.#await(key, { key, principal: client.caller.principal, timeoutMs }, timeoutMs);
-    client.awaitedReplies -= 1;
-    if (reply.kind === 'ok' && reply.value !== null) client.notify({ code: REQUEST.pushReply, ...reply.value });
+    const reply = await this.#await(key, { key, principal, timeoutMs }, timeoutMs);
+    return reply.kind === 'ok' ? reply.value : null;
   }
 
   /** False: nobody waits for it. */
@@ -89,7 +73,7 @@ export class Replies {
 
   async #deliverHere(key: string, reply: Reply): Promise<Result<boolean>> {
     for (let attempt = 0; attempt < EARLY_ATTEMPTS && !this.#waiting.has(key); attempt += 1)
-      await new Promise<void>((resolve) => void this.#clock.setTimer(EARLY_RETRY_MS, resolve));
+      await sleep(this.#clock, EARLY_RETRY_MS);
     const waiting = this.#waiting.get(key);
     waiting?.end(reply);
     return ok(waiting !== undefined);

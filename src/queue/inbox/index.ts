@@ -1,13 +1,13 @@
 /**
- * Serves the ReceiveMessage calls of one connection for one group, topic, selector and invisible duration.
- * It uses one consumer of the queue service.
+ * Serves the long polls of one connection for one group, topic, selector and lock duration, with one consumer of the queue service.
+ * Only RocketMQ's gRPC protocol loads this module.
  *
  * The consumer has credit only while a call waits. It stays attached between calls, so its locks survive a leader change.
  */
-import { millis } from '../../../../raft/index.ts';
-import type { Filter } from '../../../message/index.ts';
-import type { Clock, Timer } from '../../../platform/ports/index.ts';
-import { ok } from '../../../queue/service/index.ts';
+import { millis } from '../../../raft/index.ts';
+import type { Filter } from '../../message/index.ts';
+import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { ok } from '../service/index.ts';
 import type {
   Consumer,
   Delivery,
@@ -18,7 +18,7 @@ import type {
   Settlement,
   Source,
   StartPosition,
-} from '../../../queue/service/index.ts';
+} from '../service/index.ts';
 
 /** Most unsettled messages. */
 const HELD_MAX = 20_000;
