@@ -17,27 +17,19 @@ function isOpen({ host, tls }: PortConfig): boolean {
 
 /** One finding for each open port, with its fix. */
 export function openListeners(settings: ReadonlyMap<string, string | null>): readonly string[] {
-  const { listeners, peer, admin, protocols } = nodePorts((key) => settings.get(key) ?? null, []);
+  const setting = (key: string): string | null => settings.get(key) ?? null;
+  const { listeners, peer, admin, protocols } = nodePorts(setting, []);
   const finding = (name: string, port: PortConfig, fix: string): readonly string[] =>
     isOpen(port) ? [`${name} on ${formatAddress(port)} accepts connections without authentication; ${fix}`] : [];
-  const hasNoLogin = !listeners.some((listener) => adminRequiresLogin([listener]));
-  const acceptsUnsigned = hasNoLogin && (settings.get('rocketmq.credentials.file') ?? null) === null;
-  const acceptsGuest = hasNoLogin && settings.get('amqp.guest.loopback.only') === 'false';
+  const kafkaRequiresLogin = listeners.some((listener) => adminRequiresLogin([listener]));
   return [
     ...listeners
       .filter(({ protocol }) => !protocol.startsWith('SASL'))
       .flatMap((each) => finding(`listener ${each.name}`, each, 'use SASL_SSL, or SSL with ssl.client.auth=required')),
-    ...protocols
-      .filter(({ name }) => !PROTOCOLS[name].hasLogin)
-      .flatMap((each) =>
-        finding(`the ${each.name} port`, each, `set ${each.name}.host=127.0.0.1 or ${each.name}.tls=mutual`),
-      ),
-    ...protocols
-      .filter(({ name }) => name.startsWith('rocketmq') && acceptsUnsigned)
-      .flatMap((each) => finding(`the ${each.name} port`, each, 'set rocketmq.credentials.file')),
-    ...protocols
-      .filter(({ name }) => (name === 'stomp' && hasNoLogin) || (name === 'amqp' && acceptsGuest))
-      .flatMap((each) => finding(`the ${each.name} port`, each, 'require a login on a Kafka listener')),
+    ...protocols.flatMap((each) => {
+      const fix = PROTOCOLS[each.name].whenOpen(setting, kafkaRequiresLogin);
+      return fix === null ? [] : finding(`the ${each.name} port`, each, fix);
+    }),
     ...finding('the peer port', peer, 'set peer.tls=require'),
     ...(adminRequiresLogin(listeners)
       ? []

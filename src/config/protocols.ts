@@ -1,6 +1,6 @@
 /**
- * The optional client protocols. A row here gives a protocol its settings, its listener and its ports in `flotilla up`; a row in
- * `src/node/protocol-servers.ts` loads its code.
+ * The definitions of the optional client protocols. The settings, the ports of `flotilla up` and the warnings about open ports all
+ * derive from them, so they are here, below the protocols. `src/node/protocol-servers.ts` loads the code of the enabled ones.
  */
 import type { Setting } from './setting.ts';
 
@@ -9,18 +9,27 @@ interface ProtocolDefinition {
   readonly defaultPort: number;
   /** How far its ports lie above a `--base-port` other than the default. */
   readonly basePortDistance: number;
-  /** Without a login, anyone who can connect acts as the principal in `NAME.principal`. */
-  readonly hasLogin: boolean;
+  /** `password`: sent as it is, so a secure cluster uses TLS. `none`: all clients act as the principal in `NAME.principal`. */
+  readonly login: 'password' | 'signature' | 'none';
+  /** Null if its clients must authenticate. Otherwise, what the operator can do about that. */
+  whenOpen(setting: (key: string) => string | null, kafkaRequiresLogin: boolean): string | null;
   /** Besides `NAME.host`, `NAME.port` and `NAME.tls`. */
   readonly settings: Readonly<Record<string, Setting>>;
 }
+
+const REQUIRE_LOGIN = 'require a login on a Kafka listener';
+
+const whenUnsigned: ProtocolDefinition['whenOpen'] = (setting, kafkaRequiresLogin) =>
+  kafkaRequiresLogin || setting('rocketmq.credentials.file') !== null ? null : 'set rocketmq.credentials.file';
 
 export const PROTOCOLS = {
   amqp: {
     title: 'AMQP 0-9-1',
     defaultPort: 5672,
     basePortDistance: 300,
-    hasLogin: true,
+    login: 'password',
+    whenOpen: (setting, kafkaRequiresLogin) =>
+      kafkaRequiresLogin || setting('amqp.guest.loopback.only') !== 'false' ? null : REQUIRE_LOGIN,
     settings: {
       'amqp.guest.loopback.only': {
         kind: { kind: 'flag' },
@@ -43,7 +52,8 @@ export const PROTOCOLS = {
     title: 'beanstalkd',
     defaultPort: 11_300,
     basePortDistance: 200,
-    hasLogin: false,
+    login: 'none',
+    whenOpen: () => 'set beanstalk.host=127.0.0.1 or beanstalk.tls=mutual',
     settings: {
       'beanstalk.principal': {
         kind: { kind: 'text', allowed: 'a principal, such as User:jobs' },
@@ -61,7 +71,8 @@ export const PROTOCOLS = {
     title: 'RocketMQ',
     defaultPort: 9876,
     basePortDistance: 350,
-    hasLogin: true,
+    login: 'signature',
+    whenOpen: whenUnsigned,
     settings: {
       'rocketmq.credentials.file': {
         kind: { kind: 'text', allowed: 'a path' },
@@ -79,14 +90,16 @@ export const PROTOCOLS = {
     title: 'RocketMQ gRPC',
     defaultPort: 8081,
     basePortDistance: 400,
-    hasLogin: true,
+    login: 'signature',
+    whenOpen: whenUnsigned,
     settings: {},
   },
   stomp: {
     title: 'STOMP',
     defaultPort: 61_613,
     basePortDistance: 250,
-    hasLogin: true,
+    login: 'password',
+    whenOpen: (_setting, kafkaRequiresLogin) => (kafkaRequiresLogin ? null : REQUIRE_LOGIN),
     settings: {
       'stomp.max.message.bytes': {
         kind: { kind: 'whole', least: 1, most: 16 << 20, unit: 'bytes' },

@@ -27,6 +27,7 @@ export { MESSAGE_BATCH_MAX } from './schema/message-requests.ts';
 export { messageBytes, QUEUE_LIMITS, SETTLE_ACTIONS } from './schema/queue-requests.ts';
 export type { QueueReceiveResponse } from './schema/queue-requests.ts';
 export * from './schema/served.ts';
+export type { ShareFetchResponse } from './schema/share-fetch.ts';
 export * from './schema/share-record.ts';
 export * from './schema/transaction-record.ts';
 export { WireError } from './wire-error.ts';

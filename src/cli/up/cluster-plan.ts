@@ -115,7 +115,7 @@ export function freePortsNeeded(
 }
 
 /** Their clients send passwords as they are, so a secure cluster serves them over TLS. */
-const PASSWORD_PROTOCOLS: readonly ProtocolName[] = ['amqp', 'stomp'];
+const PASSWORD_PROTOCOLS = PROTOCOL_NAMES.filter((name) => PROTOCOLS[name].login === 'password');
 
 function protocolPort(name: ProtocolName, index: number, basePort: number, free: number[]): number {
   if (basePort === 0) return free.shift() ?? 0;

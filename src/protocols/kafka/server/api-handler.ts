@@ -5,6 +5,7 @@
 import type { ApiSchema, Decoded, Encodable, ServedApi } from '../../../kafka-wire/index.ts';
 import type { SecurityProtocol } from '../../../platform/ports/index.ts';
 import type { Caller, RequestAccess } from '../../../security/index.ts';
+import type { ConsumerInfo } from '../../../server/index.ts';
 import type { ClientSession } from './client-session.ts';
 
 export interface ListenerIdentity {
@@ -26,8 +27,11 @@ export interface RequestContext {
   readonly sasl?: Pick<ClientSession, 'handshake' | 'authenticate'> | null;
   /** Absent for calls between nodes. */
   readonly listener?: ListenerIdentity;
-  /** Calls back (once) when the connection is gone; the result takes the callback back. For parked requests. */
-  onGone(callback: () => void): () => void;
+  /**
+   * Calls back (once) when the connection is gone; the result takes the callback back. For parked requests.
+   * @param consumers the queue consumers that end with it, for the node's registry
+   */
+  onGone(callback: () => void, consumers?: () => readonly ConsumerInfo[]): () => void;
 }
 
 /** `none`: no bytes at all (acks=0). `close`: the connection closes, which is how an acks=0 client learns of an error. */

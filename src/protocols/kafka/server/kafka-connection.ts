@@ -25,10 +25,11 @@ import {
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, Encodable, SaslAuthenticateResponse, WireCodec } from '../../../kafka-wire/index.ts';
 import type { ApiHandler, HandlerResult, ListenerIdentity, RequestContext } from './api-handler.ts';
-import type { ClientConnection, CloseCause, Session } from '../../../server/index.ts';
+import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
 import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
+import { deliveredRecords, publishedRecords } from './record-counts.ts';
 
 export interface RequestLimits {
   /** Largest request, without its size field (Kafka: socket.request.max.bytes). */
@@ -88,7 +89,7 @@ export class KafkaConnection implements Session<Buffer> {
   readonly #options: ConnectionOptions;
   readonly #frames: FrameReader;
   readonly #turns: Turn[] = [];
-  readonly #gone = new Set<() => void>();
+  readonly #gone = new Map<() => void, (() => readonly ConsumerInfo[]) | undefined>();
   readonly #budget: WorkBudget;
   readonly #session: ClientSession;
   readonly #usesSasl: boolean;
@@ -183,8 +184,12 @@ export class KafkaConnection implements Session<Buffer> {
     this.#throttle.close();
     for (const turn of this.#turns.splice(0)) if (!turn.started) this.#account.release(turn.bytes);
     this.#startAfterClose(received);
-    for (const callback of [...this.#gone]) callback();
+    for (const callback of [...this.#gone.keys()]) callback();
     this.#gone.clear();
+  }
+
+  consumers(): readonly ConsumerInfo[] {
+    return [...this.#gone.values()].flatMap((describe) => describe?.() ?? []);
   }
 
   #refuse(message: string): void {
@@ -299,9 +304,9 @@ export class KafkaConnection implements Session<Buffer> {
       listener: this.#listener,
       caller: this.#session.caller,
       sasl: this.#usesSasl ? this.#session : null,
-      onGone: (callback) => {
+      onGone: (callback, consumers) => {
         if (this.#closed) callback();
-        else this.#gone.add(callback);
+        else this.#gone.set(callback, consumers);
         return () => void this.#gone.delete(callback);
       },
     };
@@ -380,6 +385,7 @@ export class KafkaConnection implements Session<Buffer> {
       const request = turn.meter === undefined ? turn.read() : turn.meter.decode(turn.read);
       turn.read = ALREADY_READ;
       if (turn.bytes > ENTRIES_MAX) checkEntries(request as object);
+      this.#connection.countPublished(publishedRecords(turn.handler.api.schema, request));
       return request;
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
@@ -419,6 +425,7 @@ export class KafkaConnection implements Session<Buffer> {
           ? this.#frameOf(turn, result.body)
           : turn.meter.encode(result.body, this.#frameOf.bind(this, turn));
       if (frame === null) return;
+      this.#connection.countDelivered(deliveredRecords(turn.handler.api.schema, result.body));
       for (const buffer of frame) buffers.push(buffer);
       if (result.onWritten !== undefined) onWritten.push(result.onWritten);
     }
