@@ -63,6 +63,30 @@ export const HISTORY_HEADERS: readonly string[] = [
   HEADERS.deadLetterAttempts,
 ];
 
+/** The publisher, as AMQP's `user_id` names it. */
+export const USER_ID_HEADER = 'amqp-user-id';
+/** How a message reached its queue. Adapters do not show these headers to their clients. */
+export const ROUTING_HEADER_PREFIX = 'routing.';
+
+const ASSERTED = new Set([
+  USER_ID_HEADER,
+  HEADERS.onlyGroup,
+  HEADERS.forwardPath,
+  HEADERS.forwardId,
+  ...HISTORY_HEADERS,
+]);
+
+/** Whether only the broker may write this header. */
+export const isAsserted = ({ key }: { readonly key: string }): boolean =>
+  ASSERTED.has(key) || key.startsWith(ROUTING_HEADER_PREFIX);
+
+/** Returns its input if there is nothing to drop. */
+export function withoutAsserted<Header extends { readonly key: string }>(
+  headers: readonly Header[],
+): readonly Header[] {
+  return headers.some(isAsserted) ? headers.filter((header) => !isAsserted(header)) : headers;
+}
+
 export const HEADER_LIMITS = {
   /** Of a delay, a TTL and a lock. */
   durationDays: 3650,

@@ -7,6 +7,10 @@ export {
   HEADER_PREFIX,
   HEADERS,
   HISTORY_HEADERS,
+  isAsserted,
+  ROUTING_HEADER_PREFIX,
+  USER_ID_HEADER,
+  withoutAsserted,
 } from './header-names.ts';
 export { dueTime, headerText, invalidHeaders, optionHeaders, readOptions, textHeader } from './message-options.ts';
 export type { Duration, MessageOptions } from './message-options.ts';

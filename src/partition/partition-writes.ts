@@ -59,8 +59,7 @@ interface Write {
   readonly verify: VerifyTransaction | null;
   /** A transaction must begin with sequence 0 (TV2, KIP-890). */
   readonly beginsAtZero: boolean;
-  /** A coordinator, which has applied what it wrote and has a deadline of its own: to be told that the disk is full would end its term. */
-  readonly waitsForSpace: boolean;
+  readonly origin: BatchOrigin;
   readonly done: Done;
 }
 
@@ -138,7 +137,7 @@ export class PartitionWrites {
     if (admitted.kind !== 'admitted') return done(admitted);
     const verify = origin.internal ? null : (origin.verify ?? null);
     const beginsAtZero = verify !== null && !origin.internal && origin.version >= TV2_SINCE;
-    this.#place({ admitted, acks, verify, beginsAtZero, waitsForSpace: origin.internal, done });
+    this.#place({ admitted, acks, verify, beginsAtZero, origin, done });
   }
 
   #place(write: Write): void {
@@ -209,8 +208,8 @@ export class PartitionWrites {
     else write.done(refusal);
   }
 
-  #propose({ admitted, acks, waitsForSpace, done }: Write): void {
-    const refusal = this.#partition.queueHooks?.refuse(admitted, waitsForSpace) ?? null;
+  #propose({ admitted, acks, origin, done }: Write): void {
+    const refusal = this.#partition.queueHooks?.refuse(admitted, origin) ?? null;
     if (refusal !== null) return done(refusal);
     const proposed = this.#partition.replica.propose([{ bytes: admitted.batch, offsets: admitted.offsets }]);
     if (proposed.kind === 'refused') return done(this.#partition.notServing());
@@ -219,7 +218,8 @@ export class PartitionWrites {
     this.#partition.traffic.producedRecords += admitted.offsets;
     this.#partition.traffic.producedBytes += admitted.batch.length;
     const { base, end, term } = proposed;
-    this.#acknowledge(acks, { base, end, term, logAppendTime: admitted.logAppendTime }, done, waitsForSpace);
+    // A coordinator has applied what it wrote and has a deadline of its own: to be told that the disk is full would end its term.
+    this.#acknowledge(acks, { base, end, term, logAppendTime: admitted.logAppendTime }, done, origin.internal);
   }
 
   #appendMarker(marker: TransactionMarker, done: (outcome: MarkerOutcome) => void): void {

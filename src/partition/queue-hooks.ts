@@ -1,12 +1,12 @@
 /** How a partition of a queue topic reports to the queue engine, which is a layer above it. */
-import type { Admitted } from './admission.ts';
+import type { Admitted, BatchOrigin } from './admission.ts';
 import type { PartitionRefusal } from './outcome.ts';
 
 export interface QueueHooks {
   /** Runs a client's publish at once, or later and in order if the engine is not ready for it. */
   whenWritable(publish: () => void): void;
   /** Called just before a batch that is no duplicate is appended. */
-  refuse(admitted: Admitted, internal: boolean): PartitionRefusal | null;
+  refuse(admitted: Admitted, origin: BatchOrigin): PartitionRefusal | null;
   onAppended(): void;
   /** The high watermark or the durable end has moved. */
   onProgress(): void;

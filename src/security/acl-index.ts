@@ -54,10 +54,10 @@ export class AclIndex {
     return result;
   }
 
-  /** One resource name for each ACL that grants the operation. A deny may still cover it. */
-  grantedNames(caller: Caller, operation: Operation, type: ResourceType): readonly string[] {
+  /** One resource name for each ACL that allows the operation, or denies it. Another ACL may still cover it. */
+  namesOf(caller: Caller, operation: Operation, type: ResourceType, wanted: Acl['permission']): readonly string[] {
     return applicable(this.#indexOf(type).byPrincipal, caller, operation)
-      .filter(({ permission }) => permission === 'allow')
+      .filter(({ permission }) => permission === wanted)
       .map(({ name, pattern }) => (pattern === 'prefixed' ? `${name}\0` : name));
   }
 

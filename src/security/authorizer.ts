@@ -67,8 +67,16 @@ export class Authorizer {
 
   /** Whether the operation is allowed on at least one possible resource of the type. */
   allowsAny(caller: Caller, operation: Operation, type: ResourceType): boolean {
-    const names = ['', ...(this.#index()?.grantedNames(caller, operation, type) ?? [])];
+    const names = ['', ...(this.#index()?.namesOf(caller, operation, type, 'allow') ?? [])];
     return names.some((name) => this.allows(caller, operation, type, name));
+  }
+
+  /** Whether the operation is allowed on every resource of the type, also on those that do not exist yet. */
+  allowsAll(caller: Caller, operation: Operation, type: ResourceType): boolean {
+    const { by } = this.explain(caller, operation, type, '*');
+    const names = ['*', ...(this.#index()?.namesOf(caller, operation, type, 'deny') ?? [])];
+    // With `allow.everyone.if.no.acl.found`, any ACL of another user closes its resource.
+    return by !== 'no-acls' && names.every((name) => this.allows(caller, operation, type, name));
   }
 
   explain(caller: Caller, operation: Operation, type: ResourceType, name: string): Verdict {

@@ -17,6 +17,7 @@ const FORWARD_TOPIC = 'queue.forward.topic';
 const DEAD_LETTER_TOPIC = 'queue.dead.letter.topic';
 /** These decide whether, when and where the broker moves a subscription's messages. */
 const MOVING_KEYS = [DEAD_LETTER_TOPIC, 'queue.dead.letter', 'queue.ttl.ms', 'queue.delivery.limit'];
+const LIMIT_KEYS = ['queue.max.length', 'queue.max.bytes', 'queue.overflow'];
 
 function usesDefaultDeadLetterTopic(configs: ReadonlyMap<string, string>): boolean {
   const [mode, action = 'topic', target = ''] = [QUEUE_MODE, 'queue.dead.letter', DEAD_LETTER_TOPIC].map((key) =>
@@ -32,7 +33,7 @@ function deniedTarget(access: RequestAccess, image: MetadataImage, key: string, 
     : null;
 }
 
-/** A group's configs reach every topic that it subscribes to. The reason names none, because the caller may not know of it. */
+/** A group's configs reach every topic that it subscribes to, now or later. The reason names none: the caller may not know of it. */
 function deniedGroupDefaults(
   access: RequestAccess,
   image: MetadataImage,
@@ -41,6 +42,8 @@ function deniedGroupDefaults(
 ): string | null {
   const key = MOVING_KEYS.find((each) => configs.get(each) !== image.groupConfigs.get(group)?.get(each));
   if (key === undefined) return null;
+  if (key === DEAD_LETTER_TOPIC && configs.get(key)?.trim() && !access.allowsAll('read', 'topic'))
+    return `${key} of a group needs the read permission on all topics; set it for one subscription instead`;
   for (const topic of image.topicsById.values())
     if (subscriptionsOf(topic).byGroup.has(group) && access.denies('read', 'topic', topic.name))
       return `${key} needs the read permission on every topic that group ${group} subscribes to`;
@@ -70,12 +73,28 @@ export function permittedSubscriptionConfigs(
   return (target === '' ? null : deniedTarget(access, image, DEAD_LETTER_TOPIC, target)) ?? configs;
 }
 
-/** Why the caller may not make this change; null if it may. Targets that the change leaves alone are not checked. */
+/** A TTL or a limit moves messages too: to a dead-letter topic that the caller may be able to read, or to an exchange. */
+function deniedTrigger(access: RequestAccess, image: MetadataImage, { name, configs }: ConfigChange): string | null {
+  const before = image.topicsByName.get(name)?.configs;
+  const key = before && [...MOVING_KEYS, ...LIMIT_KEYS].find((each) => configs.get(each) !== before.get(each));
+  if (!key || !before.has(QUEUE_MODE) || (configs.get('queue.dead.letter')?.trim() ?? 'topic') !== 'topic') return null;
+  const groups = ['', ...subscriptionsOf(image.topicsByName.get(name)).byGroup.keys()];
+  const targets = groups.map((group) => configs.get(DEAD_LETTER_TOPIC)?.trim() || defaultDeadLetterTopic(name, group));
+  const mayReach = image.routing.queues.has(name) || targets.some((target) => access.allows('read', 'topic', target));
+  return mayReach && access.denies('read', 'topic', name) ? `${key} needs the read permission on topic ${name}` : null;
+}
+
+/**
+ * Why the caller may not make this change; null if it may. Targets that the change leaves alone are not checked. A target that an
+ * adapter gives every new queue is not the caller's choice, so a client that only sends may create the queue.
+ */
 export function deniedForwarding(
   access: RequestAccess,
   image: MetadataImage,
-  { type, name, configs }: ConfigChange,
+  change: ConfigChange,
+  chosenBy: 'caller' | 'adapter' = 'caller',
 ): string | null {
+  const { type, name, configs } = change;
   const before =
     type === 'topic'
       ? image.topicsByName.get(name)?.configs
@@ -85,7 +104,7 @@ export function deniedForwarding(
     if (target === '' || target === before?.get(key)) continue;
     const denial = deniedTarget(access, image, key, target);
     if (denial !== null) return denial;
-    if (before !== undefined && access.denies('read', type, name))
+    if (chosenBy === 'caller' && access.denies('read', type, name))
       return `${key} needs the read permission on ${type} ${name}`;
   }
   if (type === 'group') return deniedGroupDefaults(access, image, name, configs);
@@ -97,5 +116,5 @@ export function deniedForwarding(
     !usesDefaultDeadLetterTopic(before ?? new Map());
   return adopts && image.topicsByName.has(fallback) && access.denies('write', 'topic', fallback)
     ? `dead letters go to the existing topic ${fallback}, which needs the write permission`
-    : null;
+    : deniedTrigger(access, image, change);
 }

@@ -5,11 +5,14 @@ import type { Authorizer } from './authorizer.ts';
 import type { Caller } from './principal.ts';
 
 export class RequestAccess {
+  /** Who is charged for shared resources. Null while the authorizer is off. */
+  readonly user: string | null;
   readonly #authorizer: Authorizer;
   readonly #caller: Caller;
   readonly #request: string;
 
   constructor(authorizer: Authorizer, caller: Caller, request: string) {
+    this.user = authorizer.enabled ? caller.principal : null;
     this.#authorizer = authorizer;
     this.#caller = caller;
     this.#request = request;
@@ -32,6 +35,10 @@ export class RequestAccess {
 
   allowsAny(operation: Operation, type: ResourceType): boolean {
     return this.#authorizer.allowsAny(this.#caller, operation, type);
+  }
+
+  allowsAll(operation: Operation, type: ResourceType): boolean {
+    return this.#authorizer.allowsAll(this.#caller, operation, type);
   }
 
   deniesTopicCreation(name: string): boolean {

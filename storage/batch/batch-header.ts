@@ -6,7 +6,8 @@
  *   43 producer id i64     51 producer epoch i16             53 base sequence i32    57 record count i32   61 records
  *
  * The CRC-32C covers bytes 21 to the end: base offset, length and term may change without a new one. Attributes:
- * bits 0–2 compression, 3 timestamp of the append, 4 transactional, 5 control, 6 delete horizon.
+ * bits 0–2 compression, 3 timestamp of the append, 4 transactional, 5 control, 6 delete horizon. Flotilla adds bit 14, which
+ * Kafka leaves unused: see {@link stampUnverified}.
  *
  * The functions take whole batches whose length is right (`nextBatch`, `intactHeader`) and do not check again.
  */
@@ -41,6 +42,7 @@ const APPEND_TIME_BIT = 0x08;
 const TRANSACTIONAL_BIT = 0x10;
 const CONTROL_BIT = 0x20;
 const DELETE_HORIZON_BIT = 0x40;
+const UNVERIFIED_BIT = 0x4000;
 const TWO_32 = 0x1_0000_0000;
 
 export type TimestampType = 'create' | 'append';
@@ -110,7 +112,7 @@ export function readBatchHeader(bytes: Uint8Array, at = 0): BatchHeader {
 /** Writes a whole header, CRC included: the records must stand behind it in `batch`, which ends with them. */
 export function writeBatchHeader(
   batch: Uint8Array,
-  header: Omit<BatchHeader, 'size' | 'magic' | 'crc' | 'attributes'>,
+  header: Omit<BatchHeader, 'size' | 'magic' | 'crc' | 'attributes'> & { readonly attributes?: number },
 ): void {
   const view = viewOf(batch);
   writeInt64(view, 0, header.baseOffset);
@@ -121,7 +123,8 @@ export function writeBatchHeader(
     (header.timestampType === 'append' ? APPEND_TIME_BIT : 0) |
     (header.transactional ? TRANSACTIONAL_BIT : 0) |
     (header.control ? CONTROL_BIT : 0) |
-    (header.hasDeleteHorizon ? DELETE_HORIZON_BIT : 0);
+    (header.hasDeleteHorizon ? DELETE_HORIZON_BIT : 0) |
+    ((header.attributes ?? 0) & UNVERIFIED_BIT);
   view.setInt16(ATTRIBUTES_AT, bits | compressionCode(header.compression));
   view.setInt32(LAST_OFFSET_DELTA_AT, header.lastOffsetDelta);
   writeInt64(view, BASE_TIMESTAMP_AT, header.baseTimestamp);
@@ -158,6 +161,15 @@ export function stampBatch(batch: Uint8Array, baseOffset: Offset, stampedTerm: T
   writeInt64(view, 0, baseOffset);
   view.setInt32(TERM_AT, stampedTerm);
 }
+
+/** Marks a batch of a queue in which a client has written headers that only the broker may assert. The records stay as they are. */
+export function stampUnverified(batch: Uint8Array): void {
+  const view = viewOf(batch);
+  view.setInt16(ATTRIBUTES_AT, view.getInt16(ATTRIBUTES_AT) | UNVERIFIED_BIT);
+  view.setUint32(CRC_AT, batchCrc(batch));
+}
+
+export const isUnverified = ({ attributes }: BatchHeader): boolean => (attributes & UNVERIFIED_BIT) !== 0;
 
 /**
  * Sets timestamp type and greatest timestamp, in place, and the CRC anew unless nothing changes. With `append`,

@@ -11,9 +11,11 @@ export {
   batchCrc,
   batchEndOffset,
   batchTerm,
+  isUnverified,
   readBatchHeader,
   stampBatch,
   stampTimestamp,
+  stampUnverified,
   writeBatchHeader,
 } from './batch-header.ts';
 export type { BatchHeader, TimestampType } from './batch-header.ts';

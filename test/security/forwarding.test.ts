@@ -59,6 +59,30 @@ it("so do a group's dead-letter topic, and a default one that exists already", a
   expect(await create('lone', { 'queue.dead.letter': 'bury' })).toEqual([]);
 });
 
+it('whoever creates a queue or an exchange that passes messages on must be allowed to read it', async () => {
+  const session = cluster.node(1).node.routing.as(ALICE, 'test').connect('/').value.session();
+  const exchange = { name: 'new', type: 'direct', arguments: { 'alternate-exchange': 'amq.fanout' } };
+  const outcomes = [];
+  for (const operations of [['create'], ['create', 'read']]) {
+    const acls = operations.flatMap((operation) =>
+      ['new', 'exchange:new'].map((name) => acl(operation, 'topic', name)),
+    );
+    await cluster.setAcls([...OWN, ...acls, acl('write', 'topic', 'exchange:amq.fanout')]);
+    outcomes.push(await create('new', { 'queue.forward.topic': 'own' }));
+    outcomes.push((await cluster.wait(session.declareExchange(exchange))).code);
+  }
+  expect(outcomes).toEqual([DENIED, 'denied', [], undefined]);
+});
+
+it('a TTL cannot move the messages of an unreadable queue into a readable one', async () => {
+  await cluster.wait(queues().internal.declare('pay'));
+  const acls = [acl('alter-configs', 'topic', 'pay')];
+  await cluster.setAcls([...acls, acl('read', 'topic', 'pay.dlq')]);
+  expect(await alter('incrementalAlterConfigs', 2, 'pay', { 'queue.ttl.ms': '1' })).toEqual(DENIED);
+  await cluster.setAcls(acls);
+  expect(await alter('incrementalAlterConfigs', 2, 'pay', { 'queue.ttl.ms': '1' })).toEqual([]);
+});
+
 it('a forged origin is not redriven, and a half message needs both permissions', async () => {
   await cluster.setAcls(OWN);
   await create('own.dlq', {});
@@ -69,7 +93,13 @@ it('a forged origin is not redriven, and a half message needs both permissions',
     attempts: 1,
   });
   await cluster.wait(queues().as(ALICE, 'test').publish('own.dlq', { value: null, headers }));
-  expect(await cluster.wait(messages().redrive('own.dlq', { max: 1 }))).toMatchObject({ code: 'denied' });
+  expect(await cluster.wait(messages().redrive('own.dlq', { max: 1 }))).toMatchObject({ value: { redriven: 0 } });
+  await cluster.wait(
+    queues().internal.declare('jobs', { configs: { 'queue.dead.letter.topic': 'own.dlq', 'queue.ttl.ms': '1' } }),
+  );
+  await cluster.wait(queues().internal.publish('jobs', { value: null }));
+  await cluster.run(1000);
+  expect(await cluster.wait(messages().redrive('own.dlq', { max: 9 }))).toMatchObject({ code: 'denied' });
   const group = acl('write', 'transactional-id', 'shop');
   const codes = [];
   for (const acls of [[WRITE], [group], [WRITE, group]]) {

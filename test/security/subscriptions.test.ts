@@ -46,7 +46,6 @@ it('an export needs no permission on a group without configs, and names only tho
 });
 
 it.each([
-  ['queue.dead.letter.topic', 'box'],
   ['queue.dead.letter', 'drop'],
   ['queue.ttl.ms', '1'],
   ['queue.delivery.limit', '1'],
@@ -58,6 +57,18 @@ it.each([
   expect(await subscribe('salaries', 'payroll', { [key]: value })).toMatchObject({ code: 'denied' });
   await cluster.setAcls([...READ, ALTER, BOX, acl('read', 'topic', 'salaries')]);
   expect(await set()).toEqual([]);
+});
+
+it("a group's dead-letter topic needs read on every topic, because the group may subscribe later", async () => {
+  const change = groupConfig('later', 'queue.dead.letter.topic', 'box');
+  const all = acl('read', 'topic', '*');
+  const denial = acl('read', 'topic', 'future', { permission: 'deny', pattern: 'prefixed' });
+  const errors = [];
+  for (const acls of [[acl('read', 'topic', 'salaries')], [all, denial], [all]]) {
+    await cluster.setAcls([...READ, ALTER, BOX, ...acls]);
+    errors.push(errorsIn(await cluster.alice.ask('incrementalAlterConfigs', change)).length);
+  }
+  expect(errors).toEqual([1, 1, 0]);
 });
 
 it('the configs of a subscription need alter-configs on the group, and write on the dead-letter topic', async () => {

@@ -94,8 +94,8 @@ export class Publishing {
     const mapped = this.#last?.properties === properties ? this.#last.mapped : this.#map(properties);
     if (mapped instanceof AmqpError) return mapped;
     this.#channel.stats.published += 1;
-    const { key, headers, cc, bcc, priority, ttlMs, delayMs } = mapped;
-    return { exchange, routingKey, value: body, key, headers, cc, bcc, priority, ttlMs, delayMs };
+    const { key, headers, cc, bcc, userId, priority, ttlMs, delayMs } = mapped;
+    return { exchange, routingKey, value: body, key, headers, cc, bcc, userId, priority, ttlMs, delayMs };
   }
 
   #map(properties: Properties): MappedProperties | AmqpError {

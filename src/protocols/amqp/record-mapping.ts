@@ -3,8 +3,14 @@
  * A persistent message without other properties has no headers, and a record without headers is delivered as such a message.
  */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import { DURATION_MAX_MS, HEADER_PREFIX, HEADERS, textHeader } from '../../message/index.ts';
-import { ROUTING_HEADER_PREFIX } from '../../queue/routing/index.ts';
+import {
+  DURATION_MAX_MS,
+  HEADER_PREFIX,
+  HEADERS,
+  ROUTING_HEADER_PREFIX,
+  textHeader,
+  USER_ID_HEADER,
+} from '../../message/index.ts';
 import type { Death, QueueTraits, RoutedMessage } from '../../queue/routing/index.ts';
 import { failuresOf } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
@@ -28,7 +34,7 @@ const PROPERTY_HEADERS = new Map<string, Exclude<PropertyName, 'headers'>>([
   ['amqp-expiration', 'expiration'],
   ['amqp-timestamp', 'timestamp'],
   ['amqp-type', 'type'],
-  ['amqp-user-id', 'userId'],
+  [USER_ID_HEADER, 'userId'],
   ['amqp-app-id', 'appId'],
   ['amqp-cluster-id', 'reserved'],
 ]);
@@ -71,7 +77,7 @@ function recordHeaders(properties: Properties): RecordHeader[] {
   const headers: RecordHeader[] = [];
   for (const [key, name] of PROPERTY_HEADERS) {
     const value = name === 'deliveryMode' ? (properties[name] ?? 0) : properties[name];
-    if (value === undefined || (name === 'deliveryMode' && value === PERSISTENT)) continue;
+    if (value === undefined || name === 'userId' || (name === 'deliveryMode' && value === PERSISTENT)) continue;
     headers.push(typeof value === 'object' ? { key, value } : textHeader(key, String(value)));
   }
   if (properties.headers !== undefined) addUserHeaders(properties.headers, headers);
@@ -104,6 +110,7 @@ export function mapProperties(properties: Properties): MappedProperties | AmqpEr
     headers: recordHeaders(properties),
     cc: routingKeys(table?.get('CC')),
     bcc: routingKeys(table?.get('BCC')),
+    userId: properties.userId,
     priority,
     ttlMs: expiration === undefined ? undefined : Number(expiration),
     delayMs: delayOf(table?.get('x-delay')),

@@ -168,7 +168,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
       by.messages,
     ),
     ...groupHandlers(groups, transactions),
-    ...shareHandlers(broker, groups, by.shares, fetchLimits),
+    ...shareHandlers(broker, groups, by.shares, fetchLimits, by.security),
     ...transactionHandlers(transactions, groups.topic, groups.options.patterns),
   ];
   servePeers(by.rpc, [

@@ -2,8 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import * as message from '../../message/index.ts';
-import { HEADERS, headerText, textHeader } from '../../message/index.ts';
-import { ROUTING_HEADER_PREFIX } from '../../queue/routing/index.ts';
+import { HEADERS, headerText, ROUTING_HEADER_PREFIX, textHeader } from '../../message/index.ts';
 import type { Delivery, NewMessage } from '../../queue/service/index.ts';
 import { shownReplyTo } from './destination.ts';
 import { isWritable, quoted, refusal, wholeNumber } from './frame.ts';

@@ -4,7 +4,7 @@ import type { Clock } from '../../platform/ports/index.ts';
 import { readEnvelope } from '../../queue/routing/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
-import { formatDestination, TOPIC_EXCHANGE } from './destination.ts';
+import { formatDestination, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Header, Refusal, ServerFrame, Version } from './frame.ts';
 import { addMessageHeaders, endsGroup, hasExpired } from './message-mapping.ts';
@@ -74,6 +74,7 @@ export class Subscriptions {
       credit: 0,
       lockMs: LOCK_MS,
       exclusive: durableName !== null,
+      boundTo: destination.kind === 'topic' || virtualTopicOf(destination.name) !== null ? TOPIC_EXCHANGE : undefined,
       // A topic's selector has been applied before its messages were queued.
       ...(selector !== null && destination.kind !== 'topic' && { selector }),
       onDeliveries: (deliveries) => this.#deliver(subscription, deliveries),

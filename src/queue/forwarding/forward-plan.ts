@@ -10,6 +10,7 @@ import {
   originHeaders,
   readDeadLetter,
   textHeader,
+  withoutAsserted,
 } from '../../message/index.ts';
 import type { Origin } from '../../message/index.ts';
 import { unwrapHalf } from '../half/half-record.ts';
@@ -106,8 +107,7 @@ function headersByCause(source: ForwardSource, message: ForwardedMessage, now: n
   const { cause, attempts, expiresAt } = message;
   const { headers, offset } = message.record;
   const origin: Origin = { topic: source.topic, partition: source.partition, offset };
-  if (cause === 'commit')
-    return [...without(unwrapHalf(headers)?.headers ?? [], PER_HOP, HISTORY_HEADERS), ...originHeaders(origin)];
+  if (cause === 'commit') return [...withoutAsserted(unwrapHalf(headers)?.headers ?? []), ...originHeaders(origin)];
   const own = without(headers, SPENT, PER_HOP, HISTORY_HEADERS);
   const letter = readDeadLetter(headers);
   if (cause === 'redrive') {

@@ -7,7 +7,7 @@ import type { NewRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { queueSettings } from '../../cluster/metadata/routing/index.ts';
-import { dueTime, HEADERS, HISTORY_HEADERS, readOptions } from '../../message/index.ts';
+import { dueTime, HEADERS, isAsserted, readOptions } from '../../message/index.ts';
 import { partitionSettings } from '../../partition/index.ts';
 import type { NodeTopicDefaults, PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -26,22 +26,14 @@ export const PATH_MAX = 16;
 const DELAY_HEADERS: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEADERS.delayLevel];
 const SMALLEST: Payload = { key: new Uint8Array(), value: null };
 
-/** Forwarding adds these headers, or removes them. */
-const BROKER_HEADERS: ReadonlySet<string> = new Set([
-  ...DELAY_HEADERS,
-  HEADERS.ttl,
-  HEADERS.priority,
-  HEADERS.forwardId,
-  HEADERS.forwardPath,
-  HEADERS.onlyGroup,
-  ...HISTORY_HEADERS,
-]);
+/** Forwarding changes these headers, besides the asserted ones. */
+const CHANGED_HEADERS: ReadonlySet<string> = new Set([...DELAY_HEADERS, HEADERS.ttl, HEADERS.priority]);
 
 /** What counts against the target's `max.message.bytes`. The broker's own headers do not, so it is the same at every hop. */
 export function messageBytes({ key, value, headers = [] }: Payload): number {
   let bytes = BATCH_HEADER_SIZE + (key?.length ?? 0) + (value?.length ?? 0);
   for (const header of headers)
-    if (!BROKER_HEADERS.has(header.key) && !header.key.startsWith('routing.'))
+    if (!CHANGED_HEADERS.has(header.key) && !isAsserted(header))
       bytes += Buffer.byteLength(header.key) + (header.value?.length ?? 0);
   return bytes;
 }

@@ -2,6 +2,7 @@
 import { assert, present } from '../../../raft/index.ts';
 import {
   compressedBatch,
+  isUnverified,
   readBatchHeader,
   readRecord,
   readRecords,
@@ -12,7 +13,7 @@ import {
 import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
 import type { BatchRun } from '../../../storage/index.ts';
-import { isForwardedBatch } from '../../message/index.ts';
+import { isForwardedBatch, withoutAsserted } from '../../message/index.ts';
 import { hashOf, plainRun } from '../machine/index.ts';
 import type { Run } from '../machine/index.ts';
 import { orderKeyOf, readAttributes } from '../message/index.ts';
@@ -61,6 +62,9 @@ function recordPositions(cursor: VarintCursor, count: number): Uint32Array {
   return positions;
 }
 
+const unasserted = (record: LogRecord): LogRecord => ({ ...record, headers: withoutAsserted(record.headers) });
+
+/** The records of an unverified batch come without the headers that only the broker may write. */
 export class MessageBatch {
   readonly bytes: Uint8Array;
   readonly header: BatchHeader;
@@ -85,8 +89,8 @@ export class MessageBatch {
     if (this.#records !== null) return this.#records;
     const read = readRecords(this.bytes, () => this.body, Infinity);
     assert(read.kind === 'records', 'an accepted batch cannot be decoded');
-    this.#records = read.records;
-    return read.records;
+    this.#records = isUnverified(this.header) ? read.records.map(unasserted) : read.records;
+    return this.#records;
   }
 
   /** Decodes only this record, since timers and priorities take single messages from many batches. */
@@ -95,7 +99,8 @@ export class MessageBatch {
     const cursor = new VarintCursor(body, 0, body.length);
     this.#positions ??= recordPositions(cursor, this.header.recordCount);
     cursor.position = present(this.#positions[index], 'a record of the batch');
-    return present(readRecord(cursor, this.header), 'a record of an accepted batch');
+    const record = present(readRecord(cursor, this.header), 'a record of an accepted batch');
+    return isUnverified(this.header) ? unasserted(record) : record;
   }
 
   /** Whether the records have no headers and fill the batch's offsets in order. Allocates nothing per record. */

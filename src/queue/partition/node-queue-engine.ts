@@ -109,6 +109,7 @@ export class NodeQueueEngine implements QueueEngine {
       cache: this.#cache,
       forwardCheck: this.forwardCheck,
       observers: () => this.#observers.filter(([wants]) => wants(partition)).map(([, observer]) => observer),
+      featureLevel: () => image().featureLevel,
       retentionCheckMs: config.timing.retentionCheck,
       pageCells: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_PAGE_CELLS : undefined,
       cachedPages: () => this.#cachedPages(),

@@ -1,7 +1,7 @@
 /** What a queue partition checks in a published batch, beyond the checks of every topic. */
-import { BATCH_HEADER_SIZE, walkRawRecords } from '../../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, stampUnverified, walkRawRecords } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
-import { dueTime, invalidHeaders, readOptions } from '../../message/index.ts';
+import { dueTime, invalidHeaders, isAsserted, readOptions } from '../../message/index.ts';
 import type { BatchFit } from '../../message/index.ts';
 import type { PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -16,10 +16,12 @@ export function delayBeyondRetention({ log }: PartitionSettings, delayMs: number
   return `a delay of ${Math.ceil(delayMs)} ms is not shorter than ${retention}: raise retention.ms or use a queue`;
 }
 
+/** With `marksAsserted`, a batch that has headers which only the broker may write is marked as unverified, in place. */
 export function refuseMessages(
   bytes: Uint8Array,
   settings: PartitionSettings,
   wallNow: number,
+  marksAsserted: boolean,
 ): PartitionRefusal | null {
   const batch = new MessageBatch(bytes);
   const oversized =
@@ -43,6 +45,7 @@ export function refuseMessages(
     // A refusal has one reason. Records with another fault are found when the rest is sent again.
     if (reason === refusal.reason) refusal.records.push(index);
   }
+  if (marksAsserted && batch.records.some(({ headers }) => headers.some(isAsserted))) stampUnverified(bytes);
   return refusal && { kind: 'invalid-record', ...refusal };
 }
 

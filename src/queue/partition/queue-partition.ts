@@ -10,7 +10,8 @@ import { readBatchHeader, stampTimestamp } from '../../../storage/batch/index.ts
 import { failureOf } from '../../../storage/index.ts';
 import type { BatchRun, Clock, Timer } from '../../../storage/index.ts';
 import { queueReserveBytes } from '../../partition/index.ts';
-import type { Admitted, Partition, PartitionRefusal, QueueHooks } from '../../partition/index.ts';
+import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../partition/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexFile, IndexStore } from '../index-store/index.ts';
@@ -53,6 +54,7 @@ export interface QueuePartitionOptions {
   readonly cache: MessageCache;
   readonly forwardCheck: ForwardCheck;
   readonly observers: () => readonly QueueObserver[];
+  readonly featureLevel: () => number;
   readonly retentionCheckMs: number;
   readonly pageCells: number | undefined;
   /** This partition's share of the page cache. */
@@ -147,15 +149,16 @@ export class QueuePartition implements QueueHooks {
     this.#gate.pass(publish);
   }
 
-  refuse({ batch, offsets }: Admitted, internal: boolean): PartitionRefusal | null {
+  refuse({ batch, offsets }: Admitted, origin: BatchOrigin): PartitionRefusal | null {
     const wallNow = this.#options.clock.wallNow();
-    if (internal) {
+    if (origin.internal) {
       stampTimestamp(batch, 'append', Math.floor(wallNow));
       return this.#refuseUnserved();
     }
     if (this.#leader === null) this.#readTail();
+    const marksAsserted = origin.isVerified !== true && this.#options.featureLevel() >= FeatureLevel.V3;
     return (
-      refuseMessages(batch, this.#partition.settings, wallNow) ??
+      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
       this.#refuseLength(batch, offsets) ??

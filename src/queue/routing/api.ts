@@ -8,13 +8,20 @@
  */
 import type { Arguments, ExchangeType, Policy } from '../../cluster/metadata/routing/index.ts';
 import type { Caller } from '../../security/index.ts';
-import type { Delivery, NewMessage, Settlement, SourcedReceipt } from '../service/index.ts';
+import type { ConsumerOptions, Delivery, NewMessage, QueueConsumer } from '../service/index.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
+
+export type { QueueConsumer };
 
 export interface RoutingService {
   /** Every call is authorized for `caller`. Quotas are left to the listener. Warnings name `protocol`, by default `request`. */
   as(caller: Caller, request: string, protocol?: string): Routing;
   readonly usage: RoutingUsage;
+  /**
+   * The replicated targets of a queue's dead-letter exchange; null if it has none. Without a dead-letter routing key, those that are
+   * bound to the exchange directly. Not authorized.
+   */
+  deadLetterTargets(topic: string): readonly string[] | null;
 }
 
 /** What this node holds in memory, and what it has discarded from there. */
@@ -148,7 +155,7 @@ export interface BindingDeclaration {
   readonly arguments?: Arguments;
 }
 
-/** `headers` may hold the `flotilla-*` options, for every kind of queue. Headers named `routing.*` are dropped. */
+/** `headers` may hold the `flotilla-*` options, for every kind of queue. Those that only the broker may write are dropped. */
 export interface RoutedMessage extends Omit<NewMessage, 'partition'> {
   /** Empty: the default exchange, which routes to the queue or topic that the key names. */
   readonly exchange: string;
@@ -156,6 +163,8 @@ export interface RoutedMessage extends Omit<NewMessage, 'partition'> {
   /** Further routing keys. Both are used again for dead-lettering, and `bcc` is not shown to consumers. */
   readonly cc?: readonly string[] | undefined;
   readonly bcc?: readonly string[] | undefined;
+  /** The publisher's name, which the adapter has compared with its login. */
+  readonly userId?: Uint8Array | undefined;
   /** 0 to 255, highest first. Becomes `flotilla-priority` according to each target's `x-max-priority`. */
   readonly priority?: number | undefined;
   /** AMQP's `expiration`; may be 0. Becomes `flotilla-ttl`. */
@@ -177,44 +186,30 @@ export interface QueueTraits {
 
 export type LockOptions = Pick<ConsumeOptions, 'lockMs' | 'requeueOnExpiry'>;
 
-export interface ConsumeOptions {
-  /** Most unsettled deliveries. May be Infinity. */
-  readonly prefetch: number;
-  /** Deliveries until the next `setCredit`. Default: unlimited. */
-  readonly credit?: number;
+/**
+ * A queue that was declared here locks for 30 minutes, and a temporary one has no locks. `readEnvelope` gives a delivery's exchange,
+ * routing key and deaths.
+ */
+export interface ConsumeOptions extends Pick<ConsumerOptions, SharedOption> {
   readonly exclusive?: boolean;
-  /** An SQL-92 condition on headers. Other messages stay queued. */
-  readonly selector?: string;
-  /** Default: the queue's `queue.lock.ms`, which is 30 minutes if it was declared here. Temporary queues have no locks. */
-  readonly lockMs?: number;
-  /** An expired lock does not count towards the delivery limit. */
-  readonly requeueOnExpiry?: boolean;
-  /** Consumers with a lower one get messages only while this one has no room. Default 0. */
-  readonly priority?: number;
-  /** As in the queue service's `ConsumerOptions`. */
-  readonly singleActive?: 'exempt' | 'eager';
-  /** `attempts > 1` means redelivered. `readEnvelope` gives the exchange, the routing key and the deaths. */
-  onDeliveries(deliveries: readonly Delivery[]): void;
-  /** Locks that expired or were lost. They keep their place in the prefetch until they are settled. */
-  onRevoked?(receipts: readonly SourcedReceipt[]): void;
+  /** It is a subscription to this exchange, and ends with the permission to read that. */
+  readonly boundTo?: string | undefined;
   /** The queue was deleted (`not-found`) or may no longer be consumed. Settling afterwards is harmless. */
   onEnd(error: RoutingError): void;
 }
 
-export interface Settling {
-  /** Requeue with `{ kind: 'release', delayMs: 0 }`; `reject` dead-letters or drops. Without acknowledgements, ack on delivery. */
-  settle(delivery: SourcedReceipt, settlement: Settlement): Promise<RoutingResult>;
-}
+type SharedOption =
+  | 'prefetch'
+  | 'credit'
+  | 'selector'
+  | 'lockMs'
+  | 'requeueOnExpiry'
+  | 'priority'
+  | 'singleActive'
+  | 'onDeliveries'
+  | 'onRevoked';
 
-export interface QueueConsumer extends Settling {
-  setPrefetch(prefetch: number): void;
-  /** Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit. */
-  setCredit(credit: number): void;
-  /** Stops deliveries at once. What it holds can be settled until the session closes. Resolves after an auto-delete. */
-  cancel(): Promise<void>;
-  /** Like `cancel`, and requeues what it holds. */
-  close(): Promise<void>;
-}
+export type Settling = Pick<QueueConsumer, 'settle'>;
 
 export interface Fetched extends Settling {
   readonly delivery: Delivery;

@@ -8,8 +8,10 @@ import {
   headerText,
   readOptions,
   textHeader,
+  USER_ID_HEADER,
+  withoutAsserted,
 } from '../../message/index.ts';
-import { isShortText, jsonList, readEnvelope, ROUTING_HEADER_PREFIX, ROUTING_HEADERS } from './envelope.ts';
+import { isShortText, jsonList, readEnvelope, ROUTING_HEADERS } from './envelope.ts';
 import type { Death } from './envelope.ts';
 import type { RoutedMessage } from './api.ts';
 import type { Route, Target } from './routes.ts';
@@ -19,16 +21,16 @@ type Headers = readonly RecordHeader[];
 export const NONE: readonly never[] = [];
 const DEATHS_MAX = 128;
 
-const isReserved = ({ key }: RecordHeader): boolean => key.startsWith(ROUTING_HEADER_PREFIX);
-
 export function withoutHeaders(headers: Headers, names: readonly string[]): Headers {
   return headers.filter(({ key }) => !names.includes(key));
 }
 
 /** Returns one of its inputs if that is all there is, which is the usual case. */
-export function publishedHeaders({ headers: given = NONE, cc, bcc, priority }: RoutedMessage, route: Route): Headers {
-  const own = given.some(isReserved) ? given.filter((header) => !isReserved(header)) : given;
+export function publishedHeaders(message: RoutedMessage, route: Route): Headers {
+  const { cc, bcc, priority, userId } = message;
+  const own = withoutAsserted(message.headers ?? NONE);
   let headers = route.headers.length === 0 ? own : own.length === 0 ? route.headers : own.concat(route.headers);
+  if (userId !== undefined) headers = [...headers, { key: USER_ID_HEADER, value: userId }];
   if (cc !== undefined && cc.length > 0) headers = [...headers, textHeader(ROUTING_HEADERS.cc, JSON.stringify(cc))];
   if (bcc !== undefined && route.targets.some(({ keepsKeys }) => keepsKeys === true))
     headers = [...headers, textHeader(ROUTING_HEADERS.bcc, JSON.stringify(bcc))];

@@ -1,12 +1,9 @@
 /**
  * The `routing.*` record headers: how a message reached its queue, and where it was dead-lettered before.
- * A Kafka producer can write anything into them, so a malformed one counts as absent.
+ * Below feature level 3, a Kafka producer can write anything into them, so a malformed one counts as absent.
  */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { headerText } from '../../message/index.ts';
-
-/** Adapters do not show these headers to their clients. */
-export const ROUTING_HEADER_PREFIX = 'routing.';
 
 export const ROUTING_HEADERS = {
   /** Both are absent if the default exchange routed the message by its queue's name. */

@@ -3,6 +3,7 @@ import { notFound } from '../../cluster/controller/index.ts';
 import { findExchange, invalidChange } from '../../cluster/metadata/routing/index.ts';
 import type { ExchangeType, RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { OK } from '../service/index.ts';
+import type { QueueError } from '../service/index.ts';
 import type { BindingDeclaration, ExchangeDeclaration } from './api.ts';
 import { DELAYED_TOPIC, exchangeResource } from './names.ts';
 import { denied, deniedCreation } from './parts.ts';
@@ -21,14 +22,17 @@ const DELAYED_CONFIGS = {
 const resourceOf = ({ context, vhost }: OwnerParts, name: string): string =>
   exchangeResource(context.ports.crypto, vhost, name);
 
+export const deniedSource = (parts: OwnerParts, exchange: string): QueueError | null =>
+  denied(parts, 'read', resourceOf(parts, exchange));
+
 /** Audits `description` if the table changed. */
 export async function applyAudited(
-  { writer, audit }: CallerParts,
+  { writer, access, audit }: CallerParts,
   change: RoutingChange,
   description: string | null,
   conditions?: ChangeConditions,
 ): Promise<RoutingResult> {
-  const result = await writer.apply(change, conditions);
+  const result = await writer.apply(change, conditions, access);
   if (result.kind === 'error') return result;
   if (result.value && description !== null) audit(description);
   return OK;
@@ -54,11 +58,16 @@ export async function declareExchange(parts: OwnerParts, declaration: ExchangeDe
   const change = { kind: 'declare-exchange', exchange } as const;
   const resource = resourceOf(parts, name);
   const alternate = given['alternate-exchange'];
+  const exists = findExchange(context.image().routing, vhost, name) !== undefined;
+  // An exchange that the caller may not describe is refused like a missing one. An alternate exchange is a binding.
   const refusal =
-    findExchange(context.image().routing, vhost, name) === undefined
-      ? (deniedCreation(parts, resource) ??
-        (typeof alternate === 'string' ? denied(parts, 'write', resourceOf(parts, alternate)) : null))
-      : denied(parts, 'describe', resource);
+    exists && parts.access.allows('describe', 'topic', resource)
+      ? null
+      : (deniedCreation(parts, resource) ??
+        (typeof alternate === 'string'
+          ? (denied(parts, 'write', resourceOf(parts, alternate)) ?? deniedSource(parts, name))
+          : null) ??
+        (exists ? denied(parts, 'describe', resource) : null));
   if (refusal !== null) return refusal;
   if (exchange.type === 'x-delayed-message' && invalidChange(change) === null) {
     const holder = await context.queues.internal.declare(DELAYED_TOPIC, { internal: true, configs: DELAYED_CONFIGS });

@@ -8,8 +8,9 @@ export type {
   RoutingChange,
 } from '../../cluster/metadata/routing/index.ts';
 export type * from './api.ts';
-export { readEnvelope, ROUTING_HEADER_PREFIX } from './envelope.ts';
+export { readEnvelope } from './envelope.ts';
 export type { Death, Envelope } from './envelope.ts';
 export { DIRECT_REPLY, exchangeResource, topicOfQueue } from './names.ts';
 export { NodeRouting } from './node-routing.ts';
+export { memoryOf } from './temporary-totals.ts';
 export type { RoutingError, RoutingErrorCode, RoutingResult } from './result.ts';

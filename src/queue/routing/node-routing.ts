@@ -1,7 +1,6 @@
 /** Assembles routing on a node. It holds no timer and sends nothing until it is used. */
 import { unknownVhost } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import type { RoutingTable } from '../../cluster/metadata/routing/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type { ExchangeRouter } from '../forwarding/index.ts';
@@ -30,7 +29,7 @@ export class NodeRouting implements RoutingService {
   readonly #parts: NodeParts;
   readonly #owners = new Set<ConnectionOwner>();
   readonly #abandoned: AbandonedQueues;
-  #table: RoutingTable;
+  #seen: MetadataImage;
 
   constructor(context: RoutingContext) {
     const routes = new Routes(context);
@@ -52,7 +51,7 @@ export class NodeRouting implements RoutingService {
       keepers: new QueueKeepers(context, writer),
     };
     this.#abandoned = new AbandonedQueues(context, writer);
-    this.#table = context.image().routing;
+    this.#seen = context.image();
     this.router = exchangeRouter(this.#parts);
   }
 
@@ -64,6 +63,10 @@ export class NodeRouting implements RoutingService {
       temporaryBytes: totals.bytes,
       discarded: totals.discarded,
     };
+  }
+
+  deadLetterTargets(topic: string): readonly string[] | null {
+    return this.#parts.routes.deadLetterTargets(topic);
   }
 
   as(caller: Caller, request: string, protocol = request): Routing {
@@ -81,11 +84,13 @@ export class NodeRouting implements RoutingService {
   }
 
   onImage(image: MetadataImage): void {
-    const [before, table] = [this.#table, image.routing];
+    const [{ routing: before, security }, table] = [this.#seen, image.routing];
+    this.#seen = image;
     this.#abandoned.onImage(image);
     this.#parts.lease.onImage();
+    if (image.security.acls !== security.acls) this.#parts.temporaries.onAcls(table);
     if (table === before) return;
-    this.#table = table;
+    this.#parts.writer.shares.onTable(before, table);
     if (table.vhosts !== before.vhosts) {
       for (const owner of this.#owners) if (!table.vhosts.has(owner.vhost)) owner.end(unknownVhost(owner.vhost));
       this.#parts.keepers.onPolicies();

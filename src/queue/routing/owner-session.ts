@@ -3,10 +3,10 @@ import * as table from '../../cluster/metadata/routing/index.ts';
 import { DURATION_MAX_MS } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { OK, ok } from '../service/index.ts';
-import type { Delivery, QueueError } from '../service/index.ts';
+import type { Consumer, Delivery, QueueError } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../service/relay/router.ts';
 import type * as api from './api.ts';
-import { changeBinding, checkExchange, declareExchange, deleteExchange } from './exchange-operations.ts';
+import { changeBinding, checkExchange, declareExchange, deleteExchange, deniedSource } from './exchange-operations.ts';
 import { DIRECT_REPLY } from './names.ts';
 import type { OwnerParts } from './parts.ts';
 import { Presence } from './presence.ts';
@@ -21,7 +21,6 @@ import {
   statusOf,
   topicOf,
 } from './queue-operations.ts';
-import { ReplicatedConsumer } from './replicated-consumer.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import { SessionPublishes } from './session-publishes.ts';
@@ -32,10 +31,9 @@ import type { TemporaryQueue } from './temporary-queue.ts';
 const CLOSED = routingError('stale', 'the session is closed');
 const PLAIN_TRAITS = { isQuorum: false, showsDeliveryCount: false, hasNoTimeout: false };
 
-export class OwnerSession implements api.Session {
+export class OwnerSession extends SessionPublishes implements api.Session {
   readonly #parts: OwnerParts;
   readonly #onClosed: () => void;
-  readonly #publishes: SessionPublishes;
   readonly #consumers = new Set<api.QueueConsumer>();
   /** The last settlement of each queue. Those of one queue commit in order. */
   readonly #settling = new Map<string, Promise<unknown>>();
@@ -43,9 +41,9 @@ export class OwnerSession implements api.Session {
   #closed = false;
 
   constructor(parts: OwnerParts, onClosed: () => void) {
+    super(parts);
     this.#parts = parts;
     this.#onClosed = onClosed;
-    this.#publishes = new SessionPublishes(parts);
   }
 
   get replyAddress(): string | null {
@@ -104,21 +102,9 @@ export class OwnerSession implements api.Session {
     return this.#ordered(() => changeBinding(this.#parts, 'unbind', binding));
   }
 
-  publish(message: api.RoutedMessage): Promise<RoutingResult<'routed' | 'unroutable'>> {
-    return this.#publishes.publish(message);
-  }
-
-  checkPublish(exchange: string, routingKey: string): RoutingError | null {
-    return this.#publishes.check(exchange, routingKey);
-  }
-
-  backpressure(): Promise<void> | null {
-    return this.#parts.publisher.backpressure();
-  }
-
   async flush(): Promise<void> {
     const settling = [...this.#settling];
-    await Promise.all([this.#publishes.flush(), ...settling.map(([, settled]) => settled)]);
+    await Promise.all([this.flushPublishes(), ...settling.map(([, settled]) => settled)]);
     for (const [topic, settled] of settling) if (this.#settling.get(topic) === settled) this.#settling.delete(topic);
   }
 
@@ -149,7 +135,9 @@ export class OwnerSession implements api.Session {
   async close(): Promise<void> {
     this.#closed = true;
     this.#onClosed();
-    await Promise.all([...this.#consumers].map((consumer) => consumer.close()));
+    const consumers = [...this.#consumers];
+    for (const consumer of consumers) consumer.close();
+    await Promise.all(consumers.map((consumer) => consumer.cancel()));
   }
 
   async #ordered<Value>(call: () => Promise<RoutingResult<Value>>): Promise<RoutingResult<Value>> {
@@ -185,7 +173,7 @@ export class OwnerSession implements api.Session {
     if (filter.kind === 'error') return filter;
     if (name === DIRECT_REPLY) {
       if (this.replyAddress !== null) return routingError('conflict', 'reply consumer already set');
-      this.#reply = this.#parts.temporaries.createReply(this.#parts.vhost);
+      this.#reply = this.#parts.temporaries.createReply(this.#parts.vhost, this.#parts.access.user);
       return this.#attach(this.#reply, options);
     }
     const found = findQueue(this.#parts, name, 'read');
@@ -204,22 +192,30 @@ export class OwnerSession implements api.Session {
     return error.code === 'conflict' ? this.#inExclusiveUse(name) : explain(this.#parts, name, error);
   }
 
-  #start(
-    name: string,
-    topic: string,
-    presence: Presence | null,
-    options: api.ConsumeOptions,
-  ): RoutingResult<ReplicatedConsumer> {
+  #start(name: string, topic: string, presence: Presence | null, options: api.ConsumeOptions): RoutingResult<Consumer> {
     if (this.#closed) return CLOSED;
-    const consumer: ReplicatedConsumer = new ReplicatedConsumer({
-      presence,
-      explain: (error) => this.#explain(name, error),
-      onSettling: (settled) => this.#settling.set(topic, settled),
-      onDone: () => this.#consumers.delete(consumer),
+    const { boundTo } = options;
+    let consumer: Consumer | null = null;
+    const onEnd = (error: QueueError): void => {
+      consumer?.close();
+      void consumer?.cancel();
+      options.onEnd(this.#explain(name, error));
+    };
+    const started = this.#parts.queues.consume({
+      ...this.#withValidLock(options),
+      sources: [{ topic }],
+      onEnd,
+      authorize: boundTo === undefined ? undefined : () => deniedSource(this.#parts, boundTo),
+      session: {
+        onSettling: (settled) => this.#settling.set(topic, settled),
+        onCancel: () => presence?.leave() ?? Promise.resolve(),
+        onClosed: () => consumer && this.#consumers.delete(consumer),
+      },
     });
-    const started = consumer.start(this.#parts.queues, topic, this.#withValidLock(options));
     if (started.kind === 'error') return explain(this.#parts, name, started);
+    consumer = started.value;
     this.#consumers.add(consumer);
+    if (presence !== null) presence.onLost = onEnd;
     return started;
   }
 
@@ -260,7 +256,7 @@ export class OwnerSession implements api.Session {
         : this.#start(name, found.topic.name, null, options);
     if (started.kind === 'error') return started;
     const consumer = started.value;
-    const isAnswered = !(consumer instanceof ReplicatedConsumer) || (await this.#drain(consumer, deliveries));
+    const isAnswered = consumer instanceof TemporaryConsumer || (await this.#drain(consumer, deliveries));
     void consumer.cancel();
     const [delivery] = deliveries;
     if (delivery === undefined) return isAnswered ? OK : timedOut(REQUEST_TIMEOUT_MS, 'the leader did not respond');
@@ -272,7 +268,7 @@ export class OwnerSession implements api.Session {
   }
 
   /** A leader that is slow or being replaced must not make the queue look empty. False if it never responded. */
-  async #drain(consumer: ReplicatedConsumer, deliveries: readonly Delivery[]): Promise<boolean> {
+  async #drain(consumer: Consumer, deliveries: readonly Delivery[]): Promise<boolean> {
     const { clock } = this.#parts.context.ports;
     const deadline = clock.now() + REQUEST_TIMEOUT_MS;
     while (!(await consumer.drain()) && deliveries.length === 0) {

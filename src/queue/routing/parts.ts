@@ -1,11 +1,10 @@
 /** The node-wide parts of routing, and the same together with one caller's permissions. */
 import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
 import type { Operation, RequestAccess } from '../../security/index.ts';
-import type { Queues } from '../service/index.ts';
+import { queueError } from '../service/index.ts';
+import type { QueueError, Queues } from '../service/index.ts';
 import type { RoutingContext } from './context.ts';
 import type { QueueKeepers } from './queue-keepers.ts';
-import { routingError } from './result.ts';
-import type { RoutingError } from './result.ts';
 import type { RoutedPublisher } from './routed-publisher.ts';
 import type { Routes } from './routes.ts';
 import type { TableLease } from './table-lease.ts';
@@ -36,18 +35,12 @@ export interface OwnerParts extends CallerParts {
   readonly owned: Map<string, OwnedQueue>;
 }
 
-export function denied(
-  { access }: Pick<CallerParts, 'access'>,
-  operation: Operation,
-  resource: string,
-): RoutingError | null {
-  return access.denies(operation, 'topic', resource)
-    ? routingError('denied', `not authorized to ${operation} topic ${resource}`)
+export function denied({ access }: Pick<CallerParts, 'access'>, operation: Operation, name: string): QueueError | null {
+  return access.denies(operation, 'topic', name)
+    ? queueError('denied', `not authorized to ${operation} topic ${name}`)
     : null;
 }
 
-export function deniedCreation({ access }: Pick<CallerParts, 'access'>, resource: string): RoutingError | null {
-  return access.deniesTopicCreation(resource)
-    ? routingError('denied', `not authorized to create topic ${resource}`)
-    : null;
+export function deniedCreation({ access }: Pick<CallerParts, 'access'>, name: string): QueueError | null {
+  return access.deniesTopicCreation(name) ? queueError('denied', `not authorized to create topic ${name}`) : null;
 }

@@ -90,7 +90,7 @@ export function checkQueue(parts: OwnerParts, name: string): Promise<RoutingResu
 function deniedDeadLettering(parts: OwnerParts, entry: DeclaredQueue, mayRead: boolean): RoutingError | null {
   const { access, context, vhost } = parts;
   const configs = new Map(Object.entries({ 'queue.dead.letter': 'drop', ...entry.configs, 'queue.mode': 'queue' }));
-  const denial = deniedForwarding(access, context.image(), { type: 'topic', name: entry.topic, configs });
+  const denial = deniedForwarding(access, context.image(), { type: 'topic', name: entry.topic, configs }, 'adapter');
   if (denial !== null) return routingError('denied', denial);
   const { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': key } = entry.arguments;
   if (typeof exchange !== 'string') return null;
@@ -110,10 +110,14 @@ function refuseDeclaration(
   const { name, topic } = entry;
   const image = parts.context.image();
   const home = image.routing.queues.get(topic)?.home;
-  if (home ? isReachable(image, home) : image.topicsByName.has(topic)) return refuseAccess(parts, name, 'describe');
+  const exists = home ? isReachable(image, home) : image.topicsByName.has(topic);
+  // A queue that the caller may not describe is refused like a missing one.
+  if (exists && (ownedQueue(parts, name) !== undefined || parts.access.allows('describe', 'topic', topic)))
+    return refuseAccess(parts, name, 'describe');
   if (given.startsWith('amq.')) return routingError('denied', `queue name '${name}' contains reserved prefix 'amq.*'`);
   const isPrivate = given === '' && exclusive === true;
-  return (isPrivate ? null : deniedCreation(parts, topic)) ?? deniedDeadLettering(parts, entry, isPrivate);
+  const denial = (isPrivate ? null : deniedCreation(parts, topic)) ?? deniedDeadLettering(parts, entry, isPrivate);
+  return denial ?? (exists ? denied(parts, 'describe', topic) : null);
 }
 
 async function declareTemporary(
@@ -126,11 +130,16 @@ async function declareTemporary(
   const existing = parts.owned.get(entry.name);
   const owned =
     existing ??
-    parts.temporaries.create(entry, filter.value, { serverNamed: declaration.name === '', siblings: parts.owned });
+    parts.temporaries.create(entry, filter.value, {
+      serverNamed: declaration.name === '',
+      siblings: parts.owned,
+      access: parts.access,
+    });
   const queue = { ...entry, home: owned.entry.home };
   const result = await parts.writer.apply(
     { kind: 'declare-queue', queue },
     { ifMissing: declaration.ifMissing === true },
+    parts.access,
   );
   if (result.kind === 'error' && existing === undefined) void parts.temporaries.delete(owned);
   return result;
@@ -151,7 +160,11 @@ async function declareOnce(
   }
   const locator = entry.arguments['x-queue-leader-locator'] ?? entry.arguments['x-queue-master-locator'];
   const placement = locator === 'client-local' ? { leader: parts.context.self } : {};
-  const created = await parts.writer.apply({ kind: 'declare-queue', queue: entry }, { ifMissing, ...placement });
+  const created = await parts.writer.apply(
+    { kind: 'declare-queue', queue: entry },
+    { ifMissing, ...placement },
+    parts.access,
+  );
   if (created.kind === 'error') return created;
   if (created.value) parts.audit(`create queue ${topic}`);
   if (ifMissing || created.value) return ok({ ...NO_COUNTS, name });

@@ -4,8 +4,9 @@ import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { HEADERS, textHeader } from '../../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
+import { PublishBuffer } from '../service/publish-buffer.ts';
+import type { BufferShare } from '../service/publish-buffer.ts';
 import type { RoutedMessage } from './api.ts';
-import { ByteBudget, memoryOf } from './byte-budget.ts';
 import type { RoutingContext } from './context.ts';
 import { NONE, publishedHeaders, withPriority, withTtl } from './copy-headers.ts';
 import { DELAYED_TOPIC } from './names.ts';
@@ -15,11 +16,15 @@ import type { RoutingError } from './result.ts';
 import type { Route } from './routes.ts';
 import { NO_CONTROLLER } from './table-lease.ts';
 import type { TableLease } from './table-lease.ts';
-import { BUFFER_FULL, TemporarySender } from './temporary-sender.ts';
+import { TemporarySender } from './temporary-sender.ts';
 import type { LocalQueues } from './temporary-sender.ts';
+import { memoryOf } from './temporary-totals.ts';
 
 type Sent = Promise<Result<unknown>>;
 type Payload = Pick<NewMessage, 'key' | 'value'>;
+
+/** Of the messages that wait for the table, or are on their way to temporary queues. */
+const BUFFER_BYTES = 64 << 20;
 
 /** A queue that was deleted meanwhile refuses nothing. */
 export const isRefusal = (result: Result<unknown>): boolean => result.kind === 'error' && result.code !== 'not-found';
@@ -34,7 +39,8 @@ function all(sent: readonly Sent[]): Sent {
 export class RoutedPublisher {
   readonly #context: RoutingContext;
   readonly #lease: TableLease;
-  readonly #budget = new ByteBudget();
+  readonly #buffer = new PublishBuffer(BUFFER_BYTES);
+  readonly #share: BufferShare = { bytes: 0, isStalled: false };
   readonly #sender: TemporarySender;
   readonly #local: LocalQueues;
   #waiting: ((isCurrent: boolean) => void)[] = [];
@@ -42,7 +48,7 @@ export class RoutedPublisher {
   constructor(context: RoutingContext, lease: TableLease, local: LocalQueues) {
     this.#context = context;
     this.#lease = lease;
-    this.#sender = new TemporarySender(context, this.#budget, local);
+    this.#sender = new TemporarySender(context, this.#buffer, local);
     this.#local = local;
   }
 
@@ -51,51 +57,53 @@ export class RoutedPublisher {
   }
 
   /** Calls `publish` once the table is current, after those that waited longer. */
-  later<Value>(message: RoutedMessage, publish: () => Promise<Value>): Promise<Value | RoutingError> {
+  later<Value>(
+    message: RoutedMessage,
+    user: string | null,
+    publish: () => Promise<Value>,
+  ): Promise<Value | RoutingError> {
     const bytes = memoryOf(message);
-    if (!this.#budget.take(bytes)) return Promise.resolve(BUFFER_FULL);
+    const refusal = this.#buffer.take(this.#share, user, bytes);
+    if (refusal !== null) return Promise.resolve(refusal);
     if (this.#waiting.length === 0)
       void this.#lease.whenCurrent().then((isCurrent) => {
         for (const resume of this.#waiting.splice(0)) resume(isCurrent);
       });
     return new Promise((resolve) => {
       this.#waiting.push((isCurrent) => {
-        this.#budget.free(bytes);
+        this.#buffer.free(this.#share, user, bytes);
         resolve(isCurrent ? publish() : NO_CONTROLLER);
       });
     });
   }
 
-  backpressure(): Promise<void> | null {
-    return this.#context.queues.internal.backpressure() ?? this.#budget.backpressure();
+  backpressure(user: string | null): Promise<void> | null {
+    return this.#context.queues.publisher.buffer.backpressure(user) ?? this.#buffer.backpressure(user);
   }
 
-  publish(vhost: string, route: Route, message: RoutedMessage): Sent {
+  publish(vhost: string, route: Route, message: RoutedMessage, user: string | null): Sent {
     const { targets, holders } = route;
     const { key = null, value, priority, ttlMs } = message;
     const published = publishedHeaders(message, route);
     const headers = withTtl(published, ttlMs);
     const [only] = targets;
+    const { publisher } = this.#context.queues;
     if (targets.length === 1 && holders.length === 0 && only?.temporary === null)
-      return this.#context.queues.internal.publish(only.topic, {
-        key,
-        value,
-        headers: withPriority(headers, priority, only),
-      });
+      return publisher.publish(only.topic, { key, value, headers: withPriority(headers, priority, only) }, user);
     const held = holders.map((exchange) =>
-      this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)]),
+      this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)], user),
     );
-    return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message)]);
+    return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message, user)]);
   }
 
   /** For copies whose publisher is not waiting, so a refusal can only be counted. */
   sendUnconfirmed(rerouted: Rerouted, payload: Payload): void {
-    void this.#send(rerouted, payload).then((result) => {
+    void this.#send(rerouted, payload, null).then((result) => {
       if (isRefusal(result)) this.#local.totals.discard('undeliverable');
     });
   }
 
-  #send({ targets, headers: shared, priority }: Rerouted, { key = null, value }: Payload): Sent {
+  #send({ targets, headers: shared, priority }: Rerouted, { key = null, value }: Payload, user: string | null): Sent {
     const sent: Sent[] = [];
     const plain = { key, value, headers: shared };
     const byNode = new Map<NodeId, string[]>();
@@ -103,18 +111,22 @@ export class RoutedPublisher {
       const headers = withPriority(shared, priority, target);
       const message = headers === shared ? plain : { key, value, headers };
       const { temporary } = target;
-      if (temporary === null) sent.push(this.#context.queues.internal.publish(target.topic, message));
-      else if (message !== plain) sent.push(this.#sender.send(temporary.node, [temporary.address], message));
+      if (temporary === null) sent.push(this.#context.queues.publisher.publish(target.topic, message, user));
+      else if (message !== plain) sent.push(this.#sender.send(temporary.node, [temporary.address], message, user));
       else if (byNode.get(temporary.node)?.push(temporary.address) === undefined)
         byNode.set(temporary.node, [temporary.address]);
     }
-    for (const [node, addresses] of byNode) sent.push(this.#sender.send(node, addresses, plain));
+    for (const [node, addresses] of byNode) sent.push(this.#sender.send(node, addresses, plain, user));
     return all(sent);
   }
 
-  async #hold({ key = null, value, delayMs = 0 }: RoutedMessage, headers: readonly RecordHeader[]): Sent {
+  async #hold(
+    { key = null, value, delayMs = 0 }: RoutedMessage,
+    headers: readonly RecordHeader[],
+    user: string | null,
+  ): Sent {
     const delayed = [...headers, textHeader(HEADERS.delay, Math.ceil(delayMs))];
-    const result = await this.#context.queues.internal.publish(DELAYED_TOPIC, { key, value, headers: delayed });
+    const result = await this.#context.queues.publisher.publish(DELAYED_TOPIC, { key, value, headers: delayed }, user);
     return result.kind === 'ok' || isRefusal(result)
       ? result
       : queueError('unavailable', `topic ${DELAYED_TOPIC} is missing: declare the delayed exchange again`);

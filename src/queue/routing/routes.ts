@@ -104,6 +104,21 @@ export class Routes {
     return route;
   }
 
+  deadLetterTargets(topic: string): readonly string[] | null {
+    const table = this.#context.image().routing;
+    const queue = table.queues.get(topic);
+    if (queue === undefined) return null;
+    const { deadLetterExchange: exchange, deadLetterRoutingKey: routingKey } = queueSettings(table, queue);
+    if (exchange === null) return null;
+    const { vhost } = queue;
+    const found =
+      routingKey === null
+        ? table.bySource.get(exchangeKey(vhost, exchange))?.values()
+        : this.resolve({ vhost, exchange, routingKey, otherKeys: [], headers: [], delayed: false })?.targets;
+    const topics = new Set([...(found ?? [])].flatMap((each) => each.topic ?? []));
+    return [...topics].filter((name) => this.#context.image().topicsByName.has(name));
+  }
+
   /** Null if the queue does not exist or its node is fenced. */
   target(topic: string, name: string): Target | null {
     this.#refresh();

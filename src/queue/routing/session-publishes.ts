@@ -1,15 +1,16 @@
-/** The publishes of one session: routes and authorizes each, and knows when all earlier ones have their results. */
+/** The publishing half of a session: routes and authorizes each, and knows when all earlier ones have their results. */
 import { notFound } from '../../cluster/controller/index.ts';
 import { ok } from '../service/index.ts';
 import type { RoutedMessage } from './api.ts';
 import { NONE } from './copy-headers.ts';
 import { isShortText } from './envelope.ts';
 import { refuseHeld } from './exchange-router.ts';
+import { exchangeResource } from './names.ts';
 import { denied } from './parts.ts';
 import type { OwnerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
-import type { Route } from './routes.ts';
+import type { Route, Target } from './routes.ts';
 
 type Outcome = RoutingResult<'routed' | 'unroutable'>;
 
@@ -49,19 +50,23 @@ export class SessionPublishes {
   }
 
   publish(message: RoutedMessage): Promise<Outcome> {
-    const { publisher } = this.#parts;
+    const { publisher, access } = this.#parts;
     if (publisher.mayRoute) return this.#publish(message);
     this.#group.pending += 1;
-    return publisher.later(message, () => this.#publish(message)).then(this.#group.finish);
+    return publisher.later(message, access.user, () => this.#publish(message)).then(this.#group.finish);
   }
 
   /** Null while the table may be out of date. */
-  check(exchange: string, routingKey: string): RoutingError | null {
+  checkPublish(exchange: string, routingKey: string): RoutingError | null {
     const route = this.#parts.publisher.mayRoute ? this.#route(exchange, routingKey, null) : null;
     return route !== null && 'kind' in route ? route : null;
   }
 
-  flush(): Promise<unknown> {
+  backpressure(): Promise<void> | null {
+    return this.#parts.publisher.backpressure(this.#parts.access.user);
+  }
+
+  protected flushPublishes(): Promise<unknown> {
     const group = this.#group;
     if (group.pending === 0) return this.#flushed;
     const emptied = new Promise<void>((resolve) => {
@@ -79,14 +84,26 @@ export class SessionPublishes {
     if (route.targets.length === 0 && route.holders.length === 0) return UNROUTABLE;
     const group = this.#group;
     group.pending += 1;
-    const { publisher, vhost } = this.#parts;
+    const { publisher, vhost, access } = this.#parts;
     const refusal = route.holders.length === 0 ? null : refuseHeld(this.#parts, vhost, route, message);
-    return (refusal ?? publisher.publish(vhost, route, message)).then((result) => {
+    return (refusal ?? publisher.publish(vhost, route, message, access.user)).then((result) => {
       if (result.kind === 'ok') return group.finish(ROUTED);
-      if (result.code !== 'not-found') return group.finish(result);
+      if (result.code !== 'not-found') return group.finish(this.#withoutHiddenNames(route, result));
       // Its queues were deleted first, so it takes the route that is left: an alternate exchange, a new queue of that name, or none.
       return (isRepeat ? UNROUTABLE : this.#publish(message, true)).then(group.finish);
     });
+  }
+
+  /** A refusal may name its queue, while the publisher may know only the exchange. Other reasons are kept, such as a bad header. */
+  #withoutHiddenNames({ targets, holders }: Route, error: RoutingError): RoutingError {
+    const { access } = this.#parts;
+    const isHidden = ({ name, topic }: Target): boolean =>
+      (error.message.includes(topic) || error.message.includes(name)) && !access.allows('describe', 'topic', topic);
+    // The queues behind a delayed exchange are not among the targets.
+    const hides = targets.some(isHidden) || (holders.length > 0 && !access.allowsAll('describe', 'topic'));
+    return hides
+      ? routingError(error.code, `a queue that you may not describe refused the message (${error.code})`)
+      : error;
   }
 
   #reportIgnored(route: Route, { exchange, priority = 0, delayMs = 0 }: RoutedMessage): void {
@@ -118,12 +135,13 @@ export class SessionPublishes {
   }
 
   #resolve(exchange: string, routingKey: string, message: RoutedMessage | null): Route | RoutingError {
-    const { routes, vhost } = this.#parts;
+    const { routes, vhost, context } = this.#parts;
     const { cc = NONE, bcc = NONE, headers = NONE, delayMs = 0 } = message ?? {};
     const otherKeys = [...cc, ...bcc];
     if (otherKeys.length > OTHER_KEYS_MAX || ![routingKey, ...otherKeys].every(isShortText)) return INVALID_KEYS;
     return (
       routes.resolve({ vhost, exchange, routingKey, otherKeys, headers, delayed: delayMs > 0 }) ??
+      denied(this.#parts, 'write', exchangeResource(context.ports.crypto, vhost, exchange)) ??
       notFound('exchange', vhost, exchange)
     );
   }

@@ -4,6 +4,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import { judgeRouting } from '../../cluster/controller/index.ts';
 import type { ChangeRouting, RoutingAnswer } from '../../cluster/controller/index.ts';
 import type { RoutingChange } from '../../cluster/metadata/routing/index.ts';
+import type { RequestAccess } from '../../security/index.ts';
 import { sleep } from '../forwarding/context.ts';
 import { ok, queueError } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
@@ -12,6 +13,7 @@ import type { NodeCall, RoutingContext } from './context.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import { NO_CONTROLLER } from './table-lease.ts';
 import type { TableLease } from './table-lease.ts';
+import { TableShares } from './table-shares.ts';
 
 export type ChangeConditions = Omit<ChangeRouting, 'kind' | 'change'>;
 
@@ -20,6 +22,7 @@ const POLL_MS = 250;
 const NOT_APPLIED = queueError('unavailable', 'the change is committed, but has not reached every node');
 
 export class TableWriter {
+  readonly shares = new TableShares(() => this.#context.image());
   readonly #context: RoutingContext;
   readonly #lease: TableLease;
   readonly #hasApplied: NodeCall<number, boolean>;
@@ -34,20 +37,31 @@ export class TableWriter {
     );
   }
 
-  /** Resolves to whether this call changed the table. */
-  async apply(change: RoutingChange, conditions: ChangeConditions = {}): Promise<RoutingResult<boolean>> {
+  /** Resolves to whether this call changed the table. What it adds is charged to the user of `access`. */
+  async apply(
+    change: RoutingChange,
+    conditions: ChangeConditions = {},
+    access?: RequestAccess,
+  ): Promise<RoutingResult<boolean>> {
     const deadline = this.#context.ports.clock.now() + REQUEST_TIMEOUT_MS;
     if (!(await this.#lease.whenCurrent())) return NO_CONTROLLER;
-    const answer = await this.#decide({ kind: 'change-routing', change, ...conditions }, deadline);
-    if (answer.kind === 'error') return answer;
-    return (await this.#confirm(answer.version, deadline)) ? ok(answer.changed) : NOT_APPLIED;
+    const command = { kind: 'change-routing', change, ...conditions } as const;
+    const verdict = judgeRouting(this.#context.image(), command);
+    if (typeof verdict !== 'string' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
+    const finish = async (): Promise<RoutingResult<boolean>> => {
+      const { version } = this.#context.image().routing;
+      const answer =
+        verdict === 'unchanged'
+          ? ({ kind: 'done', version, changed: false } as const)
+          : await this.#submit(command, deadline);
+      if (answer.kind === 'error') return answer;
+      return (await this.#confirm(answer.version, deadline)) ? ok(answer.changed) : NOT_APPLIED;
+    };
+    return access === undefined || verdict === 'unchanged' ? finish() : this.shares.charge(change, access, finish);
   }
 
-  async #decide(command: ChangeRouting, deadline: number): Promise<RoutingAnswer | RoutingError> {
-    const { image, commands, ports } = this.#context;
-    const verdict = judgeRouting(image(), command);
-    if (verdict === 'unchanged') return { kind: 'done', version: image().routing.version, changed: false };
-    if (verdict !== 'apply' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
+  async #submit(command: ChangeRouting, deadline: number): Promise<RoutingAnswer | RoutingError> {
+    const { commands, ports } = this.#context;
     while (this.#hasTime(deadline)) {
       const outcome = await commands.submit(command, millis(deadline - ports.clock.now()));
       if (outcome.kind === 'answer') return outcome.answer;

@@ -1,18 +1,20 @@
 /** A consumer of a temporary queue, or a single get from one. It holds its deliveries until they are settled. */
 import type { Filter } from '../../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
-import type { Delivery, Settlement, SourcedReceipt } from '../service/index.ts';
+import type { Delivery, Result, Settlement, Source, SourcedReceipt } from '../service/index.ts';
 import type { ConsumeOptions, QueueConsumer } from './api.ts';
-import type { RoutingError, RoutingResult } from './result.ts';
+import type { RoutingError } from './result.ts';
 import type { Kept, Recipient, TemporaryQueue } from './temporary-queue.ts';
 
-const SETTLED: Promise<RoutingResult> = Promise.resolve(OK);
+const SETTLED = Promise.resolve(OK);
 const STALE = queueError('stale', 'the message is not held by this consumer');
 const NO_LOCK_MS = 2 ** 31 - 1;
 
 export class TemporaryConsumer implements QueueConsumer, Recipient {
   readonly exclusive: boolean;
   readonly priority: number;
+  readonly sources: readonly Source[];
+  prefetch: number;
   readonly #queue: TemporaryQueue;
   readonly #options: ConsumeOptions;
   readonly #filter: Filter | null;
@@ -20,23 +22,28 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
   readonly #onDone: () => void;
   readonly #held = new Map<number, Kept>();
   #taken: Delivery[] = [];
-  #prefetch: number;
   #credit: number;
-  #cancelled = false;
+  /** Set once it is cancelled. */
+  #detached: Promise<void> | null = null;
 
   constructor(queue: TemporaryQueue, options: ConsumeOptions, filter: Filter | null, onDone: () => void) {
     this.exclusive = options.exclusive === true;
     this.priority = options.priority ?? 0;
+    this.sources = [queue.source];
     this.#queue = queue;
     this.#options = options;
     this.#filter = filter;
     this.#onDone = onDone;
-    this.#prefetch = options.prefetch;
+    this.prefetch = options.prefetch;
     this.#credit = options.credit ?? Infinity;
   }
 
+  get unacknowledged(): number {
+    return this.#held.size;
+  }
+
   get room(): number {
-    return Math.min(this.#credit, this.#prefetch - this.#held.size);
+    return Math.min(this.#credit, this.prefetch - this.#held.size);
   }
 
   accepts({ headers }: Kept): boolean {
@@ -69,25 +76,22 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
   }
 
   end(error: RoutingError): void {
-    this.#held.clear();
-    this.#taken = [];
-    this.#cancelled = true;
-    this.#onDone();
+    this.close();
     this.#options.onEnd(error);
   }
 
-  settle({ offset, token }: SourcedReceipt, settlement: Settlement): Promise<RoutingResult> {
+  settle({ offset, token }: SourcedReceipt, settlement: Settlement): Promise<Result> {
     const message = this.#held.get(offset);
     if (message?.token !== token) return this.#queue.ended ? SETTLED : Promise.resolve(STALE);
     if (settlement.kind === 'renew') return SETTLED;
     this.#held.delete(offset);
     this.#queue.settle(message, settlement);
-    if (this.#cancelled && this.#held.size === 0) this.#onDone();
+    if (this.#detached !== null && this.#held.size === 0) this.#onDone();
     return SETTLED;
   }
 
   setPrefetch(prefetch: number): void {
-    this.#prefetch = prefetch;
+    this.prefetch = prefetch;
     this.#queue.schedule();
   }
 
@@ -99,16 +103,15 @@ export class TemporaryConsumer implements QueueConsumer, Recipient {
 
   cancel(): Promise<void> {
     this.#returnTaken();
-    this.#cancelled = true;
     if (this.#held.size === 0) this.#onDone();
-    return this.#queue.detach(this);
+    return (this.#detached ??= this.#queue.detach(this));
   }
 
-  close(): Promise<void> {
+  close(): void {
     this.#returnTaken();
     for (const message of this.#held.values()) this.#queue.settle(message, { kind: 'release' });
     this.#held.clear();
-    return this.cancel();
+    void this.cancel();
   }
 
   #returnTaken(): void {

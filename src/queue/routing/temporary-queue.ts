@@ -11,10 +11,10 @@ import { readAttributes } from '../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
 import type { Delivery, NewMessage, Result, Settlement, Source } from '../service/index.ts';
 import type { QueueCounts } from './api.ts';
-import { memoryOf } from './byte-budget.ts';
 import { TIMER_MAX_MS } from './context.ts';
 import type { Death } from './envelope.ts';
 import type { RoutingError } from './result.ts';
+import { memoryOf } from './temporary-totals.ts';
 import type { DiscardReason, TemporaryTotals } from './temporary-totals.ts';
 
 export const TEMPORARY_LIMITS = { queueBytes: 32 << 20, nodeBytes: 96 << 20 } as const;
@@ -46,6 +46,8 @@ export interface Recipient {
 export interface QueueHost {
   readonly clock: Clock;
   readonly totals: TemporaryTotals;
+  /** Who is charged for its memory. */
+  readonly user: string | null;
   onDead(message: Kept, reason: Death['reason']): void;
   /** It has expired, or is auto-delete and has lost its last consumer. */
   onUnused(): Promise<unknown>;
@@ -181,7 +183,7 @@ export class TemporaryQueue {
   }
 
   async detach(consumer: Recipient): Promise<void> {
-    if (!this.#consumers.delete(consumer)) return;
+    if (!this.#consumers.delete(consumer) || this.#ended) return;
     this.#rotation.delete(consumer);
     this.touch();
     this.schedule();
@@ -215,9 +217,11 @@ export class TemporaryQueue {
     this.#account(-this.#bytes);
     this.#ended = true;
     this.#timer?.cancel();
-    const consumers = [...this.#consumers];
-    this.#consumers.clear();
-    for (const consumer of consumers) consumer.end(error);
+    this.endConsumers(error);
+  }
+
+  endConsumers(error: RoutingError): void {
+    for (const consumer of [...this.#consumers]) consumer.end(error);
   }
 
   schedule(): void {
@@ -232,7 +236,10 @@ export class TemporaryQueue {
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
     if (this.#bytes + bytes > queueBytes)
       return queueError('full', `temporary queue '${this.name}' has reached its limit of ${queueBytes} bytes`);
-    return this.#host.totals.bytes + bytes > nodeBytes
+    const { totals, user } = this.#host;
+    if (totals.users.exceeds(user, bytes, nodeBytes - totals.bytes))
+      return queueError('full', `the temporary queues of a user may hold as much as stays free of ${nodeBytes} bytes`);
+    return totals.bytes + bytes > nodeBytes
       ? queueError('full', `the temporary queues of a node have reached their limit of ${nodeBytes} bytes`)
       : null;
   }
@@ -244,11 +251,16 @@ export class TemporaryQueue {
 
   /**
    * A queue that asks for `drop-head` would rather lose messages than stop its publishers. Its backlog leaves half of the node's
-   * memory to queues that keep up. False: what its consumers hold leaves no room, so the new message is dropped.
+   * memory, or of what its user may hold, to queues that keep up. False: what its consumers hold leaves no room, so the new message is dropped.
    */
   #dropForMemory(bytes: number): boolean {
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
-    const isShort = (): boolean => this.#bytes + bytes > queueBytes || this.#host.totals.bytes + bytes > nodeBytes / 2;
+    const { totals, user } = this.#host;
+    const isShort = (): boolean =>
+      this.#bytes + bytes > queueBytes ||
+      (user === null
+        ? totals.bytes + bytes > nodeBytes / 2
+        : totals.users.exceeds(user, bytes, (nodeBytes - totals.bytes) / 2));
     if (isShort()) this.#makeRoom(isShort, 'memory');
     return this.#bytes + bytes <= queueBytes;
   }
@@ -266,6 +278,7 @@ export class TemporaryQueue {
   #account(bytes: number): void {
     this.#bytes += bytes;
     this.#host.totals.bytes += bytes;
+    this.#host.totals.users.add(this.#host.user, bytes);
   }
 
   #add(message: Kept): void {

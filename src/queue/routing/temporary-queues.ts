@@ -6,8 +6,9 @@ import type { NodeId } from '../../../raft/index.ts';
 import { homeInstance, notFound } from '../../cluster/controller/index.ts';
 import { PersistentMap } from '../../cluster/metadata/index.ts';
 import { queueSettings } from '../../cluster/metadata/routing/index.ts';
-import type { DeclaredQueue, QueueHome, RoutingTable } from '../../cluster/metadata/routing/index.ts';
+import type { Binding, DeclaredQueue, QueueHome, RoutingTable } from '../../cluster/metadata/routing/index.ts';
 import type { Filter } from '../../message/index.ts';
+import type { RequestAccess } from '../../security/index.ts';
 import { sleep } from '../forwarding/context.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
@@ -15,8 +16,10 @@ import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
 import type { QueueCounts } from './api.ts';
 import { defineNodeCall, RETRY_MS } from './context.ts';
 import type { NodeCall, RoutingContext } from './context.ts';
-import { DIRECT_REPLY } from './names.ts';
+import { DIRECT_REPLY, exchangeResource } from './names.ts';
+import { denied } from './parts.ts';
 import type { Dying } from './rerouting.ts';
+import type { RoutingError } from './result.ts';
 import { replyKey } from './routes.ts';
 import type { TableWriter } from './table-writer.ts';
 import { TemporaryQueue } from './temporary-queue.ts';
@@ -30,6 +33,7 @@ export interface OwnedQueue {
   readonly serverNamed: boolean;
   /** Its owner's queues, by name. */
   readonly siblings: Map<string, OwnedQueue>;
+  readonly access: RequestAccess;
 }
 
 const GONE = queueError('not-found', 'the queue has been deleted');
@@ -65,7 +69,7 @@ export class TemporaryQueues {
   create(
     declared: DeclaredQueue,
     filter: Filter | null,
-    owner: Pick<OwnedQueue, 'serverNamed' | 'siblings'>,
+    owner: Pick<OwnedQueue, 'serverNamed' | 'siblings' | 'access'>,
   ): OwnedQueue {
     const { self: node, incarnation, image, ports } = this.#context;
     const entry = { ...declared, home: { node, incarnation, id: (this.#nextId += 1) } };
@@ -74,6 +78,7 @@ export class TemporaryQueues {
       {
         clock: ports.clock,
         totals: this.totals,
+        user: owner.access.user,
         onUnused: () => this.delete(owned),
         onDead: (message, reason) => {
           const settings = queueSettings(image().routing, entry);
@@ -91,21 +96,21 @@ export class TemporaryQueues {
   }
 
   /** A queue with no entry in the table: its name says which node holds it. It ends with its consumer. */
-  createReply(vhost: string): TemporaryQueue {
+  createReply(vhost: string, user: string | null): TemporaryQueue {
     const { self, ports } = this.#context;
     const name = `${DIRECT_REPLY}.${self}.${ports.crypto.randomBytes(18).toString('base64url')}`;
     const onUnused = (): Promise<void> => {
       this.#replies.delete(replyKey(vhost, name));
       return Promise.resolve(queue.end(notFound('queue', vhost, name)));
     };
-    const host = { clock: ports.clock, totals: this.totals, onUnused, onDead: () => undefined };
+    const host = { clock: ports.clock, totals: this.totals, user, onUnused, onDead: () => undefined };
     const queue = new TemporaryQueue({ name, topic: name, autoDelete: true, filter: null }, host);
     this.#replies.set(replyKey(vhost, name), queue);
     return queue;
   }
 
-  delete(owned: OwnedQueue): Promise<void> {
-    this.#end(owned);
+  delete(owned: OwnedQueue, reason?: RoutingError): Promise<void> {
+    this.#end(owned, reason);
     const deleted = this.#deleteEntry(owned.entry.topic, owned.entry.home);
     this.#deletions.set(
       owned.siblings,
@@ -149,13 +154,35 @@ export class TemporaryQueues {
     if (before.vhosts !== table.vhosts)
       for (const { entry, queue } of this.#owned.values())
         if (table.queues.has(entry.topic)) queue.configure(queueSettings(table, entry));
+    // A binding may commit after its permission has gone.
+    for (const { after } of PersistentMap.changes(before.bindings, table.bindings)) {
+      const home = table.queues.get(after?.topic ?? '')?.home;
+      const owned = isHere(home) ? this.#owned.get(homeInstance(home)) : undefined;
+      if (owned !== undefined && after !== undefined) this.#checkBinding(owned, after);
+    }
   }
 
-  #end(owned: OwnedQueue): void {
+  onAcls(table: RoutingTable): void {
+    for (const owned of this.#owned.values()) {
+      const { entry, queue, serverNamed } = owned;
+      for (const binding of table.byDestination.get(entry.topic)?.values() ?? []) this.#checkBinding(owned, binding);
+      const denial = serverNamed || queue.counts().consumers === 0 ? null : denied(owned, 'read', entry.topic);
+      if (denial !== null) queue.endConsumers(denial);
+    }
+  }
+
+  /** Removing only the binding would need the controller, and the queue would get messages until then. */
+  #checkBinding(owned: OwnedQueue, { vhost, source }: Binding): void {
+    if (owned.queue.ended) return;
+    const denial = denied(owned, 'read', exchangeResource(this.#context.ports.crypto, vhost, source));
+    if (denial !== null) void this.delete(owned, denial);
+  }
+
+  #end(owned: OwnedQueue, reason?: RoutingError): void {
     const { entry, queue, siblings } = owned;
     this.#owned.delete(homeInstance(entry.home));
     if (siblings.get(entry.name) === owned) siblings.delete(entry.name);
-    queue.end(notFound('queue', entry.vhost, entry.name));
+    queue.end(reason ?? notFound('queue', entry.vhost, entry.name));
   }
 
   async #deleteEntry(topic: string, home: QueueHome): Promise<void> {

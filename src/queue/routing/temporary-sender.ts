@@ -4,13 +4,13 @@
  */
 import type { NodeId } from '../../../raft/index.ts';
 import { sleep } from '../forwarding/context.ts';
-import { OK, ok, queueError } from '../service/index.ts';
+import { OK, ok } from '../service/index.ts';
 import type { NewMessage, QueueError, Result } from '../service/index.ts';
+import type { BufferShare, PublishBuffer } from '../service/publish-buffer.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../service/relay/router.ts';
-import { memoryOf } from './byte-budget.ts';
-import type { ByteBudget } from './byte-budget.ts';
 import { defineNodeCall, isServing, RETRY_MS } from './context.ts';
 import type { NodeCall, RoutingContext } from './context.ts';
+import { memoryOf } from './temporary-totals.ts';
 import type { TemporaryTotals } from './temporary-totals.ts';
 
 /** A message travels once to a node, however many of its queues get it. */
@@ -28,6 +28,7 @@ interface Batch {
 
 interface Waiting extends Parcel {
   readonly bytes: number;
+  readonly user: string | null;
   readonly resolve: (result: Result) => void;
 }
 
@@ -41,11 +42,11 @@ export interface LocalQueues {
 
 const BATCH_BYTES = 1 << 20;
 const CALL_TIMEOUT_MS = 1000;
-export const BUFFER_FULL = queueError('full', 'the publish buffer of the node is full; retry later');
 
 export class TemporarySender {
   readonly #context: RoutingContext;
-  readonly #budget: ByteBudget;
+  readonly #buffer: PublishBuffer;
+  readonly #share: BufferShare = { bytes: 0, isStalled: false };
   readonly #local: LocalQueues;
   readonly #call: NodeCall<Batch, Refusals>;
   /** A node is here while its loop runs. */
@@ -53,19 +54,20 @@ export class TemporarySender {
   readonly #received = new Map<number, Omit<Batch, 'parcels' | 'from'> & { readonly refusals: Refusals }>();
   #sequence = 0;
 
-  constructor(context: RoutingContext, budget: ByteBudget, local: LocalQueues) {
+  constructor(context: RoutingContext, buffer: PublishBuffer, local: LocalQueues) {
     this.#context = context;
-    this.#budget = budget;
+    this.#buffer = buffer;
     this.#local = local;
     this.#call = defineNodeCall(context, 'routing-enqueue', (batch: Batch) => ok(this.#receive(batch)));
   }
 
-  send(node: NodeId, addresses: readonly string[], message: NewMessage): Promise<Result> {
+  send(node: NodeId, addresses: readonly string[], message: NewMessage, user: string | null): Promise<Result> {
     if (node === this.#context.self) return Promise.resolve(this.#local.enqueue(addresses, message));
     const bytes = memoryOf(message) + 64 * addresses.length;
-    if (!this.#budget.take(bytes)) return Promise.resolve(BUFFER_FULL);
+    const refusal = this.#buffer.take(this.#share, user, bytes);
+    if (refusal !== null) return Promise.resolve(refusal);
     const waiting = this.#waiting.get(node) ?? this.#start(node);
-    return new Promise((resolve) => waiting.push({ addresses, message, bytes, resolve }));
+    return new Promise((resolve) => waiting.push({ addresses, message, bytes, user, resolve }));
   }
 
   #start(node: NodeId): Waiting[] {
@@ -82,8 +84,8 @@ export class TemporarySender {
       const sent = waiting.splice(0, count < 0 ? Infinity : count);
       const result = await this.#transfer(node, sent);
       const finished = result.kind === 'ok' ? sent : sent.concat(waiting.splice(0));
-      for (const [index, { bytes, resolve }] of finished.entries()) {
-        this.#budget.free(bytes);
+      for (const [index, { bytes, user, resolve }] of finished.entries()) {
+        this.#buffer.free(this.#share, user, bytes);
         resolve(result.kind === 'ok' ? (result.value[index] ?? OK) : result);
       }
     }

@@ -8,7 +8,7 @@ import {
   subscriptionsOf,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
-import { compileSqlFilter } from '../../message/index.ts';
+import { compileSqlFilter, withoutAsserted } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { deniedForwarding, permittedSubscriptionConfigs } from '../../security/index.ts';
 import type { Operation, RequestAccess } from '../../security/index.ts';
@@ -91,7 +91,9 @@ export class CallerQueues implements api.Queues {
 
   async declare(name: string, declaration: api.QueueDeclaration = {}): ReturnType<api.Queues['declare']> {
     const image = this.#parts.image();
-    if (image.topicsByName.has(name)) return map(this.describe(name), (info) => ({ ...info, created: false }));
+    // A queue that the caller may not describe is refused like a missing one.
+    if (image.topicsByName.has(name) && this.#access?.allows('describe', 'topic', name) !== false)
+      return map(this.describe(name), (info) => ({ ...info, created: false }));
     if (this.#access?.deniesTopicCreation(name) === true)
       return queueError('denied', `not authorized to create topic ${name}`);
     const configs = new Map(Object.entries({ ...declaration.configs, [QUEUE_MODE]: 'queue' }));
@@ -101,7 +103,10 @@ export class CallerQueues implements api.Queues {
     const created = await createQueue(this.#parts, name, declaration);
     if (created.kind === 'error') return created;
     if (created.value) this.#parts.audit?.('create', name);
-    return map(this.#source({ topic: name }, null), (topic) => ({ ...infoOf(topic), created: created.value }));
+    return map(this.#source({ topic: name }, created.value ? null : 'describe'), (topic) => ({
+      ...infoOf(topic),
+      created: created.value,
+    }));
   }
 
   describe(topic: string): Result<api.QueueInfo> {
@@ -191,11 +196,13 @@ export class CallerQueues implements api.Queues {
     if (topic.kind === 'error') return Promise.resolve(topic);
     if (topic.value.internal && this.#access !== null)
       return Promise.resolve(queueError('invalid', `topic ${name} is internal`));
-    return this.#parts.publisher.publish(topic.value, message);
+    const headers = message.headers && withoutAsserted(message.headers);
+    const own = headers === undefined || headers === message.headers ? message : { ...message, headers };
+    return this.#parts.publisher.publish(name, own, this.#access?.user ?? null);
   }
 
   backpressure(): Promise<void> | null {
-    return this.#parts.publisher.backpressure();
+    return this.#parts.publisher.buffer.backpressure(this.#access?.user ?? null);
   }
 
   consume(options: api.ConsumerOptions): Result<api.Consumer> {

@@ -19,7 +19,7 @@ export interface LaneOwner {
   /** The caller of `acquire` has timed out. */
   onUnwanted(lane: ConsumerLane, receipt: engine.Receipt): void;
   /** Its credit or what it knows of ready messages has changed. */
-  onChange(): void;
+  schedule(): void;
   onEnd(lane: ConsumerLane, error: QueueError): void;
   /** How long the consumer has had room; undefined if it has none. */
   waitedMs(): number | undefined;
@@ -123,7 +123,7 @@ export class ConsumerLane implements SettlementOwner {
       this.#attachment = this.#attach();
       this.#onReopened();
     }
-    if (!this.isActive || this.isReturning) this.#owner.onChange();
+    if (!this.isActive || this.isReturning) this.#owner.schedule();
   }
 
   /** Sends the status if it has changed. */
@@ -215,7 +215,7 @@ export class ConsumerLane implements SettlementOwner {
       return this.#sendClose(this.#closing.release);
     }
     for (const offset of this.#acquiring.keys()) this.#attachment.send({ kind: 'acquire', offset });
-    this.#owner.onChange();
+    this.#owner.schedule();
   }
 
   #onInterrupted(): void {
@@ -225,7 +225,7 @@ export class ConsumerLane implements SettlementOwner {
     this.hasCredit = false;
     this.next = null;
     this.#status = IDLE_STATUS;
-    this.#owner.onChange();
+    this.#owner.schedule();
   }
 
   #onEvent(event: ConsumeEvent): void {
@@ -252,7 +252,7 @@ export class ConsumerLane implements SettlementOwner {
       case 'revoked':
         this.#onRevoked(event.receipts);
     }
-    this.#owner.onChange();
+    this.#owner.schedule();
   }
 
   #onRevoked(receipts: readonly engine.Receipt[]): void {

@@ -59,7 +59,12 @@ export function servePublish(queues: () => QueueEngine): StreamHandler<null, Uin
   return (partition, _request, stream) => {
     const waiting: { outcome: Outcome | null }[] = [];
     let hasFailed = false;
-    const origin = { internal: false, version: PRODUCE_VERSION, isWithdrawn: () => hasFailed } as const;
+    const origin = {
+      internal: false,
+      version: PRODUCE_VERSION,
+      isVerified: true,
+      isWithdrawn: () => hasFailed,
+    } as const;
     const finish = (slot: (typeof waiting)[number], result: Outcome): void => {
       slot.outcome = result;
       for (let outcome = waiting[0]?.outcome; outcome; outcome = waiting[0]?.outcome) {

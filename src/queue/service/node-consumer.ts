@@ -52,7 +52,7 @@ function lowest(lanes: readonly ConsumerLane[], valueOf: (lane: ConsumerLane) =>
   return lanes.filter((lane) => valueOf(lane) === least);
 }
 
-export class NodeConsumer implements Consumer {
+export class NodeConsumer implements Consumer, LaneOwner {
   readonly #context: ConsumerContext;
   readonly #options: ConsumerOptions;
   readonly #resolve: ResolveSource;
@@ -67,6 +67,7 @@ export class NodeConsumer implements Consumer {
   /** While it runs, nothing is taken until every lane knows its next message. */
   #probe: Timer | null = null;
   #draining: { readonly timer: Timer; readonly waiting: ((isComplete: boolean) => void)[] } | null = null;
+  #cancelled = false;
   #closed = false;
 
   constructor(context: ConsumerContext, options: ConsumerOptions, resolve: ResolveSource) {
@@ -75,9 +76,23 @@ export class NodeConsumer implements Consumer {
     this.#resolve = resolve;
     this.#prefetch = options.prefetch;
     this.#credit = options.credit ?? Infinity;
-    this.#isolation = new Isolation(context.router.context.clock, () => this.#schedule());
+    this.#isolation = new Isolation(context.router.context.clock, () => this.schedule());
     this.#noteRoom(this.#room());
     context.consumers.add(this);
+  }
+
+  get sources(): readonly Source[] {
+    return this.#sources;
+  }
+
+  get prefetch(): number {
+    return this.#prefetch;
+  }
+
+  get unacknowledged(): number {
+    let held = 0;
+    for (const lane of this.#lanes) held += lane.held.size;
+    return held;
   }
 
   setSources(sources: readonly Source[]): Result {
@@ -93,32 +108,32 @@ export class NodeConsumer implements Consumer {
     for (const { source, topic } of wanted)
       for (const { index } of topic.partitions) this.#laneFor(source, topic.id, index).isActive = true;
     if (this.#options.oldestFirst === true && this.#credit > 0 && this.#active().length > 1) this.#startProbe();
-    this.#schedule();
+    this.schedule();
     return OK;
   }
 
-  onImage(isAffected: (topic: string) => boolean): void {
-    if (!this.#sources.some(({ topic }) => isAffected(topic))) return;
-    const result = this.setSources(this.#sources);
+  onImage(changed: ReadonlySet<string | undefined>, hasNewAcls: boolean): void {
+    const isAffected = hasNewAcls || this.#sources.some(({ topic }) => changed.has(topic));
+    const result = (hasNewAcls ? this.#denial() : null) ?? (isAffected ? this.setSources(this.#sources) : OK);
     if (result.kind === 'error') this.#context.turn.add(Phase.Consumers, () => this.#end(result));
   }
 
   setPrefetch(prefetch: number): void {
     this.#prefetch = prefetch;
-    this.#schedule();
+    this.schedule();
   }
 
   setCredit(credit: number): void {
     // Announcements may be under way, and the most urgent message must go first.
     if (this.#credit === 0 && credit > 0 && this.#active().length > 1) this.#startProbe();
     this.#credit = credit;
-    this.#schedule();
+    this.schedule();
   }
 
   drain(): Promise<boolean> {
     if (this.#closed) return Promise.resolve(true);
     this.#startProbe();
-    this.#schedule();
+    this.schedule();
     const { clock } = this.#context.router.context;
     const { waiting } = (this.#draining ??= {
       timer: clock.setTimer(millis(DRAIN_TIMEOUT_MS), () => this.#endDrain()),
@@ -141,18 +156,19 @@ export class NodeConsumer implements Consumer {
   }
 
   settle(receipt: SourcedReceipt, settlement: Settlement): Promise<Result> {
-    const lane = this.#holderOf(receipt);
+    // A receipt must not reach a later queue of the same name.
+    if (this.#closed && this.#cancelled) return Promise.resolve(OK);
     const invalid = settlement.kind === 'ack' ? null : outOfRange(settlement);
     if (invalid !== null) return Promise.resolve(invalid);
-    if (lane !== null) return this.#settle(lane, receipt, settlement);
-    const topic = outOfRange({ offset: receipt.offset }) ?? this.#resolve(receipt.source);
-    if (topic.kind === 'error') return Promise.resolve(topic);
-    return this.#context.settler.settle(topic.value.id, receipt.source.group ?? QUEUE_GROUP, receipt, settlement);
+    const lane = this.#holderOf(receipt);
+    const settled = lane === null ? this.#settleUnheld(receipt, settlement) : this.#settle(lane, receipt, settlement);
+    if (settlement.kind !== 'ack' || settlement.mayLinger !== true) this.#options.session?.onSettling(settled);
+    return settled;
   }
 
   forget(receipt: SourcedReceipt): void {
     this.#holderOf(receipt)?.drop(receipt);
-    this.#schedule();
+    this.schedule();
   }
 
   adopt(receipt: SourcedReceipt): void {
@@ -163,10 +179,18 @@ export class NodeConsumer implements Consumer {
     if (outOfRange({ offset: receipt.offset }) === null) lane?.adopt({ offset: receipt.offset, token: receipt.token });
   }
 
+  cancel(): Promise<void> {
+    this.#cancelled = true;
+    if (this.unacknowledged > 0) this.setSources([]);
+    else this.close();
+    return this.#options.session?.onCancel() ?? Promise.resolve();
+  }
+
   close(unsettled: 'release' | 'keep' = 'release'): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#context.consumers.delete(this);
+    this.#options.session?.onClosed();
     this.#probe?.cancel();
     this.#isolation.stop();
     this.#endDrain();
@@ -193,7 +217,22 @@ export class NodeConsumer implements Consumer {
   #end(error: QueueError): void {
     if (this.#closed) return;
     this.close();
-    this.#options.onEnd(error);
+    if (!this.#cancelled) this.#options.onEnd(error);
+  }
+
+  /** Covers the sources that it no longer consumes, but still holds messages of. */
+  #denial(): QueueError | null {
+    for (const lane of this.#lanes) {
+      const topic = lane.isActive || lane.isUnused ? OK : this.#resolve(lane.source);
+      if (topic.kind === 'error' && topic.code === 'denied') return topic;
+    }
+    return this.#options.authorize?.() ?? null;
+  }
+
+  #settleUnheld(receipt: SourcedReceipt, settlement: Settlement): Promise<Result> {
+    const topic = outOfRange({ offset: receipt.offset }) ?? this.#resolve(receipt.source);
+    if (topic.kind === 'error') return Promise.resolve(topic);
+    return this.#context.settler.settle(topic.value.id, receipt.source.group ?? QUEUE_GROUP, receipt, settlement);
   }
 
   #settle(lane: ConsumerLane, { offset, token }: engine.Receipt, settlement: Settlement): Promise<Result> {
@@ -203,7 +242,7 @@ export class NodeConsumer implements Consumer {
     const group = lane.source.group ?? QUEUE_GROUP;
     if (settlement.kind === 'renew') return settler.settle(topicId, group, receipt, settlement);
     lane.drop(receipt);
-    this.#schedule();
+    this.schedule();
     return settler.settle(topicId, group, receipt, settlement, lane);
   }
 
@@ -233,35 +272,33 @@ export class NodeConsumer implements Consumer {
       isolation,
       holder,
     } as const;
-    const lane = new ConsumerLane(
-      this.#context.router,
-      { source, target: { topicId, partition } },
-      request,
-      this.#owner,
-    );
+    const lane = new ConsumerLane(this.#context.router, { source, target: { topicId, partition } }, request, this);
     lane.isActive = false;
     this.#lanes.add(lane);
     return lane;
   }
 
-  readonly #owner: LaneOwner = {
-    onDeliveries: (lane, deliveries, isGrouped) => this.#onDeliveries(lane, deliveries, isGrouped),
-    waitedMs: () => (this.#roomSince === null ? undefined : this.#context.router.context.clock.now() - this.#roomSince),
-    onRevoked: ({ source, target: { partition } }, receipts) => {
-      if (!this.#closed)
-        this.#options.onRevoked?.(receipts.map(({ offset, token }) => ({ source, partition, offset, token })));
-    },
-    onUnwanted: (lane, receipt) => void this.#settle(lane, receipt, RETURN),
-    onChange: () => this.#schedule(),
-    onEnd: (lane, error) => {
-      this.#lanes.delete(lane);
-      if (this.#tolerates(error)) this.#schedule();
-      else this.#end(error);
-    },
-  };
+  waitedMs(): number | undefined {
+    return this.#roomSince === null ? undefined : this.#context.router.context.clock.now() - this.#roomSince;
+  }
+
+  onRevoked({ source, target: { partition } }: ConsumerLane, receipts: readonly engine.Receipt[]): void {
+    if (!this.#closed)
+      this.#options.onRevoked?.(receipts.map(({ offset, token }) => ({ source, partition, offset, token })));
+  }
+
+  onUnwanted(lane: ConsumerLane, receipt: engine.Receipt): void {
+    void this.#settle(lane, receipt, RETURN);
+  }
+
+  onEnd(lane: ConsumerLane, error: QueueError): void {
+    this.#lanes.delete(lane);
+    if (this.#tolerates(error)) this.schedule();
+    else this.#end(error);
+  }
 
   /** The limits may have been lowered since these were requested. */
-  #onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[], isGrouped: boolean): void {
+  onDeliveries(lane: ConsumerLane, relayed: readonly RelayedDelivery[], isGrouped: boolean): void {
     const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room() : 0;
     if (isGrouped && relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];
@@ -270,7 +307,7 @@ export class NodeConsumer implements Consumer {
       const { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs } = each;
       lane.hold(offset, token);
       this.#isolation.onDelivery(lane, each);
-      if (deliveries.length >= room) void this.#settle(lane, each, RETURN);
+      if (deliveries.length >= room) this.onUnwanted(lane, each);
       else
         deliveries.push({
           source,
@@ -292,14 +329,8 @@ export class NodeConsumer implements Consumer {
     if (deliveries.length > 0) this.#options.onDeliveries(deliveries);
   }
 
-  #held(): number {
-    let held = 0;
-    for (const lane of this.#lanes) held += lane.held.size;
-    return held;
-  }
-
   #room(): number {
-    const held = this.#held();
+    const held = this.unacknowledged;
     return Math.max(0, Math.min(this.#credit, this.#prefetch - held));
   }
 
@@ -309,7 +340,7 @@ export class NodeConsumer implements Consumer {
 
   /** Tells the leaders what they cannot see from the credit. */
   #report(hasRoom: boolean, skipsSuspects: boolean): void {
-    const held = this.#options.independent === true ? 0 : this.#held();
+    const held = this.#options.independent === true ? 0 : this.unacknowledged;
     for (const lane of this.#lanes) lane.report(hasRoom && lane.isActive, held > lane.held.size, skipsSuspects);
   }
 
@@ -321,15 +352,16 @@ export class NodeConsumer implements Consumer {
     for (const lane of this.#lanes) lane.next = null;
     this.#probe ??= this.#context.router.context.clock.setTimer(millis(PROBE_TIMEOUT_MS), () => {
       this.#probe = null;
-      this.#schedule();
+      this.schedule();
     });
   }
 
-  #schedule(): void {
+  schedule(): void {
     this.#context.turn.add(Phase.Consumers, this.#dispatch);
   }
 
   readonly #dispatch = (): void => {
+    if (this.#cancelled && this.unacknowledged === 0) this.close();
     if (this.#closed) return;
     let granted = 0;
     let isReturning = false;
@@ -348,7 +380,8 @@ export class NodeConsumer implements Consumer {
     const waitingRoom = this.#draining === null ? room : 0;
     this.#noteRoom(waitingRoom);
     this.#report(waitingRoom > (pushes ? GRANTED_MAX : 0), phase === 'skipping');
-    if (phase === 'clearing' && this.#room() > granted) this.#isolation.request(active, this.#held() + granted === 0);
+    if (phase === 'clearing' && this.#room() > granted)
+      this.#isolation.request(active, this.unacknowledged + granted === 0);
     for (const lane of this.#lanes) if (lane.hasCredit && (free < 0 || !pushes || !lane.isActive)) lane.take(0);
     if (!pushes) return this.#pull(active, free);
     this.#probe?.cancel();

@@ -44,6 +44,8 @@ export class NodeQueues implements QueueService {
   readonly leaders: Router;
   readonly internal: Queues;
   readonly forwardingWait: ForwardingWait;
+  /** For routing, which authorizes its messages and writes their envelopes itself. */
+  readonly publisher: Publisher;
   readonly #security: Security;
   readonly #parts: ServiceParts;
   #seen: MetadataImage | null = null;
@@ -69,12 +71,13 @@ export class NodeQueues implements QueueService {
     this.forwardingWait = new ForwardingWait(router, engine, ports.log);
     const calls = defineSubscriptionCalls(router, engine);
     let holders = 0;
+    this.publisher = new Publisher({ ...options, router, turn });
     this.#parts = {
       ...options,
       router,
       turn,
       calls,
-      publisher: new Publisher({ ...options, router, turn }),
+      publisher: this.publisher,
       settler: new Settler(turn, calls.settle),
       consumers: new Set(),
       newHolder: () => `${self}.${incarnation.slice(0, 10)}.${(holders += 1)}`,
@@ -95,12 +98,11 @@ export class NodeQueues implements QueueService {
   onImage(image: MetadataImage): void {
     const seen = this.#seen;
     this.#seen = image;
-    this.#parts.publisher.onImage(image);
+    this.publisher.onImage(image);
     if (seen?.topicsById === image.topicsById && seen.security === image.security) return;
     this.leaders.onImage();
     const changed = new Set(topicChanges(seen, image).map(({ before, after }) => (after ?? before)?.name));
-    const isAffected = (topic: string): boolean => seen?.security !== image.security || changed.has(topic);
-    for (const consumer of this.#parts.consumers) consumer.onImage(isAffected);
+    for (const consumer of this.#parts.consumers) consumer.onImage(changed, seen?.security !== image.security);
   }
 
   /** Call after the listeners have stopped: what their connections released is still sent. */

@@ -32,6 +32,7 @@ const PENDING_OVERHEAD = 256;
 export interface PendingRecord extends NewRecord {
   /** Upper bound of its encoded size. */
   readonly bytes: number;
+  readonly user: string | null;
   readonly resolve: (result: Result<MessageId>) => void;
 }
 
@@ -75,10 +76,8 @@ export class PartitionPublisher {
   }
 
   add(record: PendingRecord): void {
-    const { buffer } = this.#context;
-    const refusal = buffer.refuse(this.#share, this.#reason);
+    const refusal = this.#context.buffer.take(this.#share, record.user, record.bytes + PENDING_OVERHEAD, this.#reason);
     if (refusal !== null) return record.resolve(refusal);
-    buffer.add(this.#share, record.bytes + PENDING_OVERHEAD);
     if (this.#isIdle()) {
       this.#noteProgress();
       this.#limit.reset();
@@ -213,12 +212,10 @@ export class PartitionPublisher {
   }
 
   #finish(records: readonly PendingRecord[], resultOf: (index: number) => Result<MessageId>): void {
-    let bytes = 0;
     for (const [index, record] of records.entries()) {
-      bytes += record.bytes;
       record.resolve(resultOf(index));
+      this.#context.buffer.free(this.#share, record.user, record.bytes + PENDING_OVERHEAD);
     }
-    this.#context.buffer.add(this.#share, -bytes - records.length * PENDING_OVERHEAD);
   }
 
   #noteProgress(): void {

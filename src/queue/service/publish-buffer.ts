@@ -1,13 +1,15 @@
 /**
  * Bounds the unconfirmed bytes of a node. The bytes of stalled partitions are counted apart and pause no listener, so a queue
- * without a leader does not hold back the others.
+ * without a leader does not hold back the others. Nor does one user: see `UserBytes`.
  */
 import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';
+import { UserBytes } from './user-bytes.ts';
 
-/** Listeners stop reading at the first; publishes are refused at the second. */
-const PAUSE_BYTES = 32 << 20;
+/** Listeners stop reading at a quarter of it. */
 const BYTES_MAX = 128 << 20;
+/** A user who holds less is not paused because of what others hold. */
+const UNPAUSED_BYTES = 1 << 20;
 const STALLED_BYTES_MAX = 32 << 20;
 /** A stalled partition may hold this much in any case, because only a publish shows that it has recovered. */
 const PROBE_BYTES = 64 << 10;
@@ -20,37 +22,42 @@ export interface BufferShare {
 }
 
 export class PublishBuffer {
+  readonly #bytesMax: number;
+  readonly #users = new UserBytes();
   #flowing = 0;
   #stalled = 0;
   #room: { readonly promise: Promise<void>; readonly resolve: () => void } | null = null;
 
-  /** Null if the partition may add a message. `reason` says why it is stalled. */
-  refuse(share: BufferShare, reason: string): QueueError | null {
-    if (!share.isStalled) return this.#flowing < BYTES_MAX ? null : FULL;
-    const limit = share.bytes < PROBE_BYTES ? BYTES_MAX : STALLED_BYTES_MAX;
-    return this.#stalled < limit ? null : queueError('unavailable', `too many publishes are waiting: ${reason}`);
+  constructor(bytesMax = BYTES_MAX) {
+    this.#bytesMax = bytesMax;
   }
 
-  /** Negative `bytes` free room. */
-  add(share: BufferShare, bytes: number): void {
-    share.bytes += bytes;
-    if (share.isStalled) this.#stalled += bytes;
-    else this.#flowing += bytes;
-    if (this.#room === null || this.#flowing > PAUSE_BYTES / 2) return;
-    this.#room.resolve();
-    this.#room = null;
+  /** Null if the message was counted. `reason` says why the partition is stalled. */
+  take(share: BufferShare, user: string | null, bytes: number, reason = ''): QueueError | null {
+    if (share.isStalled && this.#stalled >= (share.bytes < PROBE_BYTES ? BYTES_MAX : STALLED_BYTES_MAX))
+      return queueError('unavailable', `too many publishes are waiting: ${reason}`);
+    const free = this.#bytesMax - this.#flowing;
+    if (this.#users.exceeds(user, 0, free) || (free <= 0 && !share.isStalled)) return FULL;
+    this.#users.add(user, bytes);
+    this.#add(share, bytes);
+    return null;
+  }
+
+  free(share: BufferShare, user: string | null, bytes: number): void {
+    this.#users.add(user, -bytes);
+    this.#add(share, -bytes);
   }
 
   setStalled(share: BufferShare, isStalled: boolean): void {
     if (share.isStalled === isStalled) return;
     const { bytes } = share;
-    this.add(share, -bytes);
+    this.#add(share, -bytes);
     share.isStalled = isStalled;
-    this.add(share, bytes);
+    this.#add(share, bytes);
   }
 
-  backpressure(): Promise<void> | null {
-    if (this.#flowing < PAUSE_BYTES) return null;
+  backpressure(user: string | null): Promise<void> | null {
+    if (this.#flowing < this.#bytesMax / 4 || (user !== null && this.#users.of(user) < UNPAUSED_BYTES)) return null;
     if (this.#room !== null) return this.#room.promise;
     let resolve = (): void => undefined;
     const promise = new Promise<void>((done) => {
@@ -58,5 +65,14 @@ export class PublishBuffer {
     });
     this.#room = { promise, resolve };
     return promise;
+  }
+
+  #add(share: BufferShare, bytes: number): void {
+    share.bytes += bytes;
+    if (share.isStalled) this.#stalled += bytes;
+    else this.#flowing += bytes;
+    if (this.#room === null || this.#flowing > this.#bytesMax / 8) return;
+    this.#room.resolve();
+    this.#room = null;
   }
 }

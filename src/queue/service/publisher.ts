@@ -37,6 +37,7 @@ function sizeOf({ key, value, headers = [] }: NewMessage): number {
 }
 
 export class Publisher {
+  readonly buffer = new PublishBuffer();
   readonly #options: PublisherOptions;
   readonly #context: PublisherContext;
   readonly #topics = new Map<string, TopicPublishers>();
@@ -46,11 +47,14 @@ export class Publisher {
     this.#context = {
       ...options,
       batchBytes: ({ topicId }) => Math.min(BATCH_BYTES_TARGET, this.#batchBytesMax(topicId) - BATCH_OVERHEAD),
-      buffer: new PublishBuffer(),
+      buffer: this.buffer,
     };
   }
 
-  publish(topic: Topic, message: NewMessage): Promise<Result<MessageId>> {
+  /** Stores the headers as they are, and consumers will believe them. `user` is charged for the buffer. */
+  publish(name: string, message: NewMessage, user: string | null): Promise<Result<MessageId>> {
+    const topic = this.#options.router.context.image().topicsByName.get(name);
+    if (topic === undefined) return Promise.resolve(queueError('not-found', `no queue or topic is named ${name}`));
     const publishers = this.#publishersOf(topic.id);
     const bytes = sizeOf(message);
     const partition = message.partition ?? this.#choosePartition(topic, publishers, message.key ?? null);
@@ -61,11 +65,7 @@ export class Publisher {
     publishers.partitions.set(partition, publisher);
     const { key = null, value, headers = [] } = message;
     const timestamp = Math.floor(this.#options.router.context.clock.wallNow());
-    return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, resolve }));
-  }
-
-  backpressure(): Promise<void> | null {
-    return this.#context.buffer.backpressure();
+    return new Promise((resolve) => publisher.add({ key, value, headers, timestamp, bytes, user, resolve }));
   }
 
   onImage(image: MetadataImage): void {

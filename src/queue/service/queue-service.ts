@@ -78,10 +78,10 @@ export interface Queues {
 
   /**
    * Appends to a queue or a plain topic and resolves once committed. Messages for one partition are appended in the order of the
-   * calls, and those of one turn share a batch. Needs WRITE.
+   * calls, and those of one turn share a batch. Drops the headers that only the broker may write. Needs WRITE.
    */
   publish(topic: string, message: NewMessage): Promise<Result<MessageId>>;
-  /** Null while the node's publish buffer has room. Otherwise stop reading from the client until the promise resolves. */
+  /** Null while the node's publish buffer has room for this caller. Otherwise stop reading from the client until the promise resolves. */
   backpressure(): Promise<void> | null;
 
   /** The calls from here on need READ on the topic, and on the group if there is one. */
@@ -156,14 +156,41 @@ export interface ConsumerOptions {
   onRevoked?(receipts: readonly SourcedReceipt[]): void;
   /** Never called from inside a call to the service. */
   onDeliveries(deliveries: readonly Delivery[]): void;
-  /** A source was deleted or is no longer permitted. The consumer is closed. */
+  /** A source was deleted or is no longer permitted. The consumer is closed. Not called after `cancel`. */
   onEnd(error: QueueError): void;
+  /** A further permission that it needs. Called whenever the ACLs change; an error ends the consumer. */
+  readonly authorize?: (() => QueueError | null) | undefined;
+  readonly session?: ConsumerSession;
 }
 
-/** Survives leader changes. If its node dies, its messages are released. */
-export interface Consumer {
-  /** Frees a place in the prefetch whatever the result, except for `renew`. */
+/** Routing's session, which follows its consumers without standing between them and the adapter. */
+export interface ConsumerSession {
+  /** Not called for an ack that may linger: it makes no message ready. */
+  onSettling(settled: Promise<Result>): void;
+  /** `cancel` resolves with this. */
+  onCancel(): Promise<void>;
+  onClosed(): void;
+}
+
+/** What adapters hold, for a replicated or a temporary queue. */
+export interface QueueConsumer {
+  readonly sources: readonly Source[];
+  readonly prefetch: number;
+  /** Deliveries that count against the prefetch. */
+  readonly unacknowledged: number;
+  /** Frees a place in the prefetch whatever the result, except for `renew`. Requeue with `{ kind: 'release', delayMs: 0 }`. */
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<Result>;
+  setPrefetch(prefetch: number): void;
+  /** Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit. */
+  setCredit(credit: number): void;
+  /** Stops deliveries at once, and closes when all that it holds is settled. Resolves after an auto-delete. */
+  cancel(): Promise<void>;
+  /** Releases the unsettled messages. */
+  close(): void;
+}
+
+/** The consumer of replicated queues. Survives leader changes. If its node dies, its messages are released. */
+export interface Consumer extends QueueConsumer {
   /** Frees the place of a delivery that was settled elsewhere or whose lock has expired. */
   forget(delivery: SourcedReceipt): void;
   /** Takes over a delivery of a consumer that has gone, outside the prefetch, so that closing this one releases it. */
@@ -174,10 +201,7 @@ export interface Consumer {
   acquire(source: Source, id: MessageId): Promise<Result<Delivery | null>>;
   /** Delivers what is ready now, within the limits, then sets the credit to 0. False if a leader did not respond in time. */
   drain(): Promise<boolean>;
-  setPrefetch(prefetch: number): void;
-  /** Replaces the remaining credit: 0 stops deliveries at once, Infinity leaves only the prefetch as a limit. */
-  setCredit(credit: number): void;
-  /** Releases the unsettled messages. With `keep` they stay locked, for `Queues.settle`. */
+  /** With `keep` the unsettled messages stay locked, for `Queues.settle`. */
   close(unsettled?: 'release' | 'keep'): void;
 }
 

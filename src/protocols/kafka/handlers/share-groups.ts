@@ -15,6 +15,7 @@ import {
 } from '../../../kafka-wire/index.ts';
 import type { ApiSchema, ServedApi } from '../../../kafka-wire/index.ts';
 import type { SharePartitions } from '../../../queue/share/index.ts';
+import type { Security } from '../../../security/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import type { BrokerView } from './broker-view.ts';
@@ -29,8 +30,10 @@ export function shareHandlers(
   groups: GroupCoordinator,
   partitions: SharePartitions,
   limits: FetchLimits,
+  security: Pick<Security, 'watchUsers'>,
 ): readonly ApiHandler[] {
   const sessions = new ShareSessions(partitions, broker.clock);
+  security.watchUsers(() => sessions.onAcls(broker.image()));
   return [
     apiHandler(API_TABLE.shareGroupHeartbeat, async (request, context) =>
       respond(await shareGroupHeartbeat(groups, request, contextOf(context))),

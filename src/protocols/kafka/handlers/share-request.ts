@@ -58,11 +58,14 @@ export function admitShareRequest(
 
 /** The partition, if this node leads it and the caller may read it. */
 export function ledPartition(
-  { broker, context }: ShareCall,
+  { broker, context, session }: ShareCall,
   { topicId, index }: SharePartitionId,
 ): Partition | ShareError {
   const topic = broker.image().topicsById.get(topicId);
   if (topic === undefined) return { error: 'UNKNOWN_TOPIC_ID', message: null };
+  // A fetch may have been waiting since the group was checked.
+  if (context.access?.denies('read', 'group', session.groupId) === true)
+    return { error: 'GROUP_AUTHORIZATION_FAILED', message: null };
   if (context.access?.denies('read', 'topic', topic.name) === true || isHalfTopic(topic))
     return { error: 'TOPIC_AUTHORIZATION_FAILED', message: null };
   if (topic.partitions[index] === undefined) return { error: 'UNKNOWN_TOPIC_OR_PARTITION', message: null };

@@ -6,8 +6,10 @@
  * member that has vanished must not stay a queue's single active consumer.
  */
 import { millis } from '../../../../raft/index.ts';
+import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
+import type { RequestAccess } from '../../../security/index.ts';
 import type { ShareConsumer, ShareError, SharePartitions } from '../../../queue/share/index.ts';
 import type { RequestContext } from '../server/index.ts';
 
@@ -38,6 +40,8 @@ export class ShareSession {
   /** The epoch of the next request. */
   epoch = OPEN_EPOCH;
   closed = false;
+  /** Of the latest request. */
+  access: RequestAccess | null = null;
   readonly #attach: (partition: Partition) => Promise<ShareConsumer | ShareError>;
   /** Includes partitions that are no longer fetched, while the member holds records there. */
   readonly #attachments = new Map<string, Attachment>();
@@ -56,8 +60,16 @@ export class ShareSession {
     this.#idleCheck = clock.setTimer(IDLE_CHECK, check);
   }
 
-  onRequest(): void {
+  onRequest(access: RequestAccess | null = null): void {
     this.#wasUsed = true;
+    this.access = access;
+  }
+
+  /** Releases the records of the topics that it may no longer read, and wakes a waiting fetch. */
+  revoke(isDenied: (topicId: string) => boolean): void {
+    const denied = [...this.#attachments.keys()].filter((key) => isDenied(key.slice(0, key.indexOf(' '))));
+    for (const key of denied) this.consumer(key)?.detach();
+    if (denied.length > 0) this.#notify();
   }
 
   consumer(key: string): ShareConsumer | null {
@@ -130,17 +142,26 @@ export class ShareSessions {
   }
 
   /** Opens or continues the session. After a request with {@link CLOSE_EPOCH}, call `close`. */
-  begin(request: SessionRequest, context: Pick<RequestContext, 'onGone'>): ShareSession | ShareError {
+  begin(request: SessionRequest, context: Pick<RequestContext, 'onGone' | 'access'>): ShareSession | ShareError {
     const { shareSessionEpoch: epoch } = request;
     if (epoch === OPEN_EPOCH) return this.#open(request, context);
     const session = this.#sessions.get(sessionKey(request))?.session;
     if (session === undefined) return { error: 'SHARE_SESSION_NOT_FOUND', message: null };
-    session.onRequest();
+    session.onRequest(context.access);
     if (epoch === CLOSE_EPOCH) return session;
     if (epoch !== session.epoch)
       return { error: 'INVALID_SHARE_SESSION_EPOCH', message: `Expected epoch ${session.epoch}, not ${epoch}.` };
     session.epoch = epoch === EPOCH_MAX ? 1 : epoch + 1;
     return session;
+  }
+
+  onAcls({ topicsById }: MetadataImage): void {
+    for (const { session } of this.#sessions.values()) {
+      const { access, groupId } = session;
+      if (access === null) continue;
+      const mayRead = access.allows('read', 'group', groupId);
+      session.revoke((topicId) => !mayRead || !access.allows('read', 'topic', topicsById.get(topicId)?.name ?? ''));
+    }
   }
 
   close(request: SessionRequest): void {
@@ -152,7 +173,7 @@ export class ShareSessions {
   }
 
   /** A member that opens its session again keeps the records that it holds. */
-  #open(request: SessionRequest, context: Pick<RequestContext, 'onGone'>): ShareSession | ShareError {
+  #open(request: SessionRequest, context: Pick<RequestContext, 'onGone' | 'access'>): ShareSession | ShareError {
     const { groupId, memberId } = request;
     const key = sessionKey(request);
     const known = this.#sessions.get(key);
@@ -165,7 +186,7 @@ export class ShareSessions {
     session.partitions.clear();
     session.prune();
     session.epoch = 1;
-    session.onRequest();
+    session.onRequest(context.access);
     const entry = { session, unbind: (): void => undefined };
     this.#sessions.set(key, entry);
     // Calls back at once if the connection is already closed.

@@ -1,0 +1,73 @@
+/** One user cannot use up the routing table, the memory of temporary queues or the publish buffer. */
+import { beforeAll, expect, it, vi } from 'vitest';
+import { ROUTING_LIMITS } from '../../src/cluster/metadata/routing/index.ts';
+import { EXCLUSIVE, startQueueRig } from './queue-rig.ts';
+import type { QueueRig } from './queue-rig.ts';
+import { acl } from './sasl-cluster.ts';
+
+const MIB = 1 << 20;
+const LARGE = { value: Buffer.alloc(1_000_000) };
+const NOTE = { note: 'x'.repeat(16_000) };
+
+let rig: QueueRig;
+beforeAll(async () => {
+  rig = await startQueueRig();
+  await rig.cluster.setAcls([acl('all', 'topic', '*', { principal: 'User:*' })]);
+});
+
+const times = (count: number, call: (index: number) => unknown) =>
+  rig.result(Promise.all(Array.from({ length: count }, (_each, index) => call(index))));
+const codesOf = (results) => [...new Set(results.map(({ code = 'ok' }) => code))];
+
+it('the routing table, by queues, exchanges or bindings', async () => {
+  const [alice, bob] = [rig.connect('alice'), rig.connect('bob')];
+  const { session } = alice;
+  vi.spyOn(ROUTING_LIMITS, 'tableBytes', 'get').mockReturnValue(MIB / 4);
+  const { name: destination } = await rig.ok(session.declareQueue(EXCLUSIVE));
+  const binding = { source: 'amq.direct', destination, destinationType: 'queue', arguments: NOTE };
+  const exchange = { name: 'big', type: 'direct', arguments: NOTE };
+  const bound = await times(20, (index) => session.bind({ ...binding, routingKey: String(index) }));
+  expect(codesOf(bound)).toEqual(['ok', 'full']);
+  expect(rig.node.image().routing.bytes).toBeLessThanOrEqual(MIB / 8);
+  const other = rig.connect('alice').session;
+  const declarations = (each) => [each.declareQueue({ ...EXCLUSIVE, arguments: NOTE }), each.declareExchange(exchange)];
+  expect(codesOf(await rig.result(Promise.all(declarations(other))))).toEqual(['full']);
+  await rig.ok(session.bind({ ...binding, routingKey: '0' }));
+  expect(codesOf(await rig.result(Promise.all(declarations(bob.session))))).toEqual(['ok']);
+  await rig.result(alice.owner.close());
+  await rig.ok(other.declareQueue({ ...EXCLUSIVE, arguments: NOTE }));
+});
+
+it('the memory of temporary queues', async () => {
+  const [alice, bob] = [rig.connect('alice'), rig.connect('bob')];
+  const own = await times(4, () => alice.session.declareQueue(EXCLUSIVE));
+  const fill = () => times(120, (index) => alice.publish('', own[index % 4].value.name, LARGE));
+  expect(codesOf(await fill())).toEqual(['ok', 'full']);
+  expect(rig.node.routing.usage.temporaryBytes).toBeLessThanOrEqual(48 * MIB);
+  for (const given of [{}, { 'x-overflow': 'drop-head' }]) {
+    const { name } = await rig.ok(bob.session.declareQueue({ ...EXCLUSIVE, arguments: given }));
+    expect(codesOf(await times(5, () => bob.publish('', name, LARGE)))).toEqual(['ok']);
+    expect((await rig.ok(bob.session.checkQueue(name))).messages).toBe(5);
+  }
+  await rig.result(Promise.all([alice.owner.close(), bob.owner.close()]));
+  expect(rig.node.routing.usage.temporaryBytes).toBe(0);
+});
+
+it('the publish buffer', async () => {
+  const [alice, bob] = [rig.connect('alice'), rig.connect('bob')];
+  await rig.ok(bob.session.declareQueue({ name: 'small' }));
+  await rig.ok(alice.queues.declare('gone'));
+  // Its batches are refused, so the test writes no large data.
+  const headers = [{ key: 'flotilla-ttl', value: Buffer.from('never') }];
+  const flood = times(140, (index) =>
+    index % 2 === 0
+      ? alice.publish('', 'gone', { ...LARGE, headers })
+      : alice.queues.publish('gone', { ...LARGE, headers }),
+  );
+  const paused = [alice, bob].flatMap(({ session, queues }) => [session.backpressure(), queues.backpressure()]);
+  const sent = bob.publish('', 'small');
+  expect(paused.map((room) => room !== null)).toEqual([true, true, false, false]);
+  expect(codesOf(await flood)).toEqual(['invalid', 'full']);
+  await rig.ok(sent);
+  await rig.ok(alice.publish('', 'gone', LARGE));
+});
