@@ -41,6 +41,7 @@ import {
   replicationLimits,
 } from '../partition/index.ts';
 import type { ReplicaSpec } from '../partition/index.ts';
+import { FeatureLevel } from '../platform/feature-level/index.ts';
 import { IgnoredOptions, reportIgnoredConfigs } from '../protocols/index.ts';
 import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
 import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
@@ -130,7 +131,8 @@ export class ClusterNode implements NodeServices {
     this.transport = createPeerTransport(transportOptions(config, ports, store, incarnation), this.#peerEvents());
     this.transport.onRoom(() => this.replicas.onRoom());
     const life = { node: config.node, incarnation };
-    this.rpc = new Rpc({ self: life, ports, transport: this.transport });
+    const mayFragment = (): boolean => this.image().featureLevel >= FeatureLevel.V3;
+    this.rpc = new Rpc({ self: life, ports, transport: this.transport, mayFragment });
     this.rpc.serve(DISCOVER_VOTERS, () => describeVoters(this.image()));
     this.#discovery = new VoterDiscovery(options, this.transport, this.rpc, () => this.#connectPeers(this.image()));
     const configured = config.join.length > 0 ? [] : config.voters.map(({ node }) => node);
@@ -255,7 +257,7 @@ export class ClusterNode implements NodeServices {
       self: config.node,
       incarnation,
       ports,
-      transport: this.transport,
+      streams: this.rpc.streams,
       hosting: this.hosting,
       security: this.security,
       commands: this.commands(),
@@ -275,6 +277,7 @@ export class ClusterNode implements NodeServices {
       ports,
       security: this.security,
       engine: this.queueEngine,
+      streams: this.rpc.streams,
       queues: this.queues,
       commands: this.commands(),
       image: () => this.image(),
@@ -493,16 +496,15 @@ export class ClusterNode implements NodeServices {
       onConnected: (peer) => {
         this.#bootstrap.onConnected(peer);
         this.replicas.onConnected(peer);
-        this.queues.relay.onConnected(peer.node);
+        this.rpc.streams.onConnected(peer.node);
       },
       onDisconnected: (node) => {
-        this.rpc.onDisconnected(node);
         this.#bootstrap.onDisconnected(node);
         this.replicas.onDisconnected(node);
-        this.queues.relay.onDisconnected(node);
+        this.rpc.onDisconnected(node);
       },
       onCall: (from, item) => this.rpc.onCall(from, item),
-      onPost: (from, body) => this.queues.relay.onPost(from.node, body),
+      onPost: (from, body) => this.rpc.streams.onPost(from.node, body),
       onSuspect: (node, incarnation) => {
         this.options.ports.log.log('info', 'peer suspected down', { node, incarnation });
         this.replicas.onSuspect(node);

@@ -89,10 +89,10 @@ it('releases a message whose settlement timed out', () =>
     await send([0]);
     const { consumer, got } = consume(edge, {});
     await cluster.run(100);
-    const { relay } = cluster.node(edge).node.queues;
-    const open = relay.open.bind(relay);
+    const { streams } = cluster.node(edge).node.rpc;
+    const open = streams.open.bind(streams);
     const unanswered = { send: () => undefined, abort: () => undefined };
-    relay.open = (node, method, ...rest) => (method === 'settle' ? unanswered : open(node, method, ...rest));
+    streams.open = (node, method, ...rest) => (method.name === 'settle' ? unanswered : open(node, method, ...rest));
     const settled = consumer.settle(got[0], ACK);
     await cluster.run(31_000);
     expect([(await settled).code, got.map(({ attempts }) => attempts)]).toEqual(['unavailable', [1, 2]]);
@@ -231,9 +231,9 @@ it.each([1, 2])('lets other messages past many slow suspects (%i partitions)', (
 
 it('serves a lower consumer while a higher one waits for a partition that does not respond', () =>
   story({ partitions: 2 }, async ({ cluster, send, consume, edge, third }) => {
-    const { relay } = cluster.node(edge).node.queues;
-    const open = relay.open.bind(relay);
-    relay.open = (...given) => {
+    const { streams } = cluster.node(edge).node.rpc;
+    const open = streams.open.bind(streams);
+    streams.open = (...given) => {
       const stream = open(...given);
       const send = stream.send.bind(stream);
       stream.send = (command) => (command.kind === 'take' && command.count > 0 ? undefined : send(command));

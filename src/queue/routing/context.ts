@@ -1,14 +1,13 @@
-/** What routing needs from its node, and the calls that it makes to other nodes through the queue service's relay. */
-import { millis } from '../../../raft/index.ts';
+/** What routing needs from its node. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { CommandPort } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
+import type { Streams } from '../../replication/rpc/index.ts';
 import type { Security } from '../../security/index.ts';
 import type { QueueEngine } from '../index.ts';
-import type { NodeQueues, Result } from '../service/index.ts';
-import { timedOut } from '../service/relay/router.ts';
+import type { NodeQueues } from '../service/index.ts';
 
 export interface RoutingContext {
   readonly self: NodeId;
@@ -16,6 +15,7 @@ export interface RoutingContext {
   readonly ports: Pick<Ports, 'clock' | 'log' | 'crypto'>;
   readonly security: Security;
   readonly engine: QueueEngine;
+  readonly streams: Streams;
   readonly queues: NodeQueues;
   readonly commands: CommandPort;
   readonly image: () => MetadataImage;
@@ -30,35 +30,6 @@ export interface RoutingContext {
 export const RETRY_MS = 20;
 /** Timers are set again after this long, because a longer delay would overflow. */
 export const TIMER_MAX_MS = 3_600_000;
-
-export type NodeCall<Request, Response> = (
-  node: NodeId,
-  request: Request,
-  timeoutMs: number,
-) => Promise<Result<Response>>;
-
-/** Registers a method and returns the function that calls it on a node. A call is not retried. */
-export function defineNodeCall<Request, Response>(
-  { queues: { relay }, ports: { clock } }: RoutingContext,
-  method: string,
-  handler: (request: Request) => Result<Response> | Promise<Result<Response>>,
-): NodeCall<Request, Response> {
-  relay.serveNode(method, (request: Request, stream) => void Promise.resolve(handler(request)).then(stream.end));
-  return (node, request, timeoutMs) =>
-    new Promise((resolve) => {
-      const timer = clock.setTimer(millis(timeoutMs), () => {
-        stream.abort();
-        resolve(timedOut(timeoutMs, `node ${node} did not respond`));
-      });
-      const stream = relay.open(node, method, { topicId: '', partition: 0 }, request, {
-        onMessage: () => undefined,
-        onEnd: (result) => {
-          timer.cancel();
-          resolve(result as Result<Response>);
-        },
-      });
-    });
-}
 
 export function isServing(image: MetadataImage, node: NodeId): boolean {
   return image.brokers.get(node)?.fenced === false;

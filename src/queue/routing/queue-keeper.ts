@@ -7,12 +7,12 @@ import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue } from '../../cluster/metadata/routing/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
+import type { ServerStream } from '../../replication/rpc/index.ts';
 import type { Subscription } from '../index.ts';
 import { queueError } from '../service/index.ts';
 import type { QueueError } from '../service/index.ts';
 import { LEADERSHIP_LOST } from '../service/leader-calls.ts';
 import { ROUTED_HOLDER } from '../service/node-queues.ts';
-import type { LeaderStream } from '../service/relay/relay.ts';
 import type { QueueCounts } from './api.ts';
 import { TIMER_MAX_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
@@ -29,7 +29,7 @@ export class QueueKeeper {
   readonly #deletions: QueueDeletions;
   readonly #subscription: Subscription;
   /** The value says whether the consumer is exclusive. */
-  readonly #consumers = new Map<LeaderStream, boolean>();
+  readonly #consumers = new Map<ServerStream, boolean>();
   #usedAt: number;
   /** Until then, a consumer whose stream broke may return. */
   #graceUntil: number;
@@ -72,7 +72,7 @@ export class QueueKeeper {
   }
 
   /** False if exclusive use forbids it. */
-  join(stream: LeaderStream, exclusive: boolean): boolean {
+  join(stream: ServerStream, exclusive: boolean): boolean {
     const [first] = this.#consumers.values();
     if (first !== undefined && (first || exclusive)) return false;
     this.#consumers.set(stream, exclusive);
@@ -84,7 +84,7 @@ export class QueueKeeper {
   }
 
   /** Resolves after the deletion that it causes, if any. */
-  leave(stream: LeaderStream, mayReturn: boolean): Promise<void> {
+  leave(stream: ServerStream, mayReturn: boolean): Promise<void> {
     if (!this.#consumers.delete(stream)) return Promise.resolve();
     this.touch();
     if (mayReturn) this.#graceUntil = this.#usedAt + this.#subscription.policy.graceMs;

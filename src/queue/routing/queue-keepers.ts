@@ -2,12 +2,13 @@
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import type { ServerListener, ServerStream } from '../../replication/rpc/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import type { Subscription } from '../index.ts';
 import { OK, ok, queueError } from '../service/index.ts';
 import type { PartitionRef, QueueError, Result } from '../service/index.ts';
 import { withSubscription } from '../service/leader-calls.ts';
-import type { LeaderListener, LeaderStream } from '../service/relay/relay.ts';
+import type { LeaderMethod } from '../service/relay/router.ts';
 import type { QueueCounts } from './api.ts';
 import type { RoutingContext } from './context.ts';
 import { QueueDeletions } from './queue-deletions.ts';
@@ -15,7 +16,7 @@ import { QueueKeeper } from './queue-keeper.ts';
 import type { TableWriter } from './table-writer.ts';
 
 /** A stream that stays open while a consumer exists. The keeper confirms it with a message, and the consumer leaves with one. */
-export const PRESENCE = 'routing-presence';
+export const PRESENCE: LeaderMethod<boolean, null, null> = { name: 'routing-presence' };
 const IN_EXCLUSIVE_USE = queueError('conflict', 'in exclusive use');
 
 export class QueueKeepers {
@@ -29,8 +30,8 @@ export class QueueKeepers {
   constructor(context: RoutingContext, writer: TableWriter) {
     this.#context = context;
     this.deletions = new QueueDeletions(context, writer, (subscription) => this.#keeperOf(subscription).refuseUse());
-    const { relay, leaders } = context.queues;
-    relay.serve(PRESENCE, (partition, exclusive: boolean, stream) => this.#servePresence(partition, exclusive, stream));
+    const { leaders } = context.queues;
+    leaders.serve(PRESENCE, (partition, exclusive, stream) => this.#servePresence(partition, exclusive, stream));
     this.#status = leaders.define('routing-status', (partition, isUse: boolean) => this.#serveStatus(partition, isUse));
     context.engine.onSubscription((subscription) => {
       this.#takeOver(subscription);
@@ -96,7 +97,7 @@ export class QueueKeepers {
     );
   }
 
-  #servePresence(partition: Partition, exclusive: boolean, stream: LeaderStream): LeaderListener {
+  #servePresence(partition: Partition, exclusive: boolean, stream: ServerStream): ServerListener {
     let joined: QueueKeeper | null = null;
     let ended: { readonly mayReturn: boolean } | null = null;
     const leave = (mayReturn: boolean): void => {

@@ -5,11 +5,13 @@ import { judgeRouting } from '../../cluster/controller/index.ts';
 import type { ChangeRouting, RoutingAnswer } from '../../cluster/controller/index.ts';
 import type { RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
+import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { sleep } from '../forwarding/context.ts';
 import { ok, queueError } from '../service/index.ts';
+import type { Result } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
-import { defineNodeCall, isServing, RETRY_MS } from './context.ts';
-import type { NodeCall, RoutingContext } from './context.ts';
+import { isServing, RETRY_MS } from './context.ts';
+import type { RoutingContext } from './context.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import { NO_CONTROLLER } from './table-lease.ts';
 import type { TableLease } from './table-lease.ts';
@@ -21,20 +23,19 @@ export type ChangeConditions = Omit<ChangeRouting, 'kind' | 'change'>;
 const POLL_MS = 250;
 const NOT_APPLIED = queueError('unavailable', 'the change is committed, but has not reached every node');
 
+const HAS_APPLIED: StreamMethod<number, Result<boolean>> = { name: 'routing-applied' };
+
 export class TableWriter {
   readonly shares = new TableShares(() => this.#context.image());
   readonly #context: RoutingContext;
   readonly #lease: TableLease;
-  readonly #hasApplied: NodeCall<number, boolean>;
   /** A version that every unfenced node has applied. */
   #confirmed = 0;
 
   constructor(context: RoutingContext, lease: TableLease) {
     this.#context = context;
     this.#lease = lease;
-    this.#hasApplied = defineNodeCall(context, 'routing-applied', async (version: number) =>
-      ok(await this.#applied(version, POLL_MS)),
-    );
+    context.streams.serve(HAS_APPLIED, async (version) => ok(await this.#applied(version, POLL_MS)));
   }
 
   /** Resolves to whether this call changed the table. What it adds is charged to the user of `access`. */
@@ -86,7 +87,7 @@ export class TableWriter {
     // The timeout grows, because the call queues behind replication traffic.
     for (let timeoutMs = POLL_MS; isServing(image(), node); timeoutMs += POLL_MS) {
       if (!this.#hasTime(deadline)) return false;
-      const result = await this.#hasApplied(node, version, timeoutMs);
+      const result = await this.#context.streams.call(node, HAS_APPLIED, version, timeoutMs);
       if (result.kind === 'error') await sleep(ports.clock, RETRY_MS);
       else if (result.value) break;
     }

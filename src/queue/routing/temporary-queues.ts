@@ -9,13 +9,14 @@ import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { Binding, DeclaredQueue, QueueHome, RoutingTable } from '../../cluster/metadata/routing/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
+import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { sleep } from '../forwarding/context.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
 import type { QueueCounts } from './api.ts';
-import { defineNodeCall, RETRY_MS } from './context.ts';
-import type { NodeCall, RoutingContext } from './context.ts';
+import { RETRY_MS } from './context.ts';
+import type { RoutingContext } from './context.ts';
 import { DIRECT_REPLY, exchangeResource } from './names.ts';
 import { denied } from './parts.ts';
 import type { Dying } from './rerouting.ts';
@@ -39,6 +40,8 @@ export interface OwnedQueue {
 const GONE = queueError('not-found', 'the queue has been deleted');
 const NO_COUNTS: QueueCounts = { messages: 0, unacknowledged: 0, consumers: 0 };
 
+const COUNTS: StreamMethod<string, Result<QueueCounts>> = { name: 'routing-counts' };
+
 export class TemporaryQueues {
   readonly totals = new TemporaryTotals();
   readonly #context: RoutingContext;
@@ -47,7 +50,6 @@ export class TemporaryQueues {
   /** Both by address. */
   readonly #owned = new Map<string, OwnedQueue>();
   readonly #replies = new Map<string, TemporaryQueue>();
-  readonly #counts: NodeCall<string, QueueCounts>;
   /** By owner. */
   readonly #deletions = new WeakMap<OwnedQueue['siblings'], Promise<void>>();
   #nextId = 0;
@@ -56,9 +58,7 @@ export class TemporaryQueues {
     this.#context = context;
     this.#writer = writer;
     this.#onDead = onDead;
-    this.#counts = defineNodeCall(context, 'routing-counts', (address: string) =>
-      ok(this.#owned.get(address)?.queue.counts() ?? NO_COUNTS),
-    );
+    context.streams.serve(COUNTS, (address) => ok(this.#owned.get(address)?.queue.counts() ?? NO_COUNTS));
   }
 
   get size(): number {
@@ -136,7 +136,7 @@ export class TemporaryQueues {
   };
 
   counts(home: QueueHome): Promise<Result<QueueCounts>> {
-    return this.#counts(home.node as NodeId, homeInstance(home), REQUEST_TIMEOUT_MS / 6);
+    return this.#context.streams.call(home.node as NodeId, COUNTS, homeInstance(home), REQUEST_TIMEOUT_MS / 6);
   }
 
   onTable(before: RoutingTable, table: RoutingTable): void {

@@ -3,13 +3,14 @@
  * again until the node responds, and the node remembers its last response. The queues of a fenced node count as gone.
  */
 import type { NodeId } from '../../../raft/index.ts';
+import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { sleep } from '../forwarding/context.ts';
 import { OK, ok } from '../service/index.ts';
 import type { NewMessage, QueueError, Result } from '../service/index.ts';
 import type { BufferShare, PublishBuffer } from '../service/publish-buffer.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../service/relay/router.ts';
-import { defineNodeCall, isServing, RETRY_MS } from './context.ts';
-import type { NodeCall, RoutingContext } from './context.ts';
+import { isServing, RETRY_MS } from './context.ts';
+import type { RoutingContext } from './context.ts';
 import { memoryOf } from './temporary-totals.ts';
 import type { TemporaryTotals } from './temporary-totals.ts';
 
@@ -43,12 +44,13 @@ export interface LocalQueues {
 const BATCH_BYTES = 1 << 20;
 const CALL_TIMEOUT_MS = 1000;
 
+const ENQUEUE: StreamMethod<Batch, Result<Refusals>> = { name: 'routing-enqueue' };
+
 export class TemporarySender {
   readonly #context: RoutingContext;
   readonly #buffer: PublishBuffer;
   readonly #share: BufferShare = { bytes: 0, isStalled: false };
   readonly #local: LocalQueues;
-  readonly #call: NodeCall<Batch, Refusals>;
   /** A node is here while its loop runs. */
   readonly #waiting = new Map<NodeId, Waiting[]>();
   readonly #received = new Map<number, Omit<Batch, 'parcels' | 'from'> & { readonly refusals: Refusals }>();
@@ -58,7 +60,7 @@ export class TemporarySender {
     this.#context = context;
     this.#buffer = buffer;
     this.#local = local;
-    this.#call = defineNodeCall(context, 'routing-enqueue', (batch: Batch) => ok(this.#receive(batch)));
+    context.streams.serve(ENQUEUE, (batch) => ok(this.#receive(batch)));
   }
 
   send(node: NodeId, addresses: readonly string[], message: NewMessage, user: string | null): Promise<Result> {
@@ -98,7 +100,7 @@ export class TemporarySender {
     const batch = { from, incarnation, sequence: (this.#sequence += 1), parcels };
     const deadline = ports.clock.now() + REQUEST_TIMEOUT_MS;
     for (let timeoutMs = CALL_TIMEOUT_MS; isServing(image(), node); timeoutMs += CALL_TIMEOUT_MS) {
-      const result = await this.#call(node, batch, Math.min(timeoutMs, 5 * CALL_TIMEOUT_MS));
+      const result = await this.#context.streams.call(node, ENQUEUE, batch, Math.min(timeoutMs, 5 * CALL_TIMEOUT_MS));
       if (result.kind === 'ok' || queues.leaders.closed) return result;
       if (ports.clock.now() >= deadline) return timedOut(REQUEST_TIMEOUT_MS, result.message);
       await sleep(ports.clock, RETRY_MS);

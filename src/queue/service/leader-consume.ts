@@ -6,16 +6,17 @@ import { millis } from '../../../raft/index.ts';
 import { compileSqlFilter } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
+import type { ServerListener, ServerStream } from '../../replication/rpc/index.ts';
 import { among } from '../index.ts';
 import type * as engine from '../index.ts';
 import { LEADERSHIP_LOST, withSubscription } from './leader-calls.ts';
 import type { SubscriptionRef } from './leader-calls.ts';
 import { payloadBytes, RESPONSE_BYTES_MAX } from './leader-read.ts';
 import type { Delivery } from './messages.ts';
-import type { LeaderListener, LeaderStream, StreamHandler } from './relay/relay.ts';
+import type { LeaderMethod, StreamHandler } from './relay/router.ts';
 import { OK } from './result.ts';
 
-export const CONSUME = 'consume';
+export const CONSUME: LeaderMethod<ConsumeRequest, ConsumeCommand, ConsumeEvent> = { name: 'consume' };
 /** After a `take` that got nothing although a message is ready. */
 const ANNOUNCE_AGAIN = millis(1000);
 
@@ -92,10 +93,10 @@ function announcementOf(head: engine.Head | null): Announcement {
     : { priority: head.priority, appendedAt: head.appendedAt, isSuspect: head.isSuspect };
 }
 
-class RemoteConsumer implements LeaderListener<ConsumeCommand> {
+class RemoteConsumer implements ServerListener<ConsumeCommand> {
   readonly #clock: Clock;
   readonly #subscription: engine.Subscription;
-  readonly #stream: LeaderStream<ConsumeEvent>;
+  readonly #stream: ServerStream<ConsumeEvent>;
   readonly #consumer: engine.Consumer;
   #unwatch: (() => void) | null = null;
   #hasAnnouncedSuspect = false;
@@ -105,7 +106,7 @@ class RemoteConsumer implements LeaderListener<ConsumeCommand> {
     clock: Clock,
     subscription: engine.Subscription,
     request: ConsumeRequest,
-    stream: LeaderStream<ConsumeEvent>,
+    stream: ServerStream<ConsumeEvent>,
   ) {
     this.#clock = clock;
     this.#subscription = subscription;

@@ -4,12 +4,13 @@
  */
 import type { BatchFit } from '../../message/index.ts';
 import type { Partition, PartitionRefusal, ProduceOutcome } from '../../partition/index.ts';
+import type { ServerStream } from '../../replication/rpc/index.ts';
 import type { QueueEngine } from '../index.ts';
-import type { LeaderStream, StreamHandler } from './relay/relay.ts';
+import type { LeaderMethod, StreamHandler } from './relay/router.ts';
 import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';
 
-export const PUBLISH = 'publish';
+export const PUBLISH: LeaderMethod<null, Uint8Array, BatchOutcome> = { name: 'publish' };
 /** Batches are checked like those of this Produce version. */
 const PRODUCE_VERSION = 11;
 
@@ -46,7 +47,7 @@ async function isLogFinal(partition: Partition, queues: QueueEngine): Promise<bo
 
 type Outcome = ProduceOutcome & { readonly isFinal?: boolean };
 
-function report(stream: LeaderStream<BatchOutcome>, outcome: Outcome): void {
+function report(stream: ServerStream<BatchOutcome>, outcome: Outcome): void {
   if (outcome.kind === 'acknowledged') return stream.send({ kind: 'committed', base: outcome.base });
   const error = errorOfRefusal(outcome);
   if (error.code === 'unavailable') return stream.end(error);

@@ -3,9 +3,8 @@ import type { NodeId } from '../../../raft/index.ts';
 import { topicChanges } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Hosting } from '../../partition/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
-import type { PeerTransport } from '../../replication/peer/index.ts';
+import type { Streams } from '../../replication/rpc/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Security } from '../../security/index.ts';
 import type { QueueEngine } from '../index.ts';
@@ -19,8 +18,6 @@ import { Publisher } from './publisher.ts';
 import type { PublisherOptions } from './publisher.ts';
 import type { AdminContext } from './queue-admin.ts';
 import type { Queues, QueueService } from './queue-service.ts';
-import { EndOfTurn } from './relay/end-of-turn.ts';
-import { Relay } from './relay/relay.ts';
 import { Router } from './relay/router.ts';
 import { Settler } from './settler.ts';
 
@@ -31,7 +28,7 @@ export interface NodeQueuesOptions extends AdminContext, Pick<PublisherOptions, 
   readonly self: NodeId;
   readonly incarnation: string;
   readonly ports: Pick<Ports, 'clock' | 'log'>;
-  readonly transport: PeerTransport;
+  readonly streams: Streams;
   readonly hosting: Pick<Hosting, 'partition'>;
   readonly security: Security;
   readonly engine: () => QueueEngine;
@@ -39,8 +36,6 @@ export interface NodeQueuesOptions extends AdminContext, Pick<PublisherOptions, 
 }
 
 export class NodeQueues implements QueueService {
-  /** Receives the events of the peer transport. */
-  readonly relay: Relay;
   readonly leaders: Router;
   readonly internal: Queues;
   readonly forwardingWait: ForwardingWait;
@@ -51,22 +46,12 @@ export class NodeQueues implements QueueService {
   #seen: MetadataImage | null = null;
 
   constructor(options: NodeQueuesOptions) {
-    const { self, incarnation, ports, transport, hosting, engine, image } = options;
-    const turn = new EndOfTurn(ports.clock);
+    const { self, incarnation, ports, streams, hosting, engine, image } = options;
+    const { turn } = streams;
     this.#security = options.security;
-    this.relay = new Relay({
-      self,
-      incarnation,
-      transport,
-      turn,
-      sink: ports.log,
-      mayFragment: () => image().featureLevel >= FeatureLevel.V3,
-      partition: ({ topicId, partition }) => hosting.partition(topicId, partition),
-    });
-    transport.onRoom((node) => this.relay.onRoom(node));
-    this.relay.serve(PUBLISH, servePublish(engine));
-    this.relay.serve(CONSUME, serveConsume(ports.clock, engine));
-    const router = new Router({ self, clock: ports.clock, relay: this.relay, image });
+    const router = new Router({ self, clock: ports.clock, streams, hosting, image });
+    router.serve(PUBLISH, servePublish(engine));
+    router.serve(CONSUME, serveConsume(ports.clock, engine));
     this.leaders = router;
     this.forwardingWait = new ForwardingWait(router, engine, ports.log);
     const calls = defineSubscriptionCalls(router, engine);

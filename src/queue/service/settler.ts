@@ -1,9 +1,9 @@
 /** Collects the settlements of one turn into one call per subscription and partition. */
+import { Phase } from '../../replication/rpc/index.ts';
+import type { EndOfTurn } from '../../replication/rpc/index.ts';
 import type * as engine from '../index.ts';
 import type { SettleRun, SubscriptionCalls } from './leader-calls.ts';
 import type { Receipt, Settlement } from './messages.ts';
-import { Phase } from './relay/end-of-turn.ts';
-import type { EndOfTurn } from './relay/end-of-turn.ts';
 import { OK, queueError } from './result.ts';
 import type { Result } from './result.ts';
 

@@ -1,18 +1,20 @@
 /**
- * Typed calls between nodes, on the peer transport's control lane.
+ * Typed calls between nodes, on the peer transport's control lane. Streams, which use the data lane, are in `streams`.
  *
  * A request is sent once and never retried. Its call ends exactly once: with the response, at the timeout, or when the connection
  * is lost. Request ids restart with each process, so a response goes to the incarnation that asked or nowhere.
  */
 import { Buffer } from 'node:buffer';
-import { assert, AssertionError, millis } from '../../../raft/index.ts';
+import { AssertionError, millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import type { Ports, Timer } from '../../platform/ports/index.ts';
-import type { CallItem, PeerIdentity, PeerTransport } from '../peer/index.ts';
+import type { Timer } from '../../platform/ports/index.ts';
+import type { CallItem, PeerIdentity } from '../peer/index.ts';
 import { decoded } from './method.ts';
 import type { Method } from './method.ts';
 import { errorFromPeer, messageOf, rpcError } from './result.ts';
 import type { RpcError, RpcResult } from './result.ts';
+import { Streams } from './streams.ts';
+import type { RpcOptions } from './streams.ts';
 
 /** Requests of one peer that may be in flight here. Further ones are refused. */
 export const REQUESTS_MAX = 1000;
@@ -20,12 +22,6 @@ export const REQUESTS_MAX = 1000;
 export type Sender = Pick<PeerIdentity, 'node' | 'incarnation'>;
 export type Handler<Request, Response> = (request: Request, from: Sender) => Response | Promise<Response>;
 export type RpcClient = Pick<Rpc, 'call'>;
-
-export interface RpcOptions {
-  readonly self: Sender;
-  readonly ports: Pick<Ports, 'clock' | 'log'>;
-  readonly transport: PeerTransport;
-}
 
 type RequestItem = Extract<CallItem, { kind: 'request' }>;
 
@@ -41,6 +37,7 @@ interface Served {
 }
 
 export class Rpc {
+  readonly streams: Streams;
   readonly #options: RpcOptions;
   readonly #served = new Map<string, Served[]>();
   readonly #pending = new Map<number, PendingCall>();
@@ -50,14 +47,14 @@ export class Rpc {
 
   constructor(options: RpcOptions) {
     this.#options = options;
+    this.streams = new Streams(options);
   }
 
-  /** What the handler throws fails the call. Only a failed assertion ends the process. */
+  /** Replaces an earlier handler. What the handler throws fails the call. Only a failed assertion ends the process. */
   serve<Request, Response>(method: Method<Request, Response>, handler: Handler<Request, Response>): void {
     const { name, codec } = method;
     const selector = Buffer.from(method.selector ?? []);
-    const others = this.#served.get(name) ?? [];
-    assert(!others.some((other) => other.selector.equals(selector)), `method ${name} is already served`);
+    const others = this.#served.get(name)?.filter((other) => !other.selector.equals(selector)) ?? [];
     const handle: Served['handle'] = async (body, from) => {
       const request = sizeError(method, body) ?? decoded(name, () => codec.decodeRequest(body));
       if (request.kind === 'error') throw new Error(request.message);
@@ -110,12 +107,14 @@ export class Rpc {
   onDisconnected(node: NodeId): void {
     for (const id of this.#pending.keys())
       this.#settle(node, id, rpcError('unavailable', `lost the connection to node ${node}`));
+    this.streams.onDisconnected(node);
   }
 
-  /** Ends the pending calls, and refuses new ones. */
+  /** Ends all calls and streams, and refuses new calls. */
   close(): void {
     this.#closed = true;
     for (const { node } of this.#pending.values()) this.onDisconnected(node);
+    this.streams.close();
   }
 
   #send(node: NodeId, request: RequestItem): RpcError | null {

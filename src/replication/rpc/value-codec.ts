@@ -1,5 +1,5 @@
 /**
- * The encoding of relayed values: JSON's types, plus bytes and non-finite numbers.
+ * The encoding of plain data between nodes: JSON's types, plus bytes and non-finite numbers.
  *
  * Each value is a tag and its content. A string is written once per envelope and by its index afterwards, so repeated keys cost a
  * byte. Properties that are undefined are left out. Decoded bytes are views of the input.
@@ -119,13 +119,9 @@ class ValueReader {
   }
 }
 
-/** Null if the bytes are malformed. */
-export function readValues(bytes: Uint8Array): unknown[] | null {
-  try {
-    return new ValueReader(bytes).all();
-  } catch {
-    return null;
-  }
+/** Throws if the bytes are malformed. */
+export function decodeValues(bytes: Uint8Array): unknown[] {
+  return new ValueReader(bytes).all();
 }
 
 export function encodeValue(value: unknown): Uint8Array {
@@ -136,7 +132,7 @@ export function encodeValue(value: unknown): Uint8Array {
 
 /** Throws unless the bytes are exactly one value. */
 export function decodeValue(bytes: Uint8Array): unknown {
-  const values = new ValueReader(bytes).all();
+  const values = decodeValues(bytes);
   if (values.length !== 1) throw new RangeError(`expected one value, found ${values.length}`);
   return values[0];
 }

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { invalidTopicName } from '../../../src/cluster/metadata/index.ts';
 import { queueNameOfTopic, topicOfQueueName } from '../../../src/queue/service/queue-name.ts';
-import { readValues, ValueWriter } from '../../../src/replication/rpc/value-codec.ts';
+import { decodeValues, ValueWriter } from '../../../src/replication/rpc/value-codec.ts';
 
 it('values survive the relay, and truncated input is rejected', () => {
   const value = {
@@ -15,8 +15,8 @@ it('values survive the relay, and truncated input is rejected', () => {
   writer.write({ ...value, absent: undefined });
   writer.write(value);
   const bytes = Buffer.from(writer.finish());
-  expect(readValues(bytes)).toStrictEqual([value, value]);
-  expect(readValues(bytes.subarray(0, -1))).toBeNull();
+  expect(decodeValues(bytes)).toStrictEqual([value, value]);
+  expect(() => decodeValues(bytes.subarray(0, -1))).toThrow(RangeError);
 });
 
 it('every queue name has a topic of its own', () => {

@@ -60,7 +60,8 @@ describe.each(['another', 'the own'])('a call to %s node', (which) => {
     for (const byte of [1, 2]) server.rpc.serve(variant(byte), (request) => [byte, request]);
     expect((await call(variant(2), 'x')).value).toEqual([2, 'x']);
     expect(await call(variant(3), 'x')).toMatchObject({ code: 'unsupported' });
-    expect(() => server.rpc.serve(variant(1), never)).toThrow('method echo is already served');
+    server.rpc.serve(variant(1), () => 'replaced');
+    expect((await call(variant(1), 'x')).value).toBe('replaced');
   });
 
   it('is invalid when the request or the response is malformed', async () => {

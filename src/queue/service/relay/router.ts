@@ -5,12 +5,20 @@
 import { millis } from '../../../../raft/index.ts';
 import type { NodeId } from '../../../../raft/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
+import type { Hosting, Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
+import type {
+  CallerListener,
+  CallerStream,
+  Served,
+  ServerStream,
+  StreamMethod,
+  Streams,
+} from '../../../replication/rpc/index.ts';
 import type { LeaderCalls, LeaderHandler, PartitionRef } from '../queue-service.ts';
 import { queueError } from '../result.ts';
 import type { QueueError, Result } from '../result.ts';
-import type { CallerStream, Relay } from './relay.ts';
 
 export const REQUEST_TIMEOUT_MS = 30_000;
 const BACKOFF_MIN_MS = 5;
@@ -18,6 +26,20 @@ const BACKOFF_MAX_MS = 200;
 
 export const NEEDS_UPGRADE = queueError('unsupported', 'queues need feature level 2: run `flotilla cluster upgrade`');
 const SHUTTING_DOWN = queueError('unavailable', 'the node is shutting down');
+
+export type LeaderMethod<Request, Command = never, Event = never> = StreamMethod<
+  Request,
+  Result<unknown>,
+  Command,
+  Event
+>;
+
+/** Runs only while this node leads the partition. */
+export type StreamHandler<Request, Command, Event> = (
+  partition: Partition,
+  request: Request,
+  stream: ServerStream<Event, Result<unknown>>,
+) => Served<Result<unknown>, Command>;
 
 /** None of these is called before `attach` returns. */
 export interface AttachmentOwner<Received> {
@@ -35,21 +57,27 @@ export interface AttachmentOwner<Received> {
 interface RouterContext {
   readonly self: NodeId;
   readonly clock: Clock;
-  readonly relay: Relay;
+  readonly streams: Streams;
+  readonly hosting: Pick<Hosting, 'partition'>;
   readonly image: () => MetadataImage;
 }
 
 export class Attachment<Sent = unknown, Received = unknown> {
   readonly #router: Router;
-  readonly #method: string;
+  readonly #method: LeaderMethod<unknown, Sent, Received>;
   readonly #target: PartitionRef;
   readonly #owner: AttachmentOwner<Received>;
-  #stream: CallerStream | null = null;
+  #stream: CallerStream<Sent> | null = null;
   #retry: Timer | null = null;
   #leader: NodeId | QueueError;
   #failures = 0;
 
-  constructor(router: Router, method: string, target: PartitionRef, owner: AttachmentOwner<Received>) {
+  constructor(
+    router: Router,
+    method: LeaderMethod<unknown, Sent, Received>,
+    target: PartitionRef,
+    owner: AttachmentOwner<Received>,
+  ) {
     this.#router = router;
     this.#method = method;
     this.#target = target;
@@ -92,13 +120,20 @@ export class Attachment<Sent = unknown, Received = unknown> {
   }
 
   #open(leader: NodeId): void {
-    this.#stream = this.#router.context.relay.open(leader, this.#method, this.#target, this.#owner.request(), {
+    const listener: CallerListener<Received, Result<unknown>> = {
       onMessage: (message) => {
         this.#failures = 0;
-        this.#owner.onMessage?.(message as Received);
+        this.#owner.onMessage?.(message);
       },
       onEnd: (result) => this.#onEnd(result),
-    });
+    };
+    this.#stream = this.#router.context.streams.open(
+      leader,
+      this.#method,
+      this.#owner.request(),
+      listener,
+      this.#target,
+    );
   }
 
   #onEnd(result: Result<unknown>): void {
@@ -149,14 +184,26 @@ export class Router implements LeaderCalls {
     return leader === this.context.self || image.featureLevel >= FeatureLevel.V2 ? leader : NEEDS_UPGRADE;
   }
 
+  serve<Request, Command, Event>(
+    method: LeaderMethod<Request, Command, Event>,
+    handler: StreamHandler<Request, Command, Event>,
+  ): void {
+    const { self, streams, hosting } = this.context;
+    streams.serve(method, (request, stream, target) => {
+      const { topicId, partition: index } = target as PartitionRef;
+      const partition = hosting.partition(topicId, index);
+      if (partition === null || partition.leading === null)
+        return queueError('unavailable', `node ${self} is not the leader`);
+      return handler(partition, request, stream);
+    });
+  }
+
   define<Request, Response>(
-    method: string,
+    name: string,
     handler: LeaderHandler<Request, Response>,
   ): (target: PartitionRef, request: Request, timeoutMs?: number) => Promise<Result<Response>> {
-    this.context.relay.serve<Request, never, never>(method, (partition, request, stream) => {
-      void handler(partition, request).then((result) => stream.end(result));
-      return null;
-    });
+    const method: LeaderMethod<Request> = { name };
+    this.serve(method, (partition, request) => handler(partition, request));
     return (target, request, timeoutMs = REQUEST_TIMEOUT_MS) =>
       this.#call(method, target, request, timeoutMs) as Promise<Result<Response>>;
   }
@@ -168,10 +215,15 @@ export class Router implements LeaderCalls {
   close(): void {
     this.#closed = true;
     for (const attachment of this.attachments) attachment.finish(SHUTTING_DOWN);
-    this.context.relay.close();
+    this.context.streams.close();
   }
 
-  #call(method: string, target: PartitionRef, request: unknown, timeoutMs: number): Promise<Result<unknown>> {
+  #call(
+    method: LeaderMethod<unknown>,
+    target: PartitionRef,
+    request: unknown,
+    timeoutMs: number,
+  ): Promise<Result<unknown>> {
     return new Promise((resolve) => {
       let reason = 'the leader did not respond';
       const timer = this.context.clock.setTimer(millis(timeoutMs), () =>

@@ -1,5 +1,5 @@
-/** Runs the service's batched work in one deferred call, in an order that lets all of it leave in the same frame. */
-import type { Clock } from '../../../platform/ports/index.ts';
+/** Runs the batched work of streams and their users in one deferred call, in an order that lets all of it leave in the same frame. */
+import type { Clock } from '../../platform/ports/index.ts';
 
 /** Settlements leave before the credit that they free. */
 export const Phase = { Requests: 0, Consumers: 1, Wire: 2 } as const;

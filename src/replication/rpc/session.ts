@@ -1,0 +1,149 @@
+/**
+ * One side of all streams that one node has opened to another: ordered items on the peer transport's data lane.
+ *
+ * The transport drops what it cannot send, so envelopes carry the session's id and a sequence number. Any loss ends the session on both
+ * sides. The end is reported again after the next reconnect, because the other side may not have noticed.
+ */
+import { Buffer } from 'node:buffer';
+import type { NodeId } from '../../../raft/index.ts';
+import { DEFAULT_PEER_LIMITS } from '../peer/index.ts';
+import type { PeerTransport } from '../peer/index.ts';
+import { Phase } from './end-of-turn.ts';
+import type { EndOfTurn } from './end-of-turn.ts';
+import { isItem } from './envelope.ts';
+import type { EnvelopeHeader, Fragment, Item, Role, WireItem } from './envelope.ts';
+import { decoded } from './method.ts';
+import { rpcError } from './result.ts';
+import type { CallerListener, ServerListener, StreamError, StreamResult } from './stream.ts';
+import { decodeValue, encodeValue, ValueWriter } from './value-codec.ts';
+
+const ENVELOPE_BYTES = 1 << 20;
+/** Leaves room for the headers of the frame. */
+const ENVELOPE_BYTES_MAX = DEFAULT_PEER_LIMITS.frameBytesMax - 1024;
+
+export interface SessionContext {
+  readonly self: NodeId;
+  readonly transport: Pick<PeerTransport, 'post' | 'room' | 'status' | 'together'>;
+  readonly turn: EndOfTurn;
+  /** Receives the envelopes for the own node, which are not encoded. */
+  readonly loopback: (header: EnvelopeHeader, items: readonly WireItem[]) => void;
+  /** Whether every node can assemble fragments. */
+  readonly mayFragment: () => boolean;
+  readonly onBroken: (session: Session) => void;
+}
+
+export class Session {
+  readonly node: NodeId;
+  readonly role: Role;
+  readonly id: string;
+  /** The open streams. A server's has no listener while its handler runs, or if that only returns a result. */
+  readonly streams = new Map<number, CallerListener | ServerListener | null>();
+  readonly #context: SessionContext;
+  #outbox: WireItem[] = [];
+  #fragments: Uint8Array[] = [];
+  #sent = 0;
+  #received = 0;
+  #closed = false;
+
+  constructor(context: SessionContext, node: NodeId, role: Role, id: string) {
+    this.#context = context;
+    this.node = node;
+    this.role = role;
+    this.id = id;
+  }
+
+  send(item: Item): void {
+    if (this.#closed) return;
+    this.#outbox.push(item);
+    if (this.#outbox.length === 1) this.resume();
+  }
+
+  /** Call when the transport has room again. */
+  resume(): void {
+    this.#context.turn.add(Phase.Wire, this.#flush);
+  }
+
+  /** The complete items of a received envelope; null if it is not the next one, or its fragments are malformed. */
+  receive(sequence: number, items: readonly WireItem[]): readonly Item[] | null {
+    if (sequence !== this.#received) return null;
+    this.#received += 1;
+    const [first] = items;
+    if (first?.kind !== 'fragment') return items as readonly Item[];
+    this.#fragments.push(first.bytes);
+    if (!first.isLast) return [];
+    const { value } = decoded('item', () => decodeValue(Buffer.concat(this.#fragments.splice(0))));
+    return isItem(value, this.role === 'caller' ? 'leader' : 'caller', false) ? [value as Item] : null;
+  }
+
+  /** Removes a stream and tells its listener. */
+  finish(stream: number, result: StreamResult): void {
+    const listener = this.streams.get(stream);
+    this.streams.delete(stream);
+    if (this.role === 'caller') (listener as CallerListener | undefined)?.onEnd(result);
+    else (listener as ServerListener | null | undefined)?.onAbort();
+  }
+
+  /** Ends a stream on both sides. */
+  fail(stream: number, result: StreamError): void {
+    this.send(this.role === 'caller' ? { kind: 'abort', stream } : { kind: 'end', stream, result });
+    this.finish(stream, result);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#outbox = [];
+    const error = rpcError('unavailable', `lost the connection to node ${this.node}`);
+    for (const stream of this.streams.keys()) this.finish(stream, error);
+  }
+
+  readonly #flush = (): void => {
+    const { self, transport, loopback, onBroken } = this.#context;
+    if (this.#outbox.length === 0) return;
+    if (this.node === self) return loopback(this.#nextHeader(), this.#outbox.splice(0));
+    transport.together(() => {
+      while (this.#outbox.length > 0 && transport.room(this.node) > 0)
+        if (!transport.post(this.node, this.#nextEnvelope())) return onBroken(this);
+    });
+    if (this.#outbox.length > 0 && transport.status(this.node)?.connected !== true) onBroken(this);
+  };
+
+  #nextHeader(): EnvelopeHeader {
+    this.#sent += 1;
+    return { from: this.role, session: this.id, sequence: this.#sent - 1 };
+  }
+
+  #nextEnvelope(): Uint8Array {
+    const header = this.#nextHeader();
+    for (let countMax = this.#outbox[0]?.kind === 'fragment' ? 1 : Infinity; ;) {
+      const writer = new ValueWriter();
+      writer.write(header);
+      let count = 0;
+      for (; count < Math.min(this.#outbox.length, countMax) && writer.bytes < ENVELOPE_BYTES; count += 1)
+        writer.write(this.#outbox[count]);
+      if (writer.bytes <= ENVELOPE_BYTES_MAX) {
+        this.#outbox.splice(0, count);
+        return writer.finish();
+      }
+      // The last item is the large one. Those before it leave first.
+      if (count === 1) this.#replaceOversized();
+      countMax = Math.max(count - 1, 1);
+    }
+  }
+
+  #replaceOversized(): void {
+    const item = this.#outbox.shift() as Item;
+    const bytes = encodeValue(item);
+    if (!this.#context.mayFragment()) {
+      this.#outbox = this.#outbox.filter((other) => other.kind === 'fragment' || other.stream !== item.stream);
+      const remedy = "connect to the partition's leader, or run `flotilla cluster upgrade`";
+      const message = `a message of ${bytes.length} bytes cannot be relayed below feature level 3: ${remedy}`;
+      return this.fail(item.stream, rpcError('too-large', message));
+    }
+    const count = Math.ceil(bytes.length / ENVELOPE_BYTES);
+    const fragments = Array.from({ length: count }, (_, index): Fragment => {
+      const start = index * ENVELOPE_BYTES;
+      return { kind: 'fragment', bytes: bytes.subarray(start, start + ENVELOPE_BYTES), isLast: index === count - 1 };
+    });
+    this.#outbox = [...fragments, ...this.#outbox];
+  }
+}

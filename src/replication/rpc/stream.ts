@@ -1,0 +1,42 @@
+/** The declaration of a stream between nodes, and its two ends. A stream opens with a request and ends with a result. */
+import type { RpcError, RpcResult } from './result.ts';
+
+/** Whatever its handler does, a stream can end with one of these. */
+export type StreamError = RpcError<'unavailable' | 'unsupported' | 'invalid' | 'too-large'>;
+export type StreamResult = RpcResult<unknown, string>;
+
+/**
+ * The caller sends `Command`s and the server `Event`s. All four types are plain data, as with `defineMethod`. Neither side may change
+ * a value that it has sent, because a stream to the own node copies nothing.
+ */
+export interface StreamMethod<Request, End extends StreamResult, Command = never, Event = never> {
+  readonly name: string;
+  /** Never set; it carries the types. */
+  readonly types?: [Request, End, Command, Event];
+}
+
+export interface CallerStream<Command = unknown> {
+  send(command: Command): void;
+  /** The listener hears nothing more. */
+  abort(): void;
+}
+
+export interface CallerListener<Event = unknown, End = StreamResult> {
+  onMessage?(event: Event): void;
+  onEnd(result: End | StreamError): void;
+}
+
+/** After the stream has ended, both calls do nothing. */
+export interface ServerStream<Event = unknown, End = StreamResult> {
+  send(event: Event): void;
+  end(result: End): void;
+}
+
+export interface ServerListener<Command = unknown> {
+  onMessage(command: Command): void;
+  /** The caller gave up or is unreachable. */
+  onAbort(): void;
+}
+
+/** A handler returns its listener, or the result that ends the stream. */
+export type Served<End, Command> = ServerListener<Command> | End | Promise<End>;

@@ -1,0 +1,207 @@
+/**
+ * Streams between nodes. All streams that one node opens to another share a {@link Session}, and end as `unavailable` when it breaks.
+ *
+ * If a value from another node makes a handler or a listener throw, only its stream ends. A failed assertion ends the process, and
+ * so does any error on a stream of the own node, where the input cannot be to blame.
+ */
+import { AssertionError, millis } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import type { Ports } from '../../platform/ports/index.ts';
+import type { PeerIdentity, PeerTransport } from '../peer/index.ts';
+import { EndOfTurn } from './end-of-turn.ts';
+import { decodeEnvelope, RESET } from './envelope.ts';
+import type { EnvelopeHeader, Item, Role, WireItem } from './envelope.ts';
+import { decoded } from './method.ts';
+import { messageOf, rpcError } from './result.ts';
+import { Session } from './session.ts';
+import type { SessionContext } from './session.ts';
+import type {
+  CallerListener,
+  CallerStream,
+  Served,
+  ServerStream,
+  StreamError,
+  StreamMethod,
+  StreamResult,
+} from './stream.ts';
+import { encodeValue } from './value-codec.ts';
+
+export interface RpcOptions {
+  readonly self: Pick<PeerIdentity, 'node' | 'incarnation'>;
+  readonly ports: Pick<Ports, 'clock' | 'log'>;
+  readonly transport: PeerTransport;
+  /** Whether the cluster is at feature level 3 or higher. */
+  readonly mayFragment: () => boolean;
+}
+
+type Handler = (request: never, stream: ServerStream, target: unknown) => Served<StreamResult, never>;
+
+const ABORTED = rpcError('unavailable', 'the stream was aborted');
+const ROLES = ['caller', 'leader'] as const;
+/** What released nodes send for a method that has no target. */
+const NO_TARGET = { topicId: '', partition: 0 };
+
+export class Streams {
+  readonly turn: EndOfTurn;
+  readonly #options: RpcOptions;
+  readonly #context: SessionContext;
+  readonly #handlers = new Map<string, Handler>();
+  /** By the role of this node. */
+  readonly #sessions = { caller: new Map<NodeId, Session>(), leader: new Map<NodeId, Session>() };
+  /** The id of the last session that ended with each node. */
+  readonly #ended = { caller: new Map<NodeId, string>(), leader: new Map<NodeId, string>() };
+  #lastId = 0;
+
+  constructor(options: RpcOptions) {
+    const { self, ports, transport, mayFragment } = options;
+    this.#options = options;
+    this.turn = new EndOfTurn(ports.clock);
+    this.#context = {
+      self: self.node,
+      transport,
+      mayFragment,
+      turn: this.turn,
+      loopback: (header, items) => this.#receive(self.node, header, items),
+      onBroken: ({ node, role }) => this.#end(node, role),
+    };
+    transport.onRoom((node) => {
+      for (const role of ROLES) this.#sessions[role].get(node)?.resume();
+    });
+  }
+
+  serve<Request, End extends StreamResult, Command, Event>(
+    { name }: StreamMethod<Request, End, Command, Event>,
+    handler: (request: Request, stream: ServerStream<Event, End>, target: unknown) => Served<NoInfer<End>, Command>,
+  ): void {
+    this.#handlers.set(name, handler);
+  }
+
+  /** The listener is never called before this returns. `target` tells the handler what on its node the stream is for. */
+  open<Request, End extends StreamResult, Command, Event>(
+    node: NodeId,
+    { name }: StreamMethod<Request, End, Command, Event>,
+    request: Request,
+    listener: CallerListener<Event, End>,
+    target: unknown = NO_TARGET,
+  ): CallerStream<Command> {
+    const session =
+      this.#sessions.caller.get(node) ??
+      this.#begin(node, 'caller', `${this.#options.self.incarnation}.${this.#lastId}`);
+    const stream = (this.#lastId += 1);
+    session.streams.set(stream, listener);
+    session.send({ kind: 'open', stream, method: name, target, body: request });
+    return {
+      send: (body) => session.send({ kind: 'data', stream, body }),
+      abort: () => {
+        if (session.streams.delete(stream)) session.send({ kind: 'abort', stream });
+      },
+    };
+  }
+
+  /** A stream without messages: a call that cannot delay the control lane. A timeout ends it as `unavailable`. */
+  call<Request, End extends StreamResult>(
+    node: NodeId,
+    method: StreamMethod<Request, End>,
+    request: Request,
+    timeoutMs: number,
+  ): Promise<End | StreamError> {
+    return new Promise((resolve) => {
+      const timer = this.#options.ports.clock.setTimer(millis(timeoutMs), () => {
+        stream.abort();
+        resolve(rpcError('unavailable', `timed out after ${timeoutMs} ms: node ${node} did not respond`));
+      });
+      const stream = this.open(node, method, request, {
+        onEnd: (result) => {
+          timer.cancel();
+          resolve(result);
+        },
+      });
+    });
+  }
+
+  onPost(from: NodeId, body: Uint8Array): void {
+    const envelope = decoded('envelope', () => decodeEnvelope(body));
+    if (envelope.kind === 'ok') return this.#receive(from, envelope.value.header, envelope.value.items);
+    this.#options.ports.log.log('error', 'malformed queue relay envelope', { peer: from, reason: envelope.message });
+    this.onDisconnected(from);
+  }
+
+  onConnected(node: NodeId): void {
+    for (const role of ROLES) {
+      const session = this.#ended[role].get(node);
+      if (session !== undefined) this.#postReset(node, role, session);
+    }
+  }
+
+  onDisconnected(node: NodeId): void {
+    for (const role of ROLES) this.#end(node, role);
+  }
+
+  close(): void {
+    for (const node of [...this.#sessions.caller.keys(), ...this.#sessions.leader.keys()]) this.onDisconnected(node);
+  }
+
+  #begin(node: NodeId, role: Role, id: string): Session {
+    this.#end(node, role);
+    const session = new Session(this.#context, node, role, id);
+    this.#sessions[role].set(node, session);
+    return session;
+  }
+
+  #end(node: NodeId, role: Role): void {
+    const session = this.#sessions[role].get(node);
+    if (session === undefined) return;
+    this.#sessions[role].delete(node);
+    this.#ended[role].set(node, session.id);
+    this.#postReset(node, role, session.id);
+    session.close();
+  }
+
+  #postReset(node: NodeId, from: Role, session: string): void {
+    this.#options.transport.post(node, encodeValue({ from, session, sequence: RESET }));
+  }
+
+  #receive(node: NodeId, { from, session: id, sequence }: EnvelopeHeader, received: readonly WireItem[]): void {
+    const role = from === 'caller' ? 'leader' : 'caller';
+    const session = role === 'leader' && sequence === 0 ? this.#begin(node, role, id) : this.#sessions[role].get(node);
+    if (session?.id !== id) return sequence === RESET ? undefined : this.#postReset(node, role, id);
+    const items = session.receive(sequence, received);
+    if (items === null) return this.#end(node, role);
+    for (const item of items) {
+      try {
+        if (item.kind === 'data') session.streams.get(item.stream)?.onMessage?.(item.body);
+        else if (item.kind === 'open') this.#accept(session, item);
+        else session.finish(item.stream, item.kind === 'end' ? item.result : ABORTED);
+      } catch (error) {
+        this.#onThrow(session, item.stream, error);
+      }
+    }
+  }
+
+  #accept(session: Session, { stream: id, method, target, body }: Extract<Item, { kind: 'open' }>): void {
+    const { streams } = session;
+    const stream: ServerStream = {
+      send: (event) => {
+        if (streams.has(id)) session.send({ kind: 'data', stream: id, body: event });
+      },
+      end: (result) => {
+        if (streams.delete(id)) session.send({ kind: 'end', stream: id, result });
+      },
+    };
+    streams.set(id, null);
+    const served =
+      this.#handlers.get(method)?.(body as never, stream, target) ??
+      rpcError('unsupported', `node ${this.#context.self} does not support ${method}`);
+    if (served instanceof Promise) void served.then(stream.end, (error: unknown) => this.#onThrow(session, id, error));
+    else if (!('onAbort' in served)) stream.end(served);
+    else if (streams.has(id)) streams.set(id, served);
+  }
+
+  #onThrow(session: Session, stream: number, error: unknown): void {
+    const { self } = this.#context;
+    if (error instanceof AssertionError || session.node === self) throw error;
+    const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    this.#options.ports.log.log('error', 'cannot process a stream message', { peer: session.node, reason });
+    session.fail(stream, rpcError('invalid', `node ${self} cannot process a message: ${messageOf(error)}`));
+  }
+}
