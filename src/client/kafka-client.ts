@@ -66,6 +66,8 @@ export class KafkaClient {
   #metadata: ClusterMetadata = NO_METADATA;
   /** Address of the broker that was last sent something that changes the cluster. */
   #changedBy: string | null = null;
+  /** Address of the broker that last answered a request that any broker may answer. */
+  #answeredBy: string | null = null;
   #closed = false;
 
   constructor(ports: ClientPorts, options: ClientOptions) {
@@ -133,8 +135,11 @@ export class KafkaClient {
     avoid: number | null = null,
   ): Promise<Decoded<Api['response']>> {
     if (!REPEATABLE.has(api.key)) return this.#one(api, body, timeoutMs, avoid);
-    const ask = async (address: Address): Promise<Decoded<Api['response']>> =>
-      (await this.#linkTo(address)).request(api, body, timeoutMs);
+    const ask = async (address: Address): Promise<Decoded<Api['response']>> => {
+      const response = await (await this.#linkTo(address)).request(api, body, timeoutMs);
+      this.#answeredBy = formatAddress(address);
+      return response;
+    };
     return this.#first(this.#candidates(avoid), formatAddress, ask);
   }
 
@@ -236,6 +241,8 @@ export class KafkaClient {
         const again = error instanceof ClientError && error.retriable && !this.#closed;
         if (!again || this.ports.clock.now() >= deadline) throw error;
       }
+      // A node that is fenced or cut off keeps answering with outdated metadata, so the next attempt asks another.
+      if (attempt > 0 && this.#answeredBy !== null) this.#silences.note(this.#answeredBy);
       await this.sleep(this.backoffMs(attempt));
     }
   }

@@ -51,6 +51,18 @@ describe('the client', () => {
     expect((await world.complete(client.refresh(null))).brokers.size).toBe(2);
   });
 
+  it('asks another node for metadata when retries keep failing, because the first may be out of date', async () => {
+    const { world, client, refreshes } = await fakeCluster({ seed: 'stale', nodes: 3, partitions: 1 });
+    await world.complete(client.refresh(null));
+    const [stale] = refreshes;
+    const work = async () => {
+      await client.refresh(['orders']);
+      if (refreshes.at(-1) === stale) throw new ClientError('timeout', 'the leader has not applied the config');
+      return 'done';
+    };
+    expect(await world.complete(client.retry(work))).toBe('done');
+  });
+
   it('names every address that it tried when none answers', async () => {
     const world = new World({ seed: 'nobody' });
     world.machine('a');
