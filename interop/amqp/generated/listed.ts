@@ -119,6 +119,21 @@ export class ListedDifferences {
     });
   }
 
+  /** RabbitMQ requeues a multiple nack one previous consumer at a time, and a waiting consumer gets the messages in that order. */
+  regroups(step: Step, requeued: readonly Held[], consumed: readonly string[]): boolean {
+    const holders = (queue: string): number =>
+      new Set(requeued.filter((held) => held.queue === queue).map(({ holder }) => holder)).size;
+    return step.op === 'nack' && consumed.some((queue) => holders(queue) > 1);
+  }
+
+  /** RabbitMQ does not expire a message while it waits for its retry. */
+  expiresDuringRetry(requeued: readonly Held[]): boolean {
+    return requeued.some(({ queue }) => {
+      const options = this.#queues.get(queue)?.options;
+      return retriesLater(options) && options?.arguments['x-message-ttl'] === 0;
+    });
+  }
+
   /**
    * Whether a quorum queue's order may differ after this step. RabbitMQ delivers requeued messages first and in the order of their
    * return, while Flotilla puts each back in its place.
