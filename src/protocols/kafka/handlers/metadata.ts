@@ -6,7 +6,7 @@
  */
 import type { NodeId } from '../../../../raft/index.ts';
 import { brokersOn, invalidTopicName } from '../../../cluster/metadata/index.ts';
-import type { MetadataImage, Partition, Topic } from '../../../cluster/metadata/index.ts';
+import type { Partition, Topic } from '../../../cluster/metadata/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, RequestContext } from '../server/index.ts';
 import { API_TABLE, CLUSTER_OPERATIONS, errorCode, TOPIC_OPERATIONS, ZERO_UUID } from '../../../kafka-wire/index.ts';
@@ -28,13 +28,8 @@ export interface MetadataOptions {
   readonly controller: () => NodeId | null;
   /** True until this node has caught up after its start: a topic that it does not know may exist. */
   readonly isStale?: () => boolean;
-}
-
-/** Brokers that clients may use. */
-function usable(image: MetadataImage, listener: string | undefined): readonly number[] {
-  return brokersOn(image, listener)
-    .filter(({ fenced }) => !fenced)
-    .map(({ node }) => node);
+  /** True while this node knows that it is fenced. Its image may not say so, if its disk is full. */
+  readonly isFenced?: () => boolean;
 }
 
 function partitionResponse(record: Partition, live: readonly number[], version: number): PartitionResponse {
@@ -70,11 +65,13 @@ function missing(name: string | null, topicId: string, code: number, version: nu
 }
 
 export function metadataHandler(broker: BrokerView, options: MetadataOptions): ApiHandler {
-  const topicsOf = (request: MetadataRequest, context: RequestContext): readonly TopicResponse[] => {
+  const topicsOf = (
+    request: MetadataRequest,
+    context: RequestContext,
+    live: readonly number[],
+  ): readonly TopicResponse[] => {
     const { version, access } = context;
-    const listener = context.listener?.name;
     const image = broker.image();
-    const live = usable(image, listener);
     const all = request.topics === null || (version === 0 && request.topics.length === 0);
     if (all)
       return [...image.topicsByName.values()]
@@ -105,9 +102,13 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
   return apiHandler(API_TABLE.metadata, (request, context) => {
     const image = broker.image();
     const brokers = brokersOn(image, context.listener?.name)
-      .filter(({ fenced }) => !fenced)
+      .filter(({ node, fenced }) => !fenced && !(node === broker.self && options.isFenced?.() === true))
       .map(({ node, kafka, rack }) => ({ nodeId: node, host: kafka.host, port: kafka.port, rack }));
-    const topics = topicsOf(request, context);
+    const topics = topicsOf(
+      request,
+      context,
+      brokers.map(({ nodeId }) => nodeId),
+    );
     return respond({
       brokers,
       clusterId: image.clusterId,

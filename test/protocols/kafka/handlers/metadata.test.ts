@@ -49,6 +49,15 @@ function metadata(autoCreateTopics = true): {
 const VERSIONS = Array.from({ length: 14 }, (_, version) => version);
 
 describe('metadata', () => {
+  it('a fenced node names itself neither as a broker nor as a leader, although its image does', async () => {
+    const rig = new HandlerRig();
+    const options = { autoCreateTopics: () => false, createTopics() {}, controller: () => nodeId(2) };
+    const handler = metadataHandler(rig.broker, { ...options, isFenced: () => true });
+    const { brokers, topics } = await rig.ask<MetadataAnswer>(handler, 12, { topics: null });
+    expect(brokers.map((each) => each.nodeId)).not.toContain(1);
+    expect(topics[0]?.partitions.map(({ leaderId }) => leaderId)).toEqual([-1, -1, 2]);
+  });
+
   it.each(VERSIONS)('version %i: all topics, with 5 for a partition without leader', async (version) => {
     const { ask } = metadata();
     const answer = await ask(version, { topics: version === 0 ? [] : null });
