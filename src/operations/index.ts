@@ -3,6 +3,7 @@ export { bySeverity, checkClocks, checkFeatureLevel, checkHealth, finding } from
 export type { ClockOffset } from './cluster-checks.ts';
 export { checkConsumers, COPY_GROUP_PREFIX } from './consumer-checks.ts';
 export type { StuckLimits } from './consumer-checks.ts';
+export { deadLetterQueuesAmong } from './dead-letter-queues.ts';
 export type { Finding } from './finding.ts';
 export { InvalidInput } from './invalid-input.ts';
 export type { OperationContext } from './operation-context.ts';

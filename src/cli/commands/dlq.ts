@@ -2,6 +2,7 @@
 import { MessageAdmin, messageId, QueueAdmin } from '../../client/index.ts';
 import { MESSAGE_BATCH_MAX } from '../../kafka-wire/index.ts';
 import { readDeadLetter } from '../../message/index.ts';
+import { deadLetterQueuesAmong } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -23,16 +24,11 @@ const PROGRESS_INTERVAL_MS = 2000;
 
 export async function listDeadLetterQueues(context: CliContext): Promise<void> {
   const queues = await new QueueAdmin(context.access.kafka).list();
-  const configured = new Set(
-    queues.flatMap((queue) => [queue, ...queue.subscriptions]).map(({ configs }) => configs['queue.dead.letter.topic']),
-  );
-  const items = queues
-    .filter(({ name, mode }) => mode === 'queue' && (name.endsWith('.dlq') || configured.has(name)))
-    .map(({ name, subscriptions: [counts] }) => ({
-      name,
-      messages: counts === undefined ? null : counts.ready + counts.delayed + counts.acquired + counts.buried,
-      oldestAgeMs: counts?.oldestAgeMs ?? null,
-    }));
+  const items = deadLetterQueuesAmong(queues).map(({ name, subscriptions: [counts] }) => ({
+    name,
+    messages: counts === undefined ? null : counts.ready + counts.delayed + counts.acquired + counts.buried,
+    oldestAgeMs: counts?.oldestAgeMs ?? null,
+  }));
   const rows = items.map(({ name, messages, oldestAgeMs }) => [name, messages, durationText(oldestAgeMs)]);
   await show(context, {
     value: items,

@@ -197,6 +197,7 @@ async function subscriptionText(context: CliContext, counts: SubscriptionCounts)
     ...(await groupDefaults(context, counts)),
     ...COUNT_HEADERS.map((header, at) => [header, cells[at] ?? null] as const),
     ['forwarding', counts.forwarding],
+    ...counts.deadLetterQueues.map((name) => ['dead letters', name] as const),
     ['size', bytesText(counts.bytes)],
     ['deliveries', counts.events['delivered'] ?? 0],
     ...accountingFacts(accountingOf(counts)),

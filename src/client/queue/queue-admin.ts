@@ -34,6 +34,8 @@ export interface SubscriptionCounts extends Readonly<Record<PeekState, number>> 
   readonly finished: Readonly<Record<string, number>>;
   /** The part of `finished.forwarded` whose cause is known. */
   readonly forwarded: Readonly<Record<string, number>>;
+  /** Those that exist and that the caller may describe. */
+  readonly deadLetterQueues: readonly string[];
   /** The `queue.*` configs of this subscription alone. */
   readonly configs: Readonly<Record<string, string>>;
 }
@@ -88,6 +90,7 @@ function description(
         events: byName(rest.events),
         finished: byName(rest.finished),
         forwarded: byName(rest.forwarded),
+        deadLetterQueues: rest.deadLetterQueues,
         configs: valuesOf(rest.configs),
       };
     }),

@@ -103,6 +103,7 @@ export const queueDescribe = {
         oldestTimestamp: 'int64',
         /** The part of `finished.forwarded` whose cause is known. */
         forwarded: struct('[] 1+', COUNTS[1]),
+        deadLetterQueues: 'string[] 1+',
         /** Those of this subscription alone. */
         configs: struct('[] 1+', { name: 'string', value: 'string' }),
       }),

@@ -21,6 +21,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     commands: node.commands(),
     coordinators: node.coordinators,
     queues: node.queues,
+    routing: node.routing,
     fencedError: () => node.fencedError,
     messages: node.messages,
     security: node.security,

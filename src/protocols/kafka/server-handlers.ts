@@ -12,6 +12,7 @@ import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { SharePartitions } from '../../queue/share/index.ts';
 import type { MessageService } from '../../queue/message-service/index.ts';
+import type { RoutingService } from '../../queue/routing/index.ts';
 import type { QueueError, QueueService } from '../../queue/service/index.ts';
 import { currentHandlers } from './current-handler.ts';
 import { fixedSettings, nodeValues } from './described-settings.ts';
@@ -68,6 +69,7 @@ export interface ServedBy {
   readonly commands: CommandPort;
   readonly coordinators: Coordinators;
   readonly queues: QueueService;
+  readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
   readonly messages: MessageService;
   readonly security: Security;
@@ -133,6 +135,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     }),
     listOffsetsHandler(broker),
     metadataHandler(broker, {
+      isFenced: () => by.fencedError() !== null,
       isStale: () => !by.isRegistered(broker.image()),
       autoCreateTopics: () => autoCreates(broker.image(), config),
       createTopics: autoCreate(commands),
@@ -164,7 +167,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
     ...queueHandlers(
-      { clock: broker.clock, image: broker.image, queues: by.queues, fencedError: by.fencedError, responseBytesLeft },
+      { ...broker, queues: by.queues, routing: by.routing, fencedError: by.fencedError, responseBytesLeft },
       by.messages,
     ),
     ...groupHandlers(groups, transactions),

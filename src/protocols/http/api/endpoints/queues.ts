@@ -1,14 +1,13 @@
 /** Endpoints that list, describe, create, delete and purge queues and subscriptions. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
-import { millis } from '../../../../../raft/index.ts';
-import { QUEUE_MODE, queueMode, subscriptionConfigs } from '../../../../cluster/metadata/index.ts';
+import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { configValue, queueAccounting } from '../../../../operations/index.ts';
-import { QUEUE_GROUP, subscriptionPolicy } from '../../../../queue/index.ts';
-import type { Counts, Queues as QueueService } from '../../../../queue/service/index.ts';
+import { subscriptionStates } from '../../../../operations/queue-state/index.ts';
+import type { SubscriptionState } from '../../../../operations/queue-state/index.ts';
+import type { Queues as QueueService } from '../../../../queue/service/index.ts';
 import { onTopic } from '../../route.ts';
-import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { queuesOf, requireQueue, sourceOf, valueOf } from '../queue-calls.ts';
@@ -28,69 +27,27 @@ import {
 import type { Subscription } from '../schemas/index.ts';
 import { CreatedTopic, createTopic, liveLeader, topicOf } from './topics.ts';
 
-const COUNTS_TIMEOUT = millis(2000);
 const SUBSCRIPTIONS_MAX = 100;
 
-function deadLetterQueue({ node, allows }: ApiCall, topic: Topic, group: string | null): string | null {
-  const image = node.image();
-  const name = subscriptionPolicy(image, topic, group ?? QUEUE_GROUP).deadLetterTopic;
-  return image.topicsByName.has(name) && allows('describe', 'topic', name) ? name : null;
-}
-
-/** Zeros are left out. */
-function sumByName(parts: readonly (Readonly<Record<string, number>> | undefined)[]): Record<string, number> {
-  const sums: Record<string, number> = {};
-  for (const [name, count] of parts.flatMap((each) => Object.entries(each ?? {})))
-    if (count > 0) sums[name] = (sums[name] ?? 0) + count;
-  return sums;
-}
-
-function total(
-  partitions: readonly Counts[],
-): Omit<Static<typeof Subscription>, 'group' | 'deadLetterQueue' | 'configs'> {
-  const sum = (field: 'counts' | 'events' | 'finished' | 'forwarded'): Record<string, number> =>
-    sumByName(partitions.map((each) => each[field]));
-  const totals = {
-    states: sum('counts'),
-    events: sum('events'),
-    finished: sum('finished'),
-    forwarded: sum('forwarded'),
-  };
-  const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = totals.states;
-  const times = partitions.flatMap(({ oldest }) => oldest?.appendedAt ?? []);
+function subscriptionJson(state: SubscriptionState): Static<typeof Subscription> {
+  const { group, bytes, consumers, oldestTime, finished, deadLetterQueues } = state;
+  const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = state.states;
   return {
-    ready,
-    delayed,
-    acquired,
-    buried,
-    forwarding,
-    bytes: partitions.reduce((all, { bytes }) => all + bytes, 0),
-    consumers: Math.max(0, ...partitions.map(({ consumers }) => consumers)),
-    oldestTime: times.length === 0 ? null : Math.min(...times),
-    finished: totals.finished,
-    accounting: queueAccounting(totals),
+    group: group === '' ? null : group,
+    ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, finished },
+    accounting: queueAccounting(state),
+    deadLetterQueue: deadLetterQueues[0] ?? null,
+    deadLetterQueues: [...deadLetterQueues],
+    configs: Object.fromEntries(state.configs),
   };
-}
-
-async function subscriptionsOf(
-  call: ApiCall,
-  queues: QueueService,
-  topic: Topic,
-): Promise<Static<typeof Subscription>[]> {
-  const leaderless = topic.partitions.find((each) => liveLeader(call.node.image(), each) === null);
-  if (leaderless !== undefined) throw new ApiError(503, `partition ${leaderless.index} has no leader`);
-  const groups = queueMode(topic) === 'queue' ? [null] : valueOf(await queues.groups(topic.name));
-  const rows = groups.slice(0, SUBSCRIPTIONS_MAX).map(async (group) => ({
-    group,
-    ...total(valueOf(await queues.counts({ topic: topic.name, ...(group !== null && { group }) }))),
-    deadLetterQueue: deadLetterQueue(call, topic, group),
-    configs: Object.fromEntries(subscriptionConfigs(topic, group ?? QUEUE_GROUP)),
-  }));
-  return Promise.all(rows);
 }
 
 /** A queue whose leaders do not respond in time gets an error instead of counts. */
-function describeQueue(call: ApiCall, queues: QueueService, topic: Topic): Promise<Static<typeof Queue>> {
+async function describeQueue(
+  { node, allows }: ApiCall,
+  queues: QueueService,
+  topic: Topic,
+): Promise<Static<typeof Queue>> {
   const { name, partitions, configs } = topic;
   const facts = {
     topic: name,
@@ -98,16 +55,21 @@ function describeQueue(call: ApiCall, queues: QueueService, topic: Topic): Promi
     partitions: partitions.length,
     traced: configs.get('queue.trace') === 'true',
   };
-  return new Promise((resolve, reject) => {
-    const fail = (error: string): void => resolve({ ...facts, subscriptions: [], error });
-    const timer = call.node.options.ports.clock.setTimer(COUNTS_TIMEOUT, () => fail('a leader did not respond'));
-    subscriptionsOf(call, queues, topic)
-      .finally(() => timer.cancel())
-      .then(
-        (subscriptions) => resolve({ ...facts, subscriptions, error: null }),
-        (error: unknown) => (error instanceof ApiError ? fail(error.message) : reject(error)),
-      );
-  });
+  const leaderless = partitions.find((each) => liveLeader(node.image(), each) === null);
+  if (leaderless !== undefined)
+    return { ...facts, subscriptions: [], error: `partition ${leaderless.index} has no leader` };
+  const mayDescribe = (other: string): boolean => allows('describe', 'topic', other);
+  const view = {
+    clock: node.options.ports.clock,
+    image: () => node.image(),
+    routing: node.routing,
+    queues,
+    mayDescribe,
+  };
+  const states = await subscriptionStates(view, topic, SUBSCRIPTIONS_MAX);
+  return states.kind === 'ok'
+    ? { ...facts, subscriptions: states.value.map(subscriptionJson), error: null }
+    : { ...facts, subscriptions: [], error: states.message };
 }
 
 const list = endpoint({

@@ -36,6 +36,7 @@ export const Subscription = Type.Object({
   oldestTime: nullable(Time, 'When the oldest unfinished message was appended.'),
   finished: Type.Record(Type.String(), Count, { description: 'Totals by cause.' }),
   deadLetterQueue: nullable(Type.String(), 'Null until it exists.'),
+  deadLetterQueues: Type.Array(Type.String(), { description: 'A dead-letter exchange can have several.' }),
   accounting: Accounting,
   configs: Type.Record(Type.String(), Type.String(), { description: 'Those of this subscription alone.' }),
 });

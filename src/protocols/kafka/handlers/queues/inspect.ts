@@ -1,14 +1,13 @@
 /** QueueDescribe and QueuePeek: what queues exist, their counts, and their unfinished messages. */
-import { millis } from '../../../../../raft/index.ts';
-import { QUEUE_MODE, queueMode, subscriptionConfigs } from '../../../../cluster/metadata/index.ts';
+import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
-import type { Timer } from '../../../../platform/ports/index.ts';
+import { subscriptionStates } from '../../../../operations/queue-state/index.ts';
+import type { SubscriptionState } from '../../../../operations/queue-state/index.ts';
 import { MESSAGE_STATES } from '../../../../queue/index.ts';
-import { sumStats } from './summed-stats.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
-import type { Counts, PeekedMessage, Queues, Result } from '../../../../queue/service/index.ts';
+import type { PeekedMessage, Queues, Result } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { countThatFits, NO_ERROR, outOfRange, sourceOf, statusOf } from './queue-responses.ts';
@@ -18,43 +17,23 @@ type Described = Encodable<typeof API_TABLE.queueDescribe.schema.response>['topi
 type Subscription = Described['subscriptions'][number];
 type PeekRequest = Decoded<typeof API_TABLE.queuePeek.schema.request>;
 
-/** One queue without a leader must not make the whole list time out. */
-const COUNTS_TIMEOUT_MS = 2000;
-
 function named(counts: Readonly<Record<string, number>>): Subscription['states'] {
-  return Object.entries(counts).flatMap(([name, count]) => (count === 0 ? [] : { name, count }));
+  return Object.entries(counts).map(([name, count]) => ({ name, count }));
 }
 
-function subscriptionOf(topic: Topic, group: string, partitions: readonly Counts[]): Subscription {
-  const { counts, events, finished, forwarded, bytes, consumers, oldestAppendedAt } = sumStats(partitions);
-  const oldestTimestamp = oldestAppendedAt ?? -1;
+function subscriptionOf(state: SubscriptionState): Subscription {
   return {
-    group,
-    states: named(counts),
-    events: named(events),
-    finished: named(finished),
-    bytes,
-    consumers,
-    oldestTimestamp,
-    forwarded: named(forwarded),
-    configs: [...subscriptionConfigs(topic, group)].map(([name, value]) => ({ name, value })),
+    ...state,
+    states: named(state.states),
+    events: named(state.events),
+    finished: named(state.finished),
+    forwarded: named(state.forwarded),
+    oldestTimestamp: state.oldestTime ?? -1,
+    configs: [...state.configs].map(([name, value]) => ({ name, value })),
   };
 }
 
-async function subscriptionsOf(queues: Queues, topic: Topic): Promise<Result<readonly Subscription[]>> {
-  const groups = queueMode(topic) === 'queue' ? ok(['']) : await queues.groups(topic.name);
-  if (groups.kind === 'error') return groups;
-  const subscriptions: Subscription[] = [];
-  for (const group of groups.value) {
-    const counts = await queues.counts(sourceOf({ topic: topic.name, group }));
-    if (counts.kind === 'error' && group !== '' && counts.code === 'not-found') continue;
-    if (counts.kind === 'error') return counts;
-    subscriptions.push(subscriptionOf(topic, group, counts.value));
-  }
-  return ok(subscriptions);
-}
-
-function described(topic: Topic, subscriptions: Result<readonly Subscription[]>): Described {
+function described(topic: Topic, subscriptions: Result<readonly SubscriptionState[]>): Described {
   return {
     topic: topic.name,
     mode: queueMode(topic) ?? 'none',
@@ -63,7 +42,7 @@ function described(topic: Topic, subscriptions: Result<readonly Subscription[]>)
       name.startsWith('queue.') && name !== QUEUE_MODE ? { name, value } : [],
     ),
     ...(subscriptions.kind === 'ok'
-      ? { subscriptions: subscriptions.value }
+      ? { subscriptions: subscriptions.value.map(subscriptionOf) }
       : { problem: subscriptions.message, subscriptions: [] }),
   };
 }
@@ -74,26 +53,16 @@ function describeHandler(broker: QueueBroker): ApiHandler {
     const one = name === null ? null : topicsByName.get(name);
     if (one === undefined)
       return respond({ ...statusOf(broker, name, queueError('not-found', 'no such topic')), topics: [] });
-    const isListed = (topic: Topic): boolean =>
-      queueMode(topic) !== null && access?.allows('describe', 'topic', topic.name) !== false;
+    const mayDescribe = (topic: string): boolean => access?.allows('describe', 'topic', topic) !== false;
+    const isListed = (topic: Topic): boolean => queueMode(topic) !== null && mayDescribe(topic.name);
     const wanted = one === null ? [...topicsByName.values()].filter(isListed) : [one];
     wanted.sort((left, right) => (left.name < right.name ? -1 : 1));
-    const queues = broker.queues.as(caller, 'QueueDescribe');
-    let timer: Timer | undefined;
-    const late = new Promise<Result<never>>((resolve) => {
-      timer = broker.clock.setTimer(millis(COUNTS_TIMEOUT_MS), () =>
-        resolve(queueError('unavailable', 'a partition has no leader that responds')),
-      );
-    });
+    const view = { ...broker, queues: broker.queues.as(caller, 'QueueDescribe'), mayDescribe };
     const topics = await Promise.all(
       wanted.map(async (topic) =>
-        described(
-          topic,
-          withCounts && queueMode(topic) !== null ? await Promise.race([subscriptionsOf(queues, topic), late]) : ok([]),
-        ),
+        described(topic, withCounts && queueMode(topic) !== null ? await subscriptionStates(view, topic) : ok([])),
       ),
     );
-    timer?.cancel();
     return respond({ ...NO_ERROR, topics });
   });
 }

@@ -1,6 +1,7 @@
 /** What the queue handlers share: the subscription that a request names, errors as Kafka codes, and response size. */
 import { errorCode, messageBytes, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { ErrorName } from '../../../../kafka-wire/index.ts';
+import type { RoutingService } from '../../../../queue/routing/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
 import type {
   QueueError,
@@ -14,6 +15,7 @@ import type { BrokerView } from '../broker-view.ts';
 
 export interface QueueBroker extends Pick<BrokerView, 'clock' | 'image'> {
   readonly queues: QueueService;
+  readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
   /** What a response should keep to, as memory is now. */
   readonly responseBytesLeft: () => number;

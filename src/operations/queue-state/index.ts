@@ -1,0 +1,100 @@
+/** The state of a queue, or of each subscription of a topic, as the CLI, the HTTP API and the console report it. It runs on a node. */
+import { millis } from '../../../raft/index.ts';
+import { queueMode, subscriptionConfigs } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { QUEUE_GROUP, subscriptionPolicy } from '../../queue/index.ts';
+import type { RoutingService } from '../../queue/routing/index.ts';
+import { ok, queueError } from '../../queue/service/index.ts';
+import type { Counts, Queues, Result } from '../../queue/service/index.ts';
+
+/** One queue without a leader must not make a whole list time out. */
+const TIMEOUT = millis(2000);
+
+type Counters = Readonly<Record<string, number>>;
+
+/** What one caller can see. */
+export interface QueueView {
+  readonly clock: Clock;
+  readonly image: () => MetadataImage;
+  readonly routing: Pick<RoutingService, 'deadLetterTargets'>;
+  readonly queues: Queues;
+  readonly mayDescribe: (topic: string) => boolean;
+}
+
+/** Summed over all partitions. Counters leave out zeros. */
+export interface SubscriptionState {
+  /** Empty for a queue. */
+  readonly group: string;
+  readonly states: Counters;
+  readonly events: Counters;
+  readonly finished: Counters;
+  readonly forwarded: Counters;
+  readonly bytes: number;
+  readonly consumers: number;
+  /** When the oldest unfinished message was appended. */
+  readonly oldestTime: number | null;
+  /** Those that exist and that the caller may describe. A dead-letter exchange can have several. */
+  readonly deadLetterQueues: readonly string[];
+  /** Those of this subscription alone. */
+  readonly configs: ReadonlyMap<string, string>;
+}
+
+function sum(partitions: readonly Counts[], field: 'counts' | 'events' | 'finished' | 'forwarded'): Counters {
+  const sums: Record<string, number> = {};
+  for (const [name, count] of partitions.flatMap((each) => Object.entries(each[field] ?? {})))
+    if (count > 0) sums[name] = (sums[name] ?? 0) + count;
+  return sums;
+}
+
+function stateOf(view: QueueView, topic: Topic, group: string, partitions: readonly Counts[]): SubscriptionState {
+  const image = view.image();
+  const oldest = partitions.reduce((least, each) => Math.min(least, each.oldest?.appendedAt ?? Infinity), Infinity);
+  const targets = [
+    ...(view.routing.deadLetterTargets(topic.name) ?? []),
+    subscriptionPolicy(image, topic, group).deadLetterTopic,
+  ];
+  return {
+    group,
+    states: sum(partitions, 'counts'),
+    events: sum(partitions, 'events'),
+    finished: sum(partitions, 'finished'),
+    forwarded: sum(partitions, 'forwarded'),
+    bytes: partitions.reduce((all, { bytes }) => all + bytes, 0),
+    // A consumer attaches to every partition.
+    consumers: partitions.reduce((most, { consumers }) => Math.max(most, consumers), 0),
+    oldestTime: oldest === Infinity ? null : oldest,
+    deadLetterQueues: [...new Set(targets)].filter((name) => image.topicsByName.has(name) && view.mayDescribe(name)),
+    configs: subscriptionConfigs(topic, group),
+  };
+}
+
+async function readStates(view: QueueView, topic: Topic, max: number): Promise<Result<readonly SubscriptionState[]>> {
+  const groups = queueMode(topic) === 'queue' ? ok([QUEUE_GROUP]) : await view.queues.groups(topic.name);
+  if (groups.kind === 'error') return groups;
+  const states: SubscriptionState[] = [];
+  const results = groups.value.slice(0, max).map(async (group) => {
+    return { group, counts: await view.queues.counts({ topic: topic.name, ...(group !== QUEUE_GROUP && { group }) }) };
+  });
+  for (const { group, counts } of await Promise.all(results)) {
+    if (counts.kind === 'ok') states.push(stateOf(view, topic, group, counts.value));
+    // A subscription may have been deleted since it was listed.
+    else if (group === QUEUE_GROUP || counts.code !== 'not-found') return counts;
+  }
+  return ok(states);
+}
+
+/** The first `max` subscriptions, or an error if a partition's leader does not respond in time. */
+export function subscriptionStates(
+  view: QueueView,
+  topic: Topic,
+  max = Infinity,
+): Promise<Result<readonly SubscriptionState[]>> {
+  let timer: Timer | undefined;
+  const late = new Promise<Result<never>>((resolve) => {
+    timer = view.clock.setTimer(TIMEOUT, () =>
+      resolve(queueError('unavailable', 'a partition has no leader that responds')),
+    );
+  });
+  return Promise.race([readStates(view, topic, max), late]).finally(() => timer?.cancel());
+}
