@@ -16,6 +16,7 @@ import { common, examples, PARTITIONS_MAX, subcommand } from './program-shared.t
 import type { Options, Work } from './program-shared.ts';
 import { addShellCommands } from './program-shell.ts';
 import { addQueueCommands } from './program-queues.ts';
+import { addConnectionCommands } from './program-connection.ts';
 import { addRoutingCommands } from './program-routing.ts';
 import { quotaCommands } from './program-quota.ts';
 
@@ -348,6 +349,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
   addDataCommands(program, on);
   addQueueCommands(program, on);
   addRoutingCommands(program, on);
+  addConnectionCommands(program, on);
   addAccessCommands(program, on);
   addShellCommands(program);
   inheritExit(program);

@@ -4,6 +4,7 @@ import { useEffect, useErrorBoundary, useState } from 'preact/hooks';
 import { ApiPage } from './pages/api-reference.tsx';
 import { ChaosPage } from './pages/chaos.tsx';
 import { ClusterPage, clusterRates, VERDICT_TONES } from './pages/cluster.tsx';
+import { ConnectionsPage } from './pages/connections.tsx';
 import { DefinitionsPage } from './pages/definitions.tsx';
 import { DoctorPage } from './pages/doctor.tsx';
 import { ExchangesPage } from './pages/exchanges.tsx';
@@ -40,6 +41,7 @@ const PAGES: Readonly<Record<string, string>> = {
   Groups: 'M7 4a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5M2 16c0-5 10-5 10 0M13 4c3 0 3 5 0 5M15 12c2 1 3 2 3 4',
   Queues: 'M3 11h4l1 3h4l1-3h4M3 11l2-7h10l2 7v6H3z',
   Exchanges: 'M2 10h6M8 10l5-6h5M8 10h10M8 10l5 6h5',
+  Connections: 'M7 2v4M13 2v4M4 6h12v3a6 6 0 0 1-12 0zM10 15v3',
   Doctor: 'M2 10h4l2-6 4 12 2-6h4',
   Chaos: 'M11 2 4 11h5l-1 7 8-10h-5z',
   Definitions: 'M5 2h7l4 4v12H5zM8 10h5M8 14h5',
@@ -55,6 +57,7 @@ function Page({ me, cluster }: Shared): VNode {
   if (section === 'groups') return name === undefined ? <GroupsPage /> : <GroupPage name={name} tab={tab} />;
   if (section === 'queues') return name === undefined ? <QueuesPage /> : <QueuePage name={name} tab={tab} />;
   if (section === 'exchanges') return <ExchangesPage name={name} />;
+  if (section === 'connections') return <ConnectionsPage />;
   if (section === 'doctor') return <DoctorPage />;
   if (section === 'definitions') return <DefinitionsPage />;
   if (section === 'api') return <ApiPage />;

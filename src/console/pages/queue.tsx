@@ -9,6 +9,7 @@ import type { Api } from '../state/api.ts';
 import { bytes, clipped, count, counted, short } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, setQuery, usePlace } from '../state/router.ts';
+import { ConnectionList } from './connections.tsx';
 import { DeadLetters, Messages } from './queue-messages.tsx';
 import type { Source } from './queue-messages.tsx';
 import { MessageTrace } from './queue-trace.tsx';
@@ -17,7 +18,7 @@ import { Subscribe, SubscriptionConfigs, Unsubscribe } from './subscription.tsx'
 import { TopicConfigs } from './topic-configs.tsx';
 import { DeleteTopic, headersOf } from './topic.tsx';
 
-const TABS = ['messages', 'timers', 'dead-letters', 'trace', 'policy'];
+const TABS = ['messages', 'consumers', 'timers', 'dead-letters', 'trace', 'policy'];
 
 function Publish({ topic }: { topic: string }): VNode {
   const publish = async (fields: Fields): Promise<string> => {
@@ -147,6 +148,11 @@ function Subscription({
       <Accounting {...counts.accounting} />
       <Tabs base={['queues', topic]} query={{ group }} tabs={TABS} current={tab} />
       {tab === 'messages' && <Overview topic={topic} counts={counts} />}
+      {tab === 'consumers' && (
+        <Card>
+          <ConnectionList query={{ topic }} empty="No connection consumes from it." />
+        </Card>
+      )}
       {tab === 'timers' && (
         <Card title="Upcoming timers">
           <Messages topic={topic} group={group} state="delayed" />

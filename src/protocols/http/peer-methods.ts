@@ -1,5 +1,6 @@
 /** What the HTTP API of one node asks of other nodes. The calling node has authenticated the client. */
 import { relayMethod, reportMethod } from '../../replication/legacy-rpc/index.ts';
+import { defineMethod } from '../../replication/rpc/index.ts';
 import type { Method } from '../../replication/rpc/index.ts';
 import type { RelayedClient } from '../index.ts';
 import type { NodeReports } from './api/node-reports.ts';
@@ -18,6 +19,8 @@ export const REPORTS: {
   rebalances: reportMethod('rebalances', REPORT_TIMEOUT_MS),
   findings: reportMethod('findings', 5000),
   clock: reportMethod('clock', REPORT_TIMEOUT_MS),
+  connections: defineMethod('connections.list', { timeoutMs: 2000 }),
+  closeConnections: defineMethod('connections.close', { timeoutMs: 2000 }),
 };
 
 /** Its timeout is longer than any of the clients that use it. */

@@ -1,5 +1,6 @@
 /** The console in Chromium, against real clusters. A script error or a CSP violation fails the test in which it happens. */
 import { readFileSync } from 'node:fs';
+import { createConnection } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { startCluster } from '../../../chaos/testing.ts';
 import { launchBrowser } from './browser.ts';
@@ -200,6 +201,22 @@ describe('a local cluster', () => {
     await visit('exchanges/vhosts');
     await act(row('shop').getByRole('button'), {}, 'Delete');
     await see('Deleted virtual host shop');
+  });
+
+  it("shows a client's name as text, and closes its connection", async () => {
+    const [host, port] = cluster.nodes[2].kafka.split(':');
+    const socket = createConnection(Number(port), host).resume();
+    const name = Buffer.from('<img src=x>');
+    // ApiVersions v0, whose header carries the client id.
+    socket.write(
+      Buffer.concat([Buffer.from([0, 0, 0, 10 + name.length, 0, 18, 0, 0, 0, 0, 0, 1, 0, name.length]), name]),
+    );
+    const closed = new Promise((resolve) => void socket.on('close', resolve));
+    await visit('connections');
+    await see('kafka', row('<img src=x>'));
+    await act(row('<img src=x>').getByRole('button'), { Reason: 'test' }, 'Close it');
+    await see('Closed the connection');
+    await closed;
   });
 
   it('marks a dead node and a leaderless partition in their own rows', async () => {

@@ -13,6 +13,7 @@ import { endpointRoutes } from './endpoint-routes.ts';
 import { endpoint } from './endpoint.ts';
 import type { ApiServices, Endpoint } from './endpoint.ts';
 import { CLUSTER_ENDPOINTS } from './endpoints/cluster.ts';
+import { CONNECTION_ENDPOINTS } from './endpoints/connections.ts';
 import { DEFINITION_ENDPOINTS } from './endpoints/definitions.ts';
 import { GROUP_ENDPOINTS } from './endpoints/groups.ts';
 import { MESSAGE_ENDPOINTS } from './endpoints/messages.ts';
@@ -38,6 +39,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...QUEUE_ENDPOINTS,
   ...MESSAGE_ENDPOINTS,
   ...ROUTING_ENDPOINTS,
+  ...CONNECTION_ENDPOINTS,
   ...DEFINITION_ENDPOINTS,
   ...SESSION_ENDPOINTS,
   endpoint({

@@ -5,6 +5,7 @@ import type { Finding } from '../../../operations/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { AdminView } from '../admin-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
+import { NodeConnections } from './node-connections.ts';
 import type { NodeSummary, ReplicaLog } from './schemas/index.ts';
 import { addRates, NO_RATE, TopicRates } from './topic-rates.ts';
 import type { Rate } from './topic-rates.ts';
@@ -36,6 +37,8 @@ export interface NodeReports {
   readonly rebalances: (group: string) => readonly Rebalance[];
   readonly findings: (_: null) => Promise<readonly Finding[]>;
   readonly clock: (_: null) => number;
+  readonly connections: NodeConnections['list'];
+  readonly closeConnections: NodeConnections['close'];
 }
 
 function leads(partition: Partition): boolean {
@@ -48,6 +51,7 @@ export function nodeReports(
   findings: () => Promise<readonly Finding[]>,
 ): NodeReports {
   const rates = new TopicRates(node);
+  const connections = new NodeConnections(node);
   return {
     summary: () => summary(node, view, [...rates.current().values()].reduce(addRates, NO_RATE)),
     topics: (topic) => usage(node, topic, rates.current()),
@@ -55,6 +59,8 @@ export function nodeReports(
     rebalances: (group) => node.coordinators.groups.rebalances.of(group),
     findings,
     clock: () => node.options.ports.clock.wallNow(),
+    connections: (query) => connections.list(query),
+    closeConnections: (request) => connections.close(request),
   };
 }
 

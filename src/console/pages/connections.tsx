@@ -1,0 +1,91 @@
+/** The client connections of all nodes, and the consumers of one queue. */
+import type { VNode } from 'preact';
+import { Badge, Card, Heading, Loaded, Notice } from '../parts/basics.tsx';
+import { Action, Field } from '../parts/dialog.tsx';
+import type { Fields } from '../parts/dialog.tsx';
+import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
+import type { Column } from '../parts/table.tsx';
+import { apiUrl, request } from '../state/api.ts';
+import type { Api, Query } from '../state/api.ts';
+import { byteRate, clipped, count, short, time } from '../state/format.ts';
+import { useLive } from '../state/live.ts';
+import { usePlace } from '../state/router.ts';
+
+type Connection = Api<'Connection'>;
+
+const text = (value: string | null): VNode => <bdi>{clipped(value || '–', 48)}</bdi>;
+
+function Close({ id, address }: Connection): VNode {
+  const close = async (fields: Fields): Promise<string> => {
+    const body = { ids: [id], reason: fields('reason') || undefined };
+    const { closed } = await request<Api<'ClosedConnections'>>(apiUrl(['connections', 'close']), {
+      method: 'POST',
+      body,
+    });
+    if (closed.length === 0) throw new Error('The connection has ended already, or its node did not respond.');
+    return `Closed the connection from ${address}`;
+  };
+  return (
+    <Action label="Close" title={`Close the connection from ${address}`} danger submit="Close it" onSubmit={close}>
+      <p>Its unacknowledged messages return to their queues. Its exclusive queues are deleted with their messages.</p>
+      <Field label="Reason" name="reason" hint="none" />
+    </Action>
+  );
+}
+
+function Consumers({ consumers, consumerCount }: Connection): VNode {
+  const shown = consumers.slice(0, 10);
+  return (
+    <>
+      {shown.map(({ queue, tag, prefetch, unacknowledged }, at) => (
+        <div key={at} title={clipped(tag, 200)}>
+          {text(queue)}: {count(unacknowledged)} unacknowledged, prefetch{' '}
+          {prefetch === null ? 'unlimited' : count(prefetch)}
+        </div>
+      ))}
+      {consumerCount > shown.length && `+${count(consumerCount - shown.length)}`}
+    </>
+  );
+}
+
+const COLUMNS: readonly Column<Connection>[] = [
+  { title: 'Address', cell: ({ id, address }) => <span title={id}>{address}</span> },
+  { title: 'Protocol', cell: ({ protocol }) => <Badge>{protocol}</Badge> },
+  { title: 'Node', kind: 'number', cell: ({ node }) => node },
+  { title: 'User', cell: ({ user }) => text(user) },
+  { title: 'Client', cell: ({ clientName }) => text(clientName) },
+  { title: 'Consumers', kind: 'wide', cell: (row) => <Consumers {...row} /> },
+  { title: 'In', kind: 'number', cell: ({ rates }) => `${short(rates.published)} msg/s, ${byteRate(rates.bytesIn)}` },
+  { title: 'Out', kind: 'number', cell: ({ rates }) => `${short(rates.delivered)} msg/s, ${byteRate(rates.bytesOut)}` },
+  { title: 'Since', cell: ({ connectedAt }) => time(connectedAt) },
+  { title: '', cell: (row) => <Close {...row} /> },
+];
+
+export function ConnectionList({ query, empty }: { query: Query; empty: string }): VNode {
+  const live = useLive<Api<'Connections'>>(apiUrl(['connections'], { ...query, offset: useOffset() }), 2000);
+  return (
+    <Loaded live={live}>
+      {({ connections, total, missingNodes }) => (
+        <>
+          {missingNodes.length > 0 && (
+            <Notice tone="warn">The list is incomplete: no response from node {missingNodes.join(', ')}.</Notice>
+          )}
+          <Table rows={connections} columns={COLUMNS} keyOf={({ id }) => id} empty={empty} />
+          <Pager total={total} />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+export function ConnectionsPage(): VNode {
+  const { search } = usePlace().query;
+  return (
+    <>
+      <Heading title="Connections" />
+      <Card actions={<SearchBox label="Filter by user, address or client" />}>
+        <ConnectionList query={{ search }} empty={search ? 'No connection matches.' : 'No client is connected.'} />
+      </Card>
+    </>
+  );
+}

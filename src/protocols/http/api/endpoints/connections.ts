@@ -1,0 +1,80 @@
+/** Endpoints that list and close the client connections of all nodes. */
+import { Type } from '@sinclair/typebox';
+import type { Static } from '@sinclair/typebox';
+import { nodeId } from '../../../../../raft/index.ts';
+import { PROTOCOL_NAMES } from '../../../../config/index.ts';
+import { REPORTS } from '../../peer-methods.ts';
+import { onCluster } from '../../route.ts';
+import { ApiError } from '../api-error.ts';
+import { endpoint } from '../endpoint.ts';
+import { gather } from '../gather.ts';
+import {
+  CloseConnections,
+  ClosedConnections,
+  Connections,
+  input,
+  Name,
+  oneOf,
+  Page,
+  Search,
+} from '../schemas/index.ts';
+import type { Connection } from '../schemas/index.ts';
+
+const list = endpoint({
+  method: 'GET',
+  path: '/connections',
+  summary: 'List client connections with their rates and consumers, by node and oldest first',
+  requires: onCluster('describe'),
+  query: input({
+    protocol: Type.Optional(oneOf(['kafka', 'http', ...PROTOCOL_NAMES])),
+    user: Type.Optional(Name),
+    topic: Type.Optional({ ...Name, description: 'Only the consumers of this queue or topic.' }),
+    search: { ...Search, maxLength: 256, description: 'Text in the id, user, address or client name.' },
+    ...Page,
+  }),
+  returns: Connections,
+  async handle({ node, query, allows }) {
+    if (query.topic !== undefined && !allows('describe', 'topic', query.topic))
+      throw new ApiError(403, `listing the consumers of ${query.topic} needs describe on that topic`);
+    // The counts come first, so that each node sends only its part of the page.
+    const counts = await gather(node, REPORTS.connections, { ...query, limit: 0 });
+    const missingNodes = [...counts.missingNodes];
+    const connections: Static<typeof Connection>[] = [];
+    let total = 0;
+    for (const [id, count] of [...counts.reports].sort(([left], [right]) => left - right)) {
+      const part = { ...query, offset: Math.max(0, query.offset - total), limit: query.limit - connections.length };
+      total += count.total;
+      if (part.limit === 0 || part.offset >= count.total) continue;
+      const page = await node.rpc.call(nodeId(id), REPORTS.connections, part);
+      if (page.kind === 'ok') connections.push(...page.value.connections);
+      else missingNodes.push(id);
+    }
+    return {
+      total,
+      connections: connections.map((each) => ({
+        ...each,
+        consumers: each.consumers.filter(({ topic }) => allows('describe', 'topic', topic)),
+      })),
+      missingNodes,
+    };
+  },
+});
+
+const close = endpoint({
+  method: 'POST',
+  path: '/connections/close',
+  summary: 'Close connections by id, or those of a user; their unacknowledged messages return to their queues',
+  requires: onCluster('alter'),
+  audited: true,
+  body: CloseConnections,
+  returns: ClosedConnections,
+  async handle({ node, request, body: { ids, user, reason } }) {
+    if ((ids === undefined) === (user === undefined)) throw new ApiError(400, 'give either ids or user');
+    const message = reason === undefined ? 'closed by an operator' : `closed by an operator: ${reason}`;
+    const wanted = { ids: ids ?? [], user: user ?? null, message, except: request.remote };
+    const { reports, missingNodes } = await gather(node, REPORTS.closeConnections, wanted);
+    return { closed: [...reports.values()].flat().sort(), missingNodes };
+  },
+});
+
+export const CONNECTION_ENDPOINTS = [list, close];

@@ -1,0 +1,147 @@
+/** Lists and closes this node's client connections for the node that serves an HTTP request. That node has authorized the request. */
+import type { Static } from '@sinclair/typebox';
+import { millis } from '../../../../raft/index.ts';
+import { userName } from '../../../security/index.ts';
+import type { Principal } from '../../../security/index.ts';
+import type { ConnectionInfo } from '../../../server/index.ts';
+import type { NodeServices } from '../../index.ts';
+import type { Connection, ConnectionTraffic } from './schemas/index.ts';
+
+type Traffic = Static<typeof ConnectionTraffic>;
+
+const WINDOW_MIN_MS = 500;
+const WINDOW_MAX_MS = 5000;
+const CONSUMERS_MAX = 100;
+const NO_TRAFFIC: Traffic = { bytesIn: 0, bytesOut: 0, published: 0, delivered: 0 };
+
+export interface ConnectionQuery {
+  readonly protocol?: string | null;
+  readonly user?: string | null;
+  /** Only connections that consume from it, and only those consumers. */
+  readonly topic?: string | null;
+  /** In the id, user, address or client name. */
+  readonly search: string;
+  readonly offset: number;
+  readonly limit: number;
+}
+
+export interface ConnectionPage {
+  readonly total: number;
+  readonly connections: readonly Static<typeof Connection>[];
+}
+
+export interface CloseRequest {
+  readonly ids: readonly string[];
+  readonly user: string | null;
+  readonly message: string;
+  /** The address of the operator's own connection, which must carry the response. */
+  readonly except: string;
+}
+
+const userOf = (principal: Principal | null): string | null => (principal === null ? null : userName(principal));
+
+function trafficOf({ bytesIn, bytesOut, published, delivered }: Traffic): Traffic {
+  return { bytesIn, bytesOut, published, delivered };
+}
+
+function perSecond(now: Traffic, before: Traffic, elapsedMs: number): Traffic {
+  const rate = (name: keyof Traffic): number => Math.round(((now[name] - before[name]) * 1e5) / elapsedMs) / 100;
+  return {
+    bytesIn: rate('bytesIn'),
+    bytesOut: rate('bytesOut'),
+    published: rate('published'),
+    delivered: rate('delivered'),
+  };
+}
+
+/** It samples the counters only when asked, so an unwatched node does no work. */
+export class NodeConnections {
+  readonly #node: NodeServices;
+  #sampledAt = -Infinity;
+  #samples = new Map<number, { readonly totals: Traffic; readonly rates: Traffic }>();
+  #firstWindow: Promise<void> | null = null;
+
+  constructor(node: NodeServices) {
+    this.#node = node;
+  }
+
+  async list(query: ConnectionQuery): Promise<ConnectionPage> {
+    await this.#updateRates();
+    const { protocol, user, topic, offset, limit } = query;
+    const search = query.search.toLowerCase();
+    const matching = this.#node.clients.connections.list().filter((each) => {
+      const name = userOf(each.principal);
+      return (
+        each.protocol === (protocol ?? each.protocol) &&
+        name === (user ?? name) &&
+        [this.#idOf(each), name ?? '', each.remote, each.clientName].some((text) =>
+          text.toLowerCase().includes(search),
+        ) &&
+        (topic == null || each.consumers().some((consumer) => consumer.topic === topic))
+      );
+    });
+    return {
+      total: matching.length,
+      connections: matching.slice(offset, offset + limit).map((each) => this.#row(each, topic)),
+    };
+  }
+
+  /** Returns the ids of those that it closed. */
+  close({ ids, user, message, except }: CloseRequest): readonly string[] {
+    const wanted = new Set(ids);
+    const isWanted = (each: ConnectionInfo): boolean =>
+      user === null ? wanted.has(this.#idOf(each)) : userOf(each.principal) === user && each.remote !== except;
+    const closed = this.#node.clients.connections.list().filter(isWanted);
+    for (const each of closed) each.close({ kind: 'operator', message });
+    return closed.map((each) => this.#idOf(each));
+  }
+
+  /** The numbers start again after a restart. The last part keeps an old id from naming a new connection. */
+  #idOf({ id, connectedAt }: ConnectionInfo): string {
+    return `${this.#node.options.config.node}-${id}-${Math.floor(connectedAt).toString(36).slice(-5)}`;
+  }
+
+  #row(connection: ConnectionInfo, topic: ConnectionQuery['topic']): Static<typeof Connection> {
+    const { protocol, clientName, connectedAt } = connection;
+    const consumers = connection.consumers().filter((each) => each.topic === (topic ?? each.topic));
+    return {
+      id: this.#idOf(connection),
+      node: this.#node.options.config.node,
+      protocol,
+      user: userOf(connection.principal),
+      address: connection.remote,
+      clientName,
+      connectedAt,
+      totals: trafficOf(connection),
+      rates: this.#samples.get(connection.id)?.rates ?? NO_TRAFFIC,
+      consumerCount: consumers.length,
+      consumers: consumers.slice(0, CONSUMERS_MAX),
+    };
+  }
+
+  /** Without a recent sample, it waits for a second one. */
+  async #updateRates(): Promise<void> {
+    const { clock } = this.#node.options.ports;
+    if (this.#firstWindow === null && clock.now() - this.#sampledAt > WINDOW_MAX_MS) {
+      this.#sample();
+      this.#firstWindow = new Promise((resolve) => {
+        clock.setTimer(millis(WINDOW_MIN_MS), () => {
+          this.#sample();
+          this.#firstWindow = null;
+          resolve();
+        });
+      });
+    }
+    await this.#firstWindow;
+    if (clock.now() - this.#sampledAt >= WINDOW_MIN_MS) this.#sample();
+  }
+
+  #sample(): void {
+    const now = this.#node.options.ports.clock.now();
+    const samples = this.#node.clients.connections.list().map((each) => {
+      const before = this.#samples.get(each.id)?.totals ?? NO_TRAFFIC;
+      return [each.id, { totals: trafficOf(each), rates: perSecond(each, before, now - this.#sampledAt) }] as const;
+    });
+    [this.#samples, this.#sampledAt] = [new Map(samples), now];
+  }
+}
