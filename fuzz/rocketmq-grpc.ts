@@ -1,8 +1,9 @@
 /** RocketMQ's gRPC requests: framing in any chunks, every method's decoder, and the round trip of the messages that are accepted. */
 import type { Random } from '../raft/index.ts';
+import { ChunkBuffer } from '../src/platform/bytes/index.ts';
 import { NodeCrypto } from '../src/platform/runtime/index.ts';
 import { isRefusal, timeOf, v2 } from '../src/protocols/rocketmq/grpc/api.ts';
-import { decodeRequest, frame, FrameReader } from '../src/protocols/rocketmq/grpc/framing.ts';
+import { decodeRequest, frame, readFrame } from '../src/protocols/rocketmq/grpc/framing.ts';
 import type { GrpcFault } from '../src/protocols/rocketmq/grpc/framing.ts';
 import { readMessage, writeMessage } from '../src/protocols/rocketmq/grpc/message.ts';
 import { METHODS } from '../src/protocols/rocketmq/grpc/methods.ts';
@@ -53,10 +54,10 @@ function makeSend(random: Random): Buffer {
 }
 
 function firstFrame(bytes: Buffer, chunkBytes: number): Buffer | GrpcFault | null {
-  const reader = new FrameReader(BYTES_MAX);
+  const input = new ChunkBuffer();
   for (let at = 0; at < bytes.length; at += chunkBytes) {
-    reader.push(bytes.subarray(at, at + chunkBytes));
-    const next = reader.next();
+    input.push(bytes.subarray(at, at + chunkBytes));
+    const next = readFrame(input, BYTES_MAX);
     if (next !== null) return next;
   }
   return null;

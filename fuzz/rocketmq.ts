@@ -50,7 +50,7 @@ function read(bytes: Buffer, chunkBytes: number): readonly Frame[] {
   const reader = new FrameReader(BODY_BYTES_MAX);
   const frames: Frame[] = [];
   for (let at = 0; at < bytes.length; at += chunkBytes) {
-    reader.push(bytes.subarray(at, at + chunkBytes));
+    reader.input.push(bytes.subarray(at, at + chunkBytes));
     for (let next = reader.next(); next !== null; next = reader.next()) {
       frames.push(next);
       if (next.kind === 'malformed') return frames;

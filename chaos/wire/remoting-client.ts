@@ -89,7 +89,7 @@ export class RemotingClient extends WireClient {
   }
 
   protected override read(chunk: Buffer): void {
-    this.#reader.push(chunk);
+    this.#reader.input.push(chunk);
     for (let frame = this.#reader.next(); frame !== null; frame = this.#reader.next()) {
       assert(frame.kind === 'frame', () => 'the broker sent a malformed frame');
       const { flag, opaque, code, remark, fields } = frame.header;

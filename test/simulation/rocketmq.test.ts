@@ -258,9 +258,11 @@ it('signed requests have the ACLs and quotas of their access key', () => {
 
       await writeKeys(cluster, 'app=second');
       await cluster.run(5100);
-      expect(await codeOf(client.call(106))).toBe(16);
-      client.credentials = ['app', 'second'];
-      expect(await codeOf(client.call(106))).toBe(0);
+      const later = await connect();
+      later.credentials = ['app', 'first'];
+      expect([client.closed, await codeOf(later.call(106))]).toEqual([true, 16]);
+      later.credentials = ['app', 'second'];
+      expect(await codeOf(later.call(106))).toBe(0);
     },
   );
 });

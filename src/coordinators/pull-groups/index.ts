@@ -7,3 +7,4 @@ export type { GroupClient } from './members.ts';
 export type { Subscription } from './directory.ts';
 export { GroupOffsets } from './offsets.ts';
 export { Replies } from './replies.ts';
+export { UserMemory } from './user-memory.ts';

@@ -2,38 +2,50 @@
 import { millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { ok } from '../../queue/service/index.ts';
-import type { Result } from '../../queue/service/index.ts';
+import type { QueueError, Result } from '../../queue/service/index.ts';
 import { defineCoordinatorCall } from './coordinator-call.ts';
 import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 import { GroupDirectory, LOCK_MS } from './directory.ts';
 import type { GroupRequest, GroupView, NodeReport, Subscription } from './directory.ts';
+import { NO_MEMORY } from './user-memory.ts';
+import type { UserMemory } from './user-memory.ts';
 
 /** As in RocketMQ. Clients send a heartbeat every 30 s. */
 const MEMBER_TIMEOUT_MS = 120_000;
 const RETRY_MS = millis(1000);
+/** A group's tables and its report in flight. Charged with each member, and with the first lock. */
+const GROUP_BYTES = 4096;
+/** A lock or a filter, here and at the coordinator, without its strings. */
+const ENTRY_BYTES = 256;
 
 /** A connection. */
 export interface GroupClient {
+  readonly principal: string;
   /** Its client id in each group. */
   readonly consumerIds: ReadonlyMap<string, string>;
   onRebalance(group: string): void;
 }
 
-interface Member {
+interface Entry {
   readonly client: GroupClient;
-  readonly subscriptions: ReadonlyMap<string, Subscription>;
   readonly expiresAt: number;
+  /** Charged to the client's user. */
+  readonly bytes: number;
 }
 
 interface LocalGroup {
-  readonly members: Map<string, Member>;
+  readonly members: Map<string, Entry & { readonly subscriptions: ReadonlyMap<string, Subscription> }>;
   /** Granted through this node, by queue. A new coordinator learns them from the report. */
-  readonly locks: Map<string, { readonly clientId: string; readonly expiresAt: number }>;
+  readonly locks: Map<string, Entry & { readonly clientId: string }>;
   /** Of the report that is in flight. */
   sequence: number;
   version: string;
   retry: Timer | null;
 }
+
+type Locking = NonNullable<GroupRequest['locking']>;
+
+const entryBytes = (text: string): number => ENTRY_BYTES + 2 * text.length;
 
 function newest(subscriptions: Iterable<Subscription>): Map<string, Subscription> {
   const byTopic = new Map<string, Subscription>();
@@ -45,13 +57,15 @@ function newest(subscriptions: Iterable<Subscription>): Map<string, Subscription
 export class GroupMembers {
   readonly #clock: Clock;
   readonly #self: string;
+  readonly #memory: UserMemory;
   readonly #directory: GroupDirectory;
   readonly #call: CoordinatorCall<GroupRequest, GroupView>;
   readonly #groups = new Map<string, LocalGroup>();
   #sequence = 0;
   #isStopped = false;
 
-  constructor(node: GroupNode) {
+  constructor(node: GroupNode, memory: UserMemory) {
+    this.#memory = memory;
     this.#clock = node.options.ports.clock;
     this.#self = node.options.incarnation;
     this.#directory = new GroupDirectory(this.#clock);
@@ -61,11 +75,21 @@ export class GroupMembers {
   }
 
   /** For every heartbeat. */
-  join(group: string, clientId: string, client: GroupClient, subscriptions: readonly Subscription[]): void {
+  join(
+    group: string,
+    clientId: string,
+    client: GroupClient,
+    subscriptions: readonly Subscription[],
+  ): QueueError | null {
+    const bytes = subscriptions.reduce(
+      (sum, { topic, type, text }) => sum + entryBytes(topic + type + text),
+      GROUP_BYTES,
+    );
     const local = this.#local(group);
     const expiresAt = this.#clock.now() + MEMBER_TIMEOUT_MS;
-    local.members.set(clientId, { client, subscriptions: newest(subscriptions), expiresAt });
+    const fits = this.#put(local.members, clientId, { client, subscriptions: newest(subscriptions), expiresAt, bytes });
     this.#report(group, local);
+    return fits ? null : NO_MEMORY;
   }
 
   /** Removes the members of that connection. Their locks stay until they are released or expire, as in RocketMQ. */
@@ -73,7 +97,7 @@ export class GroupMembers {
     const local = this.#groups.get(group);
     const own = [...(local?.members ?? [])].filter(([, member]) => member.client === client);
     if (local === undefined || own.length === 0) return;
-    for (const [clientId] of own) local.members.delete(clientId);
+    for (const [clientId] of own) this.#drop(local.members, clientId);
     this.#report(group, local);
   }
 
@@ -93,23 +117,59 @@ export class GroupMembers {
   }
 
   /** Returns the queues that were locked. */
-  async lock(group: string, locking: NonNullable<GroupRequest['locking']>): Promise<Result<readonly string[]>> {
+  async lock(group: string, client: GroupClient, locking: Locking): Promise<Result<readonly string[]>> {
     const view = await this.#call(group, { group, report: null, locking });
     if (view.kind === 'error') return view;
     const { kind, clientId, queues } = locking;
     const local = this.#local(group);
     const before = local.locks.size;
     const expiresAt = this.#clock.now() + LOCK_MS;
-    for (const queue of queues) if (local.locks.get(queue)?.clientId === clientId) local.locks.delete(queue);
-    for (const queue of view.value.granted) local.locks.set(queue, { clientId, expiresAt });
+    const granted = new Set(view.value.granted);
+    for (const queue of queues)
+      if (!granted.has(queue) && local.locks.get(queue)?.clientId === clientId) this.#drop(local.locks, queue);
+    const unpaid = view.value.granted.filter((queue) => {
+      const bytes =
+        local.locks.get(queue)?.bytes ?? entryBytes(queue + clientId) + (local.locks.size === 0 ? GROUP_BYTES : 0);
+      return !this.#put(local.locks, queue, { client, clientId, expiresAt, bytes });
+    });
     if (kind === 'unlock' || local.locks.size !== before || local.sequence === 0) this.#report(group, local);
-    return ok(view.value.granted);
+    if (unpaid.length === 0) return ok(view.value.granted);
+    // If this fails, they expire.
+    await this.#call(group, { group, report: null, locking: { kind: 'unlock', clientId, queues: unpaid } });
+    for (const queue of unpaid) granted.delete(queue);
+    return granted.size === 0 ? NO_MEMORY : ok([...granted]);
+  }
+
+  /** Releases the locks that were granted to this connection, each group's after `prepare`. One that fails expires. */
+  unlockAll(client: GroupClient, prepare: (group: string) => Promise<unknown>): void {
+    for (const [group, { locks }] of this.#groups) {
+      const own = [...locks].filter(([, lock]) => lock.client === client);
+      const queues = own.map(([queue]) => queue);
+      for (const clientId of new Set(own.map(([, lock]) => lock.clientId)))
+        void prepare(group).then(() => this.lock(group, client, { kind: 'unlock', clientId, queues }));
+    }
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#directory.stop();
     for (const { retry } of this.#groups.values()) retry?.cancel();
+  }
+
+  /** False: its user has no memory for it, and the earlier entry stays. A renewal always fits. */
+  #put<Value extends Entry>(table: Map<string, Value>, key: string, entry: Value): boolean {
+    const earlier = table.get(key);
+    const isSameUser = earlier?.client.principal === entry.client.principal;
+    if (!this.#memory.charge(entry.client.principal, entry.bytes - (isSameUser ? earlier.bytes : 0))) return false;
+    if (!isSameUser) this.#drop(table, key);
+    table.set(key, entry);
+    return true;
+  }
+
+  #drop(table: Map<string, Entry>, key: string): void {
+    const entry = table.get(key);
+    if (entry !== undefined) this.#memory.charge(entry.client.principal, -entry.bytes);
+    table.delete(key);
   }
 
   #local(group: string): LocalGroup {
@@ -139,7 +199,7 @@ export class GroupMembers {
   #report(group: string, local: LocalGroup): void {
     if (this.#isStopped) return;
     for (const table of [local.members, local.locks])
-      for (const [key, { expiresAt }] of table) if (expiresAt <= this.#clock.now()) table.delete(key);
+      for (const [key, { expiresAt }] of table) if (expiresAt <= this.#clock.now()) this.#drop(table, key);
     local.retry?.cancel();
     const sequence = (local.sequence = this.#sequence += 1);
     const isLast = local.members.size + local.locks.size === 0;

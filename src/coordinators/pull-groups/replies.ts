@@ -6,10 +6,13 @@ import { millis } from '../../../raft/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { sleep } from '../../queue/forwarding/index.ts';
 import { ok } from '../../queue/service/index.ts';
-import type { Result } from '../../queue/service/index.ts';
+import type { QueueError, Result } from '../../queue/service/index.ts';
 import { defineCoordinatorCall } from './coordinator-call.ts';
 import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
+import { NO_MEMORY } from './user-memory.ts';
+import type { UserMemory } from './user-memory.ts';
 
+const WAIT_BYTES = 2048;
 const TIMEOUT_DEFAULT_MS = 3000;
 const TIMEOUT_MAX_MS = 600_000;
 /** A reply can overtake the call that waits for it. */
@@ -29,21 +32,26 @@ interface Waiting {
 
 export class Replies {
   readonly #clock: Clock;
+  readonly #memory: UserMemory;
   readonly #waiting = new Map<string, { readonly principal: string; readonly end: (reply: Reply | null) => void }>();
   readonly #await: CoordinatorCall<Waiting, Reply | null>;
   readonly #deliver: CoordinatorCall<{ readonly key: string; readonly reply: Reply }, boolean>;
 
-  constructor(node: GroupNode) {
+  constructor(node: GroupNode, memory: UserMemory) {
+    this.#memory = memory;
     this.#clock = node.options.ports.clock;
     this.#await = defineCoordinatorCall(node, 'await-reply', (_partition, waiting) => this.#awaitHere(waiting));
     this.#deliver = defineCoordinatorCall(node, 'reply', (_partition, { key, reply }) => this.#deliverHere(key, reply));
   }
 
   /** Null if no reply arrives within the request's timeout. */
-  async expect(principal: string, key: string, givenMs: number): Promise<Reply | null> {
+  expect(principal: string, key: string, givenMs: number): Promise<Reply | null> | QueueError {
+    if (!this.#memory.charge(principal, WAIT_BYTES)) return NO_MEMORY;
     const timeoutMs = givenMs > 0 ? Math.min(Math.ceil(givenMs), TIMEOUT_MAX_MS) : TIMEOUT_DEFAULT_MS;
-    const reply = await this.#await(key, { key, principal, timeoutMs }, timeoutMs);
-    return reply.kind === 'ok' ? reply.value : null;
+    return this.#await(key, { key, principal, timeoutMs }, timeoutMs).then((reply) => {
+      this.#memory.charge(principal, -WAIT_BYTES);
+      return reply.kind === 'ok' ? reply.value : null;
+    });
   }
 
   /** False: nobody waits for it. */

@@ -57,7 +57,8 @@ class Http2Connection implements ConnectionHandler {
     this.#options = options;
     this.#selfSigned = selfSigned;
     this.#socket = new Duplex({
-      highWaterMark: 1 << 20,
+      readableHighWaterMark: 64 << 10,
+      writableHighWaterMark: 1 << 20,
       read: () => connection.resume(),
       writev: (chunks, done) => {
         if (connection.write(chunks.map(({ chunk }) => chunk as Buffer))) done();

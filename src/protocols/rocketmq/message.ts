@@ -12,6 +12,9 @@ import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { DEFAULT_PRIORITY, HEADER_PREFIX, HEADERS, readOptions, textHeader } from '../../message/index.ts';
 import type { StoredMessage } from '../../queue/service/index.ts';
 
+/** RocketMQ's limit for all properties of a message, as they are encoded. */
+export const PROPERTIES_BYTES_MAX = 32_767;
+
 export const PROPERTY = {
   keys: 'KEYS',
   tags: 'TAGS',
@@ -68,6 +71,16 @@ const PROPERTY_OF_HEADER: ReadonlyMap<string, string> = new Map(
 const NOT_STORED: ReadonlySet<string> = new Set([PROPERTY.wait, PROPERTY.half, PROPERTY.cluster]);
 const SEPARATORS = /[\u0001\u0002]/;
 const EMPTY = new Uint8Array(0);
+
+/** The memory that decoded messages and their records take until they are committed. */
+export function memoryOf(messages: readonly RocketMessage[]): number {
+  let bytes = 0;
+  for (const { body, properties } of messages) {
+    bytes += 1024 + body.length;
+    for (const [name, value] of properties) bytes += 256 + 2 * (name.length + value.length);
+  }
+  return bytes;
+}
 
 function isValid(header: RecordHeader): boolean {
   return !header.key.startsWith(HEADER_PREFIX) || readOptions([header]).fault === null;

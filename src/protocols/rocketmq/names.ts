@@ -11,6 +11,7 @@ export const REPLY_TOPIC = `${CLUSTER_NAME}_REPLY_TOPIC`;
 
 const RETRY_PREFIX = '%RETRY%';
 const DEAD_LETTER_PREFIX = '%DLQ%';
+const GROUP_TOPIC_PREFIXES = [RETRY_PREFIX, DEAD_LETTER_PREFIX].map(topicOf);
 const TOPIC_LENGTH_MAX = 127;
 const GROUP_LENGTH_MAX = 255;
 /** RocketMQ's characters, and the dot that Kafka's topic names often have. */
@@ -37,6 +38,11 @@ export function deadLetterTopicOf(group: string): string {
 
 export function isRetryTopic(name: string): boolean {
   return name.startsWith(RETRY_PREFIX);
+}
+
+/** By its Flotilla name. */
+export function isGroupTopic(topic: string): boolean {
+  return GROUP_TOPIC_PREFIXES.some((prefix) => topic.startsWith(prefix));
 }
 
 /** The consumer group that owns a retry or dead-letter topic; null for other topics. */

@@ -13,7 +13,7 @@ import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Operation } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
 import { DEFAULT_TOPIC, groupOfTopic, invalidGroup, invalidTopic, nameOf, REPLY_TOPIC, topicOf } from './names.ts';
-import { rocketSettings } from './settings.ts';
+import type { RocketServer } from './server.ts';
 
 /** A message id has 12 bits for the queue. */
 export const QUEUES_MAX = 4096;
@@ -28,14 +28,16 @@ const SEGMENT_BYTES = 128 << 20;
 export class Topics {
   readonly access: RequestAccess;
   readonly #node: NodeServices;
+  readonly #messageBytesMax: number;
   readonly #caller: Caller;
   readonly #request: string;
   /** Concurrent sends to a new topic share one command. */
   readonly #creating = new Map<string, Promise<Result>>();
 
   /** Denials and changes are audited under `request`. Make one per connection. */
-  constructor(node: NodeServices, caller: Caller, request: string) {
+  constructor({ node, messageBytesMax }: RocketServer, caller: Caller, request: string) {
     this.#node = node;
+    this.#messageBytesMax = messageBytesMax;
     this.#caller = caller;
     this.#request = request;
     this.access = new RequestAccess(node.security.authorizer, caller, request);
@@ -50,13 +52,20 @@ export class Topics {
 
   /** Checks the name and the permission before the existence. */
   find(name: string, operation: Operation): Result<Topic> {
-    const refusal = invalidTopic(name) ?? this.#denied(name, operation);
+    const refusal = invalidTopic(name) ?? this.denied(name, operation);
     if (refusal !== null) return refusal;
     const topic = this.#node.image().topicsByName.get(topicOf(name));
     if (topic === undefined || topic.internal) return queueError('not-found', `topic ${name} does not exist`);
     return topic.partitions.length > QUEUES_MAX
       ? queueError('invalid', `topic ${name} has more than ${QUEUES_MAX} partitions`)
       : ok(topic);
+  }
+
+  /** Audits nothing, and the topic need not exist. */
+  allows(operation: 'read' | 'write', name: string): boolean {
+    return (
+      invalidTopic(name) === null && (this.#isOwnGroups(name) || this.access.allows(operation, 'topic', topicOf(name)))
+    );
   }
 
   /** Like `find`, but creates a missing topic if `auto.create.topics.enable` is set, or if it belongs to a group. */
@@ -84,7 +93,7 @@ export class Topics {
       return queueError('invalid', `topic ${name} has ${partitions.length} queues, and their number can only increase`);
     const topics = [{ name: topic, count: queues, assignments: null }];
     return (
-      this.#denied(name, 'alter') ??
+      this.denied(name, 'alter') ??
       this.#change(
         { kind: 'create-partitions', topics, validateOnly: false },
         `grow topic ${topic} to ${queues} partitions`,
@@ -136,7 +145,8 @@ export class Topics {
     return group !== null && this.access.allows('read', 'group', group);
   }
 
-  #denied(name: string, operation: Operation): QueueError | null {
+  /** Like `find`, without the existence. */
+  denied(name: string, operation: Operation): QueueError | null {
     if (!this.#node.security.authorizer.enabled) return null;
     const isUse = operation === 'read' || operation === 'write' || operation === 'describe';
     if ((isUse && this.#isOwnGroups(name)) || !this.access.denies(operation, 'topic', topicOf(name))) return null;
@@ -150,7 +160,7 @@ export class Topics {
       return queueError('denied', `not authorized to create topic ${name}`);
     const configs = Object.entries({
       [QUEUE_MODE]: 'subscriptions',
-      'max.message.bytes': String(rocketSettings(this.#node).messageBytesMax + RECORD_OVERHEAD_BYTES),
+      'max.message.bytes': String(this.#messageBytesMax + RECORD_OVERHEAD_BYTES),
       'segment.bytes': String(SEGMENT_BYTES),
     }).map(([key, value]) => ({ key, value }));
     const topics = [{ name: topic, partitions, replicationFactor: null, assignments: null, configs, internal: false }];

@@ -10,7 +10,7 @@
 import { HALF_TOPIC_PREFIX, HOLDING_BYTES_MAX, invalidTopicName } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { DURATION_MAX_MS, invalidHeaders, optionHeaders } from '../../message/index.ts';
-import type { RequestAccess } from '../../security/index.ts';
+import type { Authorizer, RequestAccess } from '../../security/index.ts';
 import { LEADER_CHANGED, notWithin, permittedTopic } from '../forwarding/access.ts';
 import { sleep } from '../forwarding/context.ts';
 import type { ForwardingContext } from '../forwarding/index.ts';
@@ -55,6 +55,8 @@ const ABSENT_POLL_MS = 1000;
 interface DecideRequest {
   readonly offset: number;
   readonly decision: Decision;
+  /** The caller saw no message there, so it has not authorized one that has arrived since. */
+  readonly wasAbsent?: boolean;
 }
 
 function halfTopicOf(access: RequestAccess, group: string): Result<string> {
@@ -80,16 +82,19 @@ function invalidMessage(target: Topic, message: NewMessage, options: PrepareOpti
 
 export class HalfMessages {
   readonly #context: ForwardingContext;
+  readonly #authorizer: Authorizer;
   readonly #decide: (target: PartitionRef, request: DecideRequest) => Promise<Result<Decision | null>>;
   readonly #creating = new Map<string, Promise<Result<unknown>>>();
 
-  constructor(context: ForwardingContext) {
+  constructor(context: ForwardingContext, authorizer: Authorizer) {
+    this.#authorizer = authorizer;
     this.#context = context;
     this.#decide = context.queues.leaders.define(
       'half-decide',
-      async (partition, { offset, decision }: DecideRequest) => {
+      async (partition, { offset, decision, wasAbsent }: DecideRequest) => {
         const subscription = (await context.engine.whenLeader(partition))?.subscription(QUEUE_GROUP) ?? null;
         if (subscription === null) return LEADER_CHANGED;
+        if (wasAbsent === true && (subscription.info(offset)?.state ?? 'forwarding') !== 'forwarding') return ok(null);
         const winner = decide(subscription, offset, decision);
         return (await subscription.commit()) ? ok(winner) : LEADER_CHANGED;
       },
@@ -133,7 +138,20 @@ export class HalfMessages {
     await this.#context.untilApplied((image) => image.topicsByName.has(name.value), METADATA_LAG_MS);
     if (this.#existing(name.value)?.id !== topicId)
       return queueError('not-found', `group ${group} has no half message ${id}`);
-    return this.#decide({ topicId, partition: 0 }, { offset: Number(offset), decision });
+    const [target, request] = [
+      { topicId, partition: 0 },
+      { offset: Number(offset), decision },
+    ];
+    if (!this.#authorizer.enabled) return this.#decide(target, request);
+    const peeked = await this.#context.queues.internal.peek(
+      { topic: name.value },
+      { partition: 0, offset: request.offset },
+    );
+    if (peeked.kind === 'error') return peeked;
+    const message = unwrapHalf(peeked.value[0]?.headers ?? []);
+    if (message !== null && access.denies('write', 'topic', message.topic))
+      return queueError('denied', `not authorized to write the topic of half message ${id}`);
+    return this.#decide(target, { ...request, wasAbsent: peeked.value.length === 0 });
   }
 
   async checkBacks(
@@ -158,7 +176,7 @@ export class HalfMessages {
       received.value.flatMap(({ offset, attempts: check, timestamp, key, value, headers: stored }) => {
         const message = unwrapHalf(stored);
         const id = `${half.id}:${offset}`;
-        return message === null
+        return message === null || !access.allows('write', 'topic', message.topic)
           ? []
           : [{ id, topic: message.topic, check, timestamp, key, value, headers: message.headers }];
       }),

@@ -7,7 +7,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
-import { ok } from '../service/index.ts';
+import { ok, queueError } from '../service/index.ts';
 import type {
   Consumer,
   Delivery,
@@ -26,9 +26,27 @@ const HELD_MAX = 20_000;
 const GATHER = millis(50);
 const SKIP_CREDIT_MAX = 1024;
 const REMEMBERED_ATTEMPTS = 16;
+/** Most messages on their way at once, whatever the number of waiting calls. */
+const CREDIT_MAX = 128;
+/** The memory of a consumer for each partition, and for each unsettled message. */
+const PARTITION_BYTES = 2048;
+const HELD_BYTES = 256;
+const NO_MEMORY = queueError(
+  'full',
+  'the node has no memory for more consumers or unacknowledged messages of this user',
+);
 const UNSEEN: Settlement = { kind: 'release', uncounted: true };
 
 export interface InboxOptions {
+  readonly connection: {
+    /** Call {@link Inbox.updateCredit} when it changes. */
+    readonly isCongested: boolean;
+    retain(bytes: number): boolean;
+    unretain(bytes: number): void;
+  };
+  readonly partitions: number;
+  /** Asked again when the ACLs change. */
+  readonly authorize: () => QueueError | null;
   readonly group: string;
   readonly source: Source;
   /** For a queue, which other groups and protocols share: messages that do not match stay for them. May be empty. */
@@ -55,7 +73,7 @@ const keyOf = ({ partition, offset, token }: Receipt): string => `${partition}:$
 export class Inbox {
   readonly #clock: Clock;
   readonly #options: InboxOptions;
-  readonly #consumer: Consumer | null;
+  readonly #consumer: Consumer | null = null;
   /** Oldest first. */
   readonly #waiting = new Map<Receive, Timer>();
   readonly #held = new Set<string>();
@@ -68,15 +86,21 @@ export class Inbox {
   #filter: Filter | null = null;
   #failure: QueueError | null = null;
   #closed = false;
+  #retainedBytes = 0;
 
   constructor(queues: Queues, clock: Clock, options: InboxOptions) {
     this.#clock = clock;
     this.#options = options;
-    const { source, start, lockMs, selector } = options;
+    const { source, start, lockMs, selector, authorize } = options;
+    if (!this.#retain(0)) {
+      this.#failure = NO_MEMORY;
+      return;
+    }
     const consumer = queues.consume({
       sources: [source],
       start,
       lockMs,
+      authorize,
       prefetch: HELD_MAX,
       credit: 0,
       ...(selector !== '' && { selector }),
@@ -105,14 +129,27 @@ export class Inbox {
     return this.#options.group;
   }
 
+  get topic(): string {
+    return this.#options.source.topic;
+  }
+
+  get heldCount(): number {
+    return this.#held.size;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed || this.#consumer === null;
+  }
+
   get isIdle(): boolean {
     return this.#waiting.size === 0 && this.#held.size === 0;
   }
 
   /** Returns a function that cancels it. */
   receive(receive: Receive): () => void {
-    if (this.#failure !== null) {
-      receive.respond(this.#failure);
+    const refusal = this.#failure ?? (this.#retain(this.#missing() + receive.max) ? null : NO_MEMORY);
+    if (refusal !== null) {
+      receive.respond(refusal);
       return () => undefined;
     }
     for (const lost of this.#attempts.get(receive.attemptId) ?? []) void this.settle(lost, UNSEEN);
@@ -122,7 +159,7 @@ export class Inbox {
       if (this.#remove(receive)) receive.respond(ok([]));
     });
     this.#waiting.set(receive, timer);
-    this.#updateCredit();
+    this.updateCredit();
     return () => void this.#remove(receive);
   }
 
@@ -133,18 +170,25 @@ export class Inbox {
     return this.#consumer.settle({ ...receipt, source: this.#options.source }, settlement);
   }
 
-  close(): void {
+  /** @param releasesAll whatever `releasesOnClose` says */
+  close(releasesAll = false): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#options.connection.unretain(this.#retainedBytes);
     for (const receive of this.#waiting.keys()) if (this.#remove(receive)) receive.respond(this.#failure ?? ok([]));
     this.#distribute();
-    this.#consumer?.close(this.#options.releasesOnClose ? 'release' : 'keep');
+    this.#consumer?.close(releasesAll || this.#options.releasesOnClose ? 'release' : 'keep');
+  }
+
+  updateCredit(): void {
+    const missing = this.#options.connection.isCongested ? 0 : Math.min(this.#missing(), CREDIT_MAX);
+    if (!this.#closed) this.#consumer?.setCredit(missing === 0 ? 0 : missing + this.#skipCredit);
   }
 
   #remove(receive: Receive): boolean {
     this.#waiting.get(receive)?.cancel();
     const wasWaiting = this.#waiting.delete(receive);
-    if (wasWaiting) this.#updateCredit();
+    if (wasWaiting) this.updateCredit();
     return wasWaiting;
   }
 
@@ -154,9 +198,13 @@ export class Inbox {
     return Math.max(0, wanted - this.#gathered.length);
   }
 
-  #updateCredit(): void {
-    const missing = this.#missing();
-    if (!this.#closed) this.#consumer?.setCredit(missing === 0 ? 0 : missing + this.#skipCredit);
+  /** Charges the held messages and those that are asked for. */
+  #retain(wanted: number): boolean {
+    const { connection, partitions, selector } = this.#options;
+    const bytes = (partitions + 1) * PARTITION_BYTES + 8 * selector.length + (this.#held.size + wanted) * HELD_BYTES;
+    const fits = connection.retain(bytes - this.#retainedBytes);
+    if (fits) this.#retainedBytes = bytes;
+    return fits;
   }
 
   #onDeliveries(deliveries: readonly Delivery[]): void {
@@ -166,14 +214,14 @@ export class Inbox {
       else void this.#consumer?.settle(delivery, { kind: 'ack', filtered: true, mayLinger: true });
     }
     this.#skipCredit = this.#gathered.length > 0 ? 0 : Math.min(this.#skipCredit + deliveries.length, SKIP_CREDIT_MAX);
-    if (this.#missing() === 0) return this.#distribute();
-    this.#updateCredit();
+    if (this.#missing() === 0 || this.#gathered.length >= CREDIT_MAX) return this.#distribute();
+    this.updateCredit();
     if (this.#gathered.length === 0 || this.#gathering !== null) return;
     const gathering = this.#clock.setTimer(GATHER, () => this.#distribute());
     this.#gathering = gathering;
     void this.#consumer?.drain().then(() => {
       if (this.#gathering === gathering) this.#distribute();
-      this.#updateCredit();
+      this.updateCredit();
     });
   }
 

@@ -31,7 +31,7 @@ export class NodeMessages implements MessageService {
     this.#security = security;
     this.#forwarding = new Forwarding(context);
     this.#redrive = new Redrive(context);
-    this.#half = new HalfMessages(context);
+    this.#half = new HalfMessages(context, security.authorizer);
     const path = `${dataDirectory}/${QUEUE_TRACE_DIRECTORY}`;
     this.#traces = new TraceStore({ clock, log, disk, keyValues, path, bytesMax: TRACE_BYTES_MAX });
     this.#lookup = new Lookup(context, this.#traces);

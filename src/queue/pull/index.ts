@@ -15,6 +15,9 @@ import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
 import { readPage } from './pages.ts';
 
 export type { Pulled, PullRequest, Selector } from './leader-pull.ts';
+export { ReadTurns } from './read-turns.ts';
+export type { Reader } from './read-turns.ts';
+export { SharedWaits } from './shared-waits.ts';
 
 /** How the protocol sees records. The leader applies it, so that skipped records never cross the network. */
 export interface LogFormat<Pull> {

@@ -10,7 +10,7 @@ import { PageRemainders, readPage, VIEW } from './pages.ts';
 import type { Page } from './pages.ts';
 
 /** Pages without a match before the client is told how far the search got. */
-export const PAGES_MAX = 8;
+const PAGES_MAX = 8;
 
 export interface PullRequest {
   readonly offset: number;

@@ -1,6 +1,7 @@
 /** Public API of the node-wide queue service. */
 export type * from './messages.ts';
 export { failuresOf } from './messages.ts';
+export { payloadBytes } from './leader-read.ts';
 export { changeTopic } from './queue-admin.ts';
 export type { TopicCommand } from './queue-admin.ts';
 export { queueNameOfTopic, topicOfQueueName } from './queue-name.ts';

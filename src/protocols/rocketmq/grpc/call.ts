@@ -1,35 +1,33 @@
-/** One gRPC call on an HTTP/2 stream: reads its request messages, and sends its responses and its final status. */
+/** One gRPC call on an HTTP/2 stream: holds its request's bytes, and sends its responses and its final status. */
+import { ChunkBuffer } from '../../../platform/bytes/index.ts';
 import type { Http2Stream } from '../../../platform/ports/index.ts';
-import { fault, frame, FrameReader, GRPC_STATUS } from './framing.ts';
+import type { ClientConnection } from '../../../server/index.ts';
+import { frame, GRPC_STATUS } from './framing.ts';
 import type { Encoder, GrpcFault } from './framing.ts';
 
-/** The bytes of a connection's requests in progress and unsent responses. */
-export interface Buffered {
-  bytes: number;
-}
-
-export const BUFFERED_BYTES_MAX = 64 << 20;
-
+/** The stream, its promises and its timers. */
+const CALL_OVERHEAD = 4096;
 const RESPONSE_HEADERS = { ':status': '200', 'content-type': 'application/grpc', 'grpc-accept-encoding': 'identity' };
 const TIMEOUT_UNITS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
-const OVERLOADED = fault(
-  GRPC_STATUS.resourceExhausted,
-  `the connection has more than ${BUFFERED_BYTES_MAX} bytes of requests and responses in progress`,
-);
 
 export class Call {
+  /** The request's bytes that are not decoded yet. */
+  readonly input = new ChunkBuffer();
+  /** The memory that it takes while it is open. */
+  readonly bytes: number;
   readonly #stream: Http2Stream;
-  readonly #buffered: Buffered;
-  readonly #onFault: (fault: GrpcFault) => void;
+  readonly #connection: ClientConnection;
   readonly #listeners: (() => void)[] = [];
-  #requestBytes = 0;
   #hasResponded = false;
   #isOver = false;
 
-  constructor(stream: Http2Stream, buffered: Buffered, onFault: (fault: GrpcFault) => void) {
+  constructor(stream: Http2Stream, connection: ClientConnection) {
     this.#stream = stream;
-    this.#buffered = buffered;
-    this.#onFault = onFault;
+    this.#connection = connection;
+    this.bytes = Object.entries(stream.headers).reduce(
+      (sum, [name, value]) => sum + name.length + String(value).length,
+      CALL_OVERHEAD,
+    );
     stream.onClose(() => this.abandon());
   }
 
@@ -54,30 +52,12 @@ export class Call {
     else this.#listeners.push(listener);
   }
 
-  /** Each message counts as buffered until `processed` is called for it. */
-  read(bytesMax: number, onMessage: (bytes: Buffer, processed: () => void) => void, onEnd: () => void): void {
-    const reader = new FrameReader(bytesMax);
-    const onData = (chunk: Buffer): void => {
-      if (this.#isOver) return;
-      reader.push(chunk);
-      this.#setRequestBytes(reader.buffered);
-      if (this.#buffered.bytes > BUFFERED_BYTES_MAX) return this.fail(OVERLOADED);
-      for (let next = reader.next(); next !== null && !this.isOver; next = reader.next()) {
-        if ('kind' in next) return this.fail(next);
-        this.#setRequestBytes(reader.buffered);
-        onMessage(next, this.#hold(next.length));
-      }
-    };
-    this.#stream.read(onData, () =>
-      reader.buffered === 0 ? onEnd() : this.fail(fault(GRPC_STATUS.internal, 'the request ends inside a message')),
-    );
-  }
-
   send<Message>(encoder: Encoder<Message>, message: Message): void {
     if (this.#isOver) return;
     const bytes = frame(encoder, message);
     this.#respond();
-    this.#stream.write(bytes, this.#hold(bytes.length));
+    this.#connection.noteUnsent(bytes.length);
+    this.#stream.write(bytes, () => this.#connection.noteUnsent(-bytes.length));
   }
 
   end(): void {
@@ -86,7 +66,7 @@ export class Call {
 
   fail(reason: GrpcFault): void {
     if (this.#isOver) return;
-    this.#onFault(reason);
+    this.#connection.report(reason.message);
     const message = reason.message.slice(0, 500).replaceAll(/[^ -$&-~]/g, '?');
     this.#end({ 'grpc-status': String(reason.status), 'grpc-message': message });
   }
@@ -94,18 +74,7 @@ export class Call {
   /** Ends it without a response, because the stream is gone. */
   abandon(): void {
     this.#isOver = true;
-    this.#setRequestBytes(0);
     for (const listener of this.#listeners.splice(0)) listener();
-  }
-
-  #hold(bytes: number): () => void {
-    this.#buffered.bytes += bytes;
-    return () => void (this.#buffered.bytes -= bytes);
-  }
-
-  #setRequestBytes(bytes: number): void {
-    this.#buffered.bytes += bytes - this.#requestBytes;
-    this.#requestBytes = bytes;
   }
 
   #respond(): void {

@@ -5,8 +5,11 @@
  * instead, and keeps its messages while it is connected, for up to three hours.
  */
 import { Inbox } from '../../../queue/inbox/index.ts';
+import { payloadBytes } from '../../../queue/service/index.ts';
 import type { Delivery, Receipt, Result, Settlement } from '../../../queue/service/index.ts';
+import type { ConsumerInfo } from '../../../server/index.ts';
 import { reportIgnored } from '../ignored.ts';
+import { nameOf } from '../names.ts';
 import { Code, commonStatus, isRefusal, millisOf, refusal, refusalOf, SUCCESS, timeOf, v2 } from './api.ts';
 import type { apache, Refusal, Status } from './api.ts';
 import type { Call } from './call.ts';
@@ -144,11 +147,22 @@ export class Consuming {
     this.close((inbox) => inbox.isIdle || inbox.isSpent);
   }
 
-  close(which: (inbox: Inbox) => boolean = () => true): void {
+  updateCredit(): void {
+    for (const inbox of this.#inboxes.values()) inbox.updateCredit();
+  }
+
+  consumers(): readonly ConsumerInfo[] {
+    return [...this.#inboxes.values()].flatMap(({ topic, group: tag, heldCount: unacknowledged, isClosed }) =>
+      isClosed ? [] : { queue: nameOf(topic) ?? topic, topic, tag, prefetch: null, unacknowledged },
+    );
+  }
+
+  /** @param releasesAll a simple consumer's messages too */
+  close(which: (inbox: Inbox) => boolean, releasesAll = false): void {
     for (const [key, inbox] of this.#inboxes) {
       if (!which(inbox)) continue;
       this.#inboxes.delete(key);
-      inbox.close();
+      inbox.close(releasesAll);
     }
   }
 
@@ -162,10 +176,15 @@ export class Consuming {
         Code.TOO_MANY_REQUESTS,
         `a connection consumes with at most ${INBOXES_MAX} combinations of group, topic, filter and invisible duration`,
       );
-    const { node } = this.#client;
+    const { node, topics, connection } = this.#client;
+    const { topic, group } = consumed;
     reportGroupConfigs(this.#client, consumed);
-    const inbox = new Inbox(node.queues.internal, node.options.ports.clock, {
-      group: consumed.group,
+    const inbox = new Inbox(this.#client.queuesFor(topic), node.options.ports.clock, {
+      connection,
+      partitions: topic.partitions.length,
+      // The queue service checks no group on a queue, and nothing on a group's own topics.
+      authorize: () => topics.deniedGroup(group) ?? topics.denied(nameOf(topic.name) ?? topic.name, 'read'),
+      group,
       source: consumed.source,
       selector,
       start: startOf(node.image(), consumed.source),
@@ -177,7 +196,7 @@ export class Consuming {
   }
 
   #send(call: Call, request: ReceiveRequest, { topic }: Consumed, invisibleMs: number, delivery: Delivery): void {
-    const { node, stats, admission } = this.#client;
+    const { node, connection, admission } = this.#client;
     const { partition, offset, token, attempts, lockMs } = delivery;
     const message = writeMessage(node.options.ports.crypto, delivery, {
       topic: request.messageQueue?.topic ?? {},
@@ -191,8 +210,8 @@ export class Consuming {
       },
     });
     call.send(v2.ReceiveMessageResponse, { message });
-    stats.delivered += 1;
-    admission.chargeDelivery(delivery.value?.length ?? 0);
+    connection.countDelivered();
+    admission.chargeDelivery(payloadBytes(delivery));
   }
 
   /** Null if no inbox of this connection holds the message. */
@@ -219,7 +238,7 @@ export class Consuming {
     if (isRefusal(settlement)) return settlement;
     const receipt = { partition, offset, token };
     const result = await (this.#settleHeld(inboxKey(consumed, invisibleMs), receipt, settlement) ??
-      this.#client.node.queues.internal.settle(consumed.source, receipt, settlement));
+      this.#client.queuesFor(consumed.topic).settle(consumed.source, receipt, settlement));
     return result.kind === 'ok' ? SUCCESS : refusalOf(result, { 'not-found': Code.INVALID_RECEIPT_HANDLE });
   }
 }

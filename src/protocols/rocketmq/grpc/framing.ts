@@ -3,6 +3,7 @@
  * See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
  */
 import protobuf from 'protobufjs/minimal.js';
+import type { ChunkBuffer } from '../../../platform/bytes/index.ts';
 
 export const GRPC_STATUS = { ok: 0, resourceExhausted: 8, unimplemented: 12, internal: 13 } as const;
 
@@ -37,47 +38,15 @@ export function frame<Message>(encoder: Encoder<Message>, message: Message): Buf
   return framed;
 }
 
-/** Memory grows with the bytes that have arrived, never with a declared length. */
-export class FrameReader {
-  readonly #bytesMax: number;
-  #chunks: Buffer[] = [];
-  #buffered = 0;
-  /** With the prefix. Null until the prefix is complete. */
-  #frameBytes: number | null = null;
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  get buffered(): number {
-    return this.#buffered;
-  }
-
-  push(chunk: Buffer): void {
-    this.#chunks.push(chunk);
-    this.#buffered += chunk.length;
-  }
-
-  /** Null: more bytes are needed. */
-  next(): Buffer | GrpcFault | null {
-    if (this.#buffered < (this.#frameBytes ?? PREFIX_BYTES)) return null;
-    const [first] = this.#chunks;
-    const bytes = first !== undefined && this.#chunks.length === 1 ? first : Buffer.concat(this.#chunks);
-    this.#chunks = [bytes];
-    if (bytes[0] !== 0) return fault(GRPC_STATUS.unimplemented, 'gRPC message compression is not supported');
-    const length = bytes.readUInt32BE(1);
-    if (length > this.#bytesMax)
-      return fault(
-        GRPC_STATUS.resourceExhausted,
-        `a request of ${length} bytes exceeds the limit of ${this.#bytesMax}`,
-      );
-    const end = PREFIX_BYTES + length;
-    this.#frameBytes = bytes.length < end ? end : null;
-    if (bytes.length < end) return null;
-    this.#chunks = bytes.length === end ? [] : [bytes.subarray(end)];
-    this.#buffered -= end;
-    return bytes.subarray(PREFIX_BYTES, end);
-  }
+/** Takes the next message from `input`. Null: more bytes are needed. */
+export function readFrame(input: ChunkBuffer, bytesMax: number): Buffer | GrpcFault | null {
+  if (input.length < PREFIX_BYTES) return null;
+  const prefix = input.peek(PREFIX_BYTES);
+  if (prefix[0] !== 0) return fault(GRPC_STATUS.unimplemented, 'gRPC message compression is not supported');
+  const length = prefix.readUInt32BE(1);
+  if (length > bytesMax)
+    return fault(GRPC_STATUS.resourceExhausted, `a request of ${length} bytes exceeds the limit of ${bytesMax}`);
+  return input.length < PREFIX_BYTES + length ? null : input.take(PREFIX_BYTES + length).subarray(PREFIX_BYTES);
 }
 
 export function decodeRequest<Message>(

@@ -58,7 +58,10 @@ export function prepareDeadLetters(client: Client, { topic, source }: Consumed):
   return setDeadLetterTopic(client, { topic: topic.name, group });
 }
 
-async function setDeadLetterTopic({ node, topics, caller }: Client, source: Required<Source>): Promise<Refusal | null> {
+async function setDeadLetterTopic(
+  { node, topics, connection }: Client,
+  source: Required<Source>,
+): Promise<Refusal | null> {
   const { topic, group } = source;
   const target = await topics.ensure(deadLetterTopicOf(group), 'write', 1);
   if (target.kind === 'error') return refusalOf(target);
@@ -72,7 +75,7 @@ async function setDeadLetterTopic({ node, topics, caller }: Client, source: Requ
     [DEAD_LETTER_TOPIC]: name,
   });
   if (subscribed.kind === 'error') return refusalOf(subscribed);
-  node.security.audit.change(caller, REQUEST_NAME, {
+  node.security.audit.change(connection.login.caller, REQUEST_NAME, {
     change: `set ${DEAD_LETTER_TOPIC} of group ${group} on topic ${topic} to ${name}`,
   });
   return null;

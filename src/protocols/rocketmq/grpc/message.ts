@@ -2,10 +2,9 @@
 import { HEADER_LIMITS, readDeadLetter } from '../../../message/index.ts';
 import type { CryptoPort } from '../../../platform/ports/index.ts';
 import { decompressBody } from '../body-compression.ts';
-import { fromRecord, PROPERTY } from '../message.ts';
+import { fromRecord, PROPERTIES_BYTES_MAX, PROPERTY } from '../message.ts';
 import type { RocketMessage, RocketRecord } from '../message.ts';
 import { nameOf } from '../names.ts';
-import { PROPERTIES_BYTES_MAX } from '../settings.ts';
 import { Code, millisOf, refusal, refusalOf, timeOf, v2 } from './api.ts';
 import type { apache, Refusal } from './api.ts';
 

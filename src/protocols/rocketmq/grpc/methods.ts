@@ -1,16 +1,16 @@
-/** The methods of `apache.rocketmq.v2.MessagingService`: how each request is decoded, limited, charged and handled. */
+/** The methods of `apache.rocketmq.v2.MessagingService`: how each request is decoded and handled. */
 import { Code, isRefusal, refusal, SUCCESS, v2 } from './api.ts';
 import type { Refusal, Status } from './api.ts';
 import type { Call } from './call.ts';
 import type { Client } from './client.ts';
 import type { Consuming } from './consuming.ts';
-import { decodeRequest, fault, GRPC_STATUS } from './framing.ts';
+import { decodeRequest } from './framing.ts';
 import type { Decoder, Encoder } from './framing.ts';
 import { queryAssignment, queryRoute } from './routes.ts';
 import { endTransaction, recallMessage, sendMessage } from './sending.ts';
 import type { Telemetry } from './telemetry.ts';
 
-export interface Session {
+export interface Services {
   readonly client: Client;
   readonly consuming: Consuming;
   readonly telemetry: Telemetry;
@@ -18,11 +18,12 @@ export interface Session {
 
 export interface Method {
   readonly request: Decoder<unknown>;
-  serve(session: Session, call: Call): void;
+  readonly traffic: 'publish' | 'consume' | null;
+  /** It takes any number of requests, and ends when the client does. */
+  readonly isStream: boolean;
+  serve(services: Services, call: Call, request: Buffer): Promise<void>;
 }
 
-/** Of a request, besides the bodies of its messages. */
-export const REQUEST_BYTES_MAX = 256 << 10;
 const SERVICE = '/apache.rocketmq.v2.MessagingService/';
 
 /** The status is the first field of every response. */
@@ -31,38 +32,24 @@ export function endWithStatus(call: Call, status: Status): void {
   call.end();
 }
 
-type Handle<Request, Result> = (session: Session, request: Request, call: Call) => Result | Promise<Result>;
+type Handle<Request, Result> = (services: Services, request: Request, call: Call) => Result | Promise<Result>;
 
 /** A call with one request. */
 function single<Request, Response extends object>(
   decoder: Decoder<Request>,
   encoder: Encoder<Response>,
   handle: Handle<Request, NoInfer<Response> | Refusal>,
-  traffic: 'publish' | 'consume' | null = null,
+  traffic: Method['traffic'] = null,
 ): Method {
-  const run = async (session: Session, call: Call, bytes: Buffer): Promise<void> => {
+  const serve = async (services: Services, call: Call, bytes: Buffer): Promise<void> => {
     const decoded = decodeRequest(decoder, bytes);
     if (decoded.kind === 'fault') return call.fail(decoded);
-    const response = await handle(session, decoded.request, call);
+    const response = await handle(services, decoded.request, call);
     if (isRefusal(response)) return endWithStatus(call, response);
     call.send(encoder, response);
     call.end();
   };
-  const serve = (session: Session, call: Call): void => {
-    const { client } = session;
-    let hasRequest = false;
-    const notOne = (): void => call.fail(fault(GRPC_STATUS.internal, 'the call must have exactly one request'));
-    const onMessage = (bytes: Buffer, processed: () => void): void => {
-      if (hasRequest) notOne();
-      hasRequest = true;
-      client.admit(traffic === 'publish' ? bytes.length : traffic, () =>
-        call.isOver ? processed() : void run(session, call, bytes).then(processed),
-      );
-    };
-    const bytesMax = REQUEST_BYTES_MAX + (traffic === 'publish' ? client.bodyBytesMax : 0);
-    call.read(bytesMax, onMessage, () => (hasRequest ? undefined : notOne()));
-  };
-  return { request: decoder, serve };
+  return { request: decoder, traffic, isStream: false, serve };
 }
 
 /** A call whose last response has only a status. */
@@ -76,18 +63,14 @@ function withStatus<Request>(
 
 function unsupported(feature: string): Method {
   const status = refusal(Code.NOT_IMPLEMENTED, `${feature} are not supported: use a simple or push consumer`);
-  return { request: v2.HeartbeatRequest, serve: (_session, call) => endWithStatus(call, status) };
+  return withStatus({ decode: () => null }, () => status);
 }
 
-function serveTelemetry({ client, telemetry }: Session, call: Call): void {
-  const onMessage = (bytes: Buffer, processed: () => void): void =>
-    client.admit(null, () => {
-      processed();
-      const decoded = decodeRequest(v2.TelemetryCommand, bytes);
-      if (decoded.kind === 'fault') call.fail(decoded);
-      else telemetry.onCommand(decoded.request, call);
-    });
-  call.read(REQUEST_BYTES_MAX, onMessage, () => client.admit(null, () => call.end()));
+function serveTelemetry({ telemetry }: Services, call: Call, bytes: Buffer): Promise<void> {
+  const decoded = decodeRequest(v2.TelemetryCommand, bytes);
+  if (decoded.kind === 'fault') call.fail(decoded);
+  else telemetry.onCommand(decoded.request, call);
+  return Promise.resolve();
 }
 
 const PULL = unsupported('pull consumers');
@@ -97,7 +80,7 @@ const BY_NAME: Readonly<Record<string, Method>> = {
   QueryAssignment: single(v2.QueryAssignmentRequest, v2.QueryAssignmentResponse, ({ client }, request) =>
     queryAssignment(client, request),
   ),
-  Telemetry: { request: v2.TelemetryCommand, serve: serveTelemetry },
+  Telemetry: { request: v2.TelemetryCommand, traffic: null, isStream: true, serve: serveTelemetry },
   Heartbeat: withStatus(v2.HeartbeatRequest, () => SUCCESS),
   NotifyClientTermination: withStatus(v2.NotifyClientTerminationRequest, ({ consuming }, { group }) => {
     // Several clients of a process can share a connection.

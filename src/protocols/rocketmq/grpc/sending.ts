@@ -6,9 +6,9 @@
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { murmur2 } from '../../../kafka-wire/index.ts';
 import { reportIgnored } from '../ignored.ts';
-import { fromRecord, PROPERTY } from '../message.ts';
+import { fromRecord, memoryOf, PROPERTY } from '../message.ts';
 import type { RocketMessage } from '../message.ts';
-import { delayOf } from '../sender.ts';
+import { delayOf } from '../delay.ts';
 import { Code, commonStatus, isRefusal, refusal, refusalOf, SUCCESS, v2 } from './api.ts';
 import type { apache, Refusal, Status } from './api.ts';
 import type { Client } from './client.ts';
@@ -31,7 +31,7 @@ function outgoingOf(
   bodyBytesMax: number,
 ): Outgoing | Refusal {
   const now = client.node.options.ports.clock.wallNow();
-  const message = readMessage(given, { remote: client.remote, now, bodyBytesMax });
+  const message = readMessage(given, { remote: client.connection.remote, now, bodyBytesMax });
   if (isRefusal(message)) return message;
   const delay = delayOf(message, now);
   if (delay.kind === 'error') return refusalOf(delay, { invalid: Code.ILLEGAL_DELIVERY_TIME });
@@ -59,11 +59,11 @@ async function store(
   const messageId = message.properties.get(PROPERTY.id) ?? '';
   const partition = partitionOf(topic, message);
   if (isHalf) {
-    const prepared = await client.sender.prepare(name, topic, partition, message);
+    const prepared = await client.prepare(name, topic, partition, message);
     if (prepared.kind === 'error') return { status: refusalOf(prepared), messageId };
     return { status: SUCCESS, messageId, transactionId: prepared.value };
   }
-  const stored = await client.sender.send(topic, partition, message, delayMs);
+  const stored = await client.send(topic, partition, message, delayMs);
   if (stored.kind === 'error') return { status: refusalOf(stored), messageId };
   const { offset } = stored.value;
   const recallHandle = delayMs > 0 ? `${stored.value.partition}:${offset}:${messageId}` : '';
@@ -82,7 +82,7 @@ export async function sendMessage(
   const topic = client.topic(messages[0]?.topic, 'write');
   if (isRefusal(topic)) return topic;
   const batch: Outgoing[] = [];
-  let bytesLeft = client.bodyBytesMax;
+  let bytesLeft = client.server.messageBytesMax;
   for (const given of messages) {
     const outgoing = outgoingOf(client, given, bytesLeft);
     if (isRefusal(outgoing)) return outgoing;
@@ -92,8 +92,11 @@ export async function sendMessage(
     batch.push(outgoing);
   }
   if (batch.some(({ isHalf }) => isHalf)) onHalf(name);
+  const held = memoryOf(batch.map(({ message }) => message));
+  client.connection.hold(held);
   const entries = await Promise.all(batch.map((outgoing) => store(client, name, topic, outgoing)));
-  client.stats.published += entries.filter(({ status }) => status === SUCCESS).length;
+  client.connection.release(held);
+  client.connection.countPublished(entries.filter(({ status }) => status === SUCCESS).length);
   return { status: commonStatus(entries), entries };
 }
 
@@ -107,7 +110,7 @@ export async function endTransaction(
   // The producer does not know yet. It will be asked again.
   if (request.resolution !== COMMIT && request.resolution !== ROLLBACK) return SUCCESS;
   const decision = request.resolution === COMMIT ? 'commit' : 'rollback';
-  const winner = await client.sender.messages.decide(request.topic?.name ?? '', request.transactionId, decision);
+  const winner = await client.messages.decide(request.topic?.name ?? '', request.transactionId, decision);
   const unknown = Code.INVALID_TRANSACTION_ID;
   if (winner.kind === 'error') return refusalOf(winner, { invalid: unknown, 'not-found': unknown });
   if (winner.value === null) return refusal(unknown, 'the transaction is unknown, or ended long ago');
@@ -125,7 +128,7 @@ export async function recallMessage(
   const [, partition, offset, messageId] = RECALL_HANDLE.exec(request.recallHandle) ?? [];
   if (messageId === undefined) return refusal(Code.BAD_REQUEST, 'recall_handle must be one that SendMessage returned');
   const id = { partition: Number(partition), offset: Number(offset) };
-  const recalled = await client.sender.delays.recall(
+  const recalled = await client.server.delays.recall(
     topic.name,
     id,
     (each) => fromRecord(each).properties.get(PROPERTY.id) === messageId,

@@ -1,7 +1,7 @@
 /** The Telemetry stream of a connection. The node answers the client's settings with its own, and sends producers their check-backs. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
 import { QUEUE_GROUP, subscriptionPolicy } from '../../../queue/index.ts';
-import type { CheckBacks, Producer } from '../../../queue/check-backs/index.ts';
+import type { Producer } from '../../../queue/check-backs/index.ts';
 import type { CheckBack } from '../../../queue/half/index.ts';
 import { invalidTopic, nameOf, topicOf } from '../names.ts';
 import { Code, isRefusal, refusal, SUCCESS, timeOf, v2 } from './api.ts';
@@ -27,7 +27,7 @@ function consumerSettings(client: Client, subscription: Subscription): Settings 
   const group = subscription.group?.name ?? '';
   const policies = (subscription.subscriptions ?? [])
     .flatMap(({ topic }) => image.topicsByName.get(topicOf(topic?.name ?? '')) ?? [])
-    .filter(({ name }) => client.topics.access.allows('describe', 'topic', name))
+    .filter(({ name }) => client.access.allows('describe', 'topic', name))
     .map((topic) => subscriptionPolicy(image, topic, queueMode(topic) === 'queue' ? QUEUE_GROUP : group));
   const { order, deliveryLimit, retryScheduleMs } =
     policies.find((each) => each.order !== 'none') ?? policies[0] ?? subscriptionPolicy(image, NO_TOPIC, group);
@@ -47,16 +47,11 @@ export class Telemetry {
   readonly #client: Client;
   /** The producer's stream. */
   #call: Call | null = null;
-  readonly #checkBacks: CheckBacks;
   readonly #producer: Producer;
 
-  constructor(client: Client, checkBacks: CheckBacks) {
+  constructor(client: Client) {
     this.#client = client;
-    this.#checkBacks = checkBacks;
-    const {
-      topics: { access },
-      sender: { messages },
-    } = client;
+    const { access, messages } = client;
     this.#producer = {
       access,
       messages,
@@ -81,7 +76,7 @@ export class Telemetry {
   checkBack(topic: string): void {
     const exists = invalidTopic(topic) === null && this.#client.node.image().topicsByName.has(topicOf(topic));
     if (exists && this.#call?.isOver === false && this.#producer.producerGroups.size < CHECKED_TOPICS_MAX)
-      this.#checkBacks.join(topic, this.#producer);
+      this.#client.server.checkBacks.join(topic, this.#producer);
   }
 
   #settingsFor({ clientType, publishing, subscription }: Settings, call: Call): Settings | Refusal {
@@ -90,12 +85,12 @@ export class Telemetry {
     if (subscription) return consumerSettings(this.#client, subscription);
     if (!publishing) return refusal(Code.UNRECOGNIZED_CLIENT_TYPE, 'settings must have publishing or subscription');
     if (call !== this.#call)
-      call.onOver(() => (this.#call === call ? this.#checkBacks.leave(this.#producer) : undefined));
+      call.onOver(() => (this.#call === call ? this.#client.server.checkBacks.leave(this.#producer) : undefined));
     this.#call = call;
     for (const { name } of publishing.topics ?? []) this.checkBack(name ?? '');
     return {
       backoffPolicy: SEND_BACKOFF,
-      publishing: { ...publishing, maxBodySize: this.#client.bodyBytesMax, validateMessageType: false },
+      publishing: { ...publishing, maxBodySize: this.#client.server.messageBytesMax, validateMessageType: false },
     };
   }
 

@@ -1,48 +1,69 @@
-/** An authenticated connection, as request handlers see it. */
+/** An authenticated remoting connection, as request handlers see it. */
+import { millis } from '../../../../raft/index.ts';
 import type { GroupClient } from '../../../coordinators/pull-groups/index.ts';
 import type { Producer } from '../../../queue/check-backs/index.ts';
-import type { CheckBack, Messages } from '../../../queue/message-service/index.ts';
-import type { Caller, RequestAccess } from '../../../security/index.ts';
-import type { NodeServices, ProtocolStats } from '../../index.ts';
-import { Sender } from '../sender.ts';
-import { Topics } from '../topics.ts';
+import type { CheckBack } from '../../../queue/message-service/index.ts';
+import type { Reader } from '../../../queue/pull/index.ts';
+import type { ClientConnection } from '../../../server/index.ts';
+import { RocketClient } from '../client.ts';
+import type { Broker } from './broker.ts';
 import { REQUEST } from './codes.ts';
 import type { Response } from './codes.ts';
 import { PullPositions } from './pull-positions.ts';
+import type { Request } from './request.ts';
+import { checkRequest } from './transactions.ts';
 
-/** The name of all its requests in the audit log. */
-export const AUDITED_AS = 'rocketmq';
+export type Handler = (broker: Broker, client: Client, request: Request) => Response | Promise<Response>;
 
-export interface ClientLink {
-  /** `host:port` */
-  readonly remote: string;
-  readonly stats: ProtocolStats;
-  notify(request: Response): void;
-  checkRequest(group: string, check: CheckBack): Response;
-  disconnect(): void;
-}
+/** Its client id for quotas, and the name of its requests in the audit log. */
+const NAME = 'rocketmq';
 
-export class Client implements GroupClient, Producer {
-  readonly access: RequestAccess;
-  readonly messages: Messages;
-  readonly caller: Caller;
-  readonly topics: Topics;
-  readonly sender: Sender;
-  readonly link: ClientLink;
-  /** Its client id in each consumer group. */
+export class Client extends RocketClient implements GroupClient, Producer, Reader {
+  readonly principal: string;
   readonly consumerIds = new Map<string, string>();
   readonly producerGroups = new Set<string>();
-  readonly positions = new PullPositions();
+  readonly positions: PullPositions;
+  /** Sends the client a one-way request. */
+  readonly notify: (request: Response) => void;
   awaitedReplies = 0;
-  isOpen = true;
+  readonly #broker: Broker;
+  readonly #parked = new Set<() => void>();
+  readonly #unwatch: () => void;
 
-  constructor(node: NodeServices, caller: Caller, link: ClientLink) {
-    this.caller = caller;
-    this.topics = new Topics(node, caller, AUDITED_AS);
-    this.sender = new Sender(node, caller, AUDITED_AS);
-    this.link = link;
-    this.access = this.topics.access;
-    this.messages = this.sender.messages;
+  constructor(broker: Broker, connection: ClientConnection, notify: Client['notify']) {
+    super(broker, connection, NAME, NAME, () => {
+      connection.advance();
+      broker.turns.advance();
+    });
+    this.#broker = broker;
+    this.principal = connection.login.caller.principal;
+    this.positions = new PullPositions(connection);
+    this.notify = notify;
+    this.#unwatch = this.node.security.watchUsers(() => this.#onAccessChanged());
+  }
+
+  get isClosed(): boolean {
+    return this.connection.isClosed;
+  }
+
+  mayRead(): boolean {
+    return !this.connection.isCongested && this.admission.mayDeliver();
+  }
+
+  /** Waits for a `SharedWaits.watch`, at most until the ACLs change or the connection closes. */
+  park(key: string, poll: () => Promise<boolean>, timeoutMs: number): Promise<void> {
+    if (timeoutMs <= 0 || this.isClosed) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        unwatch();
+        this.#parked.delete(wake);
+        resolve();
+      };
+      const timer = this.#broker.clock.setTimer(millis(Math.ceil(timeoutMs)), wake);
+      const unwatch = this.#broker.waits.watch(key, poll, wake);
+      this.#parked.add(wake);
+    });
   }
 
   onRebalance(group: string): void {
@@ -50,11 +71,33 @@ export class Client implements GroupClient, Producer {
   }
 
   onCheckBack(group: string, check: CheckBack): void {
-    this.notify(this.link.checkRequest(group, check));
+    this.notify(checkRequest(this.#broker.encoder, this.#broker.storeHost, group, check));
   }
 
-  /** Sends the client a one-way request. */
-  notify(request: Response): void {
-    this.link.notify(request);
+  leave(group: string): void {
+    this.consumerIds.delete(group);
+    this.positions.leave(group);
+    this.#broker.groups.leave(group, this);
+  }
+
+  /** Its queue locks stay until they expire, as in RocketMQ, unless an operator has closed it. */
+  close(releasesLocks: boolean): void {
+    const { checkBacks, offsets, groups, turns } = this.#broker;
+    this.#unwatch();
+    this.admission.close();
+    checkBacks.leave(this);
+    // The next owners of its queues must find its last offsets.
+    if (releasesLocks) groups.unlockAll(this, (group) => offsets.flush(group));
+    for (const group of this.consumerIds.keys()) {
+      void offsets.flush(group);
+      this.leave(group);
+    }
+    for (const wake of this.#parked) wake();
+    turns.advance();
+  }
+
+  #onAccessChanged(): void {
+    for (const group of this.consumerIds.keys()) if (!this.access.allows('read', 'group', group)) this.leave(group);
+    for (const wake of this.#parked) wake();
   }
 }

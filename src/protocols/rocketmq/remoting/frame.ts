@@ -7,6 +7,7 @@
  * ```
  * The header is JSON (format 0) or binary (1). A response has the format and the `opaque` of its request.
  */
+import { ChunkBuffer } from '../../../platform/bytes/index.ts';
 import type { Response } from './codes.ts';
 import { isObject, parseObject, textOf } from './json.ts';
 
@@ -16,9 +17,10 @@ export const FLAG = { response: 1, oneWay: 2 } as const;
 /** 5.0.0 in RocketMQ's numbering. Clients send SQL filters only to a broker that reports at least 4.1. */
 const VERSION = 413;
 const LANGUAGE_GO = 9;
+/** A header of short fields takes this many times its size once it is decoded. */
+const DECODED_FACTOR = 8;
 const PREFIX_BYTES = 8;
 const BINARY_FIXED_BYTES = 21;
-const EMPTY = Buffer.alloc(0);
 
 export interface Header {
   readonly isBinary: boolean;
@@ -29,6 +31,8 @@ export interface Header {
   readonly flag: number;
   readonly remark: string;
   readonly fields: Readonly<Record<string, string>>;
+  /** The most memory that it takes. */
+  readonly decodedBytes: number;
 }
 
 export type Frame =
@@ -57,7 +61,18 @@ function jsonHeader(bytes: Buffer): Header | string {
   }
   const remark = textOf(parsed['remark']);
   const isFromGo = parsed['language'] === 'GO';
-  return { isBinary: false, isFromGo, code, version, opaque, flag, remark, fields: fields as Header['fields'] };
+  const decodedBytes = bytes.length * DECODED_FACTOR;
+  return {
+    isBinary: false,
+    isFromGo,
+    code,
+    version,
+    opaque,
+    flag,
+    remark,
+    fields: fields as Header['fields'],
+    decodedBytes,
+  };
 }
 
 function binaryHeader(bytes: Buffer): Header | string {
@@ -79,81 +94,44 @@ function binaryHeader(bytes: Buffer): Header | string {
   }
   const [code, version] = [bytes.readInt16BE(0), bytes.readInt16BE(3)];
   const [opaque, flag] = [bytes.readInt32BE(5), bytes.readInt32BE(9)];
-  return { isBinary: true, isFromGo: bytes[2] === LANGUAGE_GO, code, version, opaque, flag, remark, fields };
+  const [isFromGo, decodedBytes] = [bytes[2] === LANGUAGE_GO, bytes.length * DECODED_FACTOR];
+  return { isBinary: true, isFromGo, code, version, opaque, flag, remark, fields, decodedBytes };
 }
 
+/** Decodes a header only once its frame is complete, so that an unfinished frame takes no more memory than its bytes. */
 export class FrameReader {
+  readonly input: ChunkBuffer;
+  /** The size of the incomplete frame, once it is known. */
+  expectedBytes = 0;
   readonly #bodyBytesMax: number;
-  readonly #chunks: Buffer[] = [];
-  /** Position in the first chunk. */
-  #at = 0;
-  #buffered = 0;
   #discarding = 0;
-  #prefix: { readonly format: number; readonly headerBytes: number; readonly bodyBytes: number } | null = null;
-  #header: Header | null = null;
 
-  constructor(bodyBytesMax: number) {
+  constructor(bodyBytesMax: number, input = new ChunkBuffer()) {
     this.#bodyBytesMax = bodyBytesMax;
-  }
-
-  get bufferedBytes(): number {
-    return this.#buffered;
-  }
-
-  push(chunk: Buffer): void {
-    if (chunk.length === 0) return;
-    this.#chunks.push(chunk);
-    this.#buffered += chunk.length;
+    this.input = input;
   }
 
   /** Null until a whole frame has arrived. */
   next(): Frame | null {
-    while (this.#discarding > 0 && this.#buffered > 0) this.#discarding -= this.#takeSome(this.#discarding).length;
-    if (this.#prefix === null) {
-      if (this.#buffered < PREFIX_BYTES) return null;
-      const bytes = this.#take(PREFIX_BYTES);
-      const headerBytes = bytes.readUIntBE(5, 3);
-      this.#prefix = { format: bytes.readUInt8(4), headerBytes, bodyBytes: bytes.readInt32BE(0) - 4 - headerBytes };
-    }
-    const { format, headerBytes, bodyBytes } = this.#prefix;
+    const { input } = this;
+    this.#discarding -= input.skip(this.#discarding);
+    if (input.length < PREFIX_BYTES) return null;
+    const prefix = input.peek(PREFIX_BYTES);
+    const [format, headerBytes] = [prefix.readUInt8(4), prefix.readUIntBE(5, 3)];
+    const bodyBytes = prefix.readInt32BE(0) - 4 - headerBytes;
     if (format > 1) return malformed(`header format ${format} is unknown; is the client using TLS or gRPC?`);
     if (headerBytes > HEADER_BYTES_MAX) return malformed(`the header is larger than ${HEADER_BYTES_MAX} bytes`);
     if (bodyBytes < 0) return malformed('the header is longer than the frame');
-    if (this.#header === null) {
-      if (this.#buffered < headerBytes) return null;
-      const header = (format === 0 ? jsonHeader : binaryHeader)(this.#take(headerBytes));
-      if (typeof header === 'string') return malformed(header);
-      this.#header = header;
-    }
-    const header = this.#header;
     const isOversized = bodyBytes > this.#bodyBytesMax;
-    if (!isOversized && this.#buffered < bodyBytes) return null;
-    this.#prefix = null;
-    this.#header = null;
-    if (!isOversized) return { kind: 'frame', header, body: this.#take(bodyBytes) };
+    this.expectedBytes = PREFIX_BYTES + headerBytes + (isOversized ? 0 : bodyBytes);
+    if (input.length < this.expectedBytes) return null;
+    this.expectedBytes = 0;
+    input.skip(PREFIX_BYTES);
+    const header = (format === 0 ? jsonHeader : binaryHeader)(input.take(headerBytes));
+    if (typeof header === 'string') return malformed(header);
+    if (!isOversized) return { kind: 'frame', header, body: input.take(bodyBytes) };
     this.#discarding = bodyBytes;
     return { kind: 'oversized', header, bodyBytes };
-  }
-
-  /** Up to `count` bytes of the first chunk. */
-  #takeSome(count: number): Buffer {
-    const [first = EMPTY] = this.#chunks;
-    const part = first.subarray(this.#at, this.#at + count);
-    this.#at += part.length;
-    this.#buffered -= part.length;
-    if (this.#at === first.length) {
-      this.#chunks.shift();
-      this.#at = 0;
-    }
-    return part;
-  }
-
-  #take(count: number): Buffer {
-    const part = this.#takeSome(count);
-    if (part.length === count) return part;
-    const whole = Buffer.allocUnsafe(count);
-    for (let filled = part.copy(whole); filled < count;) filled += this.#takeSome(count - filled).copy(whole, filled);
-    return whole;
   }
 }
 

@@ -134,7 +134,7 @@ export async function applyGroupSettings(
   settings: JsonObject,
 ): Promise<Result> {
   const { changes, ignored } = planOf(settings, node.image().groupConfigs.get(group));
-  const isAllowed = changes.length === 0 || !client.topics.access.denies('alter-configs', 'group', group);
+  const isAllowed = changes.length === 0 || !client.access.denies('alter-configs', 'group', group);
   if (!isAllowed)
     for (const { field } of changes) ignored.push([field, 'it needs the alter-configs permission on the group']);
   for (const [field, effect] of ignored) reportIgnored(node, field, `group ${group}`, effect);

@@ -9,10 +9,9 @@
  * ```
  */
 import { loadCrc32 } from '../../../../storage/compression/index.ts';
-import { PROPERTY } from '../message.ts';
+import { PROPERTIES_BYTES_MAX, PROPERTY } from '../message.ts';
 import type { RocketMessage } from '../message.ts';
-import { CLUSTER_NAME } from '../names.ts';
-import { PROPERTIES_BYTES_MAX } from '../settings.ts';
+import { CLUSTER_NAME, groupOfTopic } from '../names.ts';
 import { encodeAddress, writeLocation } from './message-id.ts';
 
 export const BATCH_MESSAGES_MAX = 32_768;
@@ -125,7 +124,7 @@ export class MessageEncoder {
   }
 
   /** From the CRC to the body. Returns the position after it. */
-  #writeMessage(bytes: Buffer, at: number, { topicNumber, storeHost }: Envelope, placed: PlacedMessage): number {
+  #writeMessage(bytes: Buffer, at: number, { topic, topicNumber, storeHost }: Envelope, placed: PlacedMessage): number {
     const { message, partition, offset, timestamp } = placed;
     const { body, bornHost } = message;
     if (bornHost !== this.#born.host) this.#born = { host: bornHost, bytes: encodeAddress(bornHost) };
@@ -139,7 +138,8 @@ export class MessageEncoder {
     bytes.set(this.#born.bytes, at + 48);
     writeLong(bytes, at + 56, timestamp);
     bytes.set(storeHost, at + 64);
-    bytes.writeInt32BE(message.reconsumeTimes, at + 72);
+    // Elsewhere any producer could have written the count, and consumers give up on a message by it.
+    bytes.writeInt32BE(groupOfTopic(topic) === null ? 0 : message.reconsumeTimes, at + 72);
     writeLong(bytes, at + 76, 0);
     bytes.writeInt32BE(body.length, at + 84);
     bytes.set(body, at + BODY_AT);

@@ -6,14 +6,17 @@ import { parseObject } from './json.ts';
 import type { JsonObject } from './json.ts';
 
 const INTEGER = /^-?\d{1,19}$/;
-/** Parsing JSON takes many times its size in memory. */
 const JSON_BYTES_MAX = 1 << 20;
+/** A list of empty objects takes this many times its size. */
+const JSON_FACTOR = 24;
 
 export class Request {
   readonly code: number;
   readonly isFromGo: boolean;
   readonly body: Buffer;
   fault: QueueError | null = null;
+  /** The memory of what the handler has decoded from the body before its first wait. */
+  decodedBytes = 0;
   readonly #fields: Header['fields'];
 
   constructor({ code, isFromGo, fields }: Header, body: Buffer) {
@@ -43,6 +46,7 @@ export class Request {
   json(): JsonObject {
     const value = this.body.length > JSON_BYTES_MAX ? null : parseObject(this.body.toString());
     if (value === null) this.#fail(`the body must be a JSON object of at most ${JSON_BYTES_MAX} bytes`);
+    else this.decodedBytes += this.body.length * JSON_FACTOR;
     return value ?? {};
   }
 

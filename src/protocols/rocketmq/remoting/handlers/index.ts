@@ -1,5 +1,5 @@
 /** The handler of each request code, and what its bytes count against. */
-import type { Handler } from '../broker.ts';
+import type { Handler } from '../client.ts';
 import { REQUEST } from '../codes.ts';
 import { checkFilter, consumerList, heartbeat, lockQueues, unregister } from './membership.ts';
 import { pull, queryOffset, queueBound, searchByTime, updateOffset } from './pull.ts';

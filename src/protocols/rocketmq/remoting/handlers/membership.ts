@@ -3,9 +3,9 @@ import type { Subscription } from '../../../../coordinators/pull-groups/index.ts
 import { queueError } from '../../../../queue/service/index.ts';
 import type { QueueError } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
-import { invalidGroup, invalidTopic } from '../../names.ts';
-import type { Broker, Handler } from '../broker.ts';
-import type { Client } from '../client.ts';
+import { invalidGroup, invalidTopic, isRetryTopic, topicOf } from '../../names.ts';
+import type { Broker } from '../broker.ts';
+import type { Client, Handler } from '../client.ts';
 import { errorResponse, jsonResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import { isObject, objectsOf, textOf } from '../json.ts';
 import type { JsonObject } from '../json.ts';
@@ -37,11 +37,15 @@ function joinConsumer(broker: Broker, client: Client, clientId: string, data: Js
   const known = client.consumerIds.get(group);
   if (known === undefined && client.consumerIds.size >= GROUPS_MAX)
     return queueError('invalid', `a connection can be in at most ${GROUPS_MAX} consumer groups`);
-  if (known !== undefined && known !== clientId) broker.groups.leave(group, client);
+  if (known !== undefined && known !== clientId) client.leave(group);
   if (data['unitMode'] === true) reportIgnored(broker.node, 'unitMode', `group ${group}`, 'there are no units');
-  client.consumerIds.set(group, clientId);
-  broker.groups.join(group, clientId, client, objectsOf(data['subscriptionDataSet']).map(subscriptionOf));
-  return null;
+  // Other members fall back on these filters.
+  const subscriptions = objectsOf(data['subscriptionDataSet'])
+    .map(subscriptionOf)
+    .filter(({ topic }) => client.topics.allows('read', topic));
+  const refusal = broker.groups.join(group, clientId, client, subscriptions);
+  if (refusal === null) client.consumerIds.set(group, clientId);
+  return refusal;
 }
 
 /** One heartbeat covers all groups of a process, so a refused group does not keep out the others. */
@@ -50,6 +54,7 @@ export const heartbeat: Handler = (broker, client, request) => {
   const clientId = textOf(data['clientID']);
   const invalid = request.fault ?? invalidClientId(clientId);
   if (invalid !== null) return errorResponse(invalid);
+  client.connection.clientName = clientId;
   for (const producer of objectsOf(data['producerDataSet'])) {
     const group = textOf(producer['groupName']);
     // A group that has never sent a half message costs nothing.
@@ -68,8 +73,7 @@ export const unregister: Handler = async (broker, client, request) => {
   if (!client.consumerIds.has(group)) return SUCCESS;
   // The next owners of its queues must find its last offsets.
   await broker.offsets.flush(group);
-  client.consumerIds.delete(group);
-  broker.groups.leave(group, client);
+  client.leave(group);
   return SUCCESS;
 };
 
@@ -83,20 +87,29 @@ export const consumerList: Handler = async (broker, client, request) => {
     : jsonResponse({ consumerIdList: members });
 };
 
+/** A retry topic has its queue before the first failure creates it. */
+function hasQueue({ node }: Broker, name: string, queueId: number): boolean {
+  const queues = node.image().topicsByName.get(topicOf(name))?.partitions.length ?? (isRetryTopic(name) ? 1 : 0);
+  return queueId >= 0 && queueId < queues;
+}
+
+/** Only queues that exist and that the client may read are granted, or it could use up the group's locks. */
 export const lockQueues: Handler = async (broker, client, request) => {
   const data = request.json();
   const [group, clientId] = [textOf(data['consumerGroup']), textOf(data['clientId'])];
   const refusal = request.fault ?? invalidClientId(clientId) ?? client.topics.deniedGroup(group);
   if (refusal !== null) return errorResponse(refusal);
+  const kind = request.code === REQUEST.lock ? 'lock' : 'unlock';
   const asked = new Map<string, JsonObject>();
   for (const { topic, brokerName, queueId } of objectsOf(data['mqSet'])) {
     if (invalidTopic(textOf(topic)) !== null || !Number.isInteger(queueId))
       return errorResponse(queueError('invalid', 'each entry of mqSet needs a valid topic and queueId'));
-    asked.set(`${textOf(topic)}/${Number(queueId)}`, { brokerName: textOf(brokerName), queueId, topic });
+    const [name, index] = [textOf(topic), Number(queueId)];
+    if (client.topics.allows('read', name) && (kind === 'unlock' || hasQueue(broker, name, index)))
+      asked.set(`${name}/${index}`, { brokerName: textOf(brokerName), queueId, topic });
   }
-  const kind = request.code === REQUEST.lock ? 'lock' : 'unlock';
   if (kind === 'unlock') await broker.offsets.flush(group);
-  const granted = await broker.groups.lock(group, { kind, clientId, queues: [...asked.keys()] });
+  const granted = await broker.groups.lock(group, client, { kind, clientId, queues: [...asked.keys()] });
   if (granted.kind === 'error') return errorResponse(granted);
   return kind === 'lock' ? jsonResponse({ lockOKMQSet: granted.value.map((queue) => asked.get(queue)) }) : SUCCESS;
 };

@@ -2,13 +2,14 @@
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import type { Pulled } from '../../../../queue/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
-import type { PartitionRef, Result } from '../../../../queue/service/index.ts';
+import type { PartitionRef, QueueError, Result } from '../../../../queue/service/index.ts';
 import type { Operation } from '../../../../security/index.ts';
 import { isRetryTopic, topicOf } from '../../names.ts';
-import type { Broker, Handler } from '../broker.ts';
-import type { Client } from '../client.ts';
+import type { Broker } from '../broker.ts';
+import type { Client, Handler } from '../client.ts';
 import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
+import type { Pull } from '../log-format.ts';
 import { topicNumberOf } from '../message-id.ts';
 import type { Request } from '../request.ts';
 import { EVERYTHING } from '../subscription.ts';
@@ -21,6 +22,8 @@ const BYTES_MAX = 1 << 20;
 /** Clients give up after 30 s. */
 const WAIT_MAX_MS = 20_000;
 const FAILOVER_MS = 8000;
+/** Of one call to the leader for all pulls that wait at the same offset. */
+const SHARED_WAIT_MS = 5000;
 /** RocketMQ starts a new group at offset 0 while that is still in the page cache. This stands in for the page cache. */
 const YOUNG_QUEUE_BYTES = 1 << 30;
 
@@ -80,10 +83,16 @@ export const pull: Handler = async (broker, client, request) => {
   const bytesMax = clamp(request.integer('maxMsgBytes', 0) || BYTES_MAX, 1, BYTES_MAX);
   const committed = flags & PULL_FLAG.commit ? request.integer('commitOffset') : -1;
   let waitMs = flags & PULL_FLAG.suspend ? clamp(request.integer('suspendTimeoutMillis'), 0, WAIT_MAX_MS) : 0;
-  let queue = request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
+  const permitted = (): Result<MessageQueue | null> =>
+    request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
+  let queue = permitted();
   if (queue.kind === 'ok' && queue.value === null && offset === 0 && waitMs > 0) {
-    await broker.node.untilApplied((image) => image.topicsByName.has(topicOf(name)), waitMs);
-    queue = queueOf(client, request, 'read');
+    await client.park(
+      name,
+      () => broker.node.untilApplied((image) => image.topicsByName.has(topicOf(name)), SHARED_WAIT_MS),
+      waitMs,
+    );
+    queue = permitted();
     waitMs = 0;
   }
   if (queue.kind === 'error') return errorResponse(queue);
@@ -93,10 +102,12 @@ export const pull: Handler = async (broker, client, request) => {
     return { code: RESPONSE.notSupported, remark: 'Flotilla does not support class filters' };
   const { topic, partition } = queue.value;
   const isStale = client.positions.isStale({ group, topic, partition });
-  client.positions.update({ group, topic, partition });
+  const position = client.positions.update({ group, topic, partition });
   if (isStale && offset > 0) return pullResponse({ status: 'moved', next: 0, start: 0, end: 0, count: 0, body: null });
   if (committed >= 0 && !isStale)
     broker.offsets.note({ group, topic: topic.name, partition, offset: committed }, topic.id);
+  position.committed = committed >= 0 ? committed : (position.committed ?? offset);
+  position.next = offset;
   const expression = await expressionOf(broker, client, request);
   if (expression === null)
     return { code: RESPONSE.subscriptionNotExist, remark: 'no heartbeat has brought the subscription yet' };
@@ -104,21 +115,50 @@ export const pull: Handler = async (broker, client, request) => {
   if (typeof filter === 'string') return { code: RESPONSE.subscriptionParseFailed, remark: filter };
   const envelope = { topic: name, topicNumber: topicNumberOf(topic), storeHost: broker.storeHost };
   const asked = { envelope, expression, offset, max, bytesMax, waitMs };
-  const pulled = await pullUntil(broker, queue.value, asked);
+  const pulled = await pullUntil(broker, client, targetOf(queue.value), asked, () => {
+    const now = permitted();
+    return now.kind === 'error' ? now : null;
+  });
   if (pulled.kind === 'error') return errorResponse(pulled);
-  client.link.stats.delivered += pulled.value.count;
+  position.next = pulled.value.next;
+  client.connection.countDelivered(pulled.value.count);
   return pullResponse(pulled.value);
 };
 
-/** A wait starts again at a new leader, and may then outlast the call. That is no error for the client. */
+/** Waits without reading, and reads only with room for the response, because one message can wake thousands of pulls. */
 async function pullUntil(
-  { logs }: Broker,
-  queue: MessageQueue,
-  request: Parameters<Broker['logs']['pull']>[1],
+  { logs, turns, clock }: Broker,
+  client: Client,
+  target: PartitionRef,
+  request: Pull,
+  denied: () => QueueError | null,
 ): Promise<Result<Pulled>> {
-  const pulled = await logs.pull(targetOf(queue), request, request.waitMs + FAILOVER_MS / 2);
-  if (pulled.kind === 'ok' || pulled.code !== 'unavailable') return pulled;
-  return logs.pull(targetOf(queue), { ...request, waitMs: 0 }, FAILOVER_MS / 2);
+  const deadline = clock.now() + request.waitMs;
+  let hasSkipped = false;
+  for (let from = request.offset; ;) {
+    const offset = from;
+    const poll = async (): Promise<boolean> => {
+      const waited = await logs.pull(
+        target,
+        { ...request, offset, max: 0, waitMs: SHARED_WAIT_MS },
+        SHARED_WAIT_MS + FAILOVER_MS / 2,
+      );
+      return waited.kind === 'ok'
+        ? waited.value.status !== 'no-new' || waited.value.next !== offset
+        : waited.code !== 'unavailable';
+    };
+    await client.park(`${target.topicId}/${target.partition}/${offset}`, poll, deadline - clock.now());
+    const read =
+      denied() ??
+      (await turns.run(client, BYTES_MAX, () => logs.pull(target, { ...request, offset, waitMs: 0 }, FAILOVER_MS)));
+    const pulled = read.kind === 'error' ? read : (denied() ?? read);
+    if (pulled.kind === 'error') return pulled;
+    const { status, next, end } = pulled.value;
+    if (status === 'found' || status === 'moved' || (status === 'no-match' && next < end)) return pulled;
+    hasSkipped ||= status === 'no-match';
+    if (clock.now() >= deadline) return hasSkipped ? ok({ ...pulled.value, status: 'no-match' }) : pulled;
+    from = next;
+  }
 }
 
 export const queryOffset: Handler = async (broker, client, request) => {
@@ -149,6 +189,8 @@ export const updateOffset: Handler = async (broker, client, request) => {
     return errorResponse(
       queueError('conflict', 'commitOffset belongs to a deleted topic of this name: pull again first'),
     );
+  if (!client.positions.isStale({ group, topic, partition }))
+    client.positions.update({ group, topic, partition }).committed = offset;
   broker.offsets.note({ group, topic: topic.name, partition, offset }, topic.id);
   return responseOf(await broker.offsets.flush(group));
 };

@@ -10,7 +10,8 @@ import type { Result } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
 import { BROKER_NAME, CLUSTER_NAME, DEFAULT_TOPIC, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
 import { DEFAULT_QUEUES } from '../../topics.ts';
-import type { Broker, Handler } from '../broker.ts';
+import type { Broker } from '../broker.ts';
+import type { Handler } from '../client.ts';
 import { errorResponse, jsonResponse, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
 import { applyGroupSettings } from '../group-settings.ts';
@@ -45,7 +46,7 @@ export const route: Handler = async (broker, client, request) => {
   if (node.metadataLeader === null) await sleep(clock, CONTROLLER_WAIT_MS);
   if (node.metadataLeader === null) {
     // Java clients try another name server only when the connection fails.
-    client.link.disconnect();
+    client.connection.close({ kind: 'shutdown', message: 'this node cannot reach the controller' });
     return errorResponse(queueError('unavailable', 'this node cannot reach the controller'));
   }
   if (name === REPLY_TOPIC) return routeOf(broker, 1);

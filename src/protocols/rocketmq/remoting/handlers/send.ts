@@ -6,13 +6,13 @@ import type { QueueError, Result } from '../../../../queue/service/index.ts';
 import { decompressBody } from '../../body-compression.ts';
 import type { BodyCompression } from '../../body-compression.ts';
 import { reportIgnored } from '../../ignored.ts';
-import { PROPERTY } from '../../message.ts';
+import { memoryOf, PROPERTY, toRecord } from '../../message.ts';
 import type { RocketMessage } from '../../message.ts';
 import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
-import { delayOf } from '../../sender.ts';
+import { delayOf } from '../../delay.ts';
 import { DEFAULT_QUEUES } from '../../topics.ts';
-import type { Broker, Handler } from '../broker.ts';
-import type { Client } from '../client.ts';
+import type { Broker } from '../broker.ts';
+import type { Client, Handler } from '../client.ts';
 import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
 import { decodeBatch, parseProperties, SENT_PROPERTIES_BYTES_MAX } from '../message-codec.ts';
@@ -133,11 +133,24 @@ function messagesOf(broker: Broker, client: Client, send: Send, given: Buffer): 
     ? decodeBatch(Buffer.from(body.value.buffer, body.value.byteOffset, body.value.length))
     : [{ body: body.value, flag: send.flag, properties: parseProperties(send.properties) }];
   if (typeof entries === 'string') return queueError('invalid', entries);
-  const { bornTimestamp, reconsumeTimes } = send;
-  const bornHost = client.link.remote;
+  const { bornTimestamp } = send;
+  const reconsumeTimes = groupOfTopic(send.topic) === null ? 0 : send.reconsumeTimes;
+  if (reconsumeTimes !== send.reconsumeTimes)
+    reportIgnored(broker.node, 'reconsumeTimes', `topic ${send.topic}`, 'only a retry or dead-letter topic keeps it');
+  const bornHost = client.connection.remote;
   return ok(
     entries.map(({ body, flag, properties }) => ({ body, flag, properties, bornTimestamp, bornHost, reconsumeTimes })),
   );
+}
+
+/** Consumers take `RETRY_TOPIC` for the topic of the message, so only a reader or writer of that topic may name it. */
+function deniedOrigin({ topics }: Client, messages: readonly RocketMessage[]): QueueError | null {
+  const origin = messages
+    .map(({ properties }) => properties.get(PROPERTY.retryTopic))
+    .find((name) => name !== undefined && !topics.allows('read', name) && !topics.allows('write', name));
+  return origin === undefined
+    ? null
+    : queueError('denied', `${PROPERTY.retryTopic} must name a topic that you may read or write`);
 }
 
 /** A consumer that sends to its retry topic gives up on the message if it is out of attempts or consumes in order. */
@@ -165,16 +178,18 @@ async function store(
   messages: readonly RocketMessage[],
   delayMs: number,
 ): Promise<Response> {
-  const unfit = messages.length > 1 ? client.sender.refuseBatch(topic, messages) : null;
-  if (unfit !== null) return refused(unfit);
+  for (const message of messages.length > 1 ? messages : []) {
+    const unfit = client.refusalBy(topic, toRecord(message));
+    if (unfit !== null) return refused(unfit);
+  }
   const offsets: number[] = [];
   let failure: QueueError | null = null;
-  for (const pending of messages.map((message) => client.sender.send(topic, partition, message, delayMs))) {
+  for (const pending of messages.map((message) => client.send(topic, partition, message, delayMs))) {
     const result = await pending;
     if (result.kind === 'error') failure ??= result;
     else offsets.push(result.value.offset);
   }
-  client.link.stats.published += offsets.length;
+  client.connection.countPublished(offsets.length);
   if (failure !== null) {
     const stored =
       offsets.length === 0 ? '' : `; ${offsets.length} of the batch's ${messages.length} messages were stored`;
@@ -192,10 +207,10 @@ async function prepare(
   message: RocketMessage,
 ): Promise<Response> {
   const { group, topic, partition } = place;
-  const id = invalidGroup(group) ?? (await client.sender.prepare(group, topic, partition, message));
+  const id = invalidGroup(group) ?? (await client.prepare(group, topic, partition, message));
   if (id.kind === 'error') return refused(id);
-  client.link.stats.published += 1;
-  if (client.isOpen) broker.checkBacks.join(group, client);
+  client.connection.countPublished();
+  if (!client.isClosed) broker.checkBacks.join(group, client);
   const location = halfLocation(id.value);
   const msgId = messageIds(broker.storeHost, location, [location.offset]);
   return sent(msgId, partition, location.offset, message.properties.get(PROPERTY.id));
@@ -226,13 +241,13 @@ function sendTo(
       if (client.awaitedReplies >= AWAITED_MAX)
         return errorResponse(queueError('full', `the connection already waits for ${AWAITED_MAX} replies`));
       const timeout = Number(message.properties.get(PROPERTY.replyTimeout));
+      const reply = broker.replies.expect(client.principal, replyKey, (timeout + 1) * send.timeoutUnitMs);
+      if (!(reply instanceof Promise)) return errorResponse(reply);
       client.awaitedReplies += 1;
-      void broker.replies
-        .expect(client.caller.principal, replyKey, (timeout + 1) * send.timeoutUnitMs)
-        .then((answer) => {
-          client.awaitedReplies -= 1;
-          if (answer !== null) client.notify({ code: REQUEST.pushReply, ...answer });
-        });
+      void reply.then((answer) => {
+        client.awaitedReplies -= 1;
+        if (answer !== null) client.notify({ code: REQUEST.pushReply, ...answer });
+      });
     }
     if (delay.value > 0) return store(broker, client, topic, partition, messages, delay.value);
   }
@@ -246,6 +261,9 @@ export const send: Handler = (broker, client, request) => {
   if (topic.kind === 'error' && topic.code !== 'not-found') return errorResponse(topic);
   const messages = messagesOf(broker, client, header, request.body);
   if (messages.kind === 'error') return refused(messages);
+  request.decodedBytes = memoryOf(messages.value);
+  const forged = groupOfTopic(header.topic) === null ? null : deniedOrigin(client, messages.value);
+  if (forged !== null) return errorResponse(forged);
   if (isRetryTopic(header.topic)) {
     const [message] = messages.value;
     return header.isBatch || message === undefined
@@ -263,16 +281,17 @@ export const send: Handler = (broker, client, request) => {
 export const reply: Handler = async (broker, client, request) => {
   const { group, topic, queues, queueId, sysFlag, bornTimestamp, flag, properties } = readSend(request);
   if (request.fault !== null) return errorResponse(request.fault);
-  if (client.topics.access.denies('write', 'topic', REPLY_TOPIC))
+  if (client.access.denies('write', 'topic', REPLY_TOPIC))
     return errorResponse(queueError('denied', `not authorized to write topic ${REPLY_TOPIC}`));
   const key = replyKeyOf(parseProperties(properties));
   if (key === null) return illegal(`a reply needs the properties ${PROPERTY.replyTo} and ${PROPERTY.correlationId}`);
   const values = {
     ...{ producerGroup: group, topic, defaultTopic: topic, defaultTopicQueueNums: queues, queueId, sysFlag, flag },
-    ...{ properties, reconsumeTimes: 0, unitMode: false, bornTimestamp, bornHost: client.link.remote },
+    ...{ properties, reconsumeTimes: 0, unitMode: false, bornTimestamp, bornHost: client.connection.remote },
     ...{ storeHost: broker.address, storeTimestamp: Math.floor(broker.clock.wallNow()) },
   };
   const fields = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
+  client.chargePublish({ key: Buffer.from(properties), value: request.body, headers: [] });
   const delivered = await broker.replies.deliver(key, { fields, body: request.body });
   if (delivered.kind === 'error') return errorResponse(delivered);
   return delivered.value

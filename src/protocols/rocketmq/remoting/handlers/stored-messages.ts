@@ -6,17 +6,19 @@ import type { KeySearch } from '../../../../queue/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Result, StoredMessage } from '../../../../queue/service/index.ts';
 import { fromRecord, PROPERTY, toRecord } from '../../message.ts';
-import type { RocketRecord } from '../../message.ts';
-import { deadLetterTopicOf, nameOf, retryTopicOf, topicOf } from '../../names.ts';
-import { delayOfLevel } from '../../sender.ts';
-import type { Broker, Handler } from '../broker.ts';
-import type { Client } from '../client.ts';
+import type { RocketMessage, RocketRecord } from '../../message.ts';
+import { deadLetterTopicOf, groupOfTopic, nameOf, retryTopicOf, topicOf } from '../../names.ts';
+import { delayOfLevel } from '../../delay.ts';
+import type { Broker } from '../broker.ts';
+import type { Client, Handler } from '../client.ts';
 import { errorResponse, RESPONSE, SUCCESS } from '../codes.ts';
 import { messageIds, topicNumberOf, unpackLocation } from '../message-id.ts';
+import { responseOf } from './routes.ts';
 import { RECONSUME_TIMES_DEFAULT } from './send.ts';
 
 const FOUND_MAX = 64;
 const FOUND_BYTES_MAX = 4 << 20;
+const MESSAGE_BYTES = 1 << 20;
 const SEARCHED_BYTES_MAX = 512 << 20;
 const FIRST_RETRY_LEVEL = 3;
 /** The other delivery headers of a message are used up. */
@@ -46,7 +48,8 @@ async function locate(
   if (other !== undefined)
     return queueError('conflict', `offset ${packed} is ambiguous: query by topic and message id`);
   const topic = client.topics.find(name, 'read');
-  if (topic.kind === 'error') return topic;
+  // The request does not name the topic, so the refusal must not either.
+  if (topic.kind === 'error') return queueError(topic.code, `cannot read the topic of the message at offset ${packed}`);
   const record = await broker.logs.message({ topicId: topic.value.id, partition }, offset);
   if (record.kind === 'error') return record.code === 'not-found' ? missing : record;
   return record.value === null ? missing : ok({ name, topic: topic.value, record: record.value });
@@ -59,7 +62,9 @@ function encode({ encoder, storeHost }: Broker, name: string, topic: Topic, reco
 
 export const viewMessage: Handler = async (broker, client, request) => {
   const packed = request.long('offset');
-  const found = request.fault ?? (await locate(broker, client, packed, [request.text('topic', '')]));
+  const found =
+    request.fault ??
+    (await broker.turns.run(client, MESSAGE_BYTES, () => locate(broker, client, packed, [request.text('topic', '')])));
   if (found.kind === 'error') return errorResponse(found);
   return { ...SUCCESS, body: encode(broker, found.value.name, found.value.topic, [found.value.record]) };
 };
@@ -102,7 +107,7 @@ export const queryMessage: Handler = async (broker, client, request) => {
   if (topic.kind === 'error') return errorResponse(topic);
   const searchedBytesMax = SEARCHED_BYTES_MAX / topic.value.partitions.length;
   const search = { key, isId, begin, end, max, searchedBytesMax, foundBytesMax: FOUND_BYTES_MAX };
-  const found = await findByKey(broker, client, topic.value, search);
+  const found = await broker.turns.run(client, FOUND_BYTES_MAX, () => findByKey(broker, client, topic.value, search));
   if (found.kind === 'error') return errorResponse(found);
   const fields = {
     indexLastUpdateTimestamp: String(Math.floor(broker.clock.wallNow())),
@@ -112,9 +117,19 @@ export const queryMessage: Handler = async (broker, client, request) => {
   return { ...SUCCESS, fields, body: encode(broker, name, topic.value, keepNewest(found.value, max).reverse()) };
 };
 
-/** Keeps the record's own headers as they are, because binary ones would not survive as properties. */
-function nextAttempt({ storeHost }: Broker, { name, topic, record }: Located, level: number): RocketRecord {
+/** Only a group's own topics hold earlier attempts. In any other, a producer has written what looks like one. */
+function historyOf({ name, record }: Located): RocketMessage {
   const message = fromRecord(record);
+  return groupOfTopic(name) === null ? { ...message, properties: new Map(), reconsumeTimes: 0 } : message;
+}
+
+/** Keeps the record's own headers as they are, because binary ones would not survive as properties. */
+function nextAttempt(
+  { storeHost }: Broker,
+  { name, topic, record }: Located,
+  message: RocketMessage,
+  level: number,
+): RocketRecord {
   const id = messageIds(storeHost, { topicNumber: topicNumberOf(topic), partition: record.partition }, [record.offset]);
   const properties = new Map([
     [PROPERTY.retryTopic, message.properties.get(PROPERTY.retryTopic) ?? name],
@@ -132,14 +147,15 @@ export const sendBack: Handler = async (broker, client, request) => {
   const [group, packed, asked] = [request.text('group'), request.long('offset'), request.integer('delayLevel')];
   const limit = request.integer('maxReconsumeTimes', RECONSUME_TIMES_DEFAULT);
   const hints = [request.text('originTopic', ''), retryTopicOf(group)];
-  const found = request.fault ?? client.topics.deniedGroup(group) ?? (await locate(broker, client, packed, hints));
-  if (found.kind === 'error') return errorResponse(found);
-  const { reconsumeTimes } = fromRecord(found.value.record);
-  const isDead = reconsumeTimes >= limit || asked < 0;
-  const level = isDead ? 0 : asked || FIRST_RETRY_LEVEL + reconsumeTimes;
-  const target = await client.topics.ensure(isDead ? deadLetterTopicOf(group) : retryTopicOf(group), 'write', 1);
-  if (target.kind === 'error') return errorResponse(target);
-  const copy = nextAttempt(broker, found.value, level);
-  const stored = await client.sender.store(target.value, 0, copy, delayOfLevel(level));
-  return stored.kind === 'error' ? errorResponse(stored) : SUCCESS;
+  const move = async (): Promise<Result<unknown>> => {
+    const found = client.topics.deniedGroup(group) ?? (await locate(broker, client, packed, hints));
+    if (found.kind === 'error') return found;
+    const history = historyOf(found.value);
+    const isDead = history.reconsumeTimes >= limit || asked < 0;
+    const level = isDead ? 0 : asked || FIRST_RETRY_LEVEL + history.reconsumeTimes;
+    const target = await client.topics.ensure(isDead ? deadLetterTopicOf(group) : retryTopicOf(group), 'write', 1);
+    if (target.kind === 'error') return target;
+    return client.store(target.value, 0, nextAttempt(broker, found.value, history, level), delayOfLevel(level));
+  };
+  return responseOf(request.fault ?? (await broker.turns.run(client, MESSAGE_BYTES, move)));
 };

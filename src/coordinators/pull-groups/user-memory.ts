@@ -1,0 +1,29 @@
+/** Charges what can outlive a connection, such as a queue lock, to its user's share of the node's session memory. */
+import { queueError } from '../../queue/service/index.ts';
+
+export const NO_MEMORY = queueError(
+  'full',
+  'the node has no memory for more group members, queue locks or awaited replies of this user',
+);
+
+interface SessionMemory {
+  resize(user: string, before: number, after: number): boolean;
+}
+
+export class UserMemory {
+  readonly #sessions: SessionMemory;
+  readonly #bytes = new Map<string, number>();
+
+  constructor(sessions: SessionMemory) {
+    this.#sessions = sessions;
+  }
+
+  /** False: it does not fit. A negative amount frees memory. */
+  charge(user: string, bytes: number): boolean {
+    const before = this.#bytes.get(user) ?? 0;
+    if (!this.#sessions.resize(user, before, before + bytes)) return false;
+    if (before + bytes > 0) this.#bytes.set(user, before + bytes);
+    else this.#bytes.delete(user);
+    return true;
+  }
+}

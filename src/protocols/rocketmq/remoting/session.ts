@@ -1,0 +1,168 @@
+/** The remoting protocol on one connection: authenticates requests, starts them in order, and writes each response when it is ready. */
+import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
+import { oversizedBody } from '../body-compression.ts';
+import { reportIgnored, SHARED_NAMESPACE } from '../ignored.ts';
+import { RequestLogin } from '../request-login.ts';
+import type { Broker } from './broker.ts';
+import { Client } from './client.ts';
+import { errorResponse, notSupported, RESPONSE } from './codes.ts';
+import type { Response } from './codes.ts';
+import { encodeHead, FLAG, FrameReader } from './frame.ts';
+import type { Frame, Header } from './frame.ts';
+import { HANDLERS } from './handlers/index.ts';
+import { Request } from './request.ts';
+import { verifySignature } from './signature.ts';
+
+/** Requests without a response. Each consumed message queue has one. */
+const RUNNING_MAX = 16_384;
+/** Heartbeats need room even if messages are limited to less. */
+const BODY_BYTES_MIN = 1 << 20;
+/** The promises and timers of a running request. */
+const REQUEST_OVERHEAD = 2048;
+const EMPTY = Buffer.alloc(0);
+const NO_MEMORY = { code: RESPONSE.systemBusy, remark: 'the node has no memory for more waiting reads of this user' };
+const LOGIN_REFUSALS = {
+  unavailable: { code: RESPONSE.serviceNotAvailable, remark: 'the node cannot check signatures now; see its log' },
+  failed: { code: RESPONSE.noPermission, remark: 'authentication failed: sign requests with a valid access key' },
+};
+
+export class RemotingSession implements Session<Frame> {
+  readonly #broker: Broker;
+  readonly #connection: ClientConnection;
+  readonly #reader: FrameReader;
+  readonly #login: RequestLogin;
+  #client: Client | null = null;
+  /** The request that waits has been authenticated. */
+  #isAuthenticated = false;
+  #output: Uint8Array[] = [];
+  #running = 0;
+  #opaque = 0;
+  /** The format of the client's last request. */
+  #isBinary = false;
+
+  constructor(broker: Broker, connection: ClientConnection) {
+    this.#broker = broker;
+    this.#connection = connection;
+    this.#reader = new FrameReader(Math.max(broker.messageBytesMax, BODY_BYTES_MIN), connection.input);
+    this.#login = new RequestLogin(broker, connection, 'RocketMQ signature');
+  }
+
+  read(): Frame | null {
+    return this.#reader.next();
+  }
+
+  expectedBytes(): number {
+    return this.#reader.expectedBytes;
+  }
+
+  sizeOf(frame: Frame): number {
+    if (frame.kind === 'malformed') return 0;
+    return REQUEST_OVERHEAD + frame.header.decodedBytes + (frame.kind === 'frame' ? frame.body.length : 0);
+  }
+
+  isBusy(): boolean {
+    return this.#running >= RUNNING_MAX || this.#connection.isCongested;
+  }
+
+  isWorking(): boolean {
+    return this.#running + (this.#client?.awaitedReplies ?? 0) > 0;
+  }
+
+  start(frame: Frame): boolean {
+    if (frame.kind === 'malformed') {
+      // Without a header there is no request to respond to, but the remark may still reach the client's log.
+      const remark = `malformed frame: ${frame.reason}`;
+      this.#write({ code: RESPONSE.systemError, remark }, this.#isBinary, -1, FLAG.response);
+      this.#connection.fail(remark);
+      return true;
+    }
+    // The broker's own requests are one-way, but some clients respond anyway.
+    if (frame.header.flag & FLAG.response) return true;
+    if (frame.kind === 'frame') return this.#startRequest(frame.header, frame.body, this.sizeOf(frame));
+    return this.#respond(frame.header, errorResponse(oversizedBody(frame.bodyBytes, this.#broker.messageBytesMax)));
+  }
+
+  flush(): void {
+    if (this.#output.length > 0) this.#connection.write(this.#output.splice(0));
+  }
+
+  onCongestion(isCongested: boolean): void {
+    if (!isCongested) this.#broker.turns.advance();
+  }
+
+  /** What was received is still started, because a one-way send needs no response. */
+  onHangUp(): void {}
+
+  finish(): void {
+    this.#connection.close();
+  }
+
+  onClose({ kind }: CloseCause): void {
+    this.#client?.close(kind === 'operator');
+  }
+
+  consumers(): Iterable<ConsumerInfo> {
+    return this.#client?.positions.consumers() ?? [];
+  }
+
+  #startRequest(header: Header, body: Buffer, bytes: number): boolean {
+    const [broker, connection] = [this.#broker, this.#connection];
+    if (!this.#isAuthenticated) {
+      const outcome = this.#login.check((keys) => verifySignature(keys, header, body));
+      if (outcome === null) return false;
+      // A node with old metadata would report topics as missing. Clients try another name server if it closes.
+      if (!broker.node.security.isReady()) connection.close({ kind: 'shutdown', message: 'the node is not ready' });
+      if (connection.isClosed) return true;
+      if (outcome.kind !== 'authenticated') return this.#respond(header, LOGIN_REFUSALS[outcome.kind]);
+    }
+    const client = (this.#client ??= new Client(broker, connection, (request) => this.#notify(request)));
+    const [handler, traffic = null] = HANDLERS.get(header.code) ?? [];
+    this.#isBinary = header.isBinary;
+    this.#isAuthenticated = !client.admission.admit(traffic === 'produce' ? 0 : traffic);
+    if (this.#isAuthenticated) return false;
+    if (header.fields['ns']) reportIgnored(broker.node, 'ns', 'a remoting request', SHARED_NAMESPACE);
+    // A read may wait for long. In the request memory it would keep other clients from being read.
+    const isRead = traffic === 'consume';
+    if (isRead && !connection.retain(bytes)) return this.#respond(header, NO_MEMORY);
+    const request = new Request(header, isRead ? EMPTY : body);
+    const outcome = handler?.(broker, client, request) ?? notSupported(header.code);
+    if (!isRead && !(outcome instanceof Promise)) return this.#respond(header, outcome);
+    const held = bytes + request.decodedBytes;
+    if (!isRead) connection.hold(held);
+    this.#running += 1;
+    void Promise.resolve(outcome).then((response) => {
+      this.#running -= 1;
+      this.#respond(header, response);
+      if (!isRead) return connection.release(held);
+      connection.unretain(bytes);
+      client.admission.chargeDelivery(response.body?.length ?? 0);
+    });
+    return true;
+  }
+
+  #respond({ code, flag, isBinary, opaque }: Header, response: Response): true {
+    if ((flag & FLAG.oneWay) === 0) this.#write(response, isBinary, opaque, FLAG.response);
+    else if (response.code !== RESPONSE.success) {
+      if (HANDLERS.get(code)?.[1] === 'produce') this.#connection.countDropped();
+      const fields = { code, remote: this.#connection.remote, reason: response.remark ?? '' };
+      this.#broker.log.log('warn', 'one-way RocketMQ request failed', fields);
+    }
+    this.#connection.flushSoon();
+    return true;
+  }
+
+  #notify(request: Response): void {
+    this.#opaque = (this.#opaque + 1) | 0;
+    this.#write(request, this.#isBinary, this.#opaque, FLAG.oneWay);
+    this.#connection.flushSoon();
+  }
+
+  #write(content: Response, isBinary: boolean, opaque: number, flag: number): void {
+    if (this.#connection.isClosed) return;
+    this.#output.push(encodeHead(content, isBinary, opaque, flag));
+    if (content.body === undefined) return;
+    // A body may be large, so it must count as unsent before the next one is made.
+    this.#output.push(content.body);
+    this.flush();
+  }
+}
