@@ -11,6 +11,8 @@ import { WireClient } from './wire-client.ts';
 
 const [HEADERS, DATA, END, RESET] = [0, 1, 2, 3];
 const PREFIX_BYTES = 9;
+/** Of a request's frames, as in HTTP/2. */
+const DATA_BYTES_MAX = 16_384;
 
 function frameOf(stream: number, type: number, payload: Uint8Array | Http2Headers = {}): Uint8Array[] {
   const bytes = payload instanceof Uint8Array ? payload : Buffer.from(JSON.stringify(payload));
@@ -124,7 +126,10 @@ export class StreamClient extends WireClient {
 
   protected stream({ headers, body, staysOpen = false, onData }: StreamRequest): OpenStream {
     const id = (this.#opened += 1);
-    this.write(...frameOf(id, HEADERS, headers), ...frameOf(id, DATA, body), ...(staysOpen ? [] : frameOf(id, END)));
+    const data = Array.from({ length: Math.ceil(body.length / DATA_BYTES_MAX) || 1 }, (_, index) =>
+      frameOf(id, DATA, body.subarray(index * DATA_BYTES_MAX, (index + 1) * DATA_BYTES_MAX)),
+    );
+    this.write(...frameOf(id, HEADERS, headers), ...data.flat(), ...(staysOpen ? [] : frameOf(id, END)));
     const ended = this.pending<Http2Headers>((resolve) => {
       const received = {};
       this.#streams.set(id, (type, payload) => {

@@ -1,7 +1,13 @@
 /** The admin port of a simulated node, with the HTTP API. Requests arrive on the streams of `framed-streams.ts`. */
 import { adminPort } from '../../src/node/admin-port.ts';
 import type { ClusterNode } from '../../src/node/cluster-node.ts';
-import type { Http2Stream, HttpAnswerer } from '../../src/platform/ports/index.ts';
+import type {
+  BodyProgress,
+  Connection,
+  Http2Stream,
+  HttpAnswerer,
+  HttpSocket,
+} from '../../src/platform/ports/index.ts';
 import * as api from '../../src/protocols/http/api/index.ts';
 import { framedHttp2 } from './framed-streams.ts';
 import { HTTP_PORT } from './http-client.ts';
@@ -18,37 +24,68 @@ export function adminAnswerer(node: ClusterNode): HttpAnswerer {
 
 export async function serveHttp(node: ClusterNode): Promise<void> {
   const answerer = adminAnswerer(node);
-  await node.options.ports.network.listen('0.0.0.0', HTTP_PORT, (connection) =>
-    framedHttp2.serve(connection, {
+  await node.options.ports.network.listen('0.0.0.0', HTTP_PORT, (connection) => {
+    const closeListeners: (() => void)[] = [];
+    const socket = {
+      bytesIn: 0,
+      bytesOut: 0,
+      destroy: () => connection.destroy(),
+      onClose: (listener: () => void) => void closeListeners.push(listener),
+    };
+    const streams = framedHttp2.serve(connection, {
       streamsMax: Infinity,
       selfSignedTls: false,
-      onStream: (stream) => void answer(answerer, stream, connection.remote),
+      onStream: (stream) => void answer(answerer, stream, connection, socket),
       onError: () => connection.destroy(),
-    }),
-  );
+    });
+    return {
+      onData(chunk) {
+        socket.bytesIn += chunk.length;
+        streams.onData(chunk);
+      },
+      onDrain: () => undefined,
+      onClose(reason) {
+        streams.onClose(reason);
+        for (const listener of closeListeners) listener();
+      },
+    };
+  });
 }
 
-async function answer(answerer: HttpAnswerer, stream: Http2Stream, remote: string): Promise<void> {
+/** The streams have no flow control, so a body that must wait pauses the whole connection. */
+async function answer(
+  answerer: HttpAnswerer,
+  stream: Http2Stream,
+  connection: Connection,
+  socket: HttpSocket & { bytesOut: number },
+): Promise<void> {
   const { ':method': method = '', ':path': target = '', ...headers } = stream.headers as Record<string, string>;
   let isGone = false;
-  const received = new Promise<Buffer | null>((resolve) => {
-    const chunks: Buffer[] = [];
-    stream.onClose(() => {
-      isGone = true;
-      resolve(null);
+  stream.onClose(() => (isGone = true));
+  const readBody = (bytesMax: number, onProgress?: BodyProgress): Promise<Buffer | null> =>
+    new Promise((resolve) => {
+      const chunks: Buffer[] = [];
+      let size = 0;
+      stream.onClose(() => resolve(null));
+      const onData = (chunk: Buffer): void => {
+        size += chunk.length;
+        if (size > bytesMax) return resolve(null);
+        chunks.push(chunk);
+        const room = onProgress?.(size);
+        if (room == null) return;
+        connection.pause();
+        void room.then(() => connection.resume());
+      };
+      stream.read(onData, () => resolve(Buffer.concat(chunks)));
     });
-    stream.read(
-      (chunk) => chunks.push(chunk),
-      () => resolve(Buffer.concat(chunks)),
-    );
-  });
-  const readBody = (bytesMax: number): Promise<Buffer | null> =>
-    received.then((bytes) => (bytes !== null && bytes.length <= bytesMax ? bytes : null));
-  const { status, body } = await answerer({ method, target, remote, headers, readBody, isGone: () => isGone });
-  const write = (chunk: string | Uint8Array): Promise<boolean> =>
-    new Promise((resolve) => stream.write(Buffer.from(chunk), () => resolve(!isGone)));
+  const request = { method, target, remote: connection.remote, socket, headers, readBody, isGone: () => isGone };
+  const { status, body, onSent } = await answerer(request);
+  const write = (chunk: string | Uint8Array): Promise<boolean> => {
+    socket.bytesOut += chunk.length;
+    return new Promise((resolve) => stream.write(Buffer.from(chunk), () => resolve(!isGone)));
+  };
   stream.respond({ ':status': String(status) });
   if (typeof body === 'function') await body(write);
-  else void write(body);
+  else void write(body).then(onSent);
   stream.end({});
 }

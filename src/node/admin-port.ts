@@ -2,7 +2,15 @@
 import { Buffer } from 'node:buffer';
 import type { HttpAnswerer } from '../platform/ports/index.ts';
 import type * as Api from '../protocols/http/api/index.ts';
-import { adminRoutes, Inspection, lazyApi, NodeView, RELAY_REQUEST, serveRoutes } from '../protocols/http/index.ts';
+import {
+  adminRoutes,
+  Inspection,
+  lazyApi,
+  NodeView,
+  RELAY_REQUEST,
+  serveRoutes,
+  trackConnections,
+} from '../protocols/http/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
 
 export interface AdminPortOptions extends Pick<Api.ApiOptions, 'faultController' | 'readConsoleFile'> {
@@ -31,5 +39,5 @@ export function adminPort(
   // Peers are served also with admin.api=off: the node's partitions must stay reachable through the API of the others.
   const api = lazyApi(node, async () => (await loadApi()).httpApi(options), status);
   node.rpc.serve(RELAY_REQUEST, ({ client, frame }) => node.server.serveRelayed(client, Buffer.concat(frame)));
-  return config.adminApi === 'off' ? status : api;
+  return trackConnections(node.clients, config.adminApi === 'off' ? status : api);
 }

@@ -113,7 +113,7 @@ export class ClientLogin {
   attempt(mechanism: string, check: Check): LoginOutcome | Promise<LoginOutcome> {
     if (this.#running !== null) return this.#running.then(() => this.attempt(mechanism, check));
     if (this.#isClosed) return UNAVAILABLE;
-    const result = this.#owesConnection || !this.security.isReady() ? this.#checkLater(check) : check();
+    const result = this.#owesConnection || this.#waitsForUsers ? this.#checkLater(check) : check();
     if (!(result instanceof Promise)) return this.conclude(mechanism, result);
     const outcome = result.then<LoginOutcome>((settled) => {
       this.#running = null;
@@ -164,6 +164,11 @@ export class ClientLogin {
     this.#expiry?.cancel();
   }
 
+  /** An operator with a token or a certificate must reach the HTTP port of a node that finds no controller. */
+  get #waitsForUsers(): boolean {
+    return this.#onEnded !== null && !this.security.isReady();
+  }
+
   /** Null: the connection closed meanwhile. */
   async #checkLater(check: Check): Promise<AuthResult | null> {
     const { quotas } = this.security;
@@ -176,7 +181,7 @@ export class ClientLogin {
         resolve();
       };
     });
-    await this.security.untilReady();
+    if (this.#waitsForUsers) await this.security.untilReady();
     return this.#isClosed ? null : check();
   }
 

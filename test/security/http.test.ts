@@ -180,7 +180,7 @@ it('requires a login when every Kafka listener does, except for health checks', 
   expect(await status(LOSS, {}, { certificateSubject: 'O=unmapped' })).toBe(401);
   node.security.checkToken = async (token) =>
     token === 'a.b.c'
-      ? { kind: 'authenticated', login: { principal: 'User:bob' } }
+      ? { kind: 'authenticated', login: { principal: 'User:bob', isRevoked: () => false } }
       : { kind: 'unavailable', reason: 'no keys' };
   expect([
     await status(LOSS, { authorization: 'bearer a.b.c' }),

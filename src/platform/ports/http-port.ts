@@ -5,7 +5,20 @@
  */
 import type { CertificateSubject } from './network.ts';
 
+/** The connection of a request. All its requests have the same object. */
+export interface HttpSocket {
+  readonly bytesIn: number;
+  readonly bytesOut: number;
+  destroy(): void;
+  /** `listener` is called once, and later. */
+  onClose(listener: () => void): void;
+}
+
+/** Gets the number of bytes received so far. Reading pauses until a promise that it returns resolves. */
+export type BodyProgress = (bytes: number) => Promise<void> | null;
+
 export interface HttpRequest {
+  readonly socket?: HttpSocket;
   readonly method: string;
   /** Of the verified client certificate. */
   readonly certificateSubject?: CertificateSubject | undefined;
@@ -16,7 +29,7 @@ export interface HttpRequest {
   /** By lower-case name. */
   readonly headers: Readonly<Record<string, string>>;
   /** Reads the body, once. Null: it is longer than `bytesMax`, or the client went away. A body that is not read is dropped. */
-  readBody?(bytesMax: number): Promise<Uint8Array | null>;
+  readBody?(bytesMax: number, onProgress?: BodyProgress): Promise<Uint8Array | null>;
   /** True once the connection has closed. */
   isGone?(): boolean;
 }
@@ -31,6 +44,8 @@ export interface HttpAnswer {
   readonly body: string | Uint8Array | ((write: HttpWrite) => Promise<void>);
   /** More headers, such as `allow`. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** Called when the operating system has the whole response, unless the connection closes first. */
+  readonly onSent?: () => void;
 }
 
 export type HttpAnswerer = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;

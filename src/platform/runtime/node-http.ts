@@ -8,7 +8,14 @@
 import { createServer as createListener } from 'node:net';
 import type { Socket } from 'node:net';
 import type { Server } from 'node:http';
-import type { CertificateSubject, HttpAnswerer, HttpListener, HttpPort } from '../ports/index.ts';
+import type {
+  BodyProgress,
+  CertificateSubject,
+  HttpAnswerer,
+  HttpListener,
+  HttpPort,
+  HttpRequest,
+} from '../ports/index.ts';
 import { listenError } from './node-network.ts';
 import { acceptorOf } from './socket-security.ts';
 import type { SocketSecurity } from './socket-security.ts';
@@ -18,10 +25,29 @@ import { formatAddress } from '../ports/index.ts';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 
+type Client = Pick<HttpRequest, 'socket' | 'certificateSubject' | 'remote'>;
+
+function clientOf(socket: Socket, subject: CertificateSubject | null): Client {
+  return {
+    certificateSubject: subject ?? undefined,
+    remote: formatAddress({ host: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 }),
+    socket: {
+      get bytesIn() {
+        return socket.bytesRead;
+      },
+      get bytesOut() {
+        return socket.bytesWritten;
+      },
+      destroy: () => void socket.destroy(),
+      onClose: (listener) => void (socket.destroyed ? setImmediate(listener) : socket.once('close', listener)),
+    },
+  };
+}
+
 async function makeServer(
   answer: HttpAnswerer,
   requestMs: number,
-  subjects: WeakMap<Socket, CertificateSubject>,
+  clients: WeakMap<Socket, Client>,
   connections: HttpConnections,
 ): Promise<Server> {
   const { createServer } = await import('node:http');
@@ -33,14 +59,14 @@ async function makeServer(
   };
   const server = createServer(options, (request, response) => {
     const finished = connections.beginRequest(request.socket);
-    if (finished === null) return;
+    const client = clients.get(request.socket);
+    if (finished === null || client === undefined) return;
     const asked = {
       method: request.method ?? '',
       target: request.url ?? '',
-      certificateSubject: subjects.get(request.socket),
-      remote: formatAddress({ host: request.socket.remoteAddress ?? '', port: request.socket.remotePort ?? 0 }),
+      ...client,
       headers: Object.fromEntries(Object.entries(request.headers).map(([name, value]) => [name, String(value)])),
-      readBody: (bytesMax: number) => readBody(request, bytesMax),
+      readBody: (bytesMax: number, onProgress?: BodyProgress) => readBody(request, bytesMax, onProgress),
       isGone: () => request.socket.destroyed,
     };
     void Promise.resolve(answer(asked))
@@ -65,12 +91,12 @@ export class NodeHttp implements HttpPort {
   listen(host: string, port: number, answer: HttpAnswerer): Promise<HttpListener> {
     let loading: Promise<Server> | null = null;
     const connections = new HttpConnections();
-    const subjects = new WeakMap<Socket, CertificateSubject>();
+    const clients = new WeakMap<Socket, Client>();
     const take = (socket: Socket, subject: CertificateSubject | null): void => {
-      if (subject !== null) subjects.set(socket, subject);
+      clients.set(socket, clientOf(socket, subject));
       connections.add(socket);
       socket.on('error', () => socket.destroy());
-      loading ??= makeServer(answer, this.#requestMs, subjects, connections);
+      loading ??= makeServer(answer, this.#requestMs, clients, connections);
       loading.then(
         (server) => socket.destroyed || server.emit('connection', socket),
         // No file handle is left to load it with: the next connection tries again.

@@ -1,10 +1,11 @@
 /** Dispatches HTTP requests: finds the route, checks Host and Origin, authenticates, authorizes, and audits changes. */
 import { assert } from '../../../raft/index.ts';
 import { adminRequiresLogin, isLoopback } from '../../config/index.ts';
-import type { Clock, HttpAnswer, HttpAnswerer, HttpRequest } from '../../platform/ports/index.ts';
+import type { HttpAnswer, HttpRequest } from '../../platform/ports/index.ts';
 import { ANONYMOUS, callerOf } from '../../security/index.ts';
 import type { Caller, Login, Security } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
+import type { TrackedAnswerer, TrackedRequest } from './http-connection.ts';
 import { challenge, logIn } from './http-login.ts';
 import type { SessionLookup } from './http-login.ts';
 import { failure } from './route.ts';
@@ -17,7 +18,6 @@ const INDEX = /^\d{1,9}$/;
 
 interface Access {
   readonly security: Security;
-  readonly clock: Clock;
   readonly site: SiteRules;
   readonly requiresLogin: boolean;
   readonly findSession: SessionLookup;
@@ -32,17 +32,11 @@ export function serveRoutes(
   routes: readonly Route[],
   { security, options }: Pick<NodeServices, 'security' | 'options'>,
   findSession: SessionLookup = () => null,
-): HttpAnswerer {
+): TrackedAnswerer {
   const { admin, listeners, adminAllowedHosts: allowedHosts } = options.config;
   const ownHosts = [admin, ...listeners].flatMap(({ host, advertised }) => [host, advertised.host]);
   const site = { ownHosts, allowedHosts, loopback: isLoopback(admin.host) };
-  const access = {
-    security,
-    clock: options.ports.clock,
-    site,
-    requiresLogin: adminRequiresLogin(listeners),
-    findSession,
-  };
+  const access = { security, site, requiresLogin: adminRequiresLogin(listeners), findSession };
   return (request) => {
     const match = findRoute(routes, request);
     if (!('route' in match)) return match;
@@ -95,12 +89,13 @@ function matchesPath(pattern: readonly string[], segments: readonly string[]): b
   );
 }
 
-async function serveProtected(access: Access, request: HttpRequest, match: Match): Promise<HttpAnswer> {
+async function serveProtected(access: Access, request: TrackedRequest, match: Match): Promise<HttpAnswer> {
   const { route, input } = match;
   const { audit, authorizer } = access.security;
   const login = await identify(access, request, route);
   if (login !== null && 'status' in login) return login;
   const caller = callerOf(login?.principal ?? ANONYMOUS, request.remote);
+  if (request.connection !== undefined) request.connection.principal = caller.principal;
   const denial = authorize(access.security, caller, match);
   if (denial !== null) return denial;
   if (route.confirm !== undefined && request.headers['flotilla-confirm'] !== route.confirm)

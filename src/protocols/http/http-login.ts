@@ -1,9 +1,9 @@
 /** Finds the principal of an HTTP request: from the Authorization header, else the client certificate, else anonymous. */
 import { Buffer } from 'node:buffer';
-import { millis } from '../../../raft/index.ts';
-import type { Clock, HttpAnswer, HttpRequest } from '../../platform/ports/index.ts';
-import { ANONYMOUS, callerOf } from '../../security/index.ts';
-import type { AuthFailure, AuthResult, Login, Security } from '../../security/index.ts';
+import type { HttpAnswer, HttpRequest } from '../../platform/ports/index.ts';
+import type { AuthResult, Login, Security } from '../../security/index.ts';
+import { ClientLogin } from '../../server/index.ts';
+import type { TrackedRequest } from './http-connection.ts';
 import { failure } from './route.ts';
 
 export function challenge(security: Security, error: string): HttpAnswer {
@@ -20,31 +20,22 @@ export function sessionToken({ headers }: HttpRequest): string | null {
 
 /** The login, or the response to a failed one. Null: the request has no credentials. */
 export async function logIn(
-  {
-    security,
-    clock,
-    findSession,
-  }: { readonly security: Security; readonly clock: Clock; readonly findSession: SessionLookup },
-  request: HttpRequest,
+  { security, findSession }: { readonly security: Security; readonly findSession: SessionLookup },
+  request: TrackedRequest,
 ): Promise<Login | HttpAnswer | null> {
   const token = sessionToken(request);
   if (token !== null) return findSession(token) ?? challenge(security, 'the session has ended; sign in again');
-  const refuse = async (mechanism: string, failed: AuthFailure): Promise<HttpAnswer> => {
-    security.audit.authenticationFailed(callerOf(ANONYMOUS, request.remote).host, mechanism, failed);
-    await new Promise<void>((resolve) => void clock.setTimer(millis(security.settings.failureDelayMs), resolve));
-    if (failed.kind === 'failed') return challenge(security, 'authentication failed: invalid credentials');
-    return failure(503, 'the node cannot check credentials now; retry', { 'retry-after': '1' });
-  };
-  const { authorization } = request.headers;
-  if (authorization !== undefined) {
-    const result = await checkAuthorization(security, authorization);
-    return result.kind === 'authenticated' ? result.login : refuse('HTTP', result);
-  }
-  if (request.certificateSubject == null) return null;
-  const reason = `no rule of ssl.principal.mapping.rules matches ${request.certificateSubject}`;
-  const principal = security.certificatePrincipal(request.certificateSubject);
-  if (principal === null) return refuse('TLS', { kind: 'failed', reason });
-  return { principal, expiresAt: null, isRevoked: () => false };
+  const [{ authorization }, subject] = [request.headers, request.certificateSubject];
+  const attempt: ClientLogin['attempt'] = (mechanism, check) =>
+    (request.connection?.login ?? new ClientLogin(security, request, null)).attempt(mechanism, check);
+  const outcome =
+    authorization === undefined
+      ? subject != null && (await attempt('TLS', () => security.checkCertificate(subject)))
+      : await attempt('HTTP', () => checkAuthorization(security, authorization));
+  if (outcome === false) return null;
+  if (outcome.kind === 'authenticated') return outcome.login;
+  if (outcome.kind === 'failed') return challenge(security, 'authentication failed: invalid credentials');
+  return failure(503, outcome.message, { 'retry-after': '1' });
 }
 
 export function checkAuthorization(security: Security, header: string): AuthResult | Promise<AuthResult> {

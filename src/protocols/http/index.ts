@@ -26,3 +26,4 @@ export type { PartitionHistoryView, RebalanceHistoryView } from './inspection/in
 export type { Finding } from '../../operations/index.ts';
 export { lazyApi } from './lazy-api.ts';
 export { RELAY_REQUEST } from './peer-methods.ts';
+export { trackConnections } from './http-connection.ts';

@@ -1,7 +1,8 @@
 /** The form of an HTTP route. It cannot be written without stating who may call it. */
-import type { HttpAnswer, HttpRequest } from '../../platform/ports/index.ts';
+import type { HttpAnswer } from '../../platform/ports/index.ts';
 import { CLUSTER_RESOURCE } from '../../security/index.ts';
 import type { Caller, Login, Operation, ResourceType } from '../../security/index.ts';
+import type { TrackedRequest } from './http-connection.ts';
 
 export interface RouteInput {
   /** The decoded value of `:name` in the route's path. */
@@ -10,7 +11,7 @@ export interface RouteInput {
 }
 
 export interface RouteCall extends RouteInput {
-  readonly request: HttpRequest;
+  readonly request: TrackedRequest;
   readonly caller: Caller;
   /** Null: anonymous. */
   readonly login: Login | null;

@@ -39,3 +39,24 @@ it('closes an HTTP connection that pipelines without limit', async () => {
   await new Promise((resolve) => socket.on('close', resolve));
   expect(started).toHaveLength(32);
 });
+
+it('pauses a body on request, and reports the traffic and the end of the connection', async () => {
+  const BYTES = 8 << 20;
+  const seen = { progress: [], resume: null, socket: null, events: [] };
+  const port = await listen(async ({ socket, readBody }) => {
+    seen.socket = socket;
+    socket.onClose(() => seen.events.push('closed'));
+    const pauseOnce = (bytes) =>
+      seen.progress.push(bytes) > 1 ? null : new Promise((resolve) => (seen.resume = resolve));
+    const { length } = await readBody(BYTES, pauseOnce);
+    return { ...OK, body: String(length), onSent: () => seen.events.push('sent') };
+  });
+  const response = fetch(`http://127.0.0.1:${port}/`, { method: 'POST', body: Buffer.alloc(BYTES) });
+  await expect.poll(() => seen.resume, { timeout: 20_000 }).not.toBeNull();
+  expect([seen.progress.length, seen.socket.bytesIn < BYTES / 8]).toEqual([1, true]);
+  seen.resume();
+  expect(await (await response).text()).toBe(String(BYTES));
+  expect([seen.socket.bytesIn > BYTES, seen.socket.bytesOut > 0]).toEqual([true, true]);
+  seen.socket.destroy();
+  await expect.poll(() => seen.events, { timeout: 20_000 }).toEqual(['sent', 'closed']);
+});

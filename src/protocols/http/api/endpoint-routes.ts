@@ -3,6 +3,7 @@ import { ClientError } from '../../../client/index.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { InvalidInput } from '../../../operations/index.ts';
 import type { HttpAnswer, HttpWrite } from '../../../platform/ports/index.ts';
+import { ANONYMOUS } from '../../../security/index.ts';
 import { challenge } from '../http-login.ts';
 import { failure, json } from '../route.ts';
 import type { Route, RouteCall } from '../route.ts';
@@ -15,12 +16,17 @@ import { input } from './schemas/index.ts';
 
 /** Together they stay below the port's 100 connections, which leaves room for health checks. */
 const RUNNING_MAX = { requests: 48, streams: 40 };
+/** Beyond those, each caller may still run this many, so that one who is throttled or waits does not shut out the others. */
+const OWN_SLOTS = 8;
+/** With the callers' own slots, as a multiple of {@link RUNNING_MAX}. */
+const OVERBOOKING_MAX = 4;
 /** Short, so that a silent node costs a page one row and not its freshness. */
 const READ_TIMEOUT_MS = 2000;
 const NO_QUERY = input({});
 
 export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServices): readonly Route[] {
-  const running = { requests: 0, streams: 0 };
+  /** The owner of each running request. */
+  const running = { requests: [] as string[], streams: [] as string[] };
   return endpoints.map((endpoint) => ({
     method: endpoint.method,
     path: API_ROOT + endpoint.path,
@@ -31,14 +37,25 @@ export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServ
       if (changes && services.node.options.config.adminApi === 'read-only')
         return failure(403, 'the HTTP API of this node is read-only (admin.api=read-only)');
       const kind = endpoint.streams === true || endpoint.waits === true ? 'streams' : 'requests';
-      if (running[kind] >= RUNNING_MAX[kind])
+      const { principal, host } = call.caller;
+      const [owners, owner] = [running[kind], principal === ANONYMOUS ? host : principal];
+      const hasOwnSlot = owners.filter((each) => each === owner).length < OWN_SLOTS;
+      if (owners.length >= RUNNING_MAX[kind] * (hasOwnSlot ? OVERBOOKING_MAX : 1))
         return failure(429, `this node already serves ${RUNNING_MAX[kind]} ${kind}; retry, or use another node`, {
           'retry-after': '1',
         });
-      running[kind] += 1;
-      return serve(endpoint, services, call, () => (running[kind] -= 1));
+      if (movesMessages(endpoint) && call.request.connection?.admitAsClient() === false)
+        return failure(429, 'this node is at max.connections or max.connections.per.ip; retry, or use another node', {
+          'retry-after': '1',
+        });
+      owners.push(owner);
+      return serve(endpoint, services, call, () => void owners.splice(owners.indexOf(owner), 1));
     },
   }));
+}
+
+function movesMessages({ requires }: Endpoint): boolean {
+  return typeof requires === 'object' && requires.type === 'topic' && ['read', 'write'].includes(requires.operation);
 }
 
 async function serve(

@@ -16,7 +16,7 @@ import type {
   SaslHandshakeResponse,
 } from '../../../kafka-wire/index.ts';
 import type { Connection } from '../../../platform/ports/index.ts';
-import { ANONYMOUS, saslExchange } from '../../../security/index.ts';
+import { ANONYMOUS, permanentLogin, saslExchange } from '../../../security/index.ts';
 import type { Caller, SaslExchange, SaslMechanism } from '../../../security/index.ts';
 import type { ClientLogin, LoginRefusal } from '../../../server/index.ts';
 
@@ -45,9 +45,11 @@ export class ClientSession {
     this.#login = login;
     this.#usesSasl = usesSasl;
     if (usesSasl) return;
-    const result = certificateSubject == null ? null : login.security.checkCertificate(certificateSubject);
-    if (result === null || result.kind === 'authenticated')
-      login.assume(result?.login.principal ?? relayedFor ?? ANONYMOUS);
+    const result =
+      certificateSubject == null
+        ? permanentLogin(relayedFor ?? ANONYMOUS)
+        : login.security.checkCertificate(certificateSubject);
+    if (result.kind === 'authenticated') void login.conclude('TLS', result);
     else this.#fail(result.reason);
   }
 

@@ -15,7 +15,7 @@ import { accountOf, QUEUE_STATUS, queuesOf, requestName, requireQueue, sourceOf,
 import * as schemas from '../schemas/index.ts';
 import { Count, Done, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
 import { hasEnded } from '../sessions.ts';
-import { parseEach, produceAll, rawRecord } from './records.ts';
+import { asConsumer, parseEach, produceAll, rawRecord } from './records.ts';
 
 const WAIT_MS_MAX = 60_000;
 const IN_GROUP = input({ group: SubscriptionGroup });
@@ -113,7 +113,7 @@ const receive = endpoint({
     };
     if (options.waitMs > WAIT_MS_MAX) throw new ApiError(400, `wait: ${wait} is longer than 60s`);
     const [queues, source] = [await queuesOf(call, ['consumer_byte_rate', 0]), sourceOf(call)];
-    const deliveries = valueOf(await queues.receive(source, options));
+    const deliveries = valueOf(await asConsumer(call, source.group ?? '', queues.receive(source, options)));
     if (
       call.request.isGone?.() === true ||
       (call.login !== null && hasEnded(call.login, call.node.options.ports.clock.wallNow()))
@@ -121,6 +121,7 @@ const receive = endpoint({
       await Promise.all(deliveries.map((each) => queues.settle(source, each, { kind: 'release', uncounted: true })));
       throw new ApiError(401, 'the connection or the login ended during the wait');
     }
+    if (call.request.connection !== undefined) call.request.connection.delivered += deliveries.length;
     return shown(call, deliveries, ({ partition, offset, token, attempts, lockMs }) => ({
       receipt: `${partition}-${offset}-${token}`,
       attempts,

@@ -187,7 +187,16 @@ async function streamRecords(
       text += `${hasId ? idLine() : ''}data: ${JSON.stringify(recordJson(topic.name, partition, record))}\n\n`;
     }
     left -= batch.length;
+    if (call.request.connection !== undefined) call.request.connection.delivered += batch.length;
   }
+}
+
+/** Lists the request among the consumers of its connection until `work` is done. */
+export function asConsumer<T>(call: ApiCall, group: string, work: Promise<T>): Promise<T> {
+  const topic = call.param('topic');
+  const consumer = { queue: topic, topic, tag: group, prefetch: null, unacknowledged: 0 };
+  call.request.connection?.waiting.add(consumer);
+  return work.finally(() => call.request.connection?.waiting.delete(consumer));
 }
 
 const stream = endpoint({
@@ -219,7 +228,7 @@ const stream = endpoint({
     );
     const found = new Map([...starts.map((each) => [each.partition, each.offset] as const), ...(cursor ?? [])]);
     const positions = new Map(partitions.map((each) => [each.partition, found.get(each.partition) ?? 0]));
-    return (write: HttpWrite) => streamRecords(call, topic, positions, write);
+    return (write: HttpWrite) => asConsumer(call, '', streamRecords(call, topic, positions, write));
   },
 });
 
@@ -242,6 +251,7 @@ export async function produceAll(
   const results = outcomes.map((each) =>
     each instanceof ClientError ? { error: each.message } : { partition: each.partition, offset: each.offset },
   );
+  if (call.request.connection !== undefined) call.request.connection.published += records.length;
   const failed = outcomes.find((each) => each instanceof ClientError);
   if (failed === undefined) return { results: results.filter((each) => each.error === undefined) };
   const { status, message, details } = apiErrorOf(failed);
