@@ -1,0 +1,33 @@
+/** However the bytes are split, a chunk buffer behaves like one buffer. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { ChunkBuffer } from '../../src/platform/bytes/index.ts';
+
+const size = fc.oneof(fc.nat(4), fc.nat(3000));
+const step = fc.tuple(fc.constantFrom('push', 'push', 'peek', 'take', 'skip', 'indexOf'), size, fc.nat(255));
+
+it('agrees with a single buffer', () => {
+  const check = (steps) => {
+    const input = new ChunkBuffer();
+    let model = Buffer.alloc(0);
+    for (const [action, count, byte] of steps) {
+      if (action === 'push') {
+        const chunk = Buffer.from(Array.from({ length: count }, (_, index) => (byte + (index >> 6)) & 7));
+        input.push(chunk);
+        model = Buffer.concat([model, chunk]);
+      } else if (action === 'indexOf') expect(input.indexOf(byte & 7, count)).toBe(model.indexOf(byte & 7, count));
+      else if (action === 'skip') expect(input.skip(count)).toBe(Math.min(count, model.length));
+      else expect(input[action](count).equals(model.subarray(0, count))).toBe(true);
+      if (action === 'take' || action === 'skip') model = model.subarray(count);
+      expect(input.length).toBe(model.length);
+    }
+  };
+  fc.assert(fc.property(fc.array(step, { maxLength: 40, size: 'max' }), check), { numRuns: 200 });
+});
+
+it('copies nothing that lies in one chunk, and keeps no chunk that is used up', () => {
+  const [input, chunk] = [new ChunkBuffer(), Buffer.alloc(10_000)];
+  input.push(chunk);
+  expect(input.take(10_000).buffer).toBe(chunk.buffer);
+  expect(input.head).toHaveLength(0);
+});

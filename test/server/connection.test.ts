@@ -1,0 +1,134 @@
+/** What every protocol gets from the server layer, shown with a protocol of lines. */
+import { expect, it } from 'vitest';
+import { TestClock } from '../coordinators/groups/test-clock.ts';
+import { FakeConnection } from '../protocols/kafka/server/fake-connection.ts';
+import { keepingSink } from '../replication/replica/fake-transport.ts';
+import { testClients } from './test-clients.ts';
+
+const KIB = 1 << 10;
+
+function node(options = {}) {
+  const clock = new TestClock();
+  const { sink, lines } = keepingSink();
+  const clients = testClients({ clock, log: sink }, options);
+  const listen = (protocol) => {
+    const listener = clients.listener({ protocol, ports: [], errorMessage: 'closed', open: (connection, open) => open(connection) });
+    const connect = (user = 'User:a', remote = '10.0.0.1:1') => {
+      const client = { socket: new FakeConnection(remote), started: [], events: [], mayStart: true };
+      client.handler = listener.accept(client.socket, (connection) => {
+        const { input } = (client.connection = connection);
+        if (user !== null) connection.login.assume(user);
+        return {
+          read: () => (input.indexOf(10) < 0 ? null : input.take(input.indexOf(10) + 1).toString().trim()),
+          start: (line) => client.mayStart && client.started.push(client.onStart?.(line) ?? line) > 0,
+          sizeOf: (line) => line.length,
+          onHangUp: () => undefined,
+          onBlocked: (isBlocked) => client.events.push(`blocked ${isBlocked}`),
+          onCongestion: (isCongested) => client.events.push(`congested ${isCongested}`),
+          finish: () => connection.close(),
+          onClose: ({ kind }) => {
+            client.events.push(kind);
+            if (client.lastWords) connection.write([Buffer.from(kind)]);
+          },
+        };
+      });
+      client.send = (text) => client.handler.onData(Buffer.from(text));
+      return client;
+    };
+    return { listener, connect };
+  };
+  return { clock, clients, lines, listen, ...listen('lines') };
+}
+
+it('counts connections over all protocols, and keeps one until its received requests have started', () => {
+  const { clients, connect, listen } = node({ limits: { 'max.connections': 2 } });
+  const other = listen('other');
+  const [first] = [connect(), other.connect()];
+  expect([connect().socket.closed, other.connect().socket.closed]).toEqual(['destroyed', 'destroyed']);
+  first.mayStart = false;
+  first.send('a\nb\n');
+  first.handler.onClose('reset');
+  expect(clients.connections.list().map(({ protocol }) => protocol)).toEqual(['lines', 'other']);
+  first.mayStart = true;
+  first.connection.advance();
+  expect([first.started, clients.connections.size, clients.requests.bytes]).toEqual([['a', 'b'], 1, 0]);
+});
+
+it('limits the time and the bytes before a login, and lets the session say why', async () => {
+  const { clock, connect, lines } = node();
+  const [slow, large, known] = [connect(null), connect(null), connect()];
+  slow.lastWords = true;
+  for (const client of [large, known]) client.send('x'.repeat(128 * KIB + 1));
+  expect([large.socket.closed, known.socket.closed]).toEqual(['destroyed', 'no']);
+  known.send('\n');
+  await clock.advance(35_000);
+  expect([slow.socket.closed, String(slow.socket.written), known.socket.closed]).toEqual(['ended', 'login-timeout', 'no']);
+  expect(lines.join()).toMatch(/before the login exceeds 131072 bytes.*no login within 30000 ms/);
+});
+
+it('reads ahead while a request waits, and charges both', () => {
+  const { clients, connect } = node();
+  const client = connect();
+  client.mayStart = false;
+  client.send(`12345\n${'x'.repeat(64 * KIB - 1)}`);
+  expect([client.socket.paused, clients.requests.bytes]).toEqual([false, 64 * KIB + 4]);
+  client.send('x');
+  expect(client.socket.paused).toBe(true);
+  client.connection.close({ kind: 'operator', message: 'maintenance' });
+  expect([client.socket.closed, client.events, clients.requests.bytes]).toEqual(['ended', ['operator'], 0]);
+});
+
+it.each([100 * KIB, 3000 * KIB])('stops decoding small requests that grow to %i bytes, and still serves others', async (bytes) => {
+  const { clock, clients, connect } = node({ memory: { requests: 200 * KIB } });
+  const [greedy, other] = [connect(), connect()];
+  greedy.onStart = () => greedy.connection.hold(bytes);
+  greedy.send('a\nb\nc\n');
+  other.send('d\n');
+  expect([greedy.started, other.started]).toEqual([['a'], ['d']]);
+  greedy.connection.release(bytes);
+  await clock.advance(1);
+  expect(greedy.started).toEqual(['a', 'b']);
+  greedy.connection.close();
+  expect(clients.requests.bytes).toBe(0);
+});
+
+it('tells a session that it is blocked, and does not close it while the node takes no publishes', async () => {
+  let isBackedUp = true;
+  const { clock, connect } = node({ memory: { requests: 200 * KIB }, isBackedUp: () => isBackedUp });
+  const client = connect();
+  client.mayStart = false;
+  client.send(`${'x'.repeat(100 * KIB)}\n`);
+  await clock.advance(20_000);
+  expect(client.events).toEqual(['blocked true']);
+  isBackedUp = false;
+  await clock.advance(1000);
+  expect(client.events).toEqual(['blocked true', 'error']);
+});
+
+it('leaves session memory for other users, and a little for every connection', () => {
+  const { clients, connect } = node({ memory: { sessions: 1000 * KIB } });
+  const [first, second, other] = [connect(), connect(), connect('User:b')].map(({ connection }) => connection);
+  expect([first.retain(782 * KIB), first.retain(1), second.retain(32 * KIB), second.retain(1)]).toEqual([true, false, true, false]);
+  expect([other.retain(282 * KIB), other.retain(1)]).toEqual([true, false]);
+  first.close();
+  other.unretain(282 * KIB);
+  expect([clients.sessions.bytes, second.retain(KIB)]).toEqual([0, true]);
+});
+
+it('tells all sessions when the response memory is full, and when it has room', async () => {
+  const { clock, connect } = node({ memory: { responses: 100 } });
+  const [slow, other] = [connect(), connect()];
+  slow.socket.stalled = true;
+  slow.connection.write([Buffer.alloc(201)]);
+  await clock.advance(1);
+  slow.socket.take();
+  await clock.advance(1);
+  for (const { events } of [slow, other]) expect(events).toEqual(['congested true', 'congested false']);
+});
+
+it('closes and refuses connections while the node is fenced', () => {
+  const { connect, listener } = node();
+  const client = connect();
+  listener.setAvailable(false);
+  expect([client.events, connect().socket.closed, listener.stats.refused]).toEqual([['shutdown'], 'destroyed', 1]);
+});
