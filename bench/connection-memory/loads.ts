@@ -36,7 +36,8 @@ export interface ProtocolLoads {
 const MIB = 1 << 20;
 const join = (...parts: readonly (Uint8Array | string)[]): Buffer =>
   Buffer.concat(parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)));
-const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, index) => make(index));
+const times = <T>(count: number, make: (index: number) => T): T[] =>
+  Array.from({ length: count }, (_, index) => make(index));
 const repeat = (count: number, make: (index: number) => Uint8Array | string): Buffer => join(...times(count, make));
 const unfinished = (bytes: Buffer): Buffer => bytes.subarray(0, -2);
 
@@ -55,7 +56,13 @@ function fetch(topic: string, maxWaitMs: number): Buffer {
   return kafka('fetch', { maxWaitMs, minBytes: 1, maxBytes: 50 * MIB, topics, forgottenTopicsData: [] });
 }
 
-function amqp(channel: number, name: MethodName, fields: object = {}, body?: Buffer, properties: Properties = {}): Buffer {
+function amqp(
+  channel: number,
+  name: MethodName,
+  fields: object = {},
+  body?: Buffer,
+  properties: Properties = {},
+): Buffer {
   const writer = new FrameWriter();
   writeMethod(writer, channel, name, fields as never);
   if (body !== undefined) {
@@ -74,12 +81,15 @@ const AMQP_OPEN = join(
 );
 const publish = (bytes: number, properties?: Properties): Buffer =>
   amqp(1, 'basic.publish', { routingKey: TOPICS.backlog }, Buffer.alloc(bytes), properties);
-const manyHeaders = (): Properties => ({ headers: tableOf(Object.fromEntries(times(1000, (index) => [`h${index}`, VOID]))) });
+const manyHeaders = (): Properties => ({
+  headers: tableOf(Object.fromEntries(times(1000, (index) => [`h${index}`, VOID]))),
+});
 
 const STOMP_OPEN = stompFrame('CONNECT', { 'accept-version': '1.2' });
 const stompSend = (bytes: number, headers = {}): string =>
   stompFrame('SEND', { destination: `/queue/${TOPICS.backlog}`, ...headers }, 'x'.repeat(bytes));
-const subscribe = (id: number, queue: string): string => stompFrame('SUBSCRIBE', { id, destination: `/queue/${queue}` });
+const subscribe = (id: number, queue: string): string =>
+  stompFrame('SUBSCRIBE', { id, destination: `/queue/${queue}` });
 
 const put = (bytes: number): string => `put 0 0 60 ${bytes}\r\n${'x'.repeat(bytes)}\r\n`;
 
@@ -91,7 +101,15 @@ function remoting(code: number, values: Readonly<Record<string, string | number>
 const remotingSend = (bytes: number): Buffer =>
   remoting(REQUEST.sendCompact, { a: 'producers', b: TOPICS.stream, d: 1, e: 0, g: 1, i: '' }, Buffer.alloc(bytes));
 const pull = (topic: string): Buffer =>
-  remoting(REQUEST.pull, { consumerGroup: 'g', topic, queueId: 0, queueOffset: 0, maxMsgNums: 1024, suspendTimeoutMillis: 30_000, sysFlag: 6 });
+  remoting(REQUEST.pull, {
+    consumerGroup: 'g',
+    topic,
+    queueId: 0,
+    queueOffset: 0,
+    maxMsgNums: 1024,
+    suspendTimeoutMillis: 30_000,
+    sysFlag: 6,
+  });
 
 function grpcSend(bytes: number): GrpcCall {
   const message = { topic: { name: TOPICS.stream }, body: Buffer.alloc(bytes), systemProperties: { messageId: 'id' } };
@@ -112,7 +130,11 @@ export const LOADS: Readonly<Record<ProtocolName | 'kafka', ProtocolLoads>> = {
     loads: {
       'unfinished request': () => unfinished(produce(Buffer.alloc(MIB))),
       'unfinished largest request': () => unfinished(produce(Buffer.alloc(99 * MIB))),
-      'requests behind a parked fetch': () => join(fetch(TOPICS.empty, 600_000), repeat(32, () => produce(Buffer.alloc(MIB)))),
+      'requests behind a parked fetch': () =>
+        join(
+          fetch(TOPICS.empty, 600_000),
+          repeat(32, () => produce(Buffer.alloc(MIB))),
+        ),
       'unread responses': () => repeat(64, () => fetch(TOPICS.stream, 0)),
     },
   },
@@ -121,31 +143,73 @@ export const LOADS: Readonly<Record<ProtocolName | 'kafka', ProtocolLoads>> = {
     probe: [join(AMQP_OPEN, amqp(1, 'confirm.select'), publish(1024)), /\0\x3c\0\x50/],
     loads: {
       'unfinished message': () => unfinished(join(AMQP_OPEN, publish(16 * MIB))),
-      'open transaction': () => join(AMQP_OPEN, amqp(1, 'tx.select'), repeat(120, () => publish(MIB / 2))),
-      'open transaction of headers': () => join(AMQP_OPEN, amqp(1, 'tx.select'), repeat(1000, () => publish(0, manyHeaders()))),
-      channels: () => join(AMQP_OPEN, repeat(2046, (index) => amqp(index + 2, 'channel.open'))),
-      consumers: () => join(AMQP_OPEN, repeat(10_000, () => amqp(1, 'basic.consume', { queue: TOPICS.empty }))),
+      'open transaction': () =>
+        join(
+          AMQP_OPEN,
+          amqp(1, 'tx.select'),
+          repeat(120, () => publish(MIB / 2)),
+        ),
+      'open transaction of headers': () =>
+        join(
+          AMQP_OPEN,
+          amqp(1, 'tx.select'),
+          repeat(1000, () => publish(0, manyHeaders())),
+        ),
+      channels: () =>
+        join(
+          AMQP_OPEN,
+          repeat(2046, (index) => amqp(index + 2, 'channel.open')),
+        ),
+      consumers: () =>
+        join(
+          AMQP_OPEN,
+          repeat(10_000, () => amqp(1, 'basic.consume', { queue: TOPICS.empty })),
+        ),
       'unread deliveries': () => join(AMQP_OPEN, amqp(1, 'basic.consume', { queue: TOPICS.backlog })),
     },
   },
   stomp: {
     probe: [join(STOMP_OPEN, stompSend(1024, { receipt: 1 })), /RECEIPT/],
     loads: {
-      'unfinished login': () => join('CONNECT\n', repeat(1000, (index) => `h${index}:${'x'.repeat(58)}\n`)),
+      'unfinished login': () =>
+        join(
+          'CONNECT\n',
+          repeat(1000, (index) => `h${index}:${'x'.repeat(58)}\n`),
+        ),
       'unfinished message': () => unfinished(join(STOMP_OPEN, stompSend(16 * MIB))),
       'open transaction': () =>
-        join(STOMP_OPEN, stompFrame('BEGIN', { transaction: 't' }), repeat(120, () => stompSend(MIB / 2, { transaction: 't' }))),
-      subscriptions: () => join(STOMP_OPEN, repeat(1000, (index) => subscribe(index, TOPICS.empty))),
+        join(
+          STOMP_OPEN,
+          stompFrame('BEGIN', { transaction: 't' }),
+          repeat(120, () => stompSend(MIB / 2, { transaction: 't' })),
+        ),
+      subscriptions: () =>
+        join(
+          STOMP_OPEN,
+          repeat(1000, (index) => subscribe(index, TOPICS.empty)),
+        ),
       'unread deliveries': () => join(STOMP_OPEN, subscribe(1, TOPICS.backlog)),
     },
   },
   beanstalk: {
     probe: [join(`use ${TOPICS.backlog}\r\n`, put(1024)), /INSERTED/],
     loads: {
-      'jobs behind a reserve': () => join('reserve\r\n', repeat(100, () => put(65_535))),
+      'jobs behind a reserve': () =>
+        join(
+          'reserve\r\n',
+          repeat(100, () => put(65_535)),
+        ),
       'pipelined jobs': () => repeat(4096, () => put(1)),
-      'watched tubes': () => join(repeat(999, (index) => `watch ${String(index).padEnd(200, 'x')}\r\n`), 'reserve\r\n'),
-      'unread responses': () => join(`use ${TOPICS.backlog}\r\n`, repeat(1000, () => 'peek-ready\r\n')),
+      'watched tubes': () =>
+        join(
+          repeat(999, (index) => `watch ${String(index).padEnd(200, 'x')}\r\n`),
+          'reserve\r\n',
+        ),
+      'unread responses': () =>
+        join(
+          `use ${TOPICS.backlog}\r\n`,
+          repeat(1000, () => 'peek-ready\r\n'),
+        ),
     },
   },
   rocketmq: {
@@ -160,7 +224,8 @@ export const LOADS: Readonly<Record<ProtocolName | 'kafka', ProtocolLoads>> = {
     // Status code 20000.
     probe: [[grpcSend(1024)], /\x08\xa0\x9c\x01/],
     loads: {
-      'unfinished messages': () => Array<GrpcCall>(15).fill({ method: 'SendMessage', body: unfinished(grpcSend(4 * MIB).body) }),
+      'unfinished messages': () =>
+        Array<GrpcCall>(15).fill({ method: 'SendMessage', body: unfinished(grpcSend(4 * MIB).body) }),
       'parked receives': () => Array<GrpcCall>(100).fill(grpcReceive(TOPICS.empty)),
       'unread responses': () => Array<GrpcCall>(10).fill(grpcReceive(TOPICS.backlog)),
     },

@@ -21,6 +21,7 @@ const PATIENCE_MS = 30_000;
 const FIELDS: Readonly<Record<string, string>> = { 'rocketmq.grpc': 'rocketmqGrpc' };
 
 interface Client {
+  once(event: 'close', listener: () => void): unknown;
   destroy(): void;
 }
 
@@ -45,28 +46,36 @@ function send(address: string, script: Script, onData?: (chunk: Buffer) => void)
   return session;
 }
 
-/** Milliseconds until a new connection has its reply, or Infinity. */
-function probe(address: string, [script, success]: ProtocolLoads['probe']): Promise<number> {
-  const start = performance.now();
+/** True if a new connection gets its reply before the deadline, and before the node closes it. */
+function exchange(address: string, [script, success]: ProtocolLoads['probe'], deadline: number): Promise<boolean> {
   return new Promise((resolve) => {
     let replies = '';
-    const finish = (elapsed: number): void => {
-      clearTimeout(timer);
-      client.destroy();
-      resolve(elapsed);
-    };
-    const timer = setTimeout(finish, PATIENCE_MS, Infinity);
     const client = send(address, script, (chunk) => {
       replies += chunk.toString('latin1');
-      if (success.test(replies)) finish(performance.now() - start);
+      if (success.test(replies)) client.destroy();
+    });
+    const timer = setTimeout(() => client.destroy(), deadline - performance.now());
+    client.once('close', () => {
+      clearTimeout(timer);
+      resolve(success.test(replies));
     });
   });
 }
 
-async function slowestProbe(address: string, { probe: exchange }: ProtocolLoads, until: number): Promise<number> {
+/** Milliseconds until a client that reconnects is served, or Infinity. */
+async function probe(address: string, loads: ProtocolLoads): Promise<number> {
+  const start = performance.now();
+  while (!(await exchange(address, loads.probe, start + PATIENCE_MS))) {
+    if (performance.now() - start >= PATIENCE_MS) return Infinity;
+    await sleep(100);
+  }
+  return performance.now() - start;
+}
+
+async function slowestProbe(address: string, loads: ProtocolLoads, until: number): Promise<number> {
   let slowest = 0;
   do {
-    slowest = Math.max(slowest, await probe(address, exchange));
+    slowest = Math.max(slowest, await probe(address, loads));
     await sleep(500);
   } while (performance.now() < until);
   return slowest;
@@ -78,7 +87,9 @@ async function fillTopics(cluster: RealCluster, megabytes: number): Promise<void
   const records = batchOf(15, 65_000);
   for (const name of Object.values(TOPICS)) {
     const configs = name === TOPICS.stream ? {} : { 'queue.mode': 'queue' };
-    await client.retry(() => new AdminClient(client).createTopic({ name, partitions: 1, replicationFactor: 1, configs }));
+    await client.retry(() =>
+      new AdminClient(client).createTopic({ name, partitions: 1, replicationFactor: 1, configs }),
+    );
     const batches = name === TOPICS.empty ? 0 : name === TOPICS.stream ? Math.min(64, megabytes) : megabytes;
     await waitFor(`${name} has a leader`, PATIENCE_MS, async () => {
       await client.refresh([name]);
@@ -94,7 +105,13 @@ function peakMib(pid: number): number {
 }
 
 /** Resolves to true if the target is met. */
-async function measure(protocol: keyof typeof LOADS, name: string, script: Script, count: number, seconds: number): Promise<boolean> {
+async function measure(
+  protocol: keyof typeof LOADS,
+  name: string,
+  script: Script,
+  count: number,
+  seconds: number,
+): Promise<boolean> {
   const config = [`memory.budget.bytes=${BUDGET_MIB << 20}`, 'flush=os', 'protocols=all'];
   const cluster = await RealCluster.create({ nodes: 1, config, startMs: 120_000 });
   const clients: Client[] = [];
@@ -109,7 +126,10 @@ async function measure(protocol: keyof typeof LOADS, name: string, script: Scrip
       if (clients.length % 100 === 0) await sleep(100);
     }
     const until = performance.now() + seconds * 1000;
-    const [own, kafka] = await Promise.all([slowestProbe(address, LOADS[protocol], until), slowestProbe(node.kafka, LOADS.kafka, until)]);
+    const [own, kafka] = await Promise.all([
+      slowestProbe(address, LOADS[protocol], until),
+      slowestProbe(node.kafka, LOADS.kafka, until),
+    ]);
     const peak = peakMib(node.pid);
     const isMet = peak <= 2 * BUDGET_MIB && own + kafka < Infinity;
     const waits = [own, kafka].map((ms) => (ms === Infinity ? 'never' : `${(ms / 1000).toFixed(1)} s`));
@@ -128,15 +148,29 @@ async function main(): Promise<number> {
   });
   const chosen = Object.entries(LOADS)
     .flatMap(([protocol, { loads }]) => Object.entries(loads).map(([name, make]) => ({ protocol, name, make })))
-    .filter(({ protocol, name }) => positionals.length === 0 || positionals.some((text) => `${protocol} ${name}`.includes(text)));
+    .filter(
+      ({ protocol, name }) =>
+        positionals.length === 0 || positionals.some((text) => `${protocol} ${name}`.includes(text)),
+    );
   if (chosen.length === 0 || ![values.connections, values.seconds].every((text) => /^[1-9]\d{0,3}$/.test(text))) {
-    console.error('usage: npm run connection-memory -- [PART OF "PROTOCOL LOAD"...] [--connections 1..9999] [--seconds 1..9999]');
+    console.error(
+      'usage: npm run connection-memory -- [PART OF "PROTOCOL LOAD"...] [--connections 1..9999] [--seconds 1..9999]',
+    );
     return 64;
   }
-  console.log('| protocol | load | peak memory | slowest client of it | slowest Kafka client | target |\n|---|---|---|---|---|---|');
+  console.log(
+    '| protocol | load | peak memory | slowest client of it | slowest Kafka client | target |\n|---|---|---|---|---|---|',
+  );
   let isMet = true;
   for (const { protocol, name, make } of chosen)
-    isMet = (await measure(protocol as keyof typeof LOADS, name, make(), Number(values.connections), Number(values.seconds))) && isMet;
+    isMet =
+      (await measure(
+        protocol as keyof typeof LOADS,
+        name,
+        make(),
+        Number(values.connections),
+        Number(values.seconds),
+      )) && isMet;
   return isMet ? 0 : 1;
 }
 

@@ -28,6 +28,7 @@ const CHECK_INTERVAL_MS = 5000;
 const STUCK_MS = 10_000;
 /** The same while all clients wait for it. */
 const STUCK_FULL_MS = 2000;
+const STUCK_CHECK_INTERVAL = millis(1000);
 const REFUSAL_LOG_INTERVAL_MS = 10_000;
 
 export class ClientServer implements ListenerHost {
@@ -48,7 +49,9 @@ export class ClientServer implements ListenerHost {
   #checkIntervalMs = CHECK_INTERVAL_MS;
   /** Set while there are connections. */
   #check: Timer | null = null;
+  #stuckCheck: Timer | null = null;
   #isNoticeDue = false;
+  #isNewestFirst = true;
   #refusals = { unlogged: 0, loggedAt: -Infinity };
 
   constructor({ ports, security, memory, limit, isBackedUp }: ClientServerOptions) {
@@ -98,6 +101,7 @@ export class ClientServer implements ListenerHost {
   /** Call it after the listeners have stopped. */
   stop(): void {
     this.#check?.cancel();
+    this.#stuckCheck?.cancel();
   }
 
   /** Deferred, because it is called from within the work of one connection. */
@@ -106,7 +110,11 @@ export class ClientServer implements ListenerHost {
     this.#isNoticeDue = true;
     this.clock.defer(() => {
       this.#isNoticeDue = false;
-      for (const connection of [...this.#open]) connection.onResponseMemory();
+      // The first to be told use up the room. Many slow clients must not keep out all that are newer, or all that are older.
+      if (!this.responses.full) this.#isNewestFirst = !this.#isNewestFirst;
+      for (const connection of this.#isNewestFirst ? [...this.#open].reverse() : [...this.#open])
+        connection.onResponseMemory();
+      this.#checkStuckLater();
     });
   }
 
@@ -115,8 +123,16 @@ export class ClientServer implements ListenerHost {
       this.#check = null;
       const now = this.clock.now();
       for (const connection of [...this.#open]) connection.checkDeadlines(now);
-      if (this.responses.over) this.#closeStuck();
       if (this.#open.size > 0) this.#checkLater();
+    });
+  }
+
+  #checkStuckLater(): void {
+    if (!this.responses.over) return;
+    this.#stuckCheck ??= this.clock.setTimer(STUCK_CHECK_INTERVAL, () => {
+      this.#stuckCheck = null;
+      this.#closeStuck();
+      this.#checkStuckLater();
     });
   }
 

@@ -6,6 +6,7 @@
  * ```
  * The socket is not read while request memory is full, or while a request waits and the read-ahead is buffered.
  */
+import { WorkBudget } from '../../storage/index.ts';
 import { ChunkBuffer } from '../platform/bytes/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
 import type { Principal, Security } from '../security/index.ts';
@@ -70,6 +71,8 @@ export interface ConnectionOptions {
 
 /** The slowest rate at which a large request may arrive. */
 const BYTES_PER_MS = 32;
+/** A connection may start so many requests at a time even if the node's work budget is used up. */
+const REQUESTS_PER_TURN = 32;
 const THROTTLED_FREE_BYTES = 128 << 10;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
 export const SHUTDOWN: CloseCause = { kind: 'shutdown', message: 'the node is shutting down or fenced' };
@@ -112,6 +115,7 @@ export class ClientConnection implements ConnectionInfo {
   #retainedBytes = 0;
   /** The read loop has stopped for another reason than a lack of input. */
   #isWaiting = false;
+  #isYielding = false;
   #isOutOfMemory = false;
   #isStreamPaused = false;
   #isPaused = false;
@@ -136,13 +140,13 @@ export class ClientConnection implements ConnectionInfo {
       clock,
       responses,
       unsentBytesMax: options.limits.unsentBytesMax,
-      onCongestion: (isCongested) => this.#onCongestion(isCongested),
+      onCongestion: (isCongested, mayAdvance) => this.#onCongestion(isCongested, mayAdvance),
     });
     this.account = requests.open({
       resume: () => this.advance(),
       evict: (bytes) =>
         this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
-      waitsForNode: () => this.#next !== null && options.shared.isBackedUp(),
+      waitsForNode: () => this.#isYielding || (this.#next !== null && options.shared.isBackedUp()),
     });
   }
 
@@ -166,6 +170,11 @@ export class ClientConnection implements ConnectionInfo {
   /** True: this client or the node has too many unsent bytes. Deliver nothing, and start nothing that has a large reply. */
   get isCongested(): boolean {
     return this.#output.isCongested;
+  }
+
+  /** The part of `isCongested` that is this client's own doing. Start nothing that has a reply. */
+  get isBacklogged(): boolean {
+    return this.#output.isBacklogged;
   }
 
   get unsentBytes(): number {
@@ -374,10 +383,10 @@ export class ClientConnection implements ConnectionInfo {
     this.advance();
   }
 
-  #onCongestion(isCongested: boolean): void {
+  #onCongestion(isCongested: boolean, mayAdvance: boolean): void {
     if (this.#cause !== null) return;
     this.#session.onCongestion?.(isCongested);
-    if (!isCongested) this.advance();
+    if (mayAdvance) this.advance();
   }
 
   #onLoginEnded(message: string): void {
@@ -412,8 +421,9 @@ export class ClientConnection implements ConnectionInfo {
   readonly #startRequests = (): void => {
     const session = this.#session;
     const { account } = this;
-    while (this.#cause === null) {
+    for (let count = 1; this.#cause === null; count += 1) {
       this.#isWaiting = true;
+      if (this.#isYielding || (count % REQUESTS_PER_TURN === 0 && this.#yields())) return;
       if (this.#next === null) {
         if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
         this.#next = session.read();
@@ -425,6 +435,17 @@ export class ClientConnection implements ConnectionInfo {
       this.#dropNext();
     }
   };
+
+  #yields(): boolean {
+    const budget = WorkBudget.of(this.#options.shared.clock);
+    this.#isYielding = budget.exhausted();
+    if (this.#isYielding)
+      budget.later(() => {
+        this.#isYielding = false;
+        this.advance();
+      });
+    return this.#isYielding;
+  }
 
   #chargeNext(): void {
     if (this.#nextBytes > 0 || this.#cause !== null) return;

@@ -6,8 +6,8 @@ export interface OutputOptions {
   readonly clock: Clock;
   readonly responses: ResponseMemory;
   readonly unsentBytesMax: number;
-  /** Congestion has begun or ended. */
-  readonly onCongestion: (isCongested: boolean) => void;
+  /** Congestion has begun or ended, or the backlog has ended. */
+  readonly onCongestion: (isCongested: boolean, mayAdvance: boolean) => void;
 }
 
 export class Output {
@@ -26,6 +26,7 @@ export class Output {
   #wasCongested = false;
   /** Somebody was told to wait, possibly between two updates. */
   #isAwaited = false;
+  #wasBacklogged = false;
   #isOver = false;
 
   constructor(socket: Connection, options: OutputOptions) {
@@ -33,11 +34,16 @@ export class Output {
     this.#options = options;
   }
 
-  get isCongested(): boolean {
+  get isBacklogged(): boolean {
     const { responses, unsentBytesMax } = this.#options;
-    if (this.#isOver) return false;
-    const isBacklogged = (this.isClogged || this.#elsewhere > 0) && this.unsent > unsentBytesMax;
-    const isCongested = isBacklogged || responses.full || (responses.over && this.unsent > 0);
+    if (this.unsent === 0) return false;
+    const isBacklogged = responses.over || (this.unsent > unsentBytesMax && (this.isClogged || this.#elsewhere > 0));
+    this.#wasBacklogged ||= isBacklogged;
+    return isBacklogged;
+  }
+
+  get isCongested(): boolean {
+    const isCongested = this.isBacklogged || (this.#options.responses.full && !this.#isOver);
     this.#isAwaited ||= isCongested;
     return isCongested;
   }
@@ -79,7 +85,9 @@ export class Output {
 
   update(): void {
     this.#count();
-    this.#notify(this.isCongested);
+    const isRelieved = this.#wasBacklogged && !this.isBacklogged;
+    if (isRelieved) this.#wasBacklogged = false;
+    this.#notify(this.isCongested, isRelieved);
   }
 
   #count(): void {
@@ -90,10 +98,10 @@ export class Output {
     if (change !== 0) this.#options.responses.note(change);
   }
 
-  #notify(isCongested: boolean): void {
-    if (isCongested ? this.#wasCongested : !this.#isAwaited) return;
+  #notify(isCongested: boolean, isRelieved = false): void {
+    if (!isRelieved && (isCongested ? this.#wasCongested : !this.#isAwaited)) return;
     this.#wasCongested = this.#isAwaited = isCongested;
-    this.#options.onCongestion(isCongested);
+    this.#options.onCongestion(isCongested, isRelieved || !isCongested);
   }
 
   readonly #onTaken = (): void => {

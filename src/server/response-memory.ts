@@ -3,7 +3,7 @@
  *
  * ```
  *  0 ──────────── max ──────────────── 2 × max
- *     all go on    │  over: who has      │  full: nobody's requests are looked at
+ *     all go on    │  over: who has      │  full: nobody gets a large response
  *                  │  unsent responses   │
  *                  │  waits              │      each ends a quarter of max lower than it began
  * ```

@@ -51,7 +51,7 @@ export interface Session<Request = unknown> {
   onData?(chunk: Buffer): void;
   /** The socket's queue is empty again. Only needed with `connection.asStream()`. */
   onDrain?(): void;
-  /** `connection.isCongested` has changed: stop or resume deliveries. */
+  /** `connection.isCongested` may have changed: stop or resume deliveries. */
   onCongestion?(isCongested: boolean): void;
   /** The socket is not read for lack of request memory, or is read again. Under load this changes many times a second. */
   onBlocked?(isBlocked: boolean): void;

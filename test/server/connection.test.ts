@@ -12,14 +12,25 @@ function node(options = {}) {
   const { sink, lines } = keepingSink();
   const clients = testClients({ clock, log: sink }, options);
   const listen = (protocol) => {
-    const listener = clients.listener({ protocol, ports: [], errorMessage: 'closed', open: (connection, open) => open(connection) });
+    const listener = clients.listener({
+      protocol,
+      ports: [],
+      errorMessage: 'closed',
+      open: (connection, open) => open(connection),
+    });
     const connect = (user = 'User:a', remote = '10.0.0.1:1') => {
       const client = { socket: new FakeConnection(remote), started: [], events: [], mayStart: true };
       client.handler = listener.accept(client.socket, (connection) => {
         const { input } = (client.connection = connection);
         if (user !== null) connection.login.assume(user);
         return {
-          read: () => (input.indexOf(10) < 0 ? null : input.take(input.indexOf(10) + 1).toString().trim()),
+          read: () =>
+            input.indexOf(10) < 0
+              ? null
+              : input
+                  .take(input.indexOf(10) + 1)
+                  .toString()
+                  .trim(),
           start: (line) => client.mayStart && client.started.push(client.onStart?.(line) ?? line) > 0,
           sizeOf: (line) => line.length,
           onHangUp: () => undefined,
@@ -62,7 +73,11 @@ it('limits the time and the bytes before a login, and lets the session say why',
   expect([large.socket.closed, known.socket.closed]).toEqual(['destroyed', 'no']);
   known.send('\n');
   await clock.advance(35_000);
-  expect([slow.socket.closed, String(slow.socket.written), known.socket.closed]).toEqual(['ended', 'login-timeout', 'no']);
+  expect([slow.socket.closed, String(slow.socket.written), known.socket.closed]).toEqual([
+    'ended',
+    'login-timeout',
+    'no',
+  ]);
   expect(lines.join()).toMatch(/before the login exceeds 131072 bytes.*no login within 30000 ms/);
 });
 
@@ -78,19 +93,22 @@ it('reads ahead while a request waits, and charges both', () => {
   expect([client.socket.closed, client.events, clients.requests.bytes]).toEqual(['ended', ['operator'], 0]);
 });
 
-it.each([100 * KIB, 3000 * KIB])('stops decoding small requests that grow to %i bytes, and still serves others', async (bytes) => {
-  const { clock, clients, connect } = node({ memory: { requests: 200 * KIB } });
-  const [greedy, other] = [connect(), connect()];
-  greedy.onStart = () => greedy.connection.hold(bytes);
-  greedy.send('a\nb\nc\n');
-  other.send('d\n');
-  expect([greedy.started, other.started]).toEqual([['a'], ['d']]);
-  greedy.connection.release(bytes);
-  await clock.advance(1);
-  expect(greedy.started).toEqual(['a', 'b']);
-  greedy.connection.close();
-  expect(clients.requests.bytes).toBe(0);
-});
+it.each([100 * KIB, 3000 * KIB])(
+  'stops decoding small requests that grow to %i bytes, and still serves others',
+  async (bytes) => {
+    const { clock, clients, connect } = node({ memory: { requests: 200 * KIB } });
+    const [greedy, other] = [connect(), connect()];
+    greedy.onStart = () => greedy.connection.hold(bytes);
+    greedy.send('a\nb\nc\n');
+    other.send('d\n');
+    expect([greedy.started, other.started]).toEqual([['a'], ['d']]);
+    greedy.connection.release(bytes);
+    await clock.advance(1);
+    expect(greedy.started).toEqual(['a', 'b']);
+    greedy.connection.close();
+    expect(clients.requests.bytes).toBe(0);
+  },
+);
 
 it('tells a session that it is blocked, and does not close it while the node takes no publishes', async () => {
   let isBackedUp = true;
@@ -108,7 +126,12 @@ it('tells a session that it is blocked, and does not close it while the node tak
 it('leaves session memory for other users, and a little for every connection', () => {
   const { clients, connect } = node({ memory: { sessions: 1000 * KIB } });
   const [first, second, other] = [connect(), connect(), connect('User:b')].map(({ connection }) => connection);
-  expect([first.retain(782 * KIB), first.retain(1), second.retain(32 * KIB), second.retain(1)]).toEqual([true, false, true, false]);
+  expect([first.retain(782 * KIB), first.retain(1), second.retain(32 * KIB), second.retain(1)]).toEqual([
+    true,
+    false,
+    true,
+    false,
+  ]);
   expect([other.retain(282 * KIB), other.retain(1)]).toEqual([true, false]);
   first.close();
   other.unretain(282 * KIB);
@@ -124,6 +147,31 @@ it('tells all sessions when the response memory is full, and when it has room', 
   slow.socket.take();
   await clock.advance(1);
   for (const { events } of [slow, other]) expect(events).toEqual(['congested true', 'congested false']);
+});
+
+it('lets a client with a small backlog of its own go on while others keep the response memory full', async () => {
+  const { clock, connect } = node({ memory: { responses: 100 } });
+  const [slow, other] = [connect(), connect()];
+  slow.socket.stalled = other.socket.stalled = true;
+  slow.connection.write([Buffer.alloc(300)]);
+  other.connection.write([Buffer.alloc(1)]);
+  other.mayStart = false;
+  other.send('a\n');
+  await clock.advance(1);
+  other.mayStart = true;
+  other.socket.take();
+  expect([other.connection.isCongested, other.connection.isBacklogged, other.started]).toEqual([true, false, ['a']]);
+});
+
+it('spreads a long pipeline over turns, and serves another client in between', async () => {
+  const { clock, connect } = node();
+  const [busy, other] = [connect(), connect()];
+  clock.creep = 5;
+  busy.send('a\n'.repeat(1000));
+  other.send('b\n');
+  expect([busy.started.length < 200, other.started]).toEqual([true, ['b']]);
+  await clock.advance(10_000);
+  expect(busy.started).toHaveLength(1000);
 });
 
 it('closes and refuses connections while the node is fenced', () => {

@@ -17,6 +17,8 @@ import { Session } from './session.ts';
 const PIPELINE_MAX = 4096;
 /** What a command takes besides its job. */
 const COMMAND_BYTES = 512;
+/** The commands whose response has a body. */
+const HAS_DATA = /^(reserve|peek|stats|list)/;
 const STARTUP_WAIT_MS = 30_000;
 
 interface Slot {
@@ -41,9 +43,10 @@ export class BeanstalkConnection implements ServerSession<Command> {
     login.assume(server.principal);
     this.#server = server;
     this.#connection = connection;
-    this.#session = new Session(server, node.queues.as(login.caller, 'beanstalk'), connection);
+    const queues = node.queues.as(login.caller, 'beanstalk');
+    this.#session = new Session(server, queues, connection);
     this.#reader = new CommandReader(connection.input, server.jobBytesMax);
-    this.#admission = new Admission(login, 'beanstalk', () => connection.advance(), node.queues.internal);
+    this.#admission = new Admission(login, 'beanstalk', () => connection.advance(), queues);
     connection.meter = this.#admission;
     if (!node.security.isReady())
       this.#admission.waitFor(node.untilApplied(() => node.security.isReady(), STARTUP_WAIT_MS));
@@ -117,7 +120,8 @@ export class BeanstalkConnection implements ServerSession<Command> {
 
   #mayStart(command: Command): boolean {
     const { puts, deletes, others } = this.#running;
-    if (others > 0 || this.#connection.isCongested || this.#replies.length >= PIPELINE_MAX) return false;
+    if (others > 0 || this.#connection.isBacklogged || this.#replies.length >= PIPELINE_MAX) return false;
+    if (command.name !== 'put' && HAS_DATA.test(command.name) && this.#connection.isCongested) return false;
     if (this.#session.isPipelined(command)) return true;
     return puts === 0 && (deletes === 0 || isReserve(command));
   }

@@ -93,7 +93,7 @@ export class PlainSubscription {
       get lockMs() {
         return config().lockMs;
       },
-      holdsRecords: () => !isClosed() && member.consumer.heldCount > 0,
+      heldRecords: () => (isClosed() ? 0 : member.consumer.heldCount),
       acquire: (limits) => {
         const acquired = this.#acquiring.then(() => this.#acquire(member, limits));
         this.#acquiring = acquired;

@@ -50,7 +50,7 @@ export interface ShareConsumer {
   /** After a leader change, a reset or `detach`. Attach again to continue. */
   readonly closed: boolean;
   readonly lockMs: number;
-  holdsRecords(): boolean;
+  heldRecords(): number;
   /** Whether its next record has one delivery left, for which it must be the only record of the response (KAFKA-17541). */
   isAtLastAttempt(): boolean;
   /** Does not wait for records. */

@@ -56,8 +56,8 @@ export class SubscriptionConsumer implements ShareConsumer {
     return this.#lockMs ?? this.#subscription.policy.lockMs;
   }
 
-  holdsRecords(): boolean {
-    return !this.closed && this.#consumer.held().length > 0;
+  heldRecords(): number {
+    return this.closed ? 0 : this.#consumer.held().length;
   }
 
   isAtLastAttempt(): boolean {

@@ -32,7 +32,7 @@ export function shareHandlers(
   limits: FetchLimits,
   security: Pick<Security, 'watchUsers'>,
 ): readonly ApiHandler[] {
-  const sessions = new ShareSessions(partitions, broker.clock);
+  const sessions = new ShareSessions(partitions, broker);
   security.watchUsers(() => sessions.onAcls(broker.image()));
   return [
     apiHandler(API_TABLE.shareGroupHeartbeat, async (request, context) =>

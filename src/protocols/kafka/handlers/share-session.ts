@@ -11,7 +11,9 @@ import type { Partition } from '../../../partition/index.ts';
 import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import type { RequestAccess } from '../../../security/index.ts';
 import type { ShareConsumer, ShareError, SharePartitions } from '../../../queue/share/index.ts';
+import type { ConsumerInfo } from '../../../server/index.ts';
 import type { RequestContext } from '../server/index.ts';
+import type { BrokerView } from './broker-view.ts';
 
 export const OPEN_EPOCH = 0;
 export const CLOSE_EPOCH = -1;
@@ -77,6 +79,23 @@ export class ShareSession {
     return typeof attachment === 'object' && 'closed' in attachment && !attachment.closed ? attachment : null;
   }
 
+  /** One entry for each topic that it is attached to. */
+  describe({ topicsById }: MetadataImage): ConsumerInfo[] {
+    const held = new Map<string, number>();
+    for (const key of this.#attachments.keys()) {
+      const topic = topicsById.get(key.slice(0, key.indexOf(' ')))?.name;
+      const consumer = this.consumer(key);
+      if (topic !== undefined && consumer !== null) held.set(topic, (held.get(topic) ?? 0) + consumer.heldRecords());
+    }
+    return [...held].map(([topic, unacknowledged]) => ({
+      queue: topic,
+      topic,
+      tag: this.groupId,
+      prefetch: null,
+      unacknowledged,
+    }));
+  }
+
   /** Attaches if necessary; null meanwhile. A failure is returned once, and the next call tries again. */
   attached(key: string, partition: Partition): ShareConsumer | ShareError | null {
     const attachment = this.#attachments.get(key);
@@ -106,7 +125,7 @@ export class ShareSession {
     for (const [key, attachment] of this.#attachments) {
       if (attachment === 'attaching' || (this.partitions.has(key) && !isIdle)) continue;
       const consumer = this.consumer(key);
-      if (!this.closed && consumer?.holdsRecords() === true) continue;
+      if (!this.closed && (consumer?.heldRecords() ?? 0) > 0) continue;
       consumer?.detach();
       this.#attachments.delete(key);
     }
@@ -134,10 +153,10 @@ export interface SessionRequest {
 export class ShareSessions {
   readonly #partitions: Pick<SharePartitions, 'attach'>;
   readonly #sessions = new Map<string, { readonly session: ShareSession; readonly unbind: () => void }>();
-  readonly #clock: Clock;
+  readonly #broker: Pick<BrokerView, 'clock' | 'image'>;
 
-  constructor(partitions: Pick<SharePartitions, 'attach'>, clock: Clock) {
-    this.#clock = clock;
+  constructor(partitions: Pick<SharePartitions, 'attach'>, broker: Pick<BrokerView, 'clock' | 'image'>) {
+    this.#broker = broker;
     this.#partitions = partitions;
   }
 
@@ -182,7 +201,9 @@ export class ShareSessions {
     known?.unbind();
     const session =
       known?.session ??
-      new ShareSession(groupId, this.#clock, (partition) => this.#partitions.attach(partition, groupId, memberId));
+      new ShareSession(groupId, this.#broker.clock, (partition) =>
+        this.#partitions.attach(partition, groupId, memberId),
+      );
     session.partitions.clear();
     session.prune();
     session.epoch = 1;
@@ -190,7 +211,10 @@ export class ShareSessions {
     const entry = { session, unbind: (): void => undefined };
     this.#sessions.set(key, entry);
     // Calls back at once if the connection is already closed.
-    entry.unbind = context.onGone(() => this.close(request));
+    entry.unbind = context.onGone(
+      () => this.close(request),
+      () => session.describe(this.#broker.image()),
+    );
     return session;
   }
 }

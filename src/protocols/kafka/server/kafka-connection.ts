@@ -121,7 +121,9 @@ export class KafkaConnection implements Session<Buffer> {
     // Before the login, each response decides how the next frame is read.
     const turnsMax = this.#session.needsLogin ? 1 : pendingRequestsMax;
     const isFull = this.#turns.length >= turnsMax || this.#pendingBytes >= pendingBytesMax;
-    if (!this.#connection.isGone && (isFull || this.#connection.isCongested)) return true;
+    const connection = this.#connection;
+    const isHeld = connection.isBacklogged || (this.#turns.at(-1)?.started === false && connection.isCongested);
+    if (!connection.isGone && (isFull || isHeld)) return true;
     return !this.#throttle.admits(this.#frames);
   }
 
@@ -160,8 +162,8 @@ export class KafkaConnection implements Session<Buffer> {
     return this.#turns.length > 0;
   }
 
-  onCongestion(isCongested: boolean): void {
-    if (isCongested) this.#connection.advance();
+  onCongestion(): void {
+    if (this.#connection.isBacklogged) this.#connection.advance();
     else this.#startTurns();
   }
 
@@ -321,7 +323,9 @@ export class KafkaConnection implements Session<Buffer> {
       const sideBySide = first.handler.pipelined && turn.handler === first.handler;
       if (turn !== first && !sideBySide) return;
       if (!turn.started) {
-        if (this.#connection.isCongested || this.#yields()) return;
+        // The response to a produce is small, so other clients' unread responses do not hold it back.
+        const mustWait = turn.handler.pipelined ? this.#connection.isBacklogged : this.#connection.isCongested;
+        if (mustWait || this.#yields()) return;
         this.#start(turn);
       }
       if (this.#closed) return;

@@ -125,9 +125,14 @@ class QueueConsumers {
     if (opened.kind === 'error') return opened;
     this.#sessions.set(key, session);
     this.#byConnection.set(connection, session);
-    const forget = context.onGone(() => {
+    const { topic, group, consumerId } = request;
+    const onGone = (): void => {
       this.#byConnection.delete(connection);
       session.disconnected();
+    };
+    const forget = context.onGone(onGone, () => {
+      const { prefetch = 0, unacknowledged = 0 } = session.consumer ?? {};
+      return [{ queue: topic, topic, tag: group || consumerId, prefetch, unacknowledged }];
     });
     return ok(session);
   }
