@@ -1,5 +1,6 @@
 /** The AMQP command reader, and the mapping of properties to record headers and back. */
 import type { Random } from '../raft/index.ts';
+import { ChunkBuffer } from '../src/platform/bytes/index.ts';
 import { AmqpError } from '../src/protocols/amqp/codec/amqp-error.ts';
 import { CommandReader, PROTOCOL_HEADER } from '../src/protocols/amqp/codec/command-reader.ts';
 import type { Command } from '../src/protocols/amqp/codec/command-reader.ts';
@@ -8,7 +9,7 @@ import type { Field, IntegerType, Table } from '../src/protocols/amqp/codec/fiel
 import { FrameWriter } from '../src/protocols/amqp/codec/frame-writer.ts';
 import { writeMethod } from '../src/protocols/amqp/codec/methods.ts';
 import type { MethodName } from '../src/protocols/amqp/codec/methods.ts';
-import { readProperties, writeContentHeader } from '../src/protocols/amqp/codec/properties.ts';
+import { decodeProperties, readProperties, writeContentHeader } from '../src/protocols/amqp/codec/properties.ts';
 import type { Properties } from '../src/protocols/amqp/codec/properties.ts';
 import { METHODS } from '../src/protocols/amqp/codec/spec.ts';
 import { WireReader } from '../src/protocols/amqp/codec/wire-reader.ts';
@@ -70,11 +71,12 @@ function anyCommand(random: Random, writer: FrameWriter): void {
 }
 
 function read(bytes: Buffer, chunkBytes: number): { readonly commands: Command[]; readonly end: string } {
-  const reader = new CommandReader(LIMITS);
+  const input = new ChunkBuffer();
+  const reader = new CommandReader(input, LIMITS);
   const commands: Command[] = [];
   try {
     for (let at = 0; at < bytes.length; at += chunkBytes) {
-      reader.push(bytes.subarray(at, at + chunkBytes));
+      input.push(bytes.subarray(at, at + chunkBytes));
       for (let command = reader.next(); command !== null; command = reader.next()) commands.push(command);
     }
   } catch (error) {
@@ -98,7 +100,9 @@ function delivered(record: Pick<Delivery, 'key' | 'headers'>): Properties {
   return readProperties(new WireReader(Buffer.concat(writer.take()).subarray(19, -1)));
 }
 
-function checkRoundTrip(properties: Properties): void {
+function checkRoundTrip(encoded: Buffer): void {
+  const properties = decodeProperties(encoded);
+  if (properties instanceof AmqpError) return;
   const mapped = mapProperties(properties);
   if (mapped instanceof AmqpError) return;
   const back = delivered(mapped);

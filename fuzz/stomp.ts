@@ -1,5 +1,6 @@
 /** The STOMP frame reader and the WebSocket handshake and framing. However the input is split into chunks, it must mean the same. */
 import type { Random } from '../raft/index.ts';
+import { ChunkBuffer } from '../src/platform/bytes/index.ts';
 import { NodeCrypto } from '../src/platform/runtime/node-crypto.ts';
 import { FrameReader } from '../src/protocols/stomp/frame-reader.ts';
 import { encodeFrame, VERSIONS } from '../src/protocols/stomp/frame.ts';
@@ -48,10 +49,11 @@ function chunks(bytes: Buffer, size: number): Buffer[] {
 }
 
 function readFrames(pieces: readonly Buffer[], version: Version): (Frame | Refusal)[] {
-  const reader = Object.assign(new FrameReader(16), { version });
+  const input = new ChunkBuffer();
+  const reader = Object.assign(new FrameReader(input, 16), { version });
   const frames: (Frame | Refusal)[] = [];
   for (const piece of pieces) {
-    reader.push(piece);
+    input.push(piece);
     for (let frame = reader.next(); frame !== null; frame = reader.next()) {
       frames.push(frame);
       if ('kind' in frame) return frames;

@@ -1,5 +1,6 @@
 /** An AMQP 0-9-1 client for simulated clusters, on the product's codec. */
 import { assert, millis, present } from '../../raft/index.ts';
+import { ChunkBuffer } from '../../src/platform/bytes/index.ts';
 import type { Clock } from '../../src/platform/ports/index.ts';
 import { PROTOCOL_HEADER } from '../../src/protocols/amqp/codec/command-reader.ts';
 import { tableOf } from '../../src/protocols/amqp/codec/field-table.ts';
@@ -32,10 +33,11 @@ export class AmqpClient extends WireClient {
   error: Fields<'connection.close'> | null = null;
   lastSent = 'the protocol header';
   readonly #clock: Clock;
-  readonly #frames = new FrameReader();
+  readonly #frames = new FrameReader(new ChunkBuffer());
   readonly #writer = new FrameWriter();
   #incoming: { method: Method; properties: Properties; missing: number; readonly parts: Buffer[] } | null = null;
   #silentTicks = 0;
+  #response = Buffer.alloc(0);
   #onOpen: () => void = () => undefined;
 
   constructor(clock: Clock) {
@@ -43,8 +45,9 @@ export class AmqpClient extends WireClient {
     this.#clock = clock;
   }
 
-  /** Logs in as guest, and starts the heartbeats. */
-  login(): Promise<void> {
+  /** Logs in, and starts the heartbeats. */
+  login(user = 'guest', password = 'guest'): Promise<void> {
+    this.#response = Buffer.from(`\0${user}\0${password}`);
     return this.pending((resolve) => {
       this.#onOpen = resolve;
       this.write(PROTOCOL_HEADER);
@@ -71,7 +74,7 @@ export class AmqpClient extends WireClient {
   protected read(chunk: Buffer): void {
     const frames = this.#frames;
     this.#silentTicks = 0;
-    for (frames.push(chunk); !this.closed && frames.next(FRAME_BYTES_MAX);) {
+    for (frames.input.push(chunk); !this.closed && frames.next(FRAME_BYTES_MAX);) {
       const reader = new WireReader(frames.buffer, frames.start, frames.end);
       if (frames.type === FrameType.Method) this.#onMethod(frames.channel, readMethod(reader));
       else if (frames.type !== FrameType.Heartbeat)
@@ -104,7 +107,7 @@ export class AmqpClient extends WireClient {
       this.send(0, 'connection.start-ok', {
         clientProperties,
         mechanism: 'PLAIN',
-        response: Buffer.from('\0guest\0guest'),
+        response: this.#response,
       });
     } else if (method.name === 'connection.tune') {
       this.send(0, 'connection.tune-ok', {

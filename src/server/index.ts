@@ -9,3 +9,5 @@ export type { ConnectionInfo } from './connections.ts';
 export type { ClientListener, ListenerPort } from './listener.ts';
 export { OrderedReplies } from './replies.ts';
 export type { CloseCause, ConsumerInfo, Session } from './session.ts';
+export { startHeartbeat } from './heartbeat.ts';
+export { CONSUMER_BYTES, MemoryCharge, noSessionMemory, UNACKNOWLEDGED_BYTES } from './memory-charge.ts';

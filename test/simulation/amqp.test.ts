@@ -1,80 +1,7 @@
 /** The AMQP listener on a simulated node: logins, ACLs, quotas and timeouts. */
 import { expect, it } from 'vitest';
-import { PROTOCOL_HEADER } from '../../src/protocols/amqp/codec/command-reader.ts';
 import { tableOf } from '../../src/protocols/amqp/codec/field-table.ts';
-import { FrameReader } from '../../src/protocols/amqp/codec/frame-reader.ts';
-import { FrameType, FrameWriter } from '../../src/protocols/amqp/codec/frame-writer.ts';
-import { readMethod, writeMethod } from '../../src/protocols/amqp/codec/methods.ts';
-import { writeContentHeader } from '../../src/protocols/amqp/codec/properties.ts';
-import { WireReader } from '../../src/protocols/amqp/codec/wire-reader.ts';
-import { createServer } from '../../src/protocols/amqp/index.ts';
-import { tell } from './story.ts';
-
-const REMOTE_GUEST = 'amqp.guest.loopback.only=false';
-const capabilities = { type: 'F', value: tableOf({ authentication_failure_close: { type: 't', value: true } }) };
-const DECLARE = ['queue.declare', { queue: 'q', durable: true }];
-const CONSUME = ['basic.consume', { queue: 'q' }];
-const publish = (bytes = 1) => ['basic.publish', { routingKey: 'q' }, Buffer.alloc(bytes)];
-
-function encode(commands) {
-  const writer = new FrameWriter();
-  for (const [name, fields = {}, body] of commands) {
-    writeMethod(writer, name.startsWith('connection.') ? 0 : 1, name, fields);
-    if (body === undefined) continue;
-    writeContentHeader(writer, 1, body.length, {});
-    writer.body(1, body, 4096);
-  }
-  return writer.take();
-}
-
-/** `send` resolves to what arrives in that time: method names, with the text of a close. */
-async function connect(cluster, network, port, heartbeat = 0) {
-  const frames = new FrameReader();
-  const events = [];
-  const onData = (chunk) => {
-    for (frames.push(chunk); frames.next(1 << 20);) {
-      if (frames.type === FrameType.Heartbeat) events.push('heartbeat');
-      if (frames.type !== FrameType.Method) continue;
-      const { name, replyText } = readMethod(new WireReader(frames.buffer, frames.start, frames.end));
-      events.push(replyText === undefined ? name : `${name}: ${replyText}`);
-    }
-  };
-  const handler = { onData, onDrain() {}, onClose: () => events.push('closed') };
-  let socket;
-  network.connect('node1', port, (opened) => ((socket = opened), handler), handler.onClose);
-  await cluster.run(50);
-  const send = async (commands, milliseconds = 500) => {
-    if (commands.length > 0) socket.write(encode(commands));
-    await cluster.run(milliseconds);
-    return events.splice(0);
-  };
-  socket.write([PROTOCOL_HEADER]);
-  const login = {
-    clientProperties: tableOf({ capabilities }),
-    mechanism: 'PLAIN',
-    response: Buffer.from('\0guest\0guest'),
-  };
-  const opening = [
-    ['connection.start-ok', login],
-    ['connection.tune-ok', { heartbeat }],
-    ['connection.open', { virtualHost: '/' }],
-  ];
-  return { send, greeting: (await send([...opening, ['channel.open']])).join() };
-}
-
-function story(settings, plot) {
-  return tell({ nodes: 1, settings }, async ({ cluster }) => {
-    const { node } = cluster.node(1);
-    const [config] = cluster.config(1, ['protocols=amqp']).protocols;
-    await cluster.wait(createServer(node, config).start());
-    const { network } = cluster.clientPorts();
-    const submit = async (command) => {
-      expect(await cluster.wait(node.commands().submit(command, 5000))).toMatchObject({ answer: [{ kind: 'done' }] });
-      await cluster.run(50);
-    };
-    await plot({ submit, open: (heartbeat) => connect(cluster, network, config.port, heartbeat) });
-  });
-}
+import { CONSUME, DECLARE, publish, REMOTE_GUEST, story } from './amqp-rig.ts';
 
 it('refuses guest from another host', () =>
   story([], async ({ open }) => {
@@ -83,7 +10,7 @@ it('refuses guest from another host', () =>
 
 it('requeues the deliveries of a silent client, and of one that never acknowledges', () =>
   story([REMOTE_GUEST], async ({ open }) => {
-    const silent = await open(2);
+    const silent = await open({ heartbeat: 2 });
     const lock = tableOf({ 'x-consumer-timeout': { type: 'I', value: 8000n } });
     const declare = ['queue.declare', { ...DECLARE[1], arguments: lock }];
     expect(await silent.send([declare, publish(), CONSUME])).toEqual([

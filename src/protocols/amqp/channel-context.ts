@@ -1,40 +1,56 @@
 /** What the parts of a channel share, and the AMQP error for each routing error. */
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
 import type { RoutingError, RoutingErrorCode, Session } from '../../queue/routing/index.ts';
-import type { Admission, ProtocolStats } from '../index.ts';
+import type { Admission, ClientConnection, MemoryCharge } from '../../server/index.ts';
+import type { NodeServices } from '../index.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import type { ReplyName } from './codec/amqp-error.ts';
 import type { MethodName } from './codec/methods.ts';
 import type { Output } from './output.ts';
+import type { MappedProperties } from './record-mapping.ts';
 
 /** The pseudo-queue of direct reply-to. */
 export const REPLY_QUEUE = 'amq.rabbitmq.reply-to';
 
 /** What a client said of itself in `connection.start-ok`. */
 export interface ClientTraits {
+  readonly acceptsBlocked: boolean;
   readonly acceptsCancel: boolean;
   readonly acceptsLoginError: boolean;
   /** Celery changes the prefetch while it consumes, and expects any server but RabbitMQ 3 to apply that at once. */
   readonly changesRunningPrefetch: boolean;
 }
 
-export interface ConnectionContext {
-  readonly output: Output;
+export interface Server {
+  readonly node: NodeServices;
   readonly clock: Clock;
   readonly log: Pick<LogSink, 'log'>;
-  readonly stats: ProtocolStats;
+  readonly heartbeatSeconds: number;
+  readonly bodyBytesMax: number;
+  readonly isGuestLocal: boolean;
+  readonly newConsumerTag: () => string;
+}
+
+export interface ConnectionContext extends Server {
+  readonly connection: ClientConnection;
+  readonly output: Output;
   readonly admission: Admission;
+  readonly vhost: string;
   readonly user: string;
   readonly traits: ClientTraits;
-  readonly bodyBytesMax: number;
-  readonly newConsumerTag: () => string;
-  /** Reports an option of a consumer of `queue` that has no effect. */
-  readonly ignore: (option: string, effect: string, queue: string) => void;
+  /** Most publishers repeat their properties. */
+  readonly lastProperties: { encoded: Buffer; mapped: MappedProperties | null };
+  readonly failConnection: (error: AmqpError, cause: MethodName | null) => void;
+  readonly onClosed: (channel: number) => void;
+  /** The memory of the commands that wait in channels has changed. */
+  readonly onBacklog: (change: number) => void;
 }
 
 export interface ChannelContext extends ConnectionContext {
   readonly id: number;
   readonly session: Session;
+  /** Of its consumers, unacknowledged deliveries and transaction. */
+  readonly memory: MemoryCharge;
   /** Closes the channel, or the connection if the error's code demands it. */
   readonly fail: (error: AmqpError, cause: MethodName | null) => void;
   /** False once nothing more may be sent on the channel. */

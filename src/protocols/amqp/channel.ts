@@ -3,9 +3,11 @@
  * command starts. Commands that arrive meanwhile wait here, so that other channels continue.
  */
 import type { Session } from '../../queue/routing/index.ts';
+import { MemoryCharge } from '../../server/index.ts';
 import type { ChannelContext, ConnectionContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import type { Command } from './codec/command-reader.ts';
+import { memoryOfField } from './codec/field-table.ts';
 import type { Fields, Method, MethodName } from './codec/methods.ts';
 import { REPLIES } from './codec/spec.ts';
 import { ACK, COMMITTED_ACK, Consuming, FAIL, REJECT, REQUEUE } from './consuming.ts';
@@ -14,23 +16,21 @@ import { Topology } from './topology.ts';
 
 export type ChannelCommand = Exclude<Command, { readonly name: 'protocol-header' }>;
 
-export interface ChannelOwner {
-  /** The weight of the waiting commands has changed. */
-  onBacklog(change: number): void;
-  onChannelError(id: number, error: AmqpError): void;
-  onClosed(id: number): void;
-  fail(error: AmqpError, cause: MethodName | null): void;
+/** Heap memory of an open channel. */
+export const CHANNEL_BYTES = 4 << 10;
+
+export function memoryOfCommand(command: Command): number {
+  if (command.name === 'basic.publish') return 1024 + command.bytes;
+  return 1024 + ('arguments' in command ? memoryOfField({ type: 'F', value: command.arguments }) : 0);
 }
 
-/** In bytes. A small command may still keep a part of a network chunk. */
-const weightOf = (command: ChannelCommand): number => 1024 + (command.name === 'basic.publish' ? command.bytes : 0);
 export const causeOf = ({ name }: ChannelCommand): MethodName => (name === 'oversized' ? 'basic.publish' : name);
 
 export class Channel {
+  readonly session: Session;
+  readonly consuming: Consuming;
   readonly #context: ChannelContext;
-  readonly #owner: ChannelOwner;
   readonly #publishing: Publishing;
-  readonly #consuming: Consuming;
   readonly #topology: Topology;
   readonly #waiting: ChannelCommand[] = [];
   #running: Promise<void> | null = null;
@@ -38,32 +38,29 @@ export class Channel {
   /** `closing`: the server has sent `channel.close`. */
   #state: 'open' | 'closing' | 'closed' = 'open';
 
-  constructor(connection: ConnectionContext, owner: ChannelOwner, id: number, session: Session) {
-    this.#owner = owner;
+  constructor(shared: ConnectionContext, id: number, session: Session) {
+    this.session = session;
     this.#context = {
-      ...connection,
+      ...shared,
       id,
       session,
+      memory: new MemoryCharge(shared.connection),
       fail: (error, cause) => this.#fail(error, cause),
       isOpen: () => this.#state === 'open',
     };
     this.#publishing = new Publishing(this.#context);
-    this.#consuming = new Consuming(this.#context);
+    this.consuming = new Consuming(this.#context);
     this.#topology = new Topology(this.#context);
   }
 
   receive(command: ChannelCommand): void {
     if (!this.#isBusy()) return this.#start(command);
+    // A view would keep its whole network chunk.
+    if (command.name === 'basic.publish') command.body = Buffer.from(command.body);
+    const bytes = memoryOfCommand(command);
     this.#waiting.push(command);
-    this.#owner.onBacklog(weightOf(command));
-  }
-
-  backpressure(): Promise<void> | null {
-    return this.#context.session.backpressure();
-  }
-
-  updateCredit(): void {
-    this.#consuming.updateCredit();
+    this.#context.connection.hold(bytes);
+    this.#context.onBacklog(bytes);
   }
 
   /** The connection is closing: finishes the received commands and sends their confirms. */
@@ -76,7 +73,7 @@ export class Channel {
   /** Nothing more is started or sent. The caller closes the session. */
   abandon(): void {
     this.#state = 'closed';
-    this.#consuming.stop();
+    this.consuming.stop();
   }
 
   /** A closing channel waits for nothing, because the client may reuse its number at once. */
@@ -88,7 +85,10 @@ export class Channel {
     const outcome = this.#state === 'open' ? this.#execute(command) : this.#onClosing(command);
     if (outcome === undefined) return;
     if (outcome instanceof AmqpError) return this.#fail(outcome, causeOf(command));
+    const bytes = memoryOfCommand(command);
+    this.#context.connection.hold(bytes);
     this.#running = outcome.then((error) => {
+      this.#context.connection.release(bytes);
       this.#running = null;
       if (error !== undefined) this.#fail(error, causeOf(command));
       this.#startWaiting();
@@ -96,19 +96,20 @@ export class Channel {
   }
 
   #startWaiting(): void {
-    let [started, weight] = [0, 0];
+    let started = 0;
     for (const command of this.#waiting) {
       if (this.#isBusy()) break;
       started += 1;
-      weight += weightOf(command);
+      const bytes = memoryOfCommand(command);
+      this.#context.connection.release(bytes);
+      this.#context.onBacklog(-bytes);
       this.#start(command);
     }
     this.#waiting.splice(0, started);
-    if (weight > 0) this.#owner.onBacklog(-weight);
   }
 
   #execute(command: ChannelCommand): Outcome | Promise<Outcome> {
-    const consuming = this.#consuming;
+    const { consuming } = this;
     const topology = this.#topology;
     if (command.name !== 'basic.publish' && command.name !== 'basic.ack') consuming.flushAcks();
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the other methods are the server's, or the connection's
@@ -175,7 +176,7 @@ export class Channel {
     const requeue = method.name === 'basic.reject' ? FAIL : REQUEUE;
     const settlement = method.name === 'basic.ack' ? ack : method.requeue ? requeue : REJECT;
     const multiple = method.name !== 'basic.reject' && method.multiple;
-    return this.#consuming.settle(method.deliveryTag, multiple, settlement, this.#isTransactional);
+    return this.consuming.settle(method.deliveryTag, multiple, settlement, this.#isTransactional);
   }
 
   #reply<Name extends MethodName>(name: Name, fields: Fields<Name>): undefined {
@@ -197,7 +198,7 @@ export class Channel {
 
   /** Acknowledgements go last, so that a failure in between repeats the input instead of losing the output. */
   async #commit(): Promise<Outcome> {
-    for (const part of [this.#publishing, this.#consuming]) {
+    for (const part of [this.#publishing, this.consuming]) {
       const failed = (await Promise.all(part.commit())).find((result) => result.kind === 'error');
       if (failed !== undefined) return new AmqpError('PRECONDITION_FAILED', `partial tx completion: ${failed.message}`);
       if (this.#state !== 'open') return undefined;
@@ -207,20 +208,20 @@ export class Channel {
 
   #rollback(): Outcome {
     this.#publishing.rollback();
-    this.#consuming.rollback();
+    this.consuming.rollback();
     return this.#reply('tx.rollback-ok', {});
   }
 
   async #sendLastConfirms(): Promise<void> {
-    this.#consuming.stop();
-    await this.#context.session.flush();
+    this.consuming.stop();
+    await this.session.flush();
     this.#publishing.flushConfirms();
   }
 
   /** Responds after the requeue, so that the client finds its messages again on another channel. */
   async #close(): Promise<Outcome> {
     await this.#sendLastConfirms();
-    await this.#context.session.close();
+    await this.session.close();
     const { output, id } = this.#context;
     if (this.#state !== 'closed') output.method(id, 'channel.close-ok', {});
     if (this.#state === 'open') this.#end();
@@ -236,20 +237,22 @@ export class Channel {
 
   #end(): void {
     this.#state = 'closed';
-    this.#owner.onClosed(this.#context.id);
+    this.#context.memory.clear();
+    this.#context.onClosed(this.#context.id);
   }
 
   #fail(error: AmqpError, cause: MethodName | null): void {
     if (this.#state !== 'open') return;
-    if (REPLIES[error.reply].closesConnection) return this.#owner.fail(error, cause);
-    const { output, id, session } = this.#context;
+    const { output, id, session, connection, log, failConnection } = this.#context;
+    if (REPLIES[error.reply].closesConnection) return failConnection(error, cause);
     this.#publishing.flushConfirms();
     this.#publishing.rollback();
     this.#state = 'closing';
-    this.#consuming.stop();
+    this.consuming.stop();
     void session.close();
     output.close(id, error, cause);
-    this.#owner.onChannelError(id, error);
+    connection.countError();
+    log.log('info', 'AMQP channel closed', { remote: connection.remote, channel: id, reason: error.message });
     if (this.#running !== null) this.#startWaiting();
   }
 }

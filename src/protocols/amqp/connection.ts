@@ -1,171 +1,189 @@
 /**
- * One AMQP connection: the handshake, the dispatch of commands to channels, backpressure and closing.
+ * One AMQP connection: the handshake, the dispatch of commands to channels, and closing.
  *
  * ```
- *  header ─▶ start ─▶ (login) ─▶ tune ─▶ vhost ─▶ open ─┬─ client closes ─▶ finishing ─┬─▶ closed
- *                                                       └─ server closes ─▶ closing ───┘
+ *  header ─▶ start ─▶ tune ─▶ vhost ─▶ open ─┬─ client closes ─▶ finishing ─┬─▶ closed
+ *                                            └─ server closes ─▶ closing ───┘
  * ```
  */
 import { millis } from '../../../raft/index.ts';
-import type { Clock, Connection, LogSink, Timer } from '../../platform/ports/index.ts';
+import type { Timer } from '../../platform/ports/index.ts';
 import type { Owner } from '../../queue/routing/index.ts';
 import { userName } from '../../security/index.ts';
-import type { Caller } from '../../security/index.ts';
-import { Admission, ClientLogin } from '../index.ts';
-import type { NodeServices, ProtocolConnection, ProtocolStats } from '../index.ts';
-import type { ClientTraits, ConnectionContext } from './channel-context.ts';
-import { causeOf, Channel } from './channel.ts';
-import type { ChannelCommand, ChannelOwner } from './channel.ts';
+import { Admission, noSessionMemory, startHeartbeat } from '../../server/index.ts';
+import type {
+  ClientConnection,
+  CloseCause,
+  ConsumerInfo,
+  Credentials,
+  LoginRefusal,
+  Session,
+} from '../../server/index.ts';
+import { BlockedNotices } from './blocked-notices.ts';
+import type { ClientTraits, ConnectionContext, Server } from './channel-context.ts';
+import { causeOf, Channel, CHANNEL_BYTES, memoryOfCommand } from './channel.ts';
+import type { ChannelCommand } from './channel.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { CommandReader, PROTOCOL_HEADER } from './codec/command-reader.ts';
 import type { Command } from './codec/command-reader.ts';
 import type { Fields, MethodName } from './codec/methods.ts';
-import { Heartbeat } from './heartbeat.ts';
-import { credentialsOf, logIn, startFields, traitsOf } from './login.ts';
+import { clientNameOf, credentialsOf, logIn, startFields, traitsOf } from './login.ts';
 import { Output } from './output.ts';
-
-export interface Server {
-  readonly node: NodeServices;
-  readonly clock: Clock;
-  readonly log: Pick<LogSink, 'log'>;
-  readonly heartbeatSeconds: number;
-  readonly bodyBytesMax: number;
-  readonly isGuestLocal: boolean;
-  readonly newConsumerTag: () => string;
-}
 
 const CHANNEL_MAX = 2047;
 const FRAME_BYTES_MAX = 131_072;
 const FRAME_BYTES_MIN = 4096;
 const HANDSHAKE_LIMITS = { channelMax: 0, frameBytesMax: 8192, bodyBytesMax: 0 };
-/** Includes the time for which a starting node holds logins back. */
-const HANDSHAKE_TIMEOUT_MS = 30_000;
 const CLOSE_TIMEOUT_MS = 3000;
 /** Of the commands that wait in busy channels. */
 const BACKLOG_BYTES_MAX = 4 << 20;
-/** Reading continues below this while a command waits, so that a client that hangs up is noticed. */
-const READ_AHEAD_BYTES = 64 << 10;
+/** Commands go on long after deliveries have stopped, because a client may need to write before it reads again. */
+const UNSENT_BYTES_MAX = 64 << 20;
 
 interface Client {
-  readonly caller: Caller;
-  readonly user: string;
+  readonly mechanism: string;
+  /** Empty for a token or a certificate. */
+  readonly loginName: string;
   readonly traits: ClientTraits;
 }
 
 interface Open {
   readonly name: 'open' | 'finishing';
+  readonly client: Client;
   readonly owner: Owner;
   readonly context: ConnectionContext;
 }
 
 type State =
-  | { readonly name: 'header' | 'start' | 'login' | 'closing' | 'closed' }
+  | { readonly name: 'header' | 'start' | 'closing' | 'closed' }
   | { readonly name: 'tune' | 'vhost'; readonly client: Client }
   | Open;
 
-export class AmqpConnection implements ProtocolConnection, ChannelOwner {
+export class AmqpConnection implements Session<Command> {
   readonly #server: Server;
-  readonly #socket: Connection;
-  readonly #stats: ProtocolStats;
+  readonly #connection: ClientConnection;
   readonly #output: Output;
-  readonly #reader = new CommandReader(HANDSHAKE_LIMITS);
-  readonly #heartbeat = new Heartbeat();
+  readonly #reader: CommandReader;
+  readonly #notices: BlockedNotices;
   readonly #channels = new Map<number, Channel>();
   #state: State = { name: 'header' };
-  #login: ClientLogin | null = null;
-  #timeout: Timer | null;
-  /** Read, but not started. */
-  #next: Command | null = null;
+  /** The heartbeat, and later the wait for `close-ok`. */
+  #timer: Timer | null = null;
   #backlog = 0;
-  #isAdvancing = false;
-  #isPaused = false;
-  #isInputOver = false;
+  /** What the unfinished messages of several channels hold beyond the size of one. Only the client can end them. */
+  #interleavedBytes = 0;
+  #isCheckingSecret = false;
+  #isWaiting = false;
+  #hasPublished = false;
+  #waitsForMemory = false;
+  #waitsForQueues = false;
 
-  constructor(server: Server, socket: Connection, stats: ProtocolStats) {
+  constructor(server: Server, connection: ClientConnection) {
     this.#server = server;
-    this.#socket = socket;
-    this.#stats = stats;
-    this.#output = new Output(socket, server.clock, () => this.#updateCredit());
-    this.#timeout = server.clock.setTimer(millis(HANDSHAKE_TIMEOUT_MS), () => this.#drop('handshake timeout'));
+    this.#connection = connection;
+    this.#output = new Output(connection);
+    this.#reader = new CommandReader(connection.input, HANDSHAKE_LIMITS);
+    this.#notices = new BlockedNotices(server.clock, this.#output);
   }
 
-  onData(chunk: Buffer): void {
-    if (this.#state.name === 'closed' || this.#state.name === 'finishing') return;
-    this.#heartbeat.hasRead = true;
-    this.#reader.push(chunk);
-    this.#advance();
+  read(): Command | null {
+    try {
+      const command = this.#reader.next();
+      this.#chargeInterleaved();
+      return command;
+    } catch (error) {
+      if (!(error instanceof AmqpError)) throw error;
+      // The stream cannot be read any further, so the client's close-ok is not awaited.
+      this.#fail(error, null);
+      this.#connection.close();
+      return null;
+    }
   }
 
-  onDrain(): void {
-    this.#output.onDrain();
-    this.#resume();
+  start(command: Command): boolean {
+    const state = this.#state;
+    const id = this.#reader.channel;
+    this.#isWaiting = state.name === 'open' && !this.#admits(state.context.admission, command);
+    if (this.#isWaiting) return false;
+    if (command.name === 'protocol-header') this.#onProtocolHeader(command.isSupported);
+    else if (state.name === 'open' && id !== 0) this.#onChannelCommand(state, id, command);
+    else this.#onConnectionMethod(state, command);
+    return true;
   }
 
-  onHalfClose(): void {
-    this.#isInputOver = true;
-    this.#advance();
+  readonly sizeOf = memoryOfCommand;
+
+  isBusy(): boolean {
+    return this.#isCheckingSecret || this.#state.name === 'finishing';
   }
 
-  /** What was received is still executed, unless that needs a wait: no limit counts this connection any more. */
-  onClose(): void {
-    if (this.#next === null) this.onHalfClose();
-    else this.#end();
+  partialBytes(): number {
+    return this.#reader.heldBytes - this.#interleavedBytes;
   }
 
-  shutDown(): void {
-    const text = "broker forced connection closure with reason 'shutdown'";
-    if (this.#state.name === 'open') this.#output.close(0, new AmqpError('CONNECTION_FORCED', text), null);
-    this.#end();
+  expectedBytes(): number {
+    return this.#reader.expectedBytes;
   }
 
-  onBacklog(change: number): void {
-    this.#backlog += change;
-    if (change < 0) this.#advance();
+  flush(): void {
+    this.#output.flush();
   }
 
-  onChannelError(channel: number, { message }: AmqpError): void {
-    this.#stats.errors += 1;
-    this.#server.log.log('info', 'AMQP channel closed', { remote: this.#socket.remote, channel, reason: message });
+  onCongestion(): void {
+    for (const { consuming } of this.#channels.values()) consuming.updateCredit();
   }
 
-  onClosed(channel: number): void {
-    this.#channels.delete(channel);
+  onBlocked(isBlocked: boolean): void {
+    this.#waitsForMemory = isBlocked;
+    this.#updateNotices();
   }
 
-  fail(error: AmqpError, cause: MethodName | null): void {
+  /** What was received is still executed, unless that needs a wait in which a client that is gone would keep its deliveries. */
+  onHangUp(): void {
+    if (this.#connection.isGone && (this.#isWaiting || this.#isCheckingSecret)) this.#connection.close();
+  }
+
+  onLoginEnded(message: string): void {
+    this.#fail(new AmqpError('CONNECTION_FORCED', message), null);
+  }
+
+  finish(): void {
+    if (this.#state.name === 'open') void this.#finish(this.#state, false);
+    else this.#connection.close();
+  }
+
+  onClose({ kind, message }: CloseCause): void {
+    const text = kind === 'shutdown' ? "broker forced connection closure with reason 'shutdown'" : message;
+    const reply = kind === 'shutdown' || kind === 'operator' ? 'CONNECTION_FORCED' : 'RESOURCE_ERROR';
+    const isListening = this.#state.name === 'open' || (kind === 'operator' && 'client' in this.#state);
+    if (isListening && kind !== 'done') this.#output.close(0, new AmqpError(reply, text), null);
+    this.#release({ name: 'closed' });
+    this.#output.flush();
+  }
+
+  consumers(): ConsumerInfo[] {
+    return [...this.#channels.values()].flatMap(({ consuming }) => consuming.list());
+  }
+
+  #fail(error: AmqpError, cause: MethodName | null): void {
     if (this.#state.name === 'closing' || this.#state.name === 'closed') return;
-    this.#report(error.message);
+    this.#connection.report(error.message);
     this.#release({ name: 'closing' });
     this.#output.close(0, error, cause);
-    this.#timeout = this.#server.clock.setTimer(millis(CLOSE_TIMEOUT_MS), () => this.#end());
-    this.#advance();
-  }
-
-  #report(reason: string): void {
-    this.#stats.errors += 1;
-    this.#server.log.log('warn', 'AMQP connection closed', { remote: this.#socket.remote, reason });
+    this.#timer = this.#server.clock.setTimer(millis(CLOSE_TIMEOUT_MS), () => this.#connection.close());
   }
 
   /** Closes without the closing handshake. */
   #drop(reason: string): void {
-    this.#report(reason);
-    this.#end();
-  }
-
-  #end(): void {
-    if (this.#state.name === 'closed') return;
-    this.#output.flush();
     this.#release({ name: 'closed' });
-    this.#socket.end();
+    this.#connection.fail(reason);
   }
 
   #release(next: State): void {
     const state = this.#state;
     this.#state = next;
-    this.#next = null;
-    this.#timeout?.cancel();
-    this.#heartbeat.stop();
-    this.#login?.close();
+    this.#timer?.cancel();
+    this.#notices.stop();
     for (const channel of this.#channels.values()) channel.abandon();
     this.#channels.clear();
     if (!('owner' in state)) return;
@@ -180,84 +198,65 @@ export class AmqpConnection implements ProtocolConnection, ChannelOwner {
     await open.owner.close();
     if (this.#state !== finishing) return;
     if (shouldReply) this.#output.method(0, 'connection.close-ok', {});
-    this.#end();
+    this.#connection.close();
   }
 
-  #updateCredit(): void {
-    for (const channel of this.#channels.values()) channel.updateCredit();
+  #chargeInterleaved(): void {
+    const bytes = Math.max(0, this.#reader.heldBytes - this.#server.bodyBytesMax - FRAME_BYTES_MAX);
+    if (bytes === this.#interleavedBytes) return;
+    if (!this.#connection.retain(bytes - this.#interleavedBytes))
+      throw new AmqpError('RESOURCE_ERROR', noSessionMemory('the unfinished messages of several channels'));
+    this.#interleavedBytes = bytes;
   }
 
-  #resume(): void {
-    this.#updateCredit();
-    this.#advance();
-  }
-
-  #advance(): void {
-    if (this.#isAdvancing) return;
-    this.#isAdvancing = true;
-    if (this.#state.name === 'open') this.#state.context.admission.timed(this.#startCommands);
-    else this.#startCommands();
-    this.#isAdvancing = false;
-    const state = this.#state;
-    if (state.name === 'closed' || state.name === 'finishing') return;
-    if (this.#isInputOver && this.#next === null)
-      return state.name === 'open' ? void this.#finish(state, false) : this.#end();
-    const shouldPause = this.#next !== null && this.#reader.bufferedBytes >= READ_AHEAD_BYTES;
-    if (shouldPause === this.#isPaused) return;
-    this.#isPaused = shouldPause;
-    if (shouldPause) this.#socket.pause();
-    else this.#socket.resume();
-  }
-
-  readonly #startCommands = (): void => {
-    try {
-      while (this.#state.name !== 'closed' && this.#state.name !== 'finishing') {
-        const command = (this.#next ??= this.#reader.next());
-        if (command === null || !this.#mayStart(command)) return;
-        this.#next = null;
-        this.#start(command);
-      }
-    } catch (error) {
-      if (!(error instanceof AmqpError)) throw error;
-      // The stream cannot be read any further, so the client's close-ok is not awaited.
-      this.fail(error, null);
-      this.#end();
-    }
-  };
-
-  #mayStart(command: Command): boolean {
-    const state = this.#state;
-    if (state.name !== 'open') return state.name !== 'login';
-    const { admission } = state.context;
-    if (this.#backlog >= BACKLOG_BYTES_MAX || this.#output.congestion === 'all' || admission.isWaiting) return false;
+  #admits(admission: Admission, command: Command): boolean {
+    const connection = this.#connection;
+    if (this.#backlog >= BACKLOG_BYTES_MAX) return false;
+    const mustDrain =
+      command.name === 'basic.get' ||
+      connection.unsentBytes >= UNSENT_BYTES_MAX ||
+      this.#server.node.clients.responses.over;
+    if (mustDrain && connection.isCongested) return false;
     if (command.name !== 'basic.publish') return admission.admit(command.name === 'basic.get' ? 'consume' : null);
-    const room = this.#channels.get(this.#reader.channel)?.backpressure() ?? null;
-    if (room !== null) admission.waitFor(room);
+    this.#hasPublished = true;
     return admission.admit(command.bytes);
   }
 
-  #start(command: Command): void {
-    const state = this.#state;
-    const id = this.#reader.channel;
-    if (command.name === 'protocol-header') return this.#onProtocolHeader(command.isSupported);
-    if (state.name === 'open' && id !== 0) return this.#onChannelCommand(state, id, command);
+  /** Null while the node takes publishes. */
+  #backpressure(): Promise<void> | null {
+    const room = this.#channels.get(this.#reader.channel)?.session.backpressure() ?? null;
+    if (this.#waitsForQueues === (room !== null)) return room;
+    this.#waitsForQueues = room !== null;
+    this.#updateNotices();
+    return room;
+  }
+
+  /** As in RabbitMQ, a client that only consumes is not told. */
+  #updateNotices(): void {
+    if (this.#state.name !== 'open' || !this.#state.client.traits.acceptsBlocked) return;
+    const isPublisher = this.#hasPublished || this.#reader.heldBytes > 0;
+    if (this.#waitsForMemory && isPublisher) this.#notices.update('low on memory');
+    else this.#notices.update(this.#waitsForQueues ? 'the publish buffer is full' : null);
+  }
+
+  #onConnectionMethod(state: State, command: ChannelCommand): void {
     if (command.name === 'connection.close') {
       if (state.name === 'open') return void this.#finish(state, true);
       this.#output.method(0, 'connection.close-ok', {});
-      return this.#end();
+      return this.#connection.close();
     }
-    if (state.name === 'closing') return command.name === 'connection.close-ok' ? this.#end() : undefined;
+    if (state.name === 'closing') return command.name === 'connection.close-ok' ? this.#connection.close() : undefined;
     if (state.name === 'start' && command.name === 'connection.start-ok') return this.#onStartOk(command);
     if (state.name === 'tune' && command.name === 'connection.tune-ok') return this.#onTuneOk(state.client, command);
     if (state.name === 'vhost' && command.name === 'connection.open')
       return this.#onOpen(state.client, command.virtualHost);
+    if (state.name === 'open' && command.name === 'connection.update-secret')
+      return this.#onUpdateSecret(state.client, command.newSecret.toString());
     const cause = causeOf(command);
-    if (cause === 'connection.update-secret')
-      return this.fail(
-        new AmqpError('NOT_IMPLEMENTED', `${cause} is not supported; reconnect with the new secret`),
-        cause,
-      );
-    this.fail(new AmqpError('COMMAND_INVALID', `unexpected method ${cause} on channel ${id}`), cause);
+    this.#fail(
+      new AmqpError('COMMAND_INVALID', `unexpected method ${cause} on channel ${this.#reader.channel}`),
+      cause,
+    );
   }
 
   #onChannelCommand({ owner, context }: Open, id: number, command: ChannelCommand): void {
@@ -265,50 +264,77 @@ export class AmqpConnection implements ProtocolConnection, ChannelOwner {
     if (channel !== undefined) return channel.receive(command);
     if (command.name === 'channel.close-ok') return;
     if (command.name !== 'channel.open')
-      return this.fail(new AmqpError('CHANNEL_ERROR', "expected 'channel.open'"), causeOf(command));
-    this.#channels.set(id, new Channel(context, this, id, owner.session()));
+      return this.#fail(new AmqpError('CHANNEL_ERROR', "expected 'channel.open'"), causeOf(command));
+    if (!this.#connection.retain(CHANNEL_BYTES))
+      return this.#fail(new AmqpError('RESOURCE_ERROR', noSessionMemory('another channel')), command.name);
+    this.#channels.set(id, new Channel(context, id, owner.session()));
     this.#output.method(id, 'channel.open-ok', {});
   }
 
   #onProtocolHeader(isSupported: boolean): void {
     if (!isSupported) {
-      this.#socket.write([PROTOCOL_HEADER]);
+      this.#connection.write([PROTOCOL_HEADER]);
       return this.#drop('the client does not speak AMQP 0-9-1');
     }
     this.#state = { name: 'start' };
-    this.#output.method(0, 'connection.start', startFields(this.#socket));
+    this.#output.method(0, 'connection.start', startFields(this.#connection.socket));
+  }
+
+  /** Later commands wait. `then` gets null for a success, unless the connection has begun to close. */
+  async #checkSecret(
+    mechanism: string,
+    credentials: Credentials | null,
+    then: (refusal: LoginRefusal | null) => void,
+  ): Promise<void> {
+    const state = this.#state;
+    this.#isCheckingSecret = true;
+    const outcome = await logIn(this.#server, this.#connection, mechanism, credentials);
+    this.#isCheckingSecret = false;
+    if (this.#state === state) then(outcome.kind === 'authenticated' ? null : outcome);
+    this.#connection.advance();
   }
 
   #onStartOk(method: Fields<'connection.start-ok'>): void {
-    const { node, isGuestLocal, heartbeatSeconds: heartbeat } = this.#server;
-    const { mechanism } = method;
-    const traits = traitsOf(method.clientProperties);
-    const credentials = credentialsOf(this.#socket, method);
-    const onEnded = (reason: string): void => this.fail(new AmqpError('CONNECTION_FORCED', reason), null);
-    this.#state = { name: 'login' };
-    this.#login = new ClientLogin(node, this.#socket, `AMQP ${mechanism}`, onEnded);
-    const request = { node, remote: this.#socket.remote, mechanism: `AMQP ${mechanism}`, credentials, isGuestLocal };
-    void logIn(this.#login, request).then((outcome) => {
-      if (this.#state.name !== 'login') return;
-      if (outcome.kind !== 'authenticated') {
-        // Clients retry after a bare close, but not after ACCESS_REFUSED.
-        if (outcome.kind === 'unavailable' || !traits.acceptsLoginError) return this.#drop(outcome.message);
-        const text = `Login was refused using authentication mechanism ${mechanism}: ${outcome.message}`;
-        return this.fail(new AmqpError('ACCESS_REFUSED', text), null);
+    const { mechanism, clientProperties } = method;
+    const connection = this.#connection;
+    const traits = traitsOf(clientProperties);
+    const credentials = credentialsOf(connection.socket, method);
+    if (credentials instanceof AmqpError) return this.#fail(credentials, null);
+    connection.clientName = clientNameOf(clientProperties);
+    void this.#checkSecret(mechanism, credentials, (refusal) => {
+      if (refusal === null) {
+        this.#state = { name: 'tune', client: { mechanism, traits, loginName: credentials?.user ?? '' } };
+        // The login's deadline has ended, but the handshake has not.
+        connection.limits.idleMs = connection.limits.loginMs;
+        const heartbeat = this.#server.heartbeatSeconds;
+        return this.#output.method(0, 'connection.tune', {
+          channelMax: CHANNEL_MAX,
+          frameMax: FRAME_BYTES_MAX,
+          heartbeat,
+        });
       }
-      const { caller } = outcome;
-      this.#state = { name: 'tune', client: { caller, traits, user: credentials?.user || userName(caller.principal) } };
-      this.#output.method(0, 'connection.tune', { channelMax: CHANNEL_MAX, frameMax: FRAME_BYTES_MAX, heartbeat });
-      this.#advance();
+      // Clients retry after a bare close, but not after ACCESS_REFUSED.
+      if (refusal.kind === 'unavailable' || !traits.acceptsLoginError) return this.#drop(refusal.message);
+      const text = `Login was refused using authentication mechanism ${mechanism}: ${refusal.message}`;
+      this.#fail(new AmqpError('ACCESS_REFUSED', text), null);
+    });
+  }
+
+  #onUpdateSecret({ mechanism, loginName }: Client, password: string): void {
+    void this.#checkSecret(mechanism, { user: loginName, password }, (refusal) => {
+      if (refusal === null) return this.#output.method(0, 'connection.update-secret-ok', {});
+      const reply = refusal.kind === 'failed' ? 'NOT_ALLOWED' : 'INTERNAL_ERROR';
+      this.#fail(new AmqpError(reply, `New secret was refused: ${refusal.message}`), 'connection.update-secret');
     });
   }
 
   /** 0 means no limit of the client's own. */
   #onTuneOk(client: Client, tuned: Fields<'connection.tune-ok'>): void {
     const { clock, bodyBytesMax } = this.#server;
+    const connection = this.#connection;
     const [channelMax, frameBytesMax] = [tuned.channelMax || CHANNEL_MAX, tuned.frameMax || FRAME_BYTES_MAX];
     const refuse = (text: string): void =>
-      this.fail(new AmqpError('NOT_ALLOWED', `negotiated ${text}`), 'connection.tune');
+      this.#fail(new AmqpError('NOT_ALLOWED', `negotiated ${text}`), 'connection.tune');
     if (channelMax > CHANNEL_MAX)
       return refuse(`channel_max = ${channelMax} is higher than the maximum allowed value (${CHANNEL_MAX})`);
     if (frameBytesMax < FRAME_BYTES_MIN || frameBytesMax > FRAME_BYTES_MAX)
@@ -318,37 +344,47 @@ export class AmqpConnection implements ProtocolConnection, ChannelOwner {
     this.#state = { name: 'vhost', client };
     this.#reader.limits = { channelMax, frameBytesMax, bodyBytesMax };
     this.#output.frameBytesMax = frameBytesMax;
-    if (tuned.heartbeat === 0) return;
-    const isStalled = (): boolean => this.#isPaused && this.#output.congestion !== 'all';
-    const onSilence = (): void => this.#drop(`missed heartbeats from client, timeout: ${tuned.heartbeat}s`);
-    this.#heartbeat.start(clock, this.#output, tuned.heartbeat, isStalled, onSilence);
+    this.#timer = startHeartbeat(connection, clock, {
+      sendMs: tuned.heartbeat * 500,
+      checkMs: tuned.heartbeat * 500,
+      silentChecksMax: 4,
+      send: () => this.#output.heartbeat(),
+      isExcused: () => connection.isPaused && connection.unsentBytes < UNSENT_BYTES_MAX,
+      onSilence: () => this.#drop(`missed heartbeats from client, timeout: ${tuned.heartbeat}s`),
+    });
   }
 
-  #onOpen({ caller, user, traits }: Client, vhost: string): void {
-    const { node, clock, log, bodyBytesMax, newConsumerTag } = this.#server;
-    const owner = node.routing
-      .as(caller, 'amqp')
-      .connect(vhost, ({ message }) => this.fail(new AmqpError('CONNECTION_FORCED', message), null));
-    if (owner.kind === 'error') return this.fail(new AmqpError('NOT_ALLOWED', owner.message), 'connection.open');
-    this.#timeout?.cancel();
-    this.#timeout = null;
-    const admission = new Admission(node, caller, 'amqp', () => this.#resume());
-    const context = {
+  #onOpen(client: Client, vhost: string): void {
+    const connection = this.#connection;
+    const { login } = connection;
+    const owner = this.#server.node.routing
+      .as(login.caller, 'amqp')
+      .connect(vhost, ({ message }) => this.#fail(new AmqpError('CONNECTION_FORCED', message), null));
+    if (owner.kind === 'error') return this.#fail(new AmqpError('NOT_ALLOWED', owner.message), 'connection.open');
+    const onReady = (): void => {
+      this.onCongestion();
+      connection.advance();
+    };
+    const admission = new Admission(login, 'amqp', onReady, { backpressure: () => this.#backpressure() });
+    connection.meter = admission;
+    connection.limits.idleMs = Infinity;
+    const context: ConnectionContext = {
+      ...this.#server,
+      connection,
       output: this.#output,
-      stats: this.#stats,
-      clock,
-      log,
       admission,
-      user,
-      traits,
-      bodyBytesMax,
-      newConsumerTag,
-      ignore: (option: string, effect: string, queue: string): void => {
-        const resource = `a consumer of queue '${queue}' in vhost '${vhost}'`;
-        node.ignoredOptions.report({ protocol: 'amqp', option, resource, effect });
+      vhost,
+      user: client.loginName || userName(login.caller.principal),
+      traits: client.traits,
+      lastProperties: { encoded: Buffer.alloc(0), mapped: null },
+      failConnection: (error, cause) => this.#fail(error, cause),
+      onClosed: (id) => this.#channels.delete(id) && connection.unretain(CHANNEL_BYTES),
+      onBacklog: (change) => {
+        this.#backlog += change;
+        if (change < 0) connection.flushSoon();
       },
     };
-    this.#state = { name: 'open', owner: owner.value, context };
+    this.#state = { name: 'open', client, owner: owner.value, context };
     this.#output.method(0, 'connection.open-ok', {});
   }
 }

@@ -3,9 +3,11 @@
  * Routing enforces each consumer's prefetch. The channel's shared prefetch, congestion and quotas act through the consumers' credit.
  */
 import { millis } from '../../../raft/index.ts';
-import { readEnvelope } from '../../queue/routing/index.ts';
+import { readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import type { QueueConsumer, QueueTraits, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
+import { CONSUMER_BYTES, noSessionMemory, UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
+import type { ConsumerInfo } from '../../server/index.ts';
 import { amqpErrorOf, REPLY_QUEUE } from './channel-context.ts';
 import type { ChannelContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
@@ -30,6 +32,8 @@ const DELIVERY_OVERHEAD = 160;
 /** Acks are collected only while each consumer has at least so many deliveries left to work on, and at most so long. */
 const COLLECT_ABOVE = 32;
 const COLLECT_MS = millis(5);
+/** So many bytes of deliveries are written at once, so that congestion can stop the next ones. */
+const FLUSH_BYTES = 256 << 10;
 const EMPTY = Buffer.alloc(0);
 
 const keyOf = ({ source, partition, offset, token }: SourcedReceipt): string =>
@@ -60,6 +64,21 @@ export class Consuming {
     this.#channel = channel;
   }
 
+  list(): ConsumerInfo[] {
+    const { node, vhost } = this.#channel;
+    return [...this.#consumers.values()].map(({ queue, tag, noAck, handle }) => {
+      const prefetch = noAck ? Infinity : Math.min(handle.prefetch, this.#sharedPrefetch);
+      const topic = topicOfQueue(node.security.crypto, vhost, queue);
+      return {
+        queue,
+        topic,
+        tag,
+        prefetch: prefetch === Infinity ? null : prefetch,
+        unacknowledged: handle.unacknowledged,
+      };
+    });
+  }
+
   qos({ prefetchSize, prefetchCount, global }: Fields<'basic.qos'>): Outcome {
     if (prefetchSize !== 0) return new AmqpError('NOT_IMPLEMENTED', `prefetch_size!=0 (${prefetchSize})`);
     const prefetch = prefetchCount || Infinity;
@@ -73,10 +92,10 @@ export class Consuming {
   }
 
   async consume(queue: string, method: Fields<'basic.consume'>): Promise<Outcome> {
-    const { session, output, id, isOpen, newConsumerTag, ignore } = this.#channel;
+    const { session, output, id, isOpen, newConsumerTag, node, vhost } = this.#channel;
     const { noAck, exclusive } = method;
     const tag = method.consumerTag || newConsumerTag();
-    const refusal = this.#refuseConsumer(tag, queue, method);
+    const refusal = this.#admitConsumer(tag, queue, method);
     if (refusal !== undefined) return refusal;
     let consumer: ChannelConsumer | null = null;
     const traits = session.traitsOf(queue);
@@ -92,7 +111,8 @@ export class Consuming {
     });
     if (started.kind === 'error') return amqpErrorOf(started);
     if (!isOpen()) return undefined;
-    for (const [option, effect] of ignored) ignore(option, effect, queue);
+    const resource = `a consumer of queue '${queue}' in vhost '${vhost}'`;
+    for (const [option, effect] of ignored) node.ignoredOptions.report({ protocol: 'amqp', option, resource, effect });
     consumer = { tag, queue, noAck, traits, handle: started.value };
     this.#consumers.set(tag, consumer);
     if (!method.noWait) output.method(id, 'basic.consume-ok', { consumerTag: tag });
@@ -102,16 +122,17 @@ export class Consuming {
   }
 
   async cancel({ consumerTag, noWait }: Fields<'basic.cancel'>): Promise<Outcome> {
-    const { output, id, isOpen } = this.#channel;
+    const { output, id, isOpen, memory } = this.#channel;
     const consumer = this.#consumers.get(consumerTag);
-    this.#consumers.delete(consumerTag);
+    if (this.#consumers.delete(consumerTag)) memory.remove(CONSUMER_BYTES);
     await consumer?.handle.cancel();
     if (!noWait && isOpen()) output.method(id, 'basic.cancel-ok', { consumerTag });
     return undefined;
   }
 
   async get(queue: string, noAck: boolean): Promise<Outcome> {
-    const { session, output, id, clock, isOpen } = this.#channel;
+    const { session, output, id, clock, isOpen, memory } = this.#channel;
+    if (!noAck && memory.isOverdrawn) return new AmqpError('PRECONDITION_FAILED', noSessionMemory('another delivery'));
     const traits = session.traitsOf(queue);
     const result = await session.get(queue, lockOptions(traits));
     if (result.kind === 'error') return amqpErrorOf(result);
@@ -130,6 +151,7 @@ export class Consuming {
     output.method(id, 'basic.get-ok', { deliveryTag, redelivered, exchange, routingKey, messageCount });
     output.content(id, propertiesOf(delivery, deaths, traits), delivery.value ?? EMPTY);
     if (noAck) void fetched.settle(delivery, ACK);
+    else memory.force(CONSUMER_BYTES);
     this.#count(1, delivery.value?.length ?? 0);
     return undefined;
   }
@@ -173,15 +195,16 @@ export class Consuming {
 
   updateCredit(): void {
     if (this.#consumers.size === 0) return;
-    const { output, admission } = this.#channel;
-    const unshared = output.congestion === 'none' && admission.mayDeliver() ? Infinity : 0;
-    const shared = Math.min(unshared, Math.max(0, this.#sharedPrefetch - this.#outstanding));
+    const { connection, admission, memory } = this.#channel;
+    const unshared = !connection.isCongested && admission.mayDeliver() ? Infinity : 0;
+    const shared = memory.isOverdrawn ? 0 : Math.min(unshared, Math.max(0, this.#sharedPrefetch - this.#outstanding));
     if (shared === Infinity && !this.#isLimited) return;
     this.#isLimited = shared !== Infinity;
     for (const { handle, noAck } of this.#consumers.values()) handle.setCredit(noAck ? unshared : shared);
   }
 
-  #refuseConsumer(tag: string, queue: string, method: Fields<'basic.consume'>): Outcome {
+  /** Charges the consumer unless it is refused. */
+  #admitConsumer(tag: string, queue: string, method: Fields<'basic.consume'>): Outcome {
     if (this.#consumers.has(tag)) return new AmqpError('NOT_ALLOWED', `attempt to reuse consumer tag '${tag}'`);
     if (this.#consumers.size >= CONSUMERS_MAX)
       return new AmqpError('NOT_ALLOWED', `reached maximum (${CONSUMERS_MAX}) of consumers per channel`);
@@ -189,11 +212,13 @@ export class Consuming {
       return new AmqpError('PRECONDITION_FAILED', 'reply consumer cannot acknowledge');
     if (method.arguments.has('x-stream-offset'))
       return new AmqpError('PRECONDITION_FAILED', "invalid arg 'x-stream-offset': stream queues are not supported");
-    return undefined;
+    return this.#channel.memory.add(CONSUMER_BYTES)
+      ? undefined
+      : new AmqpError('PRECONDITION_FAILED', noSessionMemory('another consumer'));
   }
 
   #deliver({ tag: consumerTag, queue, noAck, traits, handle }: ChannelConsumer, deliveries: readonly Delivery[]): void {
-    const { output, id, clock, isOpen } = this.#channel;
+    const { output, id, clock, isOpen, memory } = this.#channel;
     if (!isOpen()) return;
     const now = clock.now();
     let bytes = 0;
@@ -203,7 +228,7 @@ export class Consuming {
       bytes += length;
       copied += DELIVERY_OVERHEAD + (length > COPY_BYTES_MAX ? 0 : length);
     }
-    output.reserve(copied);
+    output.writer.reserve(copied);
     for (const delivery of deliveries) {
       const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
       const deliveryTag = noAck
@@ -214,13 +239,18 @@ export class Consuming {
       output.content(id, propertiesOf(delivery, deaths, traits), delivery.value ?? EMPTY);
       if (noAck) void handle.settle(delivery, ACK);
     }
-    if (!noAck) this.#outstanding += deliveries.length;
+    if (!noAck) {
+      this.#outstanding += deliveries.length;
+      memory.force(deliveries.length * UNACKNOWLEDGED_BYTES);
+    }
     this.#count(deliveries.length, bytes);
   }
 
   #count(messages: number, bytes: number): void {
-    this.#channel.stats.delivered += messages;
-    this.#channel.admission.chargeDelivery(bytes);
+    const { connection, admission, output } = this.#channel;
+    connection.countDelivered(messages);
+    admission.chargeDelivery(bytes);
+    if (bytes >= FLUSH_BYTES) output.flush();
     this.updateCredit();
   }
 
@@ -238,11 +268,15 @@ export class Consuming {
   }
 
   #settleAll(taken: readonly Held[], settlement: Settlement, results: Promise<RoutingResult>[] | null): void {
+    let bytes = 0;
     for (const held of taken) {
       const result = held.holder.settle(held, settlement === REQUEUE && !held.isQuorum ? FAIL : settlement);
       results?.push(result);
       if (!held.isFetched) this.#outstanding -= 1;
+      // Each `basic.get` has a consumer of its own.
+      bytes += held.isFetched ? CONSUMER_BYTES : UNACKNOWLEDGED_BYTES;
     }
+    this.#channel.memory.remove(bytes);
     if (this.#isLimited) this.updateCredit();
   }
 
@@ -265,9 +299,10 @@ export class Consuming {
   }
 
   #onEnd(consumer: ChannelConsumer, error: RoutingError): void {
-    const { output, id, traits, isOpen, fail } = this.#channel;
+    const { output, id, traits, isOpen, fail, memory } = this.#channel;
     if (this.#consumers.get(consumer.tag) !== consumer || !isOpen()) return;
     this.#consumers.delete(consumer.tag);
+    memory.remove(CONSUMER_BYTES);
     if (error.code === 'denied') fail(amqpErrorOf(error), null);
     else if (traits.acceptsCancel) output.method(id, 'basic.cancel', { consumerTag: consumer.tag, noWait: true });
   }

@@ -1,10 +1,9 @@
 /** AMQP 0-9-1 as RabbitMQ speaks it, as an adapter on routing. */
 import type { ProtocolConfig } from '../../config/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
-import { ProtocolListener } from '../index.ts';
 import type { NodeServices, ProtocolServer } from '../index.ts';
+import type { Server } from './channel-context.ts';
 import { AmqpConnection } from './connection.ts';
-import type { Server } from './connection.ts';
 
 export function createServer(node: NodeServices, config: ProtocolConfig): ProtocolServer {
   const { clock, log, crypto } = node.options.ports;
@@ -17,5 +16,10 @@ export function createServer(node: NodeServices, config: ProtocolConfig): Protoc
     isGuestLocal: config.settings['amqp.guest.loopback.only'] === 'true',
     newConsumerTag: () => `amq.ctag-${crypto.randomBytes(16).toString('base64url')}`,
   };
-  return new ProtocolListener(node, config, (socket, stats) => new AmqpConnection(server, socket, stats));
+  return node.clients.listener({
+    protocol: config.name,
+    ports: [config],
+    errorMessage: 'AMQP connection closed',
+    open: (connection) => new AmqpConnection(server, connection),
+  });
 }

@@ -1,10 +1,8 @@
 /** What the server announces in `connection.start`, and the login that the client's `start-ok` asks for. */
-import type { Connection } from '../../platform/ports/index.ts';
-import { ANONYMOUS, callerOf } from '../../security/index.ts';
+import { checkCredentials, requiresLogin } from '../../server/index.ts';
+import type { ClientConnection, Credentials, LoginOutcome } from '../../server/index.ts';
 import { VERSION } from '../../version.ts';
-import { requiresLogin } from '../index.ts';
-import type { ClientLogin, Credentials, LoginOutcome, NodeServices } from '../index.ts';
-import type { ClientTraits } from './channel-context.ts';
+import type { ClientTraits, Server } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { readFields, tableOf, textField, textOf } from './codec/field-table.ts';
 import type { Field, Table } from './codec/field-table.ts';
@@ -16,6 +14,7 @@ const CAPABILITIES = [
   'exchange_exchange_bindings',
   'basic.nack',
   'consumer_cancel_notify',
+  'connection.blocked',
   'consumer_priorities',
   'authentication_failure_close',
   'per_consumer_qos',
@@ -33,11 +32,11 @@ const SERVER_PROPERTIES = tableOf({
 });
 
 /** Some clients take the first that they know. */
-function mechanismsOf(socket: Connection): readonly string[] {
+function mechanismsOf(socket: ClientConnection['socket']): readonly string[] {
   return ['PLAIN', 'AMQPLAIN', ...(socket.certificateSubject == null ? [] : ['EXTERNAL'])];
 }
 
-export function startFields(socket: Connection): Fields<'connection.start'> {
+export function startFields(socket: ClientConnection['socket']): Fields<'connection.start'> {
   return {
     versionMajor: 0,
     versionMinor: 9,
@@ -51,10 +50,15 @@ export function traitsOf(properties: Table): ClientTraits {
   const capabilities = properties.get('capabilities');
   const has = (name: string): boolean => capabilities?.type === 'F' && capabilities.value.get(name)?.value === true;
   return {
+    acceptsBlocked: has('connection.blocked'),
     acceptsCancel: has('consumer_cancel_notify'),
     acceptsLoginError: has('authentication_failure_close'),
     changesRunningPrefetch: textOf(properties.get('product')) === 'py-amqp',
   };
+}
+
+export function clientNameOf(properties: Table): string {
+  return textOf(properties.get('connection_name')) ?? textOf(properties.get('product')) ?? '';
 }
 
 /** In the order of PLAIN. Empty if the table is malformed: the decoder's error would show bytes of the password. */
@@ -68,44 +72,45 @@ function amqPlainFields(response: Buffer): readonly (string | null)[] {
   }
 }
 
-/** Null: the client certificate. Throws `AmqpError`. */
+/** Null: the client certificate. */
 export function credentialsOf(
-  socket: Connection,
+  socket: ClientConnection['socket'],
   { mechanism, response }: Fields<'connection.start-ok'>,
-): Credentials | null {
+): Credentials | null | AmqpError {
   const offered = mechanismsOf(socket);
   if (!offered.includes(mechanism))
-    throw new AmqpError(
+    return new AmqpError(
       'COMMAND_INVALID',
       `unknown authentication mechanism '${mechanism}'; use ${offered.join(' or ')}`,
     );
   if (mechanism === 'EXTERNAL') return null;
   const [, user, password] = mechanism === 'PLAIN' ? response.toString().split('\0') : amqPlainFields(response);
-  if (user == null || password == null) throw new AmqpError('SYNTAX_ERROR', `malformed ${mechanism} response`);
+  if (user == null || password == null) return new AmqpError('SYNTAX_ERROR', `malformed ${mechanism} response`);
   return { user, password };
-}
-
-export interface LoginRequest {
-  readonly node: NodeServices;
-  readonly remote: string;
-  readonly mechanism: string;
-  readonly credentials: Credentials | null;
-  readonly isGuestLocal: boolean;
 }
 
 /**
  * Where no login is required, guest/guest is the anonymous principal. Any other pair is checked on every cluster, or the rule for
  * guest would keep nobody out.
  */
-export function logIn(login: ClientLogin, request: LoginRequest): Promise<LoginOutcome> {
-  const { node, credentials, mechanism } = request;
-  if (credentials?.user !== 'guest') return login.authenticate(credentials, true);
-  const { host } = callerOf(ANONYMOUS, request.remote);
-  if (request.isGuestLocal && host !== '::1' && !host.startsWith('127.')) {
-    const reason = 'amqp.guest.loopback.only is set';
-    node.security.audit.authenticationFailed(host, mechanism, { kind: 'failed', reason, user: 'guest' });
-    return Promise.resolve({ kind: 'failed', message: "user 'guest' can only connect via localhost" });
+export async function logIn(
+  { node, isGuestLocal }: Server,
+  { login, socket }: ClientConnection,
+  mechanism: string,
+  credentials: Credentials | null,
+): Promise<LoginOutcome> {
+  const { host } = login.caller;
+  const isGuest = credentials?.user === 'guest';
+  if (isGuest && isGuestLocal && host !== '::1' && !host.startsWith('127.')) {
+    await login.attempt(`AMQP ${mechanism}`, () => ({
+      kind: 'failed',
+      reason: 'amqp.guest.loopback.only is set',
+      user: 'guest',
+    }));
+    return { kind: 'failed', message: "user 'guest' can only connect via localhost" };
   }
-  const isAnonymous = credentials.password === 'guest' && !requiresLogin(node);
-  return login.authenticate(isAnonymous ? null : credentials, true);
+  const isAnonymous = isGuest && credentials.password === 'guest' && !requiresLogin(node);
+  return login.attempt(`AMQP ${mechanism}`, () =>
+    checkCredentials(node, socket, isAnonymous ? null : credentials, true),
+  );
 }

@@ -1,5 +1,5 @@
-/** The outgoing side of a connection. All frames of a turn leave in one write. */
-import type { Clock, Connection } from '../../platform/ports/index.ts';
+/** Encodes the outgoing frames of a connection. All frames of a turn leave in one write. */
+import type { ClientConnection } from '../../server/index.ts';
 import type { AmqpError } from './codec/amqp-error.ts';
 import { FrameType, FrameWriter } from './codec/frame-writer.ts';
 import { writeMethod } from './codec/methods.ts';
@@ -8,46 +8,25 @@ import { writeContentHeader } from './codec/properties.ts';
 import type { Properties } from './codec/properties.ts';
 import { METHODS, REPLIES } from './codec/spec.ts';
 
-/** Unsent bytes at which deliveries stop, and at which reading stops too. A client may need to write before it reads again. */
-const DELIVERY_PAUSE_BYTES = 4 << 20;
-const READ_PAUSE_BYTES = 64 << 20;
-
 export class Output {
   frameBytesMax = 4096;
-  /** Set by every write, and cleared by the heartbeat. */
-  hasWritten = false;
-  #congestion: 'none' | 'deliveries' | 'all' = 'none';
-  readonly #socket: Connection;
-  readonly #clock: Clock;
-  readonly #onCongested: () => void;
-  readonly #writer = new FrameWriter();
-  #lastWriters: (() => void)[] = [];
-  #isFlushDue = false;
+  readonly writer = new FrameWriter();
+  readonly #connection: ClientConnection;
+  readonly #lastWriters: (() => void)[] = [];
 
-  constructor(socket: Connection, clock: Clock, onCongested: () => void) {
-    this.#socket = socket;
-    this.#clock = clock;
-    this.#onCongested = onCongested;
-  }
-
-  /** What must stop until the socket has drained. */
-  get congestion(): 'none' | 'deliveries' | 'all' {
-    return this.#congestion;
-  }
-
-  onDrain(): void {
-    this.#congestion = 'none';
+  constructor(connection: ClientConnection) {
+    this.#connection = connection;
   }
 
   method<Name extends MethodName>(channel: number, name: Name, fields: Fields<Name>): void {
-    writeMethod(this.#writer, channel, name, fields);
-    this.#schedule();
+    writeMethod(this.writer, channel, name, fields);
+    this.#connection.flushSoon();
   }
 
   /** Follows a method that carries content. */
   content(channel: number, properties: Properties | Buffer, body: Uint8Array): void {
-    writeContentHeader(this.#writer, channel, body.length, properties);
-    this.#writer.body(channel, body, this.frameBytesMax);
+    writeContentHeader(this.writer, channel, body.length, properties);
+    this.writer.body(channel, body, this.frameBytesMax);
   }
 
   /** Closes the channel, or with 0 the connection. */
@@ -58,37 +37,20 @@ export class Output {
   }
 
   heartbeat(): void {
-    this.#writer.beginFrame(FrameType.Heartbeat, 0);
-    this.#writer.endFrame();
-    this.#schedule();
-  }
-
-  reserve(bytes: number): void {
-    this.#writer.reserve(bytes);
+    this.writer.beginFrame(FrameType.Heartbeat, 0);
+    this.writer.endFrame();
+    this.flush();
   }
 
   /** Calls `write` once, just before this turn's frames leave. */
   beforeFlush(write: () => void): void {
     this.#lastWriters.push(write);
-    this.#schedule();
+    this.#connection.flushSoon();
   }
 
-  readonly flush = (): void => {
-    const writers = this.#lastWriters;
-    this.#lastWriters = [];
-    for (const write of writers) write();
-    this.#isFlushDue = false;
-    const buffers = this.#writer.take();
-    if (buffers.length === 0) return;
-    this.hasWritten = true;
-    if (this.#socket.write(buffers) || this.#socket.queuedBytes < DELIVERY_PAUSE_BYTES) return;
-    this.#congestion = this.#socket.queuedBytes < READ_PAUSE_BYTES ? 'deliveries' : 'all';
-    this.#onCongested();
-  };
-
-  #schedule(): void {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    this.#clock.defer(this.flush);
+  flush(): void {
+    for (const write of this.#lastWriters.splice(0)) write();
+    const buffers = this.writer.take();
+    if (buffers.length > 0) this.#connection.write(buffers);
   }
 }

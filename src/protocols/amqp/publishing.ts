@@ -1,10 +1,13 @@
 /** The publishing side of a channel: checks messages, hands them to routing, and sends returns and confirms. */
+import { memoryOf } from '../../queue/routing/index.ts';
 import type { RoutedMessage, RoutingResult } from '../../queue/routing/index.ts';
+import { noSessionMemory } from '../../server/index.ts';
 import { amqpErrorOf, REPLY_QUEUE } from './channel-context.ts';
 import type { ChannelContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
+import { MEMO_BYTES_MAX } from './codec/command-reader.ts';
 import type { Publish } from './codec/command-reader.ts';
-import type { Properties } from './codec/properties.ts';
+import { decodeProperties } from './codec/properties.ts';
 import { REPLIES } from './codec/spec.ts';
 import { Confirms } from './confirms.ts';
 import type { SendConfirm } from './confirms.ts';
@@ -23,7 +26,7 @@ export class Publishing {
   #confirms: Confirms | null = null;
   #uncommitted: { readonly publish: Publish; readonly message: RoutedMessage }[] = [];
   #uncommittedBytes = 0;
-  #last: { readonly properties: Properties; readonly mapped: MappedProperties } | null = null;
+  #uncommittedMemory = 0;
 
   constructor(channel: ChannelContext) {
     this.#channel = channel;
@@ -55,6 +58,11 @@ export class Publishing {
         'PRECONDITION_FAILED',
         `the transaction exceeds ${TRANSACTION_BYTES_MAX} bytes; commit more often`,
       );
+    const memory =
+      MESSAGE_OVERHEAD + memoryOf(message) + publish.properties.length * (message.cc || message.bcc ? 8 : 1);
+    if (!this.#channel.memory.add(memory))
+      return new AmqpError('PRECONDITION_FAILED', noSessionMemory('the transaction'));
+    this.#uncommittedMemory += memory;
     // A view would keep its whole network chunk, which the limit does not count.
     const body = Buffer.from(publish.body);
     this.#uncommitted.push({ publish: { ...publish, body }, message: { ...message, value: body } });
@@ -74,7 +82,8 @@ export class Publishing {
 
   rollback(): void {
     this.#uncommitted = [];
-    this.#uncommittedBytes = 0;
+    this.#channel.memory.remove(this.#uncommittedMemory);
+    this.#uncommittedBytes = this.#uncommittedMemory = 0;
   }
 
   readonly flushConfirms = (): void => {
@@ -91,15 +100,18 @@ export class Publishing {
     if (immediate) return new AmqpError('NOT_IMPLEMENTED', 'immediate=true');
     const refusal = this.#channel.session.checkPublish(exchange, routingKey);
     if (refusal !== null) return amqpErrorOf(refusal);
-    const mapped = this.#last?.properties === properties ? this.#last.mapped : this.#map(properties);
+    const last = this.#channel.lastProperties;
+    const mapped = (last.encoded === properties ? last.mapped : null) ?? this.#map(properties);
     if (mapped instanceof AmqpError) return mapped;
-    this.#channel.stats.published += 1;
+    this.#channel.connection.countPublished();
     const { key, headers, cc, bcc, userId, priority, ttlMs, delayMs } = mapped;
     return { exchange, routingKey, value: body, key, headers, cc, bcc, userId, priority, ttlMs, delayMs };
   }
 
-  #map(properties: Properties): MappedProperties | AmqpError {
-    const { user, session } = this.#channel;
+  #map(encoded: Buffer): MappedProperties | AmqpError {
+    const { user, session, lastProperties } = this.#channel;
+    const properties = decodeProperties(encoded);
+    if (properties instanceof AmqpError) return properties;
     const claimed = properties.userId?.toString() ?? user;
     if (claimed !== user)
       return new AmqpError(
@@ -111,13 +123,14 @@ export class Publishing {
         ? new AmqpError('PRECONDITION_FAILED', 'fast reply consumer does not exist')
         : mapProperties({ ...properties, replyTo: Buffer.from(session.replyAddress) });
     const mapped = mapProperties(properties);
-    if (!(mapped instanceof AmqpError)) this.#last = { properties, mapped };
+    if (!(mapped instanceof AmqpError) && encoded.length <= MEMO_BYTES_MAX)
+      Object.assign(lastProperties, { encoded, mapped });
     return mapped;
   }
 
   /** A queue that is full or unreachable gives a nack. The sender's own mistakes close the channel. */
   #onResult(result: PublishResult, tag: number, returnable: Publish | null): void {
-    const { output, stats, log, fail } = this.#channel;
+    const { output, connection, log, fail } = this.#channel;
     if (result.kind === 'error' && result.code !== 'full' && result.code !== 'unavailable')
       return fail(amqpErrorOf(result), 'basic.publish');
     if (result.kind === 'ok' && result.value === 'unroutable' && returnable !== null) this.#return(returnable);
@@ -125,14 +138,15 @@ export class Publishing {
       if (!this.#confirms.hasUnsent) output.beforeFlush(this.flushConfirms);
       this.#confirms.resolve(tag, result.kind === 'ok');
     } else if (result.kind === 'error') {
-      stats.dropped += 1;
+      connection.countDropped();
       log.log('warn', 'AMQP message dropped: the publisher does not use confirms', { reason: result.message });
     }
   }
 
-  #return({ method: { exchange, routingKey }, properties, body }: Publish): void {
+  #return({ method: { exchange, routingKey }, properties: encoded, body }: Publish): void {
     const { output, id, isOpen } = this.#channel;
-    if (!isOpen()) return;
+    const properties = decodeProperties(encoded);
+    if (!isOpen() || properties instanceof AmqpError) return;
     output.method(id, 'basic.return', {
       replyCode: REPLIES.NO_ROUTE.code,
       replyText: 'NO_ROUTE',

@@ -6,13 +6,14 @@
  * ```
  */
 import { isUtf8 } from 'node:buffer';
-import { ByteQueue } from './byte-queue.ts';
-import { CLIENT_COMMANDS, quoted, refusal, unescape, wholeNumber } from './frame.ts';
+import type { ChunkBuffer } from '../../platform/bytes/index.ts';
+import { CLIENT_COMMANDS, memoryOfFrame, quoted, refusal, unescape, wholeNumber } from './frame.ts';
 import type { ClientCommand, Frame, Refusal, Version } from './frame.ts';
 
 export const HEAD_BYTES_MAX = 64 << 10;
 export const HEADERS_MAX = 1000;
 const COMMAND_BYTES_MAX = 'UNSUBSCRIBE\r\n'.length;
+const SHARED_BYTES_MAX = 512;
 const [LF, CR] = [10, 13];
 
 interface Head extends Pick<Frame, 'command' | 'headers'> {
@@ -24,22 +25,24 @@ interface Head extends Pick<Frame, 'command' | 'headers'> {
 export class FrameReader {
   version: Version = '1.0';
   bodyBytesMax: number;
-  readonly #input = new ByteQueue();
+  readonly #input: ChunkBuffer;
   #command: ClientCommand | null = null;
   #head: Head | null = null;
   /** Of the current head or body. */
   #scanned = 0;
 
-  constructor(bodyBytesMax: number) {
+  constructor(input: ChunkBuffer, bodyBytesMax: number) {
+    this.#input = input;
     this.bodyBytesMax = bodyBytesMax;
   }
 
-  get bufferedBytes(): number {
-    return this.#input.length;
+  /** The memory of the headers whose body is arriving. */
+  get heldBytes(): number {
+    return this.#head === null ? 0 : memoryOfFrame(this.#head);
   }
 
-  push(chunk: Buffer): void {
-    this.#input.push(chunk);
+  get expectedBytes(): number {
+    return this.#head?.contentLength ?? 0;
   }
 
   /** Null: more bytes are needed. Do not call it again after a refusal. */
@@ -55,12 +58,11 @@ export class FrameReader {
 
   /** Leaves the command's LF in the input, so that every head ends with two line ends. */
   #readCommand(): ClientCommand | Refusal | null {
-    const input = this.#input.view();
-    let start = 0;
-    while (input[start] === LF || input[start] === CR) start += 1;
-    const text = input.toString('latin1', start, start + COMMAND_BYTES_MAX);
+    const input = this.#input;
+    while (input.head[input.offset] === LF || input.head[input.offset] === CR) input.skip(1);
+    const text = input.peek(COMMAND_BYTES_MAX).toString('latin1');
     const end = text.indexOf('\n');
-    this.#input.skip(start + Math.max(end, 0));
+    input.skip(Math.max(end, 0));
     if (end < 0 && text.length < COMMAND_BYTES_MAX) return null;
     const line = end < 0 ? text : text.slice(0, text[end - 1] === '\r' ? end - 1 : end);
     // What follows the first word may be a password.
@@ -71,19 +73,21 @@ export class FrameReader {
   }
 
   #readHead(command: ClientCommand): Head | Refusal | null {
-    const input = this.#input.view().subarray(0, HEAD_BYTES_MAX);
+    const input = this.#input;
+    const limit = Math.min(input.length, HEAD_BYTES_MAX);
     let end = this.#scanned;
-    for (; end < input.length; end += 1) {
-      const byte = input[end];
-      if (byte === 0) return refusal('the frame ends before the empty line that follows its headers');
-      if (byte === LF && (input[end - 1] === LF || (input[end - 1] === CR && input[end - 2] === LF))) break;
+    for (; end < limit; end += 1) {
+      if (input.offset + end === input.head.length) input.gather(Math.min(limit, 2 * end + 256));
+      const { head } = input;
+      const at = input.offset + end;
+      if (head[at] === 0) return refusal('the frame ends before the empty line that follows its headers');
+      if (head[at] === LF && (head[at - 1] === LF || (head[at - 1] === CR && head[at - 2] === LF))) break;
     }
     this.#scanned = end;
     if (end === HEAD_BYTES_MAX) return refusal(`the headers exceed ${HEAD_BYTES_MAX} bytes`);
     if (end === input.length) return null;
     this.#scanned = 0;
-    this.#input.skip(end + 1);
-    const headers = this.#parseHeaders(command, input.subarray(0, end + 1));
+    const headers = this.#parseHeaders(command, input.take(end + 1));
     if ('kind' in headers) return headers;
     const given = headers.get('content-length');
     const contentLength = given === undefined ? null : wholeNumber(given, this.bodyBytesMax);
@@ -99,7 +103,9 @@ export class FrameReader {
     // Clients escape the STOMP frame, which 1.0 does not have, before a version is agreed.
     const hasEscapes = command === 'STOMP' || (command !== 'CONNECT' && this.version !== '1.0');
     const headers = new Map<string, string>();
-    for (const [index, line] of lines.entries()) {
+    for (const [index, slice] of lines.entries()) {
+      // A slice of a string keeps all of it, and a destination or receipt outlives its frame.
+      const line = bytes.length > SHARED_BYTES_MAX ? Buffer.from(slice).toString() : slice;
       const colon = line.indexOf(':');
       // The line may hold a password.
       if (colon < 1) return refusal(`header line ${index + 1} of ${command} is not name:value`);
@@ -112,15 +118,15 @@ export class FrameReader {
   }
 
   #readBody({ command, headers, bytes, contentLength }: Head): Frame | Refusal | null {
-    const input = this.#input.view();
+    const input = this.#input;
     const found = contentLength ?? input.indexOf(0, this.#scanned);
     const end = found < 0 ? input.length : found;
     if (end > this.bodyBytesMax) return refusal(`the body exceeds ${this.bodyBytesMax} bytes`);
     this.#scanned = end;
     if (end >= input.length) return null;
-    if (input[end] !== 0) return refusal(`content-length: no NUL follows the ${end} bytes of the body`);
+    const body = input.take(end + 1);
+    if (body[end] !== 0) return refusal(`content-length: no NUL follows the ${end} bytes of the body`);
     [this.#command, this.#head, this.#scanned] = [null, null, 0];
-    this.#input.skip(end + 1);
-    return { command, headers, body: input.subarray(0, end), bytes: bytes + end + 1 };
+    return { command, headers, body: body.subarray(0, end), bytes: bytes + end + 1 };
   }
 }

@@ -26,6 +26,15 @@ export interface Frame {
   readonly bytes: number;
 }
 
+/** Heap memory of a decoded frame, or of the message that it becomes. Text may take two bytes for one. */
+export function memoryOfFrame({
+  headers,
+  bytes,
+  body,
+}: Pick<Frame, 'headers' | 'bytes'> & { readonly body?: Buffer }): number {
+  return 256 + 192 * headers.size + 2 * bytes - (body?.length ?? 0);
+}
+
 export type Header = readonly [name: string, value: string];
 
 export interface ServerFrame {

@@ -1,7 +1,7 @@
 /** SEND: finds the target of a frame, creates it if it is missing, and publishes. */
 import type { Clock } from '../../platform/ports/index.ts';
 import type { RoutedMessage, Session } from '../../queue/routing/index.ts';
-import type { ProtocolStats } from '../index.ts';
+import type { ClientConnection } from '../../server/index.ts';
 import { hasWildcard, isTemporary, parseDestination, storedReplyTo, TOPIC_EXCHANGE } from './destination.ts';
 import type { Destination } from './destination.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
@@ -23,15 +23,15 @@ export class Sender {
   readonly #session: Session;
   readonly #creation: QueueCreation;
   readonly #clock: Clock;
-  readonly #stats: ProtocolStats;
+  readonly #connection: ClientConnection;
   /** Sends to other queues run alone, because creating the queue must not reorder them. */
   readonly #knownQueues = new Set<string>();
 
-  constructor(session: Session, creation: QueueCreation, clock: Clock, stats: ProtocolStats) {
+  constructor(session: Session, creation: QueueCreation, clock: Clock, connection: ClientConnection) {
     this.#session = session;
     this.#creation = creation;
     this.#clock = clock;
-    this.#stats = stats;
+    this.#connection = connection;
   }
 
   /** Checks the frame and passes its message to `then`. */
@@ -91,7 +91,7 @@ export class Sender {
     if (this.#knownQueues.size >= KNOWN_QUEUES_MAX) this.#knownQueues.clear();
     if (kind === 'queue') this.#knownQueues.add(name);
     if (kind === 'queue' && hasGroup) this.#creation.checkGroups(name);
-    this.#stats.published += 1;
+    this.#connection.countPublished();
     return result;
   }
 }

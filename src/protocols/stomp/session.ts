@@ -1,8 +1,8 @@
 /** Executes the frames of a client that has logged in, on one session of the routing service. */
 import type { Owner } from '../../queue/routing/index.ts';
 import type { Settlement } from '../../queue/service/index.ts';
-import type { Caller } from '../../security/index.ts';
-import type { ProtocolStats } from '../index.ts';
+import { MemoryCharge } from '../../server/index.ts';
+import type { ClientConnection } from '../../server/index.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import { ignoredHeaders } from './ignored-headers.ts';
@@ -18,7 +18,7 @@ import { Transactions } from './transactions.ts';
 import { REQUEUE, UNAWAITED_ACK, Unacknowledged } from './unacknowledged.ts';
 
 interface Login {
-  readonly caller: Caller;
+  readonly connection: ClientConnection;
   readonly owner: Owner;
   readonly clientId: string | null;
   /** Its entry in `ServerState.clientIds`. */
@@ -32,18 +32,13 @@ export class StompSession {
   readonly #server: ServerState;
   readonly #login: Login;
   readonly #sender: Sender;
-  readonly #unacknowledged = new Unacknowledged();
+  readonly #unacknowledged: Unacknowledged;
   readonly #transactions: Transactions;
   #closing: Promise<void> | null = null;
 
   /** Most clients send the server's name as `host`, so it selects a virtual host only if there is one of that name. */
-  static open(
-    server: ServerState,
-    caller: Caller,
-    frame: Frame,
-    client: Client,
-    stats: ProtocolStats,
-  ): StompSession | Refusal {
+  static open(server: ServerState, connection: ClientConnection, frame: Frame, client: Client): StompSession | Refusal {
+    const { caller } = connection.login;
     const { headers } = frame;
     const routing = server.node.routing.as(caller, 'stomp');
     const named = routing.connect(headers.get('host') || '/', (error) => client.fail(error));
@@ -55,22 +50,24 @@ export class StompSession {
       void owner.value.close();
       return refusal(`client-id: ${quoted(clientId ?? '')} is already connected`);
     }
-    const session = new StompSession(server, { caller, owner: owner.value, clientId, claim }, client, stats);
+    const session = new StompSession(server, { connection, owner: owner.value, clientId, claim }, client);
     session.#report(frame, ignoredHeaders(frame));
     return session;
   }
 
-  private constructor(server: ServerState, login: Login, client: Client, stats: ProtocolStats) {
-    const { owner, clientId, claim } = login;
+  private constructor(server: ServerState, login: Login, client: Client) {
+    const { connection, owner, clientId, claim } = login;
     const session = owner.session();
     const creation = new QueueCreation(server.node, session, owner.vhost);
+    const memory = new MemoryCharge(connection);
     const context = { node: server.node, session, creation, vhost: owner.vhost, clientId };
     this.#server = server;
     this.#login = login;
-    this.#sender = new Sender(session, creation, server.clock, stats);
+    this.#sender = new Sender(session, creation, server.clock, connection);
+    this.#unacknowledged = new Unacknowledged(memory, () => this.subscriptions.updateCredit());
     this.backpressure = () => session.backpressure();
-    this.#transactions = new Transactions(this.#sender, this.#unacknowledged, this.backpressure);
-    this.subscriptions = new Subscriptions(context, client, this.#unacknowledged, server.clock);
+    this.#transactions = new Transactions(this.#sender, this.#unacknowledged, memory, this.backpressure);
+    this.subscriptions = new Subscriptions(context, client, this.#unacknowledged, memory, server.clock);
     if (claim !== null) server.clientIds.add(claim);
   }
 
@@ -132,7 +129,7 @@ export class StompSession {
       return this.#sender.prepare(frame, (outgoing) => this.#sender.send(outgoing));
     const transaction = this.#transactions.find(frame);
     if ('kind' in transaction) return transaction;
-    return this.#sender.prepare(frame, (outgoing) => this.#transactions.addSend(transaction, outgoing, frame.bytes));
+    return this.#sender.prepare(frame, (outgoing) => this.#transactions.addSend(transaction, outgoing, frame));
   }
 
   /**
@@ -148,7 +145,7 @@ export class StompSession {
     const taken = this.#unacknowledged.take(id, frame.command === 'ACK');
     const report = (failure: Refusal): typeof DONE => {
       if (headers.has('receipt')) return failure;
-      const fields = { ...this.#login.caller, reason: failure.message };
+      const fields = { ...this.#login.connection.login.caller, reason: failure.message };
       this.#server.log.log('warn', `STOMP ${frame.command} had no effect`, fields);
       return DONE;
     };

@@ -1,11 +1,13 @@
 /** SUBSCRIBE and UNSUBSCRIBE, and the MESSAGE frames of a connection's subscriptions. */
 import { readOrigin } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
-import { readEnvelope } from '../../queue/routing/index.ts';
+import { readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
+import { CONSUMER_BYTES, noSessionMemory } from '../../server/index.ts';
+import type { ConsumerInfo, MemoryCharge } from '../../server/index.ts';
 import { formatDestination, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
-import { missingHeader, quoted, refusal } from './frame.ts';
+import { memoryOfFrame, missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Header, Refusal, ServerFrame, Version } from './frame.ts';
 import { addMessageHeaders, endsGroup, hasExpired } from './message-mapping.ts';
 import { DONE } from './step.ts';
@@ -42,21 +44,43 @@ export class Subscriptions {
   readonly #context: QueueContext;
   readonly #client: Client;
   readonly #unacknowledged: Unacknowledged;
+  readonly #memory: MemoryCharge;
   readonly #clock: Clock;
   readonly #byId = new Map<string, Subscription>();
-  #credit = Infinity;
+  #isFlowing = true;
+  #isLimited = false;
 
-  constructor(context: QueueContext, client: Client, unacknowledged: Unacknowledged, clock: Clock) {
+  constructor(
+    context: QueueContext,
+    client: Client,
+    unacknowledged: Unacknowledged,
+    memory: MemoryCharge,
+    clock: Clock,
+  ) {
     this.#context = context;
     this.#client = client;
     this.#unacknowledged = unacknowledged;
+    this.#memory = memory;
     this.#clock = clock;
   }
 
-  setFlowing(isFlowing: boolean): void {
-    if (isFlowing === this.#credit > 0) return;
-    this.#credit = isFlowing ? Infinity : 0;
-    for (const { consumer } of this.#byId.values()) consumer.setCredit(this.#credit);
+  list(): ConsumerInfo[] {
+    const { node, vhost } = this.#context;
+    return [...this.#byId.values()].map(({ id, destination, queue, prefetch, consumer }) => ({
+      queue: destination.kind === 'queue' ? destination.name : formatDestination(destination),
+      topic: topicOfQueue(node.security.crypto, vhost, queue),
+      tag: id,
+      prefetch,
+      unacknowledged: consumer.unacknowledged,
+    }));
+  }
+
+  updateCredit(isFlowing = this.#isFlowing): void {
+    this.#isFlowing = isFlowing;
+    const isLimited = !isFlowing || this.#memory.isOverdrawn;
+    if (isLimited === this.#isLimited) return;
+    this.#isLimited = isLimited;
+    for (const { consumer } of this.#byId.values()) consumer.setCredit(isLimited ? 0 : Infinity);
   }
 
   async subscribe(frame: Frame): Promise<Outcome> {
@@ -66,6 +90,9 @@ export class Subscriptions {
     if (this.#byId.has(id)) return refusal(`id: the subscription ${quoted(id)} exists already`);
     if (this.#byId.size >= SUBSCRIPTIONS_MAX)
       return refusal(`a connection can have at most ${SUBSCRIPTIONS_MAX} subscriptions`);
+    // A compiled selector takes many times the memory of its text.
+    const memory = CONSUMER_BYTES + memoryOfFrame(frame) + 64 * (selector?.length ?? 0);
+    if (!this.#memory.add(memory)) return refusal(noSessionMemory('another subscription'));
     const queue = await queueOf(this.#context, request);
     if (queue.kind === 'error') return queue;
     const consumer = await this.#context.session.consume(queue.value, {
@@ -83,9 +110,9 @@ export class Subscriptions {
     if (consumer.kind === 'error') return consumer;
     const { isQuorum } = this.#context.session.traitsOf(queue.value);
     const state = { queue: queue.value, isQuorum, consumer: consumer.value, inTransactions: 0, isClosed: false };
-    const subscription: Subscription = { ...request, ...state, pending: new Set() };
+    const subscription: Subscription = { ...request, ...state, memory, pending: new Set() };
     this.#byId.set(id, subscription);
-    consumer.value.setCredit(this.#credit);
+    consumer.value.setCredit(this.#isLimited ? 0 : Infinity);
     return DONE;
   }
 
@@ -115,6 +142,7 @@ export class Subscriptions {
   async #end(subscription: Subscription): Promise<Outcome> {
     const { id, consumer, destination, durableName, queue, pending } = subscription;
     this.#byId.delete(id);
+    this.#memory.remove(subscription.memory);
     subscription.isClosed = true;
     const cancelled = consumer.cancel();
     const held = [...pending];

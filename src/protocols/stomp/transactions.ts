@@ -4,7 +4,9 @@
  * The sends are committed before the acknowledgements start, so a failure in between can repeat work but cannot lose it.
  */
 import type { Settlement } from '../../queue/service/index.ts';
-import { missingHeader, quoted, refusal } from './frame.ts';
+import { noSessionMemory } from '../../server/index.ts';
+import type { MemoryCharge } from '../../server/index.ts';
+import { memoryOfFrame, missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import type { Outgoing, Sender } from './sender.ts';
 import { DONE, firstRefusal, outcomeOf } from './step.ts';
@@ -18,20 +20,29 @@ export interface Transaction {
   readonly sends: Outgoing[];
   readonly settlements: { readonly taken: readonly Pending[]; readonly settlement: Settlement }[];
   messages: number;
+  /** On the wire, and as decoded. */
   bytes: number;
+  memory: number;
 }
 
 export class Transactions {
   readonly #sender: Sender;
   readonly #unacknowledged: Unacknowledged;
+  readonly #memory: MemoryCharge;
   readonly #backpressure: () => Promise<void> | null;
   readonly #open = new Map<string, Transaction>();
   #messages = 0;
   #bytes = 0;
 
-  constructor(sender: Sender, unacknowledged: Unacknowledged, backpressure: () => Promise<void> | null) {
+  constructor(
+    sender: Sender,
+    unacknowledged: Unacknowledged,
+    memory: MemoryCharge,
+    backpressure: () => Promise<void> | null,
+  ) {
     this.#sender = sender;
     this.#unacknowledged = unacknowledged;
+    this.#memory = memory;
     this.#backpressure = backpressure;
   }
 
@@ -41,8 +52,9 @@ export class Transactions {
     if (this.#open.has(name)) return refusal(`transaction: ${quoted(name)} has begun already`);
     if (this.#open.size >= LIMITS.transactions)
       return refusal(`a connection can have at most ${LIMITS.transactions} open transactions`);
-    this.#open.set(name, { sends: [], settlements: [], messages: 0, bytes: 0 });
-    return DONE;
+    const transaction: Transaction = { sends: [], settlements: [], messages: 0, bytes: 0, memory: 0 };
+    this.#open.set(name, transaction);
+    return this.#charge(transaction, frame) ?? DONE;
   }
 
   /** The transaction that the frame names. */
@@ -52,8 +64,9 @@ export class Transactions {
     return this.#open.get(name) ?? refusal(`transaction: ${quoted(name)} has not begun`);
   }
 
-  addSend(transaction: Transaction, outgoing: Outgoing, bytes: number): Outcome {
-    const refused = this.#sender.check(outgoing) ?? this.#grow(transaction, 1, bytes);
+  addSend(transaction: Transaction, outgoing: Outgoing, frame: Frame): Outcome {
+    const refused =
+      this.#sender.check(outgoing) ?? this.#grow(transaction, 1, frame.bytes) ?? this.#charge(transaction, frame);
     if (refused !== null) return refused;
     // The body is a view, which would keep its whole receive buffer.
     const { value } = outgoing.message;
@@ -70,6 +83,7 @@ export class Transactions {
   abort(frame: Frame): Outcome {
     const transaction = this.#end(frame);
     if ('kind' in transaction) return transaction;
+    this.#memory.remove(transaction.memory);
     for (const { taken } of transaction.settlements) this.#unacknowledged.hold(taken, -1);
     this.#unacknowledged.restore(transaction.settlements.flatMap(({ taken }) => taken));
     return DONE;
@@ -79,6 +93,7 @@ export class Transactions {
     const transaction = this.#end(frame);
     if ('kind' in transaction) return transaction;
     const sent = await this.#sendAll(transaction.sends);
+    this.#memory.remove(transaction.memory);
     if (sent.kind === 'error') return sent;
     return firstRefusal(
       transaction.settlements.map(({ taken, settlement }) => {
@@ -98,6 +113,13 @@ export class Transactions {
       if (step instanceof Promise && (await step).kind === 'error') break;
     }
     return firstRefusal(outcomes);
+  }
+
+  #charge(transaction: Transaction, frame: Frame): Refusal | null {
+    const bytes = memoryOfFrame(frame);
+    if (!this.#memory.add(bytes)) return refusal(noSessionMemory('the transaction'));
+    transaction.memory += bytes;
+    return null;
   }
 
   #grow(transaction: Transaction, messages: number, bytes: number): Refusal | null {

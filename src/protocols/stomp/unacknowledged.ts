@@ -2,6 +2,8 @@
 import { headerText } from '../../message/index.ts';
 import type { QueueConsumer } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
+import { UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
+import type { MemoryCharge } from '../../server/index.ts';
 import { endsGroup } from './message-mapping.ts';
 import { firstRefusal } from './step.ts';
 import type { Outcome } from './step.ts';
@@ -12,6 +14,7 @@ export interface Subscription extends SubscriptionRequest {
   /** As in RabbitMQ, NACK with `requeue` does not count towards the delivery limit of a quorum queue. */
   readonly isQuorum: boolean;
   readonly consumer: QueueConsumer;
+  readonly memory: number;
   /** In the order of delivery. */
   pending: Set<Pending>;
   /** Acknowledged in open transactions. They do not count against the prefetch, or a transaction could never span more. */
@@ -45,6 +48,8 @@ export function messageIdOf({ headers, source, partition, offset, timestamp }: D
   return own !== null && PLAIN_ID.test(own) ? own : `${source.topic}-${partition}-${offset}-${timestamp.toString(36)}`;
 }
 
+const memoryOf = ({ id }: Pending): number => 2 * (UNACKNOWLEDGED_BYTES + id.length);
+
 function settlementOf(pending: Pending, asked: Settlement): Settlement {
   if (asked.kind === 'ack' && pending.endsGroup) return { ...asked, endsGroup: true };
   return asked === REQUEUE && pending.subscription.isQuorum ? RETURN : asked;
@@ -52,7 +57,15 @@ function settlementOf(pending: Pending, asked: Settlement): Settlement {
 
 export class Unacknowledged {
   readonly #byId = new Map<string, Pending>();
+  readonly #memory: MemoryCharge;
+  readonly #onRoom: () => void;
   #sequence = 0;
+
+  /** @param onRoom overdrawn memory was freed */
+  constructor(memory: MemoryCharge, onRoom: () => void) {
+    this.#memory = memory;
+    this.#onRoom = onRoom;
+  }
 
   /** No other unacknowledged message of the connection has either of its ids. */
   add(subscription: Subscription, delivery: Delivery): Pending {
@@ -66,6 +79,7 @@ export class Unacknowledged {
     const pending = { id, ackId, endsGroup: endsGroup(delivery), sequence, subscription, receipt };
     this.#byId.set(id, pending).set(ackId, pending);
     subscription.pending.add(pending);
+    this.#memory.force(memoryOf(pending));
     return pending;
   }
 
@@ -102,11 +116,14 @@ export class Unacknowledged {
   }
 
   settle(taken: readonly Pending[], settlement: Settlement): Promise<Outcome> {
+    const wasOverdrawn = this.#memory.isOverdrawn;
     const settled = taken.map((pending) => {
+      this.#memory.remove(memoryOf(pending));
       this.#byId.delete(pending.id);
       this.#byId.delete(pending.ackId);
       return pending.subscription.consumer.settle(pending.receipt, settlementOf(pending, settlement));
     });
+    if (wasOverdrawn) this.#onRoom();
     return (settled.length === 1 ? settled[0] : undefined) ?? firstRefusal(settled);
   }
 }

@@ -1,10 +1,11 @@
 /** The AMQP codec against amqplib's, its limits, and what other protocols see of a message. */
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';
+import { ChunkBuffer } from '../../../src/platform/bytes/index.ts';
 import { CommandReader, PROTOCOL_HEADER } from '../../../src/protocols/amqp/codec/command-reader.ts';
 import { FrameWriter } from '../../../src/protocols/amqp/codec/frame-writer.ts';
 import { writeMethod } from '../../../src/protocols/amqp/codec/methods.ts';
-import { writeContentHeader } from '../../../src/protocols/amqp/codec/properties.ts';
+import { decodeProperties, writeContentHeader } from '../../../src/protocols/amqp/codec/properties.ts';
 import { credentialsOf } from '../../../src/protocols/amqp/login.ts';
 import { mapProperties, propertiesOf } from '../../../src/protocols/amqp/record-mapping.ts';
 
@@ -25,10 +26,11 @@ function written(write) {
 const body = (channel, bytes) => written((writer) => writer.body(channel, Buffer.from(bytes), 20_000));
 
 function read(...frames) {
-  const reader = new CommandReader(LIMITS);
+  const input = new ChunkBuffer();
+  const reader = new CommandReader(input, LIMITS);
   const commands = [];
   for (const chunk of [PROTOCOL_HEADER, ...frames]) {
-    reader.push(chunk);
+    input.push(chunk);
     for (let command; (command = reader.next());) commands.push({ channel: reader.channel, ...command });
   }
   return commands.slice(1);
@@ -62,9 +64,16 @@ it.each([
   ['exceeds the 1 bytes', [publish(1), header(1, 1), body(1, 'ab')]],
   ['expected a content header', [publish(1), body(1, 'a')]],
   ['channel_max', [publish(11)]],
-  ['nested deeper', [publish(1), header(1, 0, { headers: Array.from({ length: 40 }).reduce((a) => ({ a }), {}) })]],
 ])('refuses with "%s"', (text, frames) => {
   expect(() => read(...frames)).toThrow(text);
+});
+
+it('refuses tables that are nested too deeply', () => {
+  const [{ properties }] = read(
+    publish(1),
+    header(1, 0, { headers: Array.from({ length: 40 }).reduce((a) => ({ a }), {}) }),
+  );
+  expect(decodeProperties(properties).message).toContain('nested deeper');
 });
 
 it('stores headers as text, and restores their types', () => {
@@ -73,7 +82,7 @@ it('stores headers as text, and restores their types', () => {
     deliveryMode: 2,
     headers: { text: 'x', n: 7, list: [true], 'reply-to': 'r' },
   });
-  const mapped = mapProperties(read(publish(1), sent)[0].properties);
+  const mapped = mapProperties(decodeProperties(read(publish(1), sent)[0].properties));
   expect(Object.fromEntries(mapped.headers.map(({ key, value }) => [key, String(value)]))).toEqual({
     ...{ 'content-type': 'a/b', text: 'x', n: '7', list: '[true]', 'amqp-header:reply-to': 'r' },
     'amqp-header-types': '{"n":"b","list":["t"]}',
@@ -104,7 +113,7 @@ it('delivers a Kafka record with a key, and with binary, null and repeated heade
 it('shows no byte of a malformed AMQPLAIN response', () => {
   // Without its length, the first four bytes of the password are read as one.
   const response = Buffer.from('\x08PASSWORDSs3cret');
-  expect(() => credentialsOf({}, { mechanism: 'AMQPLAIN', response })).toThrow(
-    /^SYNTAX_ERROR - malformed AMQPLAIN response$/,
+  expect(credentialsOf({}, { mechanism: 'AMQPLAIN', response }).message).toBe(
+    'SYNTAX_ERROR - malformed AMQPLAIN response',
   );
 });

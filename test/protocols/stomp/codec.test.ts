@@ -1,13 +1,15 @@
 /** The limits of the STOMP frame reader, and the WebSocket handshake with its Origin check. The fuzzer covers split input. */
 import { expect, it } from 'vitest';
 import { SimCrypto } from '../../../chaos/sim/sim-crypto.ts';
+import { ChunkBuffer } from '../../../src/platform/bytes/index.ts';
 import { FrameReader } from '../../../src/protocols/stomp/frame-reader.ts';
 import { WebSocketReader } from '../../../src/protocols/stomp/websocket-frames.ts';
 import { handshake, parseOrigins } from '../../../src/protocols/stomp/websocket-handshake.ts';
 
 function read(text, version = '1.2') {
-  const reader = Object.assign(new FrameReader(10), { version });
-  reader.push(Buffer.from(text, 'latin1'));
+  const input = new ChunkBuffer();
+  const reader = Object.assign(new FrameReader(input, 10), { version });
+  input.push(Buffer.from(text, 'latin1'));
   return reader.next();
 }
 

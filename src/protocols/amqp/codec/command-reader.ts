@@ -2,13 +2,13 @@
  * Turns a client's bytes into commands: a method, or a publish with its content. Frames of different channels may interleave.
  * It throws `AmqpError` on malformed input, and cannot be used afterwards.
  */
+import type { ChunkBuffer } from '../../../platform/bytes/index.ts';
 import { AmqpError } from './amqp-error.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameType } from './frame-writer.ts';
 import { readMethod } from './methods.ts';
 import type { Method, MethodName } from './methods.ts';
-import { BASIC_CLASS, readProperties } from './properties.ts';
-import type { Properties } from './properties.ts';
+import { BASIC_CLASS } from './properties.ts';
 import { METHODS } from './spec.ts';
 import { WireReader } from './wire-reader.ts';
 
@@ -18,7 +18,8 @@ export const PROTOCOL_HEADER = Buffer.from('AMQP\x00\x00\x09\x01', 'latin1');
 export interface Publish {
   readonly name: 'basic.publish';
   readonly method: Method<'basic.publish'>;
-  properties: Properties;
+  /** Encoded, because a table can take forty times as much memory when it is decoded. */
+  properties: Buffer;
   body: Buffer;
   /** Of the body and the properties. */
   bytes: number;
@@ -43,33 +44,31 @@ interface Incomplete {
   /** -1 until the content header has arrived. */
   bodyBytes: number;
   received: number;
-  /** Its share of `#heldBytes`. */
+  /** Its share of `heldBytes`. */
   held: number;
 }
 
-/** Of the unfinished messages of all channels. */
 const HELD_BYTES_MAX = 128 << 20;
 const PUBLISH_ID = (BASIC_CLASS << 16) | METHODS['basic.publish'].methodId;
 const CONTENT_HEAD_BYTES = 12;
-const MEMO_BYTES_MAX = 512;
+export const MEMO_BYTES_MAX = 512;
 const EMPTY = Buffer.alloc(0);
-const NO_PROPERTIES: Properties = {};
 
-/** Decodes a payload unless it equals the previous one. Most publishers repeat their exchange, key and properties. */
+/** Decodes a copy of a payload unless it equals the previous one. Most publishers repeat their exchange, key and properties. */
 class LastDecoded<Value> {
-  readonly #decode: (reader: WireReader) => Value;
+  readonly #decode: (payload: Buffer) => Value;
   #bytes: Buffer = EMPTY;
   #value: Value | null = null;
 
-  constructor(decode: (reader: WireReader) => Value) {
+  constructor(decode: (payload: Buffer) => Value) {
     this.#decode = decode;
   }
 
   read(buffer: Buffer, start: number, end: number): Value {
-    if (end - start > MEMO_BYTES_MAX) return this.#decode(new WireReader(buffer, start, end));
+    if (end - start > MEMO_BYTES_MAX) return this.#decode(Buffer.from(buffer.subarray(start, end)));
     if (this.#value !== null && this.#matches(buffer, start, end)) return this.#value;
     this.#bytes = Buffer.from(buffer.subarray(start, end));
-    this.#value = this.#decode(new WireReader(this.#bytes));
+    this.#value = this.#decode(this.#bytes);
     return this.#value;
   }
 
@@ -83,17 +82,19 @@ class LastDecoded<Value> {
 
 export class CommandReader {
   limits: ReaderLimits;
-  readonly #frames = new FrameReader();
-  readonly #lastPublish = new LastDecoded(readMethod);
-  readonly #lastProperties = new LastDecoded(readProperties);
+  /** The memory of the unfinished messages of all channels. */
+  heldBytes = 0;
+  readonly #frames: FrameReader;
+  readonly #lastPublish = new LastDecoded((payload) => readMethod(new WireReader(payload)));
+  readonly #lastProperties = new LastDecoded((payload) => payload);
   /** The unfinished message on the channel of the last frame. Those of other channels wait in `#parked`. */
   #current: Incomplete | null = null;
   #channel = 0;
   readonly #parked = new Map<number, Incomplete>();
-  #heldBytes = 0;
   #hasHeader = false;
 
-  constructor(limits: ReaderLimits) {
+  constructor(input: ChunkBuffer, limits: ReaderLimits) {
+    this.#frames = new FrameReader(input);
     this.limits = limits;
   }
 
@@ -102,12 +103,9 @@ export class CommandReader {
     return this.#channel;
   }
 
-  get bufferedBytes(): number {
-    return this.#frames.bufferedBytes;
-  }
-
-  push(chunk: Buffer): void {
-    this.#frames.push(chunk);
+  /** The declared size of the body that is arriving. */
+  get expectedBytes(): number {
+    return this.#current?.publish?.bytes ?? 0;
   }
 
   /** Null: more bytes are needed. */
@@ -123,10 +121,10 @@ export class CommandReader {
   }
 
   #readProtocolHeader(): Command | null {
-    const header = this.#frames.raw(PROTOCOL_HEADER.length);
-    if (header === null) return null;
+    const { input } = this.#frames;
+    if (input.length < PROTOCOL_HEADER.length) return null;
     this.#hasHeader = true;
-    return { name: 'protocol-header', isSupported: header.equals(PROTOCOL_HEADER) };
+    return { name: 'protocol-header', isSupported: input.take(PROTOCOL_HEADER.length).equals(PROTOCOL_HEADER) };
   }
 
   #switchTo(channel: number): void {
@@ -163,7 +161,7 @@ export class CommandReader {
       ? this.#lastPublish.read(buffer, start, end)
       : readMethod(new WireReader(buffer, start, end));
     if (method.name !== 'basic.publish') return method;
-    const publish: Publish = { name: method.name, method, properties: NO_PROPERTIES, body: EMPTY, bytes: 0 };
+    const publish: Publish = { name: method.name, method, properties: EMPTY, body: EMPTY, bytes: 0 };
     this.#current = { publish, bodyBytes: -1, received: 0, held: 0 };
     return null;
   }
@@ -210,8 +208,8 @@ export class CommandReader {
 
   #hold(current: Incomplete, bytes: number): void {
     current.held += bytes;
-    this.#heldBytes += bytes;
-    if (this.#heldBytes > HELD_BYTES_MAX)
+    this.heldBytes += bytes;
+    if (this.heldBytes > HELD_BYTES_MAX)
       throw new AmqpError(
         'RESOURCE_ERROR',
         `the unfinished messages of this connection exceed ${HELD_BYTES_MAX} bytes`,
@@ -219,7 +217,7 @@ export class CommandReader {
   }
 
   #finish({ publish, held }: Incomplete): Publish | null {
-    this.#heldBytes -= held;
+    this.heldBytes -= held;
     this.#current = null;
     return publish;
   }

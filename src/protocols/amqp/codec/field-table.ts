@@ -93,6 +93,15 @@ function readField(reader: WireReader, depth: number): Field {
   }
 }
 
+/** An upper estimate of the heap memory of a decoded field. */
+export function memoryOfField(field: Field): number {
+  if (field.type !== 'A' && field.type !== 'F') return 256 + (Buffer.isBuffer(field.value) ? field.value.length : 0);
+  let bytes = 256;
+  for (const [name, item] of field.value.entries())
+    bytes += memoryOfField(item) + (typeof name === 'string' ? 2 * name.length : 0);
+  return bytes;
+}
+
 export function writeTable(writer: FrameWriter, table: Table): void {
   const mark = writer.beginSized();
   for (const [name, field] of table) {

@@ -1,4 +1,5 @@
-/** Splits a byte stream into frames. Only a frame that spans chunks is copied, and only after its size has been checked. */
+/** Splits a byte stream into frames. Only a frame that spans chunks is copied. */
+import type { ChunkBuffer } from '../../../platform/bytes/index.ts';
 import { AmqpError } from './amqp-error.ts';
 import { FRAME_END, FRAME_HEAD_BYTES, FRAME_OVERHEAD, FrameType } from './frame-writer.ts';
 
@@ -6,72 +7,35 @@ const TYPES: readonly number[] = Object.values(FrameType);
 const EMPTY = Buffer.alloc(0);
 
 export class FrameReader {
+  readonly input: ChunkBuffer;
   /** The current frame. Its payload is `buffer` from `start` to `end`. */
   type = 0;
   channel = 0;
   buffer: Buffer = EMPTY;
   start = 0;
   end = 0;
-  readonly #chunks: Buffer[] = [];
-  /** In the first chunk. */
-  #at = 0;
-  #bytes = 0;
-  /** The frame that spans chunks. */
-  #spanning: { readonly frame: Buffer; filled: number } | null = null;
 
-  get bufferedBytes(): number {
-    return this.#bytes;
-  }
-
-  push(chunk: Buffer): void {
-    if (chunk.length > 0) this.#chunks.push(chunk);
-    this.#bytes += chunk.length;
-  }
-
-  /** Null if fewer bytes have arrived. */
-  raw(length: number): Buffer | null {
-    if (this.#bytes < length) return null;
-    const bytes = Buffer.allocUnsafe(length);
-    this.#fill(bytes, 0);
-    return bytes;
+  constructor(input: ChunkBuffer) {
+    this.input = input;
   }
 
   /** False: the next frame is incomplete. */
   next(payloadBytesMax: number): boolean {
-    if (this.#spanning === null) {
-      const [chunk] = this.#chunks;
-      if (chunk === undefined || this.#bytes < FRAME_HEAD_BYTES) return this.#wait();
-      const at = this.#at;
-      const isHeadWhole = chunk.length - at >= FRAME_HEAD_BYTES;
-      const head = isHeadWhole ? chunk : this.#peekHead();
-      const length = this.#readHead(head, isHeadWhole ? at : 0, payloadBytesMax);
-      if (length <= chunk.length - at) {
-        this.#advance(chunk, length);
-        return this.#accept(chunk, at, length);
-      }
-      this.#spanning = { frame: Buffer.allocUnsafe(length), filled: 0 };
-    }
-    const { frame, filled } = this.#spanning;
-    this.#spanning.filled = this.#fill(frame, filled);
-    if (this.#spanning.filled < frame.length) return this.#wait();
-    this.#spanning = null;
-    return this.#accept(frame, 0, frame.length);
-  }
-
-  /** An idle connection must not keep its last chunk. */
-  #wait(): false {
+    const { input } = this;
+    // An idle connection must not keep its last chunk.
     this.buffer = EMPTY;
-    return false;
+    if (!input.gather(FRAME_HEAD_BYTES)) return false;
+    const size = this.#readHead(input.head, input.offset, payloadBytesMax);
+    if (!input.gather(size + FRAME_OVERHEAD)) return false;
+    this.buffer = input.head;
+    this.start = input.offset + FRAME_HEAD_BYTES;
+    this.end = this.start + size;
+    input.skip(size + FRAME_OVERHEAD);
+    if (this.buffer[this.end] !== FRAME_END) throw new AmqpError('FRAME_ERROR', 'invalid_frame_end_marker');
+    return true;
   }
 
-  #peekHead(): Buffer {
-    const parts = this.#chunks
-      .slice(0, FRAME_HEAD_BYTES)
-      .map((chunk, index) => chunk.subarray(index === 0 ? this.#at : 0));
-    return Buffer.concat(parts, FRAME_HEAD_BYTES);
-  }
-
-  /** Returns the length of the whole frame. */
+  /** Returns the size of the payload. */
   #readHead(head: Buffer, at: number, payloadBytesMax: number): number {
     this.type = head.readUInt8(at);
     this.channel = head.readUInt16BE(at + 1);
@@ -79,33 +43,6 @@ export class FrameReader {
     if (!TYPES.includes(this.type)) throw new AmqpError('FRAME_ERROR', `unknown frame type ${this.type}`);
     if (size > payloadBytesMax)
       throw new AmqpError('FRAME_ERROR', `frame_too_large: ${size} bytes exceed the limit of ${payloadBytesMax}`);
-    return size + FRAME_OVERHEAD;
-  }
-
-  #accept(buffer: Buffer, at: number, length: number): true {
-    this.buffer = buffer;
-    this.start = at + FRAME_HEAD_BYTES;
-    this.end = at + length - 1;
-    if (buffer[this.end] !== FRAME_END) throw new AmqpError('FRAME_ERROR', 'invalid_frame_end_marker');
-    return true;
-  }
-
-  /** Returns how much of `target` is filled now. */
-  #fill(target: Buffer, from: number): number {
-    let filled = from;
-    for (let [chunk] = this.#chunks; chunk !== undefined && filled < target.length; [chunk] = this.#chunks) {
-      const copied = chunk.copy(target, filled, this.#at);
-      this.#advance(chunk, copied);
-      filled += copied;
-    }
-    return filled;
-  }
-
-  #advance(chunk: Buffer, length: number): void {
-    this.#at += length;
-    this.#bytes -= length;
-    if (this.#at < chunk.length) return;
-    this.#chunks.shift();
-    this.#at = 0;
+    return size;
   }
 }

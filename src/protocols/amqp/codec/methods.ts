@@ -1,11 +1,11 @@
 /** Decodes and encodes method frames by the tables of the specification, which also give each method its type. */
 import { AmqpError } from './amqp-error.ts';
-import { NO_FIELDS, readTable, writeTable } from './field-table.ts';
+import { NO_FIELDS, readFields, writeTable } from './field-table.ts';
 import type { Table } from './field-table.ts';
 import { FrameType } from './frame-writer.ts';
 import type { FrameWriter } from './frame-writer.ts';
 import { METHODS } from './spec.ts';
-import type { WireReader } from './wire-reader.ts';
+import { WireReader } from './wire-reader.ts';
 
 interface WireTypes {
   readonly bit: boolean;
@@ -57,7 +57,8 @@ const RESERVED: WireTypes = {
 };
 
 function readValue(reader: WireReader, type: Exclude<WireType, 'bit'>): WireTypes[WireType] {
-  if (type === 'table') return readTable(reader);
+  // The strings of a table are views, which would keep the whole network chunk.
+  if (type === 'table') return readFields(new WireReader(Buffer.from(reader.bytes(reader.long()))));
   return type === 'longstr' ? reader.bytes(reader.long()) : reader[type]();
 }
 

@@ -5,7 +5,7 @@ import type { Table } from './field-table.ts';
 import { FrameType } from './frame-writer.ts';
 import type { FrameWriter } from './frame-writer.ts';
 import { METHODS, PROPERTIES } from './spec.ts';
-import type { WireReader } from './wire-reader.ts';
+import { WireReader } from './wire-reader.ts';
 
 interface PropertyTypes {
   /** At most 255 bytes. */
@@ -39,6 +39,15 @@ export function readProperties(reader: WireReader): Properties {
   for (const { name, type, flag } of LAYOUT) if ((flags & flag) !== 0) properties[name] = readProperty(reader, type);
   if (!reader.isAtEnd) throw new AmqpError('FRAME_ERROR', 'the message properties are followed by extra bytes');
   return properties;
+}
+
+export function decodeProperties(encoded: Buffer): Properties | AmqpError {
+  try {
+    return readProperties(new WireReader(encoded));
+  } catch (error) {
+    if (error instanceof AmqpError) return error;
+    throw error;
+  }
 }
 
 function writeProperty(writer: FrameWriter, value: PropertyTypes[keyof PropertyTypes]): void {
