@@ -41,6 +41,21 @@ it('counts a transaction as decoded, and frees it however it ends', () =>
     expect(sessions.bytes).toBe(0);
   }));
 
+it('counts unconfirmed messages as decoded, and commits a transaction that exceeds the publish buffer', () =>
+  story([REMOTE_GUEST], async ({ node, open }) => {
+    const { buffer } = node.queues.publisher;
+    const take = buffer.take.bind(buffer);
+    const taken = [];
+    // Ten messages fill the buffer.
+    buffer.take = (share, user, bytes) => (taken.push(bytes), take(share, user, 12 << 20));
+    const free = buffer.free.bind(buffer);
+    buffer.free = (share, user) => free(share, user, 12 << 20);
+    const headers = new Map(Array.from({ length: 100 }, (_, index) => [String(index), { type: 'V', value: null }]));
+    const commands = [DECLARE, ['tx.select'], ...times(20, publish(0, { headers })), ['tx.commit']];
+    expect((await (await open()).send(commands)).at(-1)).toBe('tx.commit-ok');
+    expect([taken.length, taken[0] > 16_000]).toEqual([20, true]);
+  }));
+
 it('serves an ordinary client when session memory is full, and refuses or slows one that wants more', () =>
   story(SMALL, async ({ node, open }) => {
     expect(fillSessionMemory(node)).toEqual([true, true]);

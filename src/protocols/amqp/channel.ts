@@ -199,7 +199,7 @@ export class Channel {
   /** Acknowledgements go last, so that a failure in between repeats the input instead of losing the output. */
   async #commit(): Promise<Outcome> {
     for (const part of [this.#publishing, this.consuming]) {
-      const failed = (await Promise.all(part.commit())).find((result) => result.kind === 'error');
+      const failed = (await part.commit()).find((result) => result.kind === 'error');
       if (failed !== undefined) return new AmqpError('PRECONDITION_FAILED', `partial tx completion: ${failed.message}`);
       if (this.#state !== 'open') return undefined;
     }

@@ -175,10 +175,10 @@ export class Consuming {
   }
 
   /** Starts the settlements at once. */
-  commit(): Promise<RoutingResult>[] {
+  commit(): Promise<RoutingResult[]> {
     const results: Promise<RoutingResult>[] = [];
     for (const { taken, settlement } of this.#uncommitted.splice(0)) this.#settleAll(taken, settlement, results);
-    return results;
+    return Promise.all(results);
   }
 
   rollback(): void {

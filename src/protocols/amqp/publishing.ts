@@ -69,15 +69,21 @@ export class Publishing {
     return undefined;
   }
 
-  /** Starts the publishes at once. */
-  commit(): Promise<PublishResult>[] {
-    const uncommitted = this.#uncommitted;
+  async commit(): Promise<PublishResult[]> {
+    const { session } = this.#channel;
+    const results: Promise<PublishResult>[] = [];
+    for (const { publish, message } of this.#uncommitted) {
+      for (let room = session.backpressure(); room !== null; room = session.backpressure()) await room;
+      results.push(this.#publishCommitted(publish, message));
+    }
     this.rollback();
-    return uncommitted.map(async ({ publish, message }) => {
-      const result = await this.#channel.session.publish(message);
-      if (result.kind === 'ok' && result.value === 'unroutable' && publish.method.mandatory) this.#return(publish);
-      return result;
-    });
+    return Promise.all(results);
+  }
+
+  async #publishCommitted(publish: Publish, message: RoutedMessage): Promise<PublishResult> {
+    const result = await this.#channel.session.publish(message);
+    if (result.kind === 'ok' && result.value === 'unroutable' && publish.method.mandatory) this.#return(publish);
+    return result;
   }
 
   rollback(): void {

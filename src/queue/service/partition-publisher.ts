@@ -26,8 +26,12 @@ const SEQUENCE_LIMIT = 2 ** 31;
 const ID_RETRY_MS = 100;
 /** Longer than a failover takes, so that a failover pauses publishers and refuses nothing. */
 const STALL_MS = 5000;
-/** Heap that a waiting message takes besides its bytes. */
+/** Heap that a waiting message and each of its headers take besides their bytes. */
 const PENDING_OVERHEAD = 256;
+const HEADER_OVERHEAD = 160;
+/** Behind a message that has waited this long, small values are copied: each is a view that keeps a whole network chunk. */
+const COPY_AFTER_MS = 250;
+const COPY_BYTES_MAX = 16 << 10;
 
 export interface PendingRecord extends NewRecord {
   /** Upper bound of its encoded size. */
@@ -35,6 +39,9 @@ export interface PendingRecord extends NewRecord {
   readonly user: string | null;
   readonly resolve: (result: Result<MessageId>) => void;
 }
+
+const memoryOf = ({ bytes, headers }: PendingRecord): number =>
+  bytes + PENDING_OVERHEAD + HEADER_OVERHEAD * (headers?.length ?? 0);
 
 interface Batch {
   readonly records: readonly PendingRecord[];
@@ -76,14 +83,17 @@ export class PartitionPublisher {
   }
 
   add(record: PendingRecord): void {
-    const refusal = this.#context.buffer.take(this.#share, record.user, record.bytes + PENDING_OVERHEAD, this.#reason);
+    const refusal = this.#context.buffer.take(this.#share, record.user, memoryOf(record), this.#reason);
     if (refusal !== null) return record.resolve(refusal);
     if (this.#isIdle()) {
       this.#noteProgress();
       this.#limit.reset();
       this.#bytesMax = Infinity;
     }
-    this.#queued.push(record);
+    const { value, timestamp } = record;
+    const oldest = this.#inFlight[0]?.records[0] ?? this.#queued[0] ?? record;
+    const mustCopy = timestamp - oldest.timestamp >= COPY_AFTER_MS && value !== null && value.length <= COPY_BYTES_MAX;
+    this.#queued.push(mustCopy ? { ...record, value: new Uint8Array(value) } : record);
     if (this.#deadline === null) this.#watchDeadline();
     if (this.#queued.length === 1) this.#context.turn.add(Phase.Requests, this.#flush);
   }
@@ -214,7 +224,7 @@ export class PartitionPublisher {
   #finish(records: readonly PendingRecord[], resultOf: (index: number) => Result<MessageId>): void {
     for (const [index, record] of records.entries()) {
       record.resolve(resultOf(index));
-      this.#context.buffer.free(this.#share, record.user, record.bytes + PENDING_OVERHEAD);
+      this.#context.buffer.free(this.#share, record.user, memoryOf(record));
     }
   }
 
