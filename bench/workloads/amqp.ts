@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'amqplib';
-import type { ChannelModel, ConfirmChannel } from 'amqplib';
+import type { Channel, ConfirmChannel } from 'amqplib';
 import { RealCluster } from '../../test/e2e/real-cluster.ts';
 import { Figures } from '../figure.ts';
 import type { Workload } from './workload.ts';
@@ -16,7 +16,7 @@ const QUEUE_ARGUMENTS = { 'x-queue-type': 'quorum', 'x-queue-leader-locator': 'c
 
 interface Rig {
   readonly publisher: ConfirmChannel;
-  readonly consumers: ChannelModel;
+  readonly consumer: Channel;
   readonly queue: string;
 }
 
@@ -30,22 +30,31 @@ function publish({ publisher, queue }: Rig, number = 0): Promise<void> {
   });
 }
 
-/** Resolves once it has acknowledged `count` messages. */
-async function consume({ consumers, queue }: Rig, count: number, onBody?: (body: Buffer) => void): Promise<void> {
-  const channel = await consumers.createChannel();
-  await channel.prefetch(WINDOW);
+/** Resolves once it has acknowledged `count` messages. The channel stays open: closing it can make RabbitMQ redeliver them. */
+async function consume(
+  { consumer: channel, queue }: Rig,
+  count: number,
+  onBody?: (body: Buffer) => void,
+): Promise<void> {
+  const consumerTag = 'bench';
   let left = count;
   await new Promise<void>((resolve, reject) => {
     channel
-      .consume(queue, (message) => {
-        if (message === null) return reject(new Error(`queue ${queue} was deleted`));
-        onBody?.(message.content);
-        channel.ack(message);
-        if ((left -= 1) === 0) resolve();
-      })
+      .consume(
+        queue,
+        (message) => {
+          if (message === null) return reject(new Error(`queue ${queue} was deleted`));
+          if (message.fields.redelivered)
+            return reject(new Error('a message was redelivered, so the figures would be wrong'));
+          onBody?.(message.content);
+          channel.ack(message);
+          if ((left -= 1) === 0) resolve();
+        },
+        { consumerTag },
+      )
       .catch(reject);
   });
-  await channel.close();
+  await channel.cancel(consumerTag);
 }
 
 async function rateOf(count: number, work: () => Promise<unknown>): Promise<number> {
@@ -91,7 +100,9 @@ async function measure(url: string, phases: Phases, figures: Figures, scale: num
   const [producers, consumers] = [await connect(url, { noDelay: true }), await connect(url, { noDelay: true })];
   const publisher = await producers.createConfirmChannel();
   const { queue } = await publisher.assertQueue(`flotilla-bench-${Date.now()}`, { arguments: QUEUE_ARGUMENTS });
-  const rig = { publisher, consumers, queue };
+  const consumer = await consumers.createChannel();
+  await consumer.prefetch(WINDOW);
+  const rig = { publisher, consumer, queue };
   try {
     for (const each of [new Figures('warm-up', '', () => undefined), figures]) await phases(rig, scale, each);
   } finally {
