@@ -5,6 +5,7 @@
  * named: `{"behaviour":"acks","outcome":…}`. Names of topics and groups begin with PREFIX, so that one cluster can be used many times.
  */
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -83,6 +84,17 @@ function go(name: string, version: string): Client {
       return [join(home, 'bin', name)];
     },
   };
+}
+
+/** Fetches the dependencies of a Maven project, once for each content of its POM, and returns their class path. */
+export function jarsOfPom(pom: string): string {
+  const name = `jars-${createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 16)}`;
+  const copy = ['org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies', '-DincludeScope=runtime'];
+  const args = ['-B', '-q', '-f', pom, ...copy, `-DoutputDirectory=${join(cache, name)}`];
+  once(name, () =>
+    succeed('the jars cannot be fetched (apt-get install openjdk-17-jdk-headless maven)', 'mvn', ...args),
+  );
+  return join(cache, name, '*');
 }
 
 /** The jars of Kafka's clients, Streams and tools, fetched once; a class path. */

@@ -1,6 +1,6 @@
 /**
  * `npm run task -- NAME [arguments]`: the long-running checks and measurements that are not part of `npm test`.
- * It builds what the task needs and runs its TypeScript entry. Each task is also an npm script of the same name.
+ * It builds what the task needs and runs its TypeScript entry. Older tasks are also npm scripts of the same name.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -23,6 +23,7 @@ const TASKS = {
   interop: ['bin', 'interop/main.ts', 'compare stock clients with the real servers'],
   'interop:amqp': ['bin', 'interop/amqp/main.ts', 'compare the AMQP clients'],
   'interop:beanstalk': ['bin', 'interop/beanstalk/main.ts', 'compare the beanstalkd clients'],
+  'interop:frameworks': ['bin', 'interop/frameworks/main.ts', 'compare Connect, MirrorMaker, Flink and Spring'],
   'interop:rocketmq': ['bin', 'interop/rocketmq/main.ts', 'compare the RocketMQ clients'],
   'interop:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/main.ts', 'compare the RocketMQ gRPC clients'],
   'interop:stomp': ['bin', 'interop/stomp/main.ts', 'compare the STOMP clients'],

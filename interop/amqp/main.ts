@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { RealCluster } from '../../test/e2e/real-cluster.ts';
-import { cache, once, pythonWith, succeed } from '../client.ts';
+import { cache, jarsOfPom, once, pythonWith, succeed } from '../client.ts';
 import { runSuite } from '../suite.ts';
 
 const source = (name: string): string => join(process.cwd(), 'interop', 'amqp', name);
@@ -14,22 +14,7 @@ function installed(folder: string): string {
   return home;
 }
 
-function classPath(): string {
-  const home = installed('java');
-  const copy = ['org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies', '-DincludeScope=runtime'];
-  once('spring-rabbit-4.1.3-perf-test-2.22.1', () =>
-    succeed(
-      'the jars cannot be fetched (apt-get install openjdk-17-jdk-headless maven)',
-      'mvn',
-      '-B',
-      '-q',
-      '-f',
-      join(home, 'pom.xml'),
-      ...copy,
-    ),
-  );
-  return join(home, 'target', 'dependency', '*');
-}
+const classPath = (): string => jarsOfPom(source('java/pom.xml'));
 
 await runSuite({
   server: 'RabbitMQ 4.3.6',
@@ -40,6 +25,12 @@ await runSuite({
     pika: () => [pythonWith('pika==1.4.4'), source('pika_driver.py')],
     'aio-pika': () => [pythonWith('aio-pika==10.2.1'), source('aio_pika_driver.py')],
     celery: () => [pythonWith('celery==5.7.0'), source('celery_driver.py')],
+    dramatiq: () => [pythonWith('dramatiq[rabbitmq]==2.2.1'), source('dramatiq_driver.py')],
+    symfony: () => {
+      const packages = 'php-cli php-amqp php-symfony-{amqp-messenger,dependency-injection,event-dispatcher}';
+      succeed(`PHP or its AMQP extension is missing (apt-get install ${packages})`, 'php', '--ri', 'amqp');
+      return ['php', source('symfony.php')];
+    },
     'amqp091-go': () => {
       const home = installed('go');
       succeed('the Go driver cannot be built (Go ≥ 1.26 from go.dev)', 'go', '-C', home, 'build', '-o', 'driver');
