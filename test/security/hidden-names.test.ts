@@ -80,6 +80,12 @@ it.each([
   expect([...refusals]).toEqual([expect.stringMatching(/^denied: /)]);
 });
 
+it('a queue does not name the target that it would forward a message to', async () => {
+  await rig.ok(rig.admin.queues.declare('own-timer', { configs: { 'queue.forward.topic': 'secret' } }));
+  const { message } = await rig.result(alice.queues.publish('own-timer', { value: null }));
+  expect(message).toBe('queue.forward.topic: a forwarding target does not exist; create it first');
+});
+
 it.each(['there', 'locked'])(
   'a queue behind an exchange refuses a message without giving its name (%s)',
   async (queue) => {

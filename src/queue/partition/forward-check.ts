@@ -49,17 +49,21 @@ type Test = (message: Payload) => ForwardRefusal | null;
 export class ForwardCheck {
   readonly #image: () => MetadataImage;
   readonly #defaults: NodeTopicDefaults;
+  readonly #hidesTargets: boolean;
   /** By topic name, for one image. */
   readonly #tests = new WeakMap<MetadataImage, Map<string, Test>>();
 
-  constructor(image: () => MetadataImage, defaults: NodeTopicDefaults) {
+  /** `hidesTargets`: ACLs apply, so a producer may not be allowed to know where a queue forwards to. */
+  constructor(image: () => MetadataImage, defaults: NodeTopicDefaults, hidesTargets: boolean) {
+    this.#hidesTargets = hidesTargets;
     this.#image = image;
     this.#defaults = defaults;
   }
 
   /** Why topic `name` would refuse this message once it is forwarded there. */
   refuseMessage(name: string, message: Payload): ForwardRefusal | null {
-    return this.#cachedTest(name)(message);
+    const refusal = this.#cachedTest(name)(message);
+    return refusal && { ...refusal, message: this.#forProducer(refusal, name) };
   }
 
   /** For a message that keeps its delay headers when it is forwarded to `topic`. */
@@ -81,13 +85,13 @@ export class ForwardCheck {
     const first = refusals.find((refusal) => refusal !== null);
     if (first === undefined) return null;
     const records = refusals.flatMap((refusal, index) => (refusal === null ? [] : [index]));
-    return { kind: 'invalid-record', reason: `queue.forward.topic: ${first.message}`, records };
+    return { kind: 'invalid-record', reason: `queue.forward.topic: ${this.#forProducer(first, null)}`, records };
   }
 
   /** Why the `queue.forward.topic` of this queue would refuse any message that is due now. */
   refuseAll(topicId: string): ForwardRefusal | null {
     const target = this.#targetOf(topicId);
-    return target === null ? null : this.refuseMessage(target, SMALLEST);
+    return target === null ? null : this.#cachedTest(target)(SMALLEST);
   }
 
   /** Whether dead letters that have yet to leave this queue count against its length limit, as RabbitMQ's at-least-once ones do. */
@@ -95,6 +99,11 @@ export class ForwardCheck {
     const { routing } = this.#image();
     const queue = routing.queues.get(topic);
     return queue !== undefined && queueSettings(routing, queue).deadLetterAtLeastOnce;
+  }
+
+  #forProducer({ message }: ForwardRefusal, known: string | null): string {
+    if (!this.#hidesTargets) return message;
+    return message.replace(/topic (\S+)/, (text, name) => (name === known ? text : 'a forwarding target'));
   }
 
   #targetOf(topicId: string): string | null {

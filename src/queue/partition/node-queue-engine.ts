@@ -56,7 +56,8 @@ export class NodeQueueEngine implements QueueEngine {
 
   constructor(options: QueueEngineOptions) {
     this.#options = options;
-    this.forwardCheck = new ForwardCheck(options.image, { flush: options.config.flush, ...options.config.topics });
+    const { flush, topics, security } = options.config;
+    this.forwardCheck = new ForwardCheck(options.image, { flush, ...topics }, security.authorizer);
     this.#cacheBytes = Math.min(memoryBudget(options.config, options.ports.host).total / 32, CACHE_BYTES_MAX);
     this.#cache = new MessageCache(this.#cacheBytes / 2);
     const { clock, log: sink } = options.ports;
