@@ -79,8 +79,10 @@ it('a named temporary queue keeps the messages of its consumer', async () => {
 
 it('a durable topic subscription ends with the permission on its exchange', async () => {
   const alice = await prepare('durable');
-  const { ended } = await alice.consume('durable', { boundTo: 'amq.fanout' });
+  const options = { boundTo: 'amq.fanout', prefetch: 1 };
+  const { ended } = await alice.consume('durable', options);
   await deny('exchange:amq.fanout');
+  expect(await rig.result(alice.session.consume('durable', options))).toMatchObject({ code: 'denied' });
   expect([ended, await ready('durable')]).toEqual([['denied'], 1]);
 });
 

@@ -2,16 +2,15 @@
  * Redrive: forwards dead letters back to their origin.
  *
  * The leader lists candidates, the caller's node authorizes their origins, and the leader then marks them by offset. Marking is
- * idempotent, so a retried call moves no further messages. Origins are headers, which a producer could have forged.
+ * idempotent, so a retried call moves no further messages. Below feature level 3, a Kafka producer can forge an origin.
  */
 import { queueMode } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, readDeadLetter } from '../../message/index.ts';
-import type { Partition } from '../../partition/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import type { Subscription } from '../index.ts';
 import { ok, queueError } from '../service/index.ts';
-import type { MessageId, PartitionRef, QueueError, Result } from '../service/index.ts';
+import type { LeaderCall as Call, MessageId, PartitionRef, QueueError, Result } from '../service/index.ts';
 import { LEADER_CHANGED, notWithin, permittedTopic } from './access.ts';
 import type { ForwardingContext } from './context.ts';
 
@@ -54,8 +53,6 @@ interface Page {
   /** Null at the end of the range. */
   readonly next: number | null;
 }
-
-type Call<Request, Response> = (target: PartitionRef, request: Request) => Promise<Result<Response>>;
 
 async function list(subscription: Subscription, request: ListRequest): Promise<Page | null> {
   const { from, end, max } = request;
@@ -115,7 +112,7 @@ export class Redrive {
       method: string,
       work: (subscription: Subscription, request: Request) => Promise<Response | null>,
     ): Call<Request, Response> =>
-      context.queues.leaders.define(method, async (partition: Partition, request: Request) => {
+      context.queues.leaders.define(method, async (partition, request: Request) => {
         const subscription = (await context.engine.whenLeader(partition))?.subscription(QUEUE_GROUP) ?? null;
         const response = subscription && (await work(subscription, request));
         return response === null ? LEADER_CHANGED : ok(response);

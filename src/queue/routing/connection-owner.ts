@@ -2,24 +2,18 @@
 import type { Owner, Session } from './api.ts';
 import { OwnerSession } from './owner-session.ts';
 import type { CallerParts, OwnerParts } from './parts.ts';
-import type { RoutingError } from './result.ts';
-
-export interface OwnerEvents {
-  readonly onEnd: ((error: RoutingError) => void) | undefined;
-  readonly onClosed: (owner: ConnectionOwner) => void;
-}
 
 export class ConnectionOwner implements Owner {
   readonly vhost: string;
   readonly #parts: OwnerParts;
-  readonly #events: OwnerEvents;
+  readonly #onClosed: () => void;
   readonly #sessions = new Set<Session>();
   #closing: Promise<unknown> | null = null;
 
-  constructor(parts: CallerParts, vhost: string, events: OwnerEvents) {
+  constructor(parts: CallerParts, vhost: string, onClosed: () => void) {
     this.vhost = vhost;
     this.#parts = { ...parts, vhost, owned: new Map() };
-    this.#events = events;
+    this.#onClosed = onClosed;
   }
 
   session(): Session {
@@ -35,12 +29,7 @@ export class ConnectionOwner implements Owner {
       ...[...this.#sessions].map((session) => session.close()),
       ...[...owned.values()].map((queue) => temporaries.delete(queue)),
     ]);
-    this.#events.onClosed(this);
+    this.#onClosed();
     await this.#closing;
-  }
-
-  end(error: RoutingError): void {
-    void this.close();
-    this.#events.onEnd?.(error);
   }
 }

@@ -27,7 +27,8 @@ export class NodeRouting implements RoutingService {
   /** For the forwarder. */
   readonly router: ExchangeRouter;
   readonly #parts: NodeParts;
-  readonly #owners = new Set<ConnectionOwner>();
+  /** With what each is told when its virtual host is deleted. */
+  readonly #owners = new Map<Owner, ((error: RoutingError) => void) | undefined>();
   readonly #abandoned: AbandonedQueues;
   #seen: MetadataImage;
 
@@ -92,7 +93,11 @@ export class NodeRouting implements RoutingService {
     if (table === before) return;
     this.#parts.writer.shares.onTable(before, table);
     if (table.vhosts !== before.vhosts) {
-      for (const owner of this.#owners) if (!table.vhosts.has(owner.vhost)) owner.end(unknownVhost(owner.vhost));
+      for (const [owner, onEnd] of this.#owners) {
+        if (table.vhosts.has(owner.vhost)) continue;
+        void owner.close();
+        onEnd?.(unknownVhost(owner.vhost));
+      }
       this.#parts.keepers.onPolicies();
     }
     this.#parts.temporaries.onTable(before, table);
@@ -110,11 +115,10 @@ export class NodeRouting implements RoutingService {
       return brokers.get(context.self)?.incarnation === context.incarnation
         ? unknownVhost(vhost)
         : routingError('unavailable', 'the node is starting');
-    const onClosed = (closed: ConnectionOwner): void => {
-      if (this.#owners.delete(closed) && this.#owners.size === 0) lease.keepAlive(false);
-    };
-    const owner = new ConnectionOwner(parts, vhost, { onEnd, onClosed });
-    if (this.#owners.add(owner).size === 1) lease.keepAlive(true);
+    const owner: Owner = new ConnectionOwner(parts, vhost, () => {
+      if (this.#owners.delete(owner) && this.#owners.size === 0) lease.keepAlive(false);
+    });
+    if (this.#owners.set(owner, onEnd).size === 1) lease.keepAlive(true);
     return ok(owner);
   }
 }

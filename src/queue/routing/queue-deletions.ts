@@ -13,11 +13,11 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { sleep } from '../forwarding/context.ts';
-import type { QueueLeader, Subscription } from '../index.ts';
+import type { QueueEngine, QueueLeader, Subscription } from '../index.ts';
 import { FORWARDING_WAIT_MS } from '../partition/partition-leader.ts';
 import { OK, ok } from '../service/index.ts';
-import type { PartitionRef, QueueError, Result } from '../service/index.ts';
-import { LEADERSHIP_LOST } from '../service/leader-calls.ts';
+import type { LeaderCall, QueueError, Result } from '../service/index.ts';
+import { defineOnLeader, LEADERSHIP_LOST } from '../service/leader-calls.ts';
 import type { RoutingContext } from './context.ts';
 import { BEING_DELETED, checkDeletion, encodeSeal, sealOf } from './deletion-check.ts';
 import type { Check, Conditions, Seal } from './deletion-check.ts';
@@ -25,7 +25,6 @@ import type { RoutingResult } from './result.ts';
 import type { TableWriter } from './table-writer.ts';
 
 type RefuseUse = (subscription: Subscription) => QueueError | null;
-type Call<Request, Response> = (to: PartitionRef, request: Request, timeoutMs?: number) => Promise<Result<Response>>;
 
 /** Without an attempt, the partition is only checked. */
 type PrepareRequest = Conditions & { readonly attempt?: string };
@@ -41,10 +40,10 @@ export class QueueDeletions {
   readonly #context: RoutingContext;
   readonly #writer: TableWriter;
   readonly #refuseUse: RefuseUse;
-  readonly #decide: Call<Conditions, Seal>;
-  readonly #prepare: Call<PrepareRequest, number>;
+  readonly #decide: LeaderCall<Conditions, Seal>;
+  readonly #prepare: LeaderCall<PrepareRequest, number>;
   /** Succeeds once the attempt can no longer lead to a deletion. */
-  readonly #awaitAbort: Call<string, null>;
+  readonly #awaitAbort: LeaderCall<string, null>;
   /** The attempt that is sealing the other partitions of each queue, by topic id. */
   readonly #sealing = new Map<string, Promise<unknown>>();
   #attempts = 0;
@@ -53,19 +52,10 @@ export class QueueDeletions {
     this.#context = context;
     this.#writer = writer;
     this.#refuseUse = refuseUse;
-    const define = <Request, Response>(
-      method: string,
-      serve: (leader: QueueLeader, request: Request) => Promise<Result<Response>>,
-    ): Call<Request, Response> =>
-      context.queues.leaders.define(method, async (partition: Partition, request: Request) => {
-        const leader = await context.engine.whenLeader(partition);
-        return leader === null ? LEADERSHIP_LOST : serve(leader, request);
-      });
-    this.#decide = define('deletion-decide', (leader, conditions: Conditions) => this.#serveDecide(leader, conditions));
-    this.#prepare = define('deletion-prepare', (leader, request: PrepareRequest) =>
-      this.#servePrepare(leader, request),
-    );
-    this.#awaitAbort = define('deletion-outcome', (leader, attempt: string) => this.#serveOutcome(leader, attempt));
+    const [{ leaders }, engine] = [context.queues, (): QueueEngine => context.engine];
+    this.#decide = defineOnLeader(leaders, engine, 'deletion-decide', this.#serveDecide.bind(this));
+    this.#prepare = defineOnLeader(leaders, engine, 'deletion-prepare', this.#servePrepare.bind(this));
+    this.#awaitAbort = defineOnLeader(leaders, engine, 'deletion-outcome', this.#serveOutcome.bind(this));
     context.engine.onLeader((leader) => {
       if (leader.seal !== null) void this.#resolveSeal(leader, 0);
     });

@@ -2,7 +2,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { judgeRouting } from '../../cluster/controller/index.ts';
-import type { ChangeRouting, RoutingAnswer } from '../../cluster/controller/index.ts';
+import type { ChangeRouting } from '../../cluster/controller/index.ts';
 import type { RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
 import type { StreamMethod } from '../../replication/rpc/index.ts';
@@ -12,7 +12,7 @@ import type { Result } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
 import { isServing, RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
-import type { RoutingError, RoutingResult } from './result.ts';
+import type { RoutingResult } from './result.ts';
 import { NO_CONTROLLER } from './table-lease.ts';
 import type { TableLease } from './table-lease.ts';
 import { TableShares } from './table-shares.ts';
@@ -49,24 +49,19 @@ export class TableWriter {
     const command = { kind: 'change-routing', change, ...conditions } as const;
     const verdict = judgeRouting(this.#context.image(), command);
     if (typeof verdict !== 'string' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
-    const finish = async (): Promise<RoutingResult<boolean>> => {
-      const { version } = this.#context.image().routing;
-      const answer =
-        verdict === 'unchanged'
-          ? ({ kind: 'done', version, changed: false } as const)
-          : await this.#submit(command, deadline);
-      if (answer.kind === 'error') return answer;
-      return (await this.#confirm(answer.version, deadline)) ? ok(answer.changed) : NOT_APPLIED;
-    };
-    return access === undefined || verdict === 'unchanged' ? finish() : this.shares.charge(change, access, finish);
+    if (verdict === 'unchanged')
+      return (await this.#confirm(this.#context.image().routing.version, deadline)) ? ok(false) : NOT_APPLIED;
+    const submit = (): Promise<RoutingResult<boolean>> => this.#submit(command, deadline);
+    return access === undefined ? submit() : this.shares.charge(change, access, submit);
   }
 
-  async #submit(command: ChangeRouting, deadline: number): Promise<RoutingAnswer | RoutingError> {
+  async #submit(command: ChangeRouting, deadline: number): Promise<RoutingResult<boolean>> {
     const { commands, ports } = this.#context;
     while (this.#hasTime(deadline)) {
       const outcome = await commands.submit(command, millis(deadline - ports.clock.now()));
-      if (outcome.kind === 'answer') return outcome.answer;
-      await sleep(ports.clock, RETRY_MS);
+      if (outcome.kind !== 'answer') await sleep(ports.clock, RETRY_MS);
+      else if (outcome.answer.kind === 'error') return outcome.answer;
+      else return (await this.#confirm(outcome.answer.version, deadline)) ? ok(outcome.answer.changed) : NOT_APPLIED;
     }
     return NO_CONTROLLER;
   }

@@ -58,6 +58,8 @@ function map<From, To>(result: Result<From>, change: (value: From) => To): Resul
   return result.kind === 'ok' ? ok(change(result.value)) : result;
 }
 
+const done = (result: Result<unknown>): Result => (result.kind === 'ok' ? OK : result);
+
 function wrongMode(topic: Topic, group: string | undefined): QueueError | null {
   const mode = queueMode(topic);
   if (mode === (group === undefined ? 'queue' : 'subscriptions')) return null;
@@ -136,7 +138,7 @@ export class CallerQueues implements api.Queues {
     const image = this.#parts.image();
     if (image.featureLevel < FeatureLevel.V3) {
       if (Object.keys(configs).length > 0) return NEEDS_LEVEL_3;
-      return map(await this.#onAll(topic, source, (at, ref) => calls.stats(at, { ...ref, start })), () => null);
+      return done(await this.#onAll(topic, source, (at, ref) => calls.stats(at, { ...ref, start })));
     }
     const { group } = source;
     const permitted =
@@ -148,19 +150,13 @@ export class CallerQueues implements api.Queues {
     if (Object.entries(permitted).some(([key, value]) => (own.get(key) ?? null) !== value))
       this.#parts.audit?.('configure', `${source.topic} for group ${group}`);
     const { version } = subscriptionsOf(registered.value);
-    return map(
-      await this.#onAll(registered, source, (at) => calls.subscribe(at, { group, start, version })),
-      () => null,
-    );
+    return done(await this.#onAll(registered, source, (at) => calls.subscribe(at, { group, start, version })));
   }
 
   async unsubscribe(source: Required<Source>): Promise<Result> {
     const topic =
       withoutGroup(source) ?? this.#denied('delete', 'group', source.group) ?? this.#source(source, 'describe');
-    return map(
-      await this.#onAll(topic, source, (at, { group }) => this.#parts.calls.unsubscribe(at, group)),
-      () => null,
-    );
+    return done(await this.#onAll(topic, source, (at, { group }) => this.#parts.calls.unsubscribe(at, group)));
   }
 
   async groups(name: string): Promise<Result<readonly string[]>> {
@@ -206,7 +202,7 @@ export class CallerQueues implements api.Queues {
   }
 
   consume(options: api.ConsumerOptions): Result<api.Consumer> {
-    const invalid = outOfRange({ lockMs: options.lockMs });
+    const invalid = outOfRange({ lockMs: options.lockMs }) ?? options.authorize?.() ?? null;
     if (invalid !== null) return invalid;
     const selector = compileSqlFilter(options.selector ?? '');
     if (selector.kind === 'invalid') return queueError('invalid', `selector: ${selector.reason}`);
@@ -287,10 +283,7 @@ export class CallerQueues implements api.Queues {
 
   async pause(source: Source, durationMs: number): Promise<Result> {
     const topic = outOfRange({ durationMs }) ?? this.#source(source, 'read');
-    return map(
-      await this.#onAll(topic, source, (at, ref) => this.#parts.calls.pause(at, { ...ref, durationMs })),
-      () => null,
-    );
+    return done(await this.#onAll(topic, source, (at, ref) => this.#parts.calls.pause(at, { ...ref, durationMs })));
   }
 
   async peek(source: Source, which: MessageId | ByState<MessageState>): Promise<Result<readonly PeekedMessage[]>> {

@@ -6,12 +6,11 @@ import { millis } from '../../../raft/index.ts';
 import type { CommandPort, Outcome } from '../../cluster/controller/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
-import type { Partition } from '../../partition/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import type { QueueEngine } from '../index.ts';
+import type { QueueEngine, QueueLeader } from '../index.ts';
 import { FORWARDING_WAIT_MS } from '../partition/partition-leader.ts';
-import { LEADERSHIP_LOST } from './leader-calls.ts';
-import type { PartitionRef } from './queue-service.ts';
+import { defineOnLeader, LEADERSHIP_LOST } from './leader-calls.ts';
+import type { LeaderCall } from './queue-service.ts';
 import type { Router } from './relay/router.ts';
 import { ok } from './result.ts';
 import type { Result } from './result.ts';
@@ -35,9 +34,7 @@ function topicsDeletedBy(image: MetadataImage, command: Command): readonly (Topi
   return queues.map(({ topic }) => image.topicsByName.get(topic));
 }
 
-async function serveWait(engine: QueueEngine, partition: Partition, waitMs: number): Promise<Result<number>> {
-  const leader = await engine.whenLeader(partition);
-  if (leader === null) return LEADERSHIP_LOST;
+async function serveWait(leader: QueueLeader, waitMs: number): Promise<Result<number>> {
   const count = (): number => leader.subscriptions().reduce((sum, each) => sum + each.stats().counts.forwarding, 0);
   await leader.until(() => !leader.groups().some((group) => leader.isForwarding(group)), waitMs);
   return leader.closed ? LEADERSHIP_LOST : ok(count());
@@ -47,14 +44,12 @@ export class ForwardingWait {
   readonly #router: Router;
   readonly #log: LogSink;
   /** Resolves to the number of messages that are left. */
-  readonly #wait: (target: PartitionRef, waitMs: number, timeoutMs: number) => Promise<Result<number>>;
+  readonly #wait: LeaderCall<number, number>;
 
   constructor(router: Router, engine: () => QueueEngine, log: LogSink) {
     this.#router = router;
     this.#log = log;
-    this.#wait = router.define('await-forwarding', (partition, waitMs: number) =>
-      serveWait(engine(), partition, waitMs),
-    );
+    this.#wait = defineOnLeader(router, engine, 'await-forwarding', serveWait);
   }
 
   /** Submits the command, after the wait if it deletes a queue or a topic with subscriptions. */

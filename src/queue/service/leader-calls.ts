@@ -4,7 +4,7 @@ import type * as engine from '../index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import { readRange, RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
 import type { MessageState, PeekedMessage, RecordRange, StartPosition } from './messages.ts';
-import type { LeaderCalls, PartitionRef, ReadOptions } from './queue-service.ts';
+import type { LeaderCall as Call, LeaderCalls, ReadOptions } from './queue-service.ts';
 import { ok, queueError } from './result.ts';
 import type { QueueError, Result } from './result.ts';
 
@@ -22,8 +22,6 @@ export interface SettleRun {
 }
 
 export type Selection = { readonly offset: number } | { readonly state: MessageState; readonly max: number };
-
-type Call<Request, Response> = (target: PartitionRef, request: Request) => Promise<Result<Response>>;
 
 export interface SubscriptionCalls {
   readonly read: Call<ReadOptions, RecordRange>;
@@ -44,6 +42,19 @@ export interface SubscriptionCalls {
   readonly purge: Call<SubscriptionRef, number>;
   readonly pause: Call<SubscriptionRef & { readonly durationMs: number }, boolean>;
   readonly peek: Call<SubscriptionRef & Selection, readonly PeekedMessage[]>;
+}
+
+/** Like `leaders.define`, for a handler that needs the partition's queue state loaded. */
+export function defineOnLeader<Request, Response>(
+  leaders: LeaderCalls,
+  queues: () => engine.QueueEngine,
+  method: string,
+  serve: (leader: engine.QueueLeader, request: Request) => Promise<Result<Response>>,
+): Call<Request, Response> {
+  return leaders.define(method, async (partition, request: Request) => {
+    const leader = await queues().whenLeader(partition);
+    return leader === null ? LEADERSHIP_LOST : serve(leader, request);
+  });
 }
 
 /** Calls back synchronously if the subscription is loaded, so that requests take effect in the order in which they arrived. */
@@ -133,10 +144,7 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     );
   return {
     read: leaders.define('read', readRange),
-    groups: leaders.define('groups', async (partition) => {
-      const leader = await queues().whenLeader(partition);
-      return leader === null ? LEADERSHIP_LOST : ok(leader.groups());
-    }),
+    groups: defineOnLeader(leaders, queues, 'groups', (leader) => Promise.resolve(ok(leader.groups()))),
     subscribe: leaders.define('subscribe', async (partition, { group, start, version }) => {
       const leader = withoutGroups(partition) ?? (await queues().whenLeader(partition)) ?? LEADERSHIP_LOST;
       if ('kind' in leader) return leader;

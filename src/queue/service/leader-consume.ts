@@ -58,6 +58,8 @@ export type ConsumeCommand =
     };
 
 export interface RelayedDelivery extends Omit<Delivery, 'source'> {
+  /** Set by the consumer's node, which then hands out this object. The leader keeps no reference to it. */
+  source?: Delivery['source'];
   readonly isSuspect?: true | undefined;
 }
 

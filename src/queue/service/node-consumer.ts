@@ -302,28 +302,12 @@ export class NodeConsumer implements Consumer, LaneOwner {
     const room = lane.isActive && !lane.isReturning && !this.#closed ? this.#room() : 0;
     if (isGrouped && relayed.length > room) lane.isReturning = true;
     const deliveries: Delivery[] = [];
-    const { source } = lane;
     for (const each of relayed) {
-      const { partition, offset, timestamp, key, value, headers, token, attempts, priority, lockMs } = each;
-      lane.hold(offset, token);
+      lane.hold(each.offset, each.token);
       this.#isolation.onDelivery(lane, each);
+      each.source = lane.source;
       if (deliveries.length >= room) this.onUnwanted(lane, each);
-      else
-        deliveries.push({
-          source,
-          partition,
-          offset,
-          timestamp,
-          key,
-          value,
-          headers,
-          token,
-          attempts,
-          priority,
-          lockMs,
-          requeues: each.requeues,
-          opensGroup: each.opensGroup,
-        });
+      else deliveries.push(each as Delivery);
     }
     this.#credit -= deliveries.length;
     if (deliveries.length > 0) this.#options.onDeliveries(deliveries);

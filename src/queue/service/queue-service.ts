@@ -158,13 +158,13 @@ export interface ConsumerOptions {
   onDeliveries(deliveries: readonly Delivery[]): void;
   /** A source was deleted or is no longer permitted. The consumer is closed. Not called after `cancel`. */
   onEnd(error: QueueError): void;
-  /** A further permission that it needs. Called whenever the ACLs change; an error ends the consumer. */
+  /** A further permission that it needs. Called at the start and whenever the ACLs change; an error ends the consumer. */
   readonly authorize?: (() => QueueError | null) | undefined;
-  readonly session?: ConsumerSession;
+  readonly session?: SessionHooks;
 }
 
 /** Routing's session, which follows its consumers without standing between them and the adapter. */
-export interface ConsumerSession {
+export interface SessionHooks {
   /** Not called for an ack that may linger: it makes no message ready. */
   onSettling(settled: Promise<Result>): void;
   /** `cancel` resolves with this. */
@@ -210,6 +210,12 @@ export interface PartitionRef {
   readonly partition: number;
 }
 
+export type LeaderCall<Request, Response> = (
+  to: PartitionRef,
+  request: Request,
+  timeoutMs?: number,
+) => Promise<Result<Response>>;
+
 /** `unavailable` makes the caller try again, possibly at another leader. */
 export type LeaderHandler<Request, Response> = (partition: Partition, request: Request) => Promise<Result<Response>>;
 
@@ -222,8 +228,5 @@ export interface LeaderCalls {
    * Registers a method, on every node, and returns the function that calls it. The handler runs only while this node leads the
    * partition. A call is retried until `timeoutMs` (default 30 s), so the handler must tolerate repeats.
    */
-  define<Request, Response>(
-    method: string,
-    handler: LeaderHandler<Request, Response>,
-  ): (target: PartitionRef, request: Request, timeoutMs?: number) => Promise<Result<Response>>;
+  define<Request, Response>(method: string, handler: LeaderHandler<Request, Response>): LeaderCall<Request, Response>;
 }
