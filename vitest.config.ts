@@ -1,7 +1,7 @@
 /**
  * The test suites, as vitest projects. `npm run check` runs them all; each has its own npm script.
  *
- *   unit         test/<room>/**          pure or on simulated ports, threads without isolation (the product has no module state)
+ *   unit         test/<room>/**          pure or on simulated ports, without isolation (the product has no module state)
  *   scripts      test/raft/*script*      golden scripts of the replication core; `UPDATE=1` rewrites them
  *   properties   *.property.test.ts      fast-check, fixed seed
  *   simulation   test/simulation/**      whole clusters under virtual time, test/chaos/workload too
@@ -10,9 +10,29 @@
  *   browser      test/e2e/console/**     the console in Chromium; not part of `npm run check`, which needs no browser
  *   package      test/package/**         the tarball
  *
+ * With `TEST_BUILD=1`, as under `npm run check`, tests import the product from dist/lib. Node then loads it directly. Through vitest,
+ * each module is transformed first and each use of an import is a getter call, which together double the CPU time of a simulation.
+ *
  * Nothing is retried, focused or skipped: a flaky test is a bug.
  */
+import { existsSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import type { Plugin } from 'vitest/config';
+import { V8_FLAGS } from './chaos/sim/v8-flags.ts';
+
+const usesBuild = process.env['TEST_BUILD'] === '1';
+
+const importFromBuild: Plugin = {
+  name: 'import-from-build',
+  enforce: 'pre',
+  resolveId(id, importer) {
+    if (importer === undefined || !id.startsWith('.')) return null;
+    const path = relative(import.meta.dirname, resolve(dirname(importer), id));
+    const built = join(import.meta.dirname, 'dist/lib', path.replace(/\.ts$/, '.js'));
+    return /^(raft|storage|src|chaos)\b.*\.[jt]s$/.test(path) && existsSync(built) ? built : null;
+  },
+};
 
 const scripts = ['test/raft/*script*.test.ts', 'test/raft/scripts/**/*.test.ts'];
 const tools = ['test/tidy.test.ts', 'test/arrows.test.ts', 'test/tools/**/*.test.ts'];
@@ -21,8 +41,16 @@ const simulation = ['test/simulation/**/*.test.ts', 'test/chaos/workload/**/*.te
 const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
 const tarball = ['test/package/**/*.test.ts'];
-const shared = { pool: 'threads', isolate: false, testTimeout: 30_000, experimental: { fsModuleCache: true } } as const;
+// Threads cannot take V8 flags.
+const shared = {
+  pool: 'forks',
+  execArgv: V8_FLAGS,
+  isolate: false,
+  testTimeout: 30_000,
+  experimental: { fsModuleCache: !usesBuild },
+} as const;
 const real = { pool: 'forks', isolate: true, fileParallelism: false, hookTimeout: 120_000 } as const;
+const modules = usesBuild ? { server: { deps: { external: [/\/dist\/lib\//] } } } : {};
 
 // `defineConfig` is the shape vitest asks for, and a default export is where it looks.
 export default defineConfig({
@@ -48,6 +76,6 @@ export default defineConfig({
       { test: { name: 'e2e', include: processes, exclude: browser, ...real, testTimeout: 120_000 } },
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },
       { test: { name: 'package', include: tarball, ...real, testTimeout: 240_000 } },
-    ],
+    ].map(({ test }) => ({ plugins: usesBuild ? [importFromBuild] : [], test: { ...test, ...modules } })),
   },
 });

@@ -210,7 +210,8 @@ function filesBelow(folder) {
 
 async function buildLibrary() {
   rmSync(join(root, 'dist/lib'), { recursive: true, force: true });
-  await run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json']);
+  // `npm run types` checks.
+  await run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json', '--noCheck']);
   // tsc reads generated code through its .d.ts and copies neither.
   const generated = filesBelow('src').filter((file) => file.includes('/generated/'));
   for (const file of generated) {

@@ -1,10 +1,11 @@
 /**
  * `npm run check`: everything that must hold, and exactly what CI runs after building.
  *
- *   1  format, types, lint, proto     two at a time: they share no state
- *   2  tools                          arrows, tidy, and the rules on planted violations
- *   3  e2e, then package              real processes, which mostly wait; beside them, at low priority:
- *      unit, scripts, properties and simulation, then chaos:check
+ *   1  build, if it is stale          the tests import the product from it
+ *   2  types, lint, format, proto,    two at a time: they share no state
+ *      and tools                      arrows, tidy, and the rules on planted violations
+ *   3  three lanes                    e2e, whose real processes mostly wait; package, at lower priority; and at the lowest,
+ *                                     chaos:check, then unit, scripts, properties and simulation, which fill the idle time
  *
  * The first failing stage ends the run, which prints the command that repeats it alone. A skipped test is a failure,
  * so is a project without tests. The last line is `N passed, N failed`: tests, and one for each other step.
@@ -15,8 +16,9 @@
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { constants, setPriority, tmpdir } from 'node:os';
+import { getPriority, setPriority, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 
 const root = resolve(import.meta.dirname, '..');
 const scratch = mkdtempSync(join(tmpdir(), 'flotilla-check-'));
@@ -30,46 +32,59 @@ const tool = (name, script, ...args) => ({ name, repeat: `npm run ${name}`, scri
 const tests = (...projects) => ({ name: projects.join(' '), projects, script: bin('vitest/vitest.mjs') });
 
 const simulated = tests('unit', 'scripts', 'properties', 'simulation');
-const background = (step) => ({ ...step, background: true });
+/** `nice` as in nice(1). The output of such a step is shown only if it fails. */
+const background = (nice, step) => ({ ...step, nice });
 
-/** Each entry of a stage is a step, or a list of steps that run one after the other. */
+/** Each stage runs `lanes` of its entries at a time. An entry is a step, or a list of steps that run one after the other. */
 const stages = [
-  [
-    tool('types', bin('typescript/bin/tsc'), '--noEmit'),
-    tool('types:console', bin('typescript/bin/tsc'), '-p', 'src/console'),
-    tool('lint', 'scripts/lint.mjs', '-f', 'unix'),
-    tool('format:check', bin('oxfmt/bin/oxfmt'), '--check'),
-    tool('proto:check', 'scripts/proto.mjs', '--check'),
-  ],
-  [tests('tools')],
-  ...(fast
-    ? [[simulated]]
-    : [
-        [tool('build', 'scripts/build.mjs', '--if-stale')],
-        [
-          [tests('e2e'), tests('package')],
-          [simulated, tool('chaos:check', 'dist/lib/chaos/main.js', 'check')].map(background),
+  { lanes: 1, entries: [tool('build', 'scripts/build.mjs', '--if-stale')] },
+  {
+    lanes: 2,
+    entries: [
+      background(0, tests('tools')),
+      tool('types', bin('typescript/bin/tsc'), '--noEmit'),
+      tool('lint', 'scripts/lint.mjs', '-f', 'unix'),
+      tool('types:console', bin('typescript/bin/tsc'), '-p', 'src/console'),
+      tool('format:check', bin('oxfmt/bin/oxfmt'), '--check'),
+      tool('proto:check', 'scripts/proto.mjs', '--check'),
+    ],
+  },
+  {
+    lanes: 3,
+    entries: fast
+      ? [simulated]
+      : [
+          tests('e2e'),
+          background(5, tests('package')),
+          [{ ...tool('chaos:check', 'dist/lib/chaos/main.js', 'check'), simulates: true }, simulated].map((step) =>
+            background(10, step),
+          ),
         ],
-      ]),
+  },
 ];
 
 const totals = { passed: 0, failed: 0 };
 const seconds = (since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
+async function simulatorFlags() {
+  return (await import(pathToFileURL(join(root, 'dist/lib/chaos/sim/v8-flags.js')).href)).V8_FLAGS;
+}
+
 /** Runs a step's process; output is kept and shown only on failure, unless `alone`. */
-function run(step, alone) {
+async function run(step, alone) {
+  const flags = step.simulates ? await simulatorFlags() : [];
   const summary = join(scratch, `${step.name.replaceAll(' ', '-')}.json`);
   const reporters = ['--reporter=dot', '--reporter=./scripts/test-summary.mjs'];
   const args = step.projects
     ? ['run', ...reporters, ...step.projects.flatMap((name) => ['--project', name])]
     : step.args;
   return new Promise((done) => {
-    const child = spawn(process.execPath, [step.script, ...args], {
+    const child = spawn(process.execPath, [...flags, step.script, ...args], {
       cwd: root,
-      env: { ...process.env, FLOTILLA_TEST_SUMMARY: summary },
+      env: { ...process.env, TEST_BUILD: '1', TEST_SUMMARY: summary },
       stdio: alone ? 'inherit' : ['ignore', 'pipe', 'pipe'],
     });
-    if (step.background) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
+    if (step.nice > 0) setPriority(child.pid, Math.min(19, getPriority() + step.nice));
     const output = [];
     child.stdout?.on('data', (chunk) => output.push(chunk));
     child.stderr?.on('data', (chunk) => output.push(chunk));
@@ -125,21 +140,21 @@ function reportTool(step, { ok, output }, since) {
   return ok;
 }
 
-/** Runs the entries of a stage, two at a time. Returns whether all of them are good. */
-async function runStage(steps) {
-  const queue = [...steps];
+/** Runs the entries of a stage. Returns whether all of them are good. */
+async function runStage({ lanes, entries }) {
+  const queue = [...entries];
   let good = true;
   const lane = async () => {
     for (let entry = queue.shift(); entry !== undefined; entry = queue.shift()) {
       for (const step of [entry].flat()) {
         const since = performance.now();
-        const result = await run(step, step.projects !== undefined && !step.background);
+        const result = await run(step, step.projects !== undefined && step.nice === undefined);
         good = (step.projects ? reportTests(step, result) : reportTool(step, result, since)) && good;
         if (!good && !all) break;
       }
     }
   };
-  await Promise.all([lane(), lane()]);
+  await Promise.all(Array.from({ length: lanes }, lane));
   return good;
 }
 

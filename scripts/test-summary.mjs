@@ -1,6 +1,6 @@
 /**
  * A vitest reporter that writes, per project, how many tests passed, failed and were skipped, as JSON to the file
- * named by `FLOTILLA_TEST_SUMMARY`: what `scripts/check.mjs` adds up. Errors outside of tests count as failures.
+ * named by `TEST_SUMMARY`: what `scripts/check.mjs` adds up. Errors outside of tests count as failures.
  */
 import { writeFileSync } from 'node:fs';
 
@@ -18,7 +18,7 @@ export default class TestSummary {
         sum[state === 'passed' || state === 'failed' ? state : 'skipped'] += 1;
       }
     }
-    const path = process.env['FLOTILLA_TEST_SUMMARY'];
+    const path = process.env['TEST_SUMMARY'];
     if (path !== undefined) writeFileSync(path, JSON.stringify({ projects, errors: errors.length }));
   }
 }

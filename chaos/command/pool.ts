@@ -36,7 +36,7 @@ export class Worker {
   /** @param entry the program, to be started with the one argument `worker` */
   constructor(entry: string) {
     this.#child = fork(entry, ['worker'], {
-      execArgv: V8_FLAGS,
+      execArgv: ['--enable-source-maps', ...V8_FLAGS],
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });
     this.#child.on('message', (message: FromWorker) => this.#onMessage(message));

@@ -4,7 +4,6 @@
  * the optimizing compiler, whose threads took a third of a worker's first thirty seeds, inlines less.
  */
 export const V8_FLAGS = [
-  '--enable-source-maps',
   '--always-sparkplug',
   '--max-inlined-bytecode-size-cumulative=500',
   '--no-flush-bytecode',
