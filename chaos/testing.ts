@@ -2,13 +2,17 @@
 export { startCluster } from './start-cluster.ts';
 export { RealCluster } from './live/real-cluster.ts';
 export type {
+  ClusterInfo,
   Duration,
+  MessageFilter,
   Nodes,
   RealNode,
   RequestFilter,
   StartRealClusterOptions,
   TopicRecord,
 } from './live/real-cluster.ts';
+export { ManualCluster, manualCluster, RealNodeProcess, startNode } from './live/manual-cluster.ts';
+export type { ManualNodeOptions, StartNodeOptions } from './live/manual-cluster.ts';
 export type { ClusterState } from './live/controller/fault-controller.ts';
 export { TestCluster } from './cluster/test-cluster.ts';
 export type { StartClusterOptions } from './cluster/test-cluster.ts';

@@ -3,15 +3,17 @@
  * each node.
  *
  * ```
- *  node a ── proxy(a, b) ──▶ peer port of b        clients ── proxy(0, b) ──▶ Kafka port of b
+ *  node a ── proxy(a, b) ──▶ peer port of b        clients ── proxy(0, b) ──▶ client ports of b
  * ```
  * Node a reaches b through `voters`, in which each node is given the proxies of its own for the others. Bytes from a to b
  * travel forward on proxy(a, b) and back on proxy(b, a).
  */
+import { present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import type { LinkState } from './pipe.ts';
 import { soundLink } from './pipe.ts';
 import { TcpProxy } from './tcp-proxy.ts';
+import type { Route } from './tcp-proxy.ts';
 
 /** The clients' side of a link. */
 export const CLIENTS = 0;
@@ -24,8 +26,8 @@ export interface LinkPlan {
     readonly number: number;
     readonly kafkaPort: number;
     readonly peerPort: number;
-    /** The port of its proxy for clients; default: one of `ports`. */
-    readonly clientPort?: number;
+    /** What its proxy for clients serves; default: one of `ports`, for `kafkaPort`. */
+    readonly clientRoutes?: readonly Route[];
   }[];
   /** Free ports; as many as {@link portsNeeded} says. */
   readonly ports: readonly number[];
@@ -46,14 +48,14 @@ export class Links {
   constructor({ host: kafkaHost, peerHost = kafkaHost, nodes, ports, random }: LinkPlan) {
     this.#numbers = nodes.map(({ number }) => number);
     const free = [...ports];
-    for (const { number: to, kafkaPort, peerPort, clientPort } of nodes) {
+    const freePort = (): number => present(free.shift(), 'a free port for each proxy');
+    for (const { number: to, kafkaPort, peerPort, clientRoutes } of nodes) {
       for (const from of [CLIENTS, ...this.#numbers]) {
         if (from === to) continue;
         const host = from === CLIENTS ? kafkaHost : peerHost;
-        const port = (from === CLIENTS ? clientPort : undefined) ?? free.shift();
-        if (port === undefined) throw new Error('too few free ports for the proxies');
         const target = { host, port: from === CLIENTS ? kafkaPort : peerPort };
-        const proxy = new TcpProxy({ host, port, target, random: random.fork(`${from}>${to}`) });
+        const routes = (from === CLIENTS ? clientRoutes : undefined) ?? [{ host, port: freePort(), target }];
+        const proxy = new TcpProxy({ routes, random: random.fork(`${from}>${to}`) });
         this.#proxies.set(`${from}>${to}`, proxy);
       }
     }
@@ -70,7 +72,7 @@ export class Links {
     return found;
   }
 
-  /** Its peer port, or (`clients`) its Kafka port, is listened on or not. */
+  /** Its peer port, or (`clients`) its client ports, are listened on or not. */
   setUp(to: number, lane: 'peers' | 'clients', up: boolean): void {
     for (const from of [CLIENTS, ...this.#numbers]) {
       if (from !== to && (from === CLIENTS) === (lane === 'clients')) this.proxy(from, to).setTargetUp(up);

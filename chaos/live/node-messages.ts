@@ -1,23 +1,17 @@
 /** The IPC messages between a fault-injecting node (`power-node.ts`) and the process that started it. */
 import type { DiskFaultState } from './recorded-disk.ts';
+import type { RequestRule } from './request-rules.ts';
 import type { ClockFaultState } from './steered-clock.ts';
-
-/** What happens to one Kafka request. */
-export type RequestEffect =
-  /** It is not executed and gets this error code. */
-  | { readonly kind: 'error'; readonly code: number }
-  /** It is executed, and then the connection closes (`close`) or stays silent (`hang`). */
-  | { readonly kind: 'close' | 'hang' };
 
 export type ToNode =
   | { readonly kind: 'disk'; readonly change: Partial<DiskFaultState> }
   | { readonly kind: 'clock'; readonly change: Partial<ClockFaultState> }
   /** Runs retention and compaction. */
   | { readonly kind: 'maintain' }
-  /** The node asks before it handles a request of these APIs. */
-  | { readonly kind: 'intercept'; readonly apis: readonly string[] }
-  /** Answers the oldest open `request`. */
-  | { readonly kind: 'effect'; readonly effect: RequestEffect | null }
+  /** Replaces the rules for requests and deliveries. */
+  | { readonly kind: 'rules'; readonly rules: readonly RequestRule[] }
+  /** Answers the oldest open `disconnect`. */
+  | { readonly kind: 'disconnected' }
   /** Closes the connections that hang. */
   | { readonly kind: 'release' }
   /** Starts recording client requests. */
@@ -27,7 +21,9 @@ export type ToNode =
 
 export type FromNode =
   | { readonly kind: 'listening' | 'ready' }
-  | { readonly kind: 'request'; readonly api: string; readonly clientId: string }
+  | { readonly kind: 'used-up'; readonly rule: number }
+  /** Asks the proxy to reset the client connection that the node sees coming from this port. */
+  | { readonly kind: 'disconnect'; readonly port: number }
   | { readonly kind: 'traced'; readonly requests: readonly TracedRequest[] }
   | { readonly kind: 'view'; readonly call: number; readonly view: NodeReport };
 
@@ -53,7 +49,7 @@ export interface TracedRequest {
   readonly api: string;
   readonly from: number;
   readonly until: number;
-  /** `ok`, `dropped` or the name of the first error in the response. */
+  /** `ok`, `dropped`, `redelivered` or the name of the first error in the response. */
   readonly result: string;
 }
 
@@ -67,6 +63,10 @@ export interface NodeStart {
   readonly boot: string | null;
   /** Faults that outlast a restart. */
   readonly messages?: readonly ToNode[];
+  /** The directory in which nodes claim the turns of request rules. */
+  readonly claims?: string;
+  /** The port to listen on in place of each configured one that a proxy has taken. */
+  readonly privatePorts?: Readonly<Record<number, number>>;
   readonly controller?: { readonly url: string; readonly token: string };
 }
 

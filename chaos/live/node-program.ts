@@ -15,6 +15,20 @@ export function packageRoot(): string {
   }
 }
 
+export function flotillaProgram(): string {
+  return join(packageRoot(), 'dist', 'bin', 'flotilla.js');
+}
+
+/** Node settings, as in a configuration file: `{ flush: 'os' }`. */
+export type NodeSettings = Readonly<Record<string, string | number | boolean>>;
+
+/** How much of a process's output is kept. */
+export const LOG_LENGTH_MAX = 1 << 20;
+
+export function settingFlags(settings: NodeSettings): string[] {
+  return Object.entries(settings).flatMap(([key, value]) => ['-X', `${key}=${value}`]);
+}
+
 /** Both are of the build, also where the harness runs from its sources. Throws when the package is not built. */
 export function nodePrograms(): NodePrograms {
   const root = packageRoot();

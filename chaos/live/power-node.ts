@@ -1,18 +1,22 @@
 #!/usr/bin/env node
 /**
  * A node that accepts faults, `dist/bin/power-node.js`: the production node with {@link RecordedDisk} around its disk,
- * {@link SteeredClock} around its clock and {@link RequestFaults} around its Kafka handlers.
+ * {@link SteeredClock} around its clock and {@link RequestFaults} around its clients' requests.
  *
  * It takes the arguments of `dist/bin/node.js`, its initial state from the environment, and faults over IPC (`node-messages.ts`).
  */
 import { mkdirSync, openSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { present } from '../../raft/index.ts';
+import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
 import type { NodeConfig } from '../../src/config/index.ts';
 import type { RunningNode } from '../../src/node/index.ts';
 import { runNode } from '../../src/node/node-main.ts';
 import type { Host, Ports } from '../../src/platform/ports/index.ts';
 import { START_VARIABLE } from './node-messages.ts';
 import type { FromNode, NodeReport, NodeStart, ToNode } from './node-messages.ts';
+import { withHttpFaults, withKafkaFaults } from './port-faults.ts';
+import { injectQueueFaults } from './queue-faults.ts';
 import { RecordedDisk } from './recorded-disk.ts';
 import { RequestFaults } from './request-faults.ts';
 import { SteeredClock } from './steered-clock.ts';
@@ -60,8 +64,17 @@ async function maintain(node: Node | null): Promise<void> {
   node.maintenance.checkNow();
 }
 
+/** The advertised addresses stay those of the proxies. */
+function behindProxies(config: NodeConfig, { privatePorts = {} }: NodeStart): NodeConfig {
+  const moved = <Port extends { readonly port: number }>(each: Port): Port => ({
+    ...each,
+    port: privatePorts[each.port] ?? each.port,
+  });
+  return { ...config, admin: moved(config.admin), protocols: config.protocols.map(moved) };
+}
+
 function main(start: NodeStart): Promise<void> {
-  const requests = new RequestFaults(send);
+  const requests = new RequestFaults(start.claims ?? '', send);
   let node: Node | null = null;
   let maintained = Promise.resolve();
   const ports = (real: Ports, { dataDirectory }: NodeConfig): Ports => {
@@ -81,12 +94,20 @@ function main(start: NodeStart): Promise<void> {
     process.on('message', receive);
     return { ...real, disk, clock, host: hostOf(real.host, start.boot) };
   };
+  const image = (): MetadataImage => present(node, 'a started node').image();
   const onStarted = (running: RunningNode): void => {
     node = running.node;
-    node.server.wrapHandlers((handler) => requests.wrap(handler, () => running.node.image()));
+    node.server.wrapHandlers((handler) => withKafkaFaults(requests, handler, image));
+    injectQueueFaults(requests, node);
     send({ kind: 'listening' });
   };
-  return runNode({ ports, onStarted, faultController: start.controller });
+  return runNode({
+    config: (config) => behindProxies(config, start),
+    ports,
+    onStarted,
+    http: (answer) => withHttpFaults(requests, answer, image),
+    faultController: start.controller,
+  });
 }
 
 const start = process.env[START_VARIABLE];

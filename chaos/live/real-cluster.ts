@@ -10,11 +10,18 @@
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isAlive, readLocalCluster, requestStop } from '../../src/cli/local-cluster.ts';
+import type { StartedProcess } from '../../src/cli/local-cluster.ts';
 import type { ClientAccess } from '../../src/client/index.ts';
 import type { CrashMode } from '../sim/index.ts';
 import type { ClusterState, EncodedRecord } from './controller/fault-controller.ts';
-import { packageRoot } from './node-program.ts';
+import type { FaultProtocol } from './controller/request-actions.ts';
+import { flotillaProgram, LOG_LENGTH_MAX, settingFlags } from './node-program.ts';
+import type { NodeSettings } from './node-program.ts';
 
 export interface StartRealClusterOptions {
   /** For this kind of cluster it may be left away. */
@@ -22,15 +29,19 @@ export interface StartRealClusterOptions {
   /** 1 to 32; default 3. */
   readonly nodes?: number;
   /** Settings of all nodes, as in their configuration: `{ flush: 'os' }`. */
-  readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  readonly settings?: NodeSettings;
   /** Kafka port of the first node, as `up` takes it; default 0: any free ones. */
   readonly basePort?: number;
   /** Use TLS, logins and ACLs, as `up --secure` does. */
   readonly secure?: boolean;
   /** Protocols to serve beside Kafka, as `up --protocols` takes them. */
   readonly protocols?: readonly string[] | string;
-  /** False: run production nodes without proxies, which can only be killed and started. Default true. */
+  /** False: run production nodes without proxies, which can only be killed, stopped and started. Default true. */
   readonly faults?: boolean;
+  /** Keeps the data here instead of in a temporary directory. A cluster that is there already restarts on its ports. */
+  readonly dataDir?: string;
+  /** The `flotilla` program of another installation. */
+  readonly program?: string;
 }
 
 /** One node id, several, or all nodes. */
@@ -38,10 +49,18 @@ export type Nodes = number | readonly number[] | 'all';
 /** Milliseconds, or a text such as `500ms`, `90s`, `1h30m` or `7d`. */
 export type Duration = number | string;
 
-export interface RequestFilter {
-  /** How many requests, counted across all nodes. Default 1. */
+export interface MessageFilter {
+  /** How many requests or messages, counted across all nodes. Default 1. */
   readonly times?: number | 'always';
   readonly node?: Nodes;
+  /** Default: every protocol that can express the fault. `native` is `flotilla/client`. */
+  readonly protocol?: FaultProtocol;
+  /** A queue or topic. For an AMQP or STOMP publish: its routing key or exchange. */
+  readonly queue?: string;
+}
+
+export interface RequestFilter extends MessageFilter {
+  /** Only requests on the Kafka port have one. */
   readonly clientId?: string;
 }
 
@@ -65,8 +84,17 @@ export interface RealNode {
   /** `host:port`, if that protocol is served. */
   readonly beanstalk?: string;
   readonly stomp?: string;
+  readonly rocketmq?: string;
   readonly rocketmqGrpc?: string;
   readonly amqp?: string;
+}
+
+/** What `up -o json` printed when the cluster was ready. */
+export interface ClusterInfo {
+  readonly clusterId: string;
+  readonly readyMs: number;
+  readonly nodes: readonly RealNode[];
+  readonly security?: ClientAccess;
 }
 
 interface Answer {
@@ -75,41 +103,49 @@ interface Answer {
   readonly result?: unknown;
 }
 
+const POLL_MS = 10;
 const ENDED = { failure: 'the cluster has ended' };
 
 /** Starts a cluster and answers when all nodes serve. Rejects with what `up` said when it cannot. */
 export async function startRealCluster(options: StartRealClusterOptions = {}): Promise<RealCluster> {
-  const { nodes = 3, settings = {}, basePort = 0 } = options;
-  const program = join(packageRoot(), 'dist', 'bin', 'flotilla.js');
-  const args = ['up', '--temp', '--nodes', String(nodes), '--base-port', String(basePort), '-o', 'json'];
+  const { nodes, settings = {}, dataDir, program = flotillaProgram() } = options;
+  const isNew = dataDir === undefined || !existsSync(join(dataDir, 'cluster.json'));
+  const basePort = options.basePort ?? (isNew ? 0 : undefined);
+  const args = ['up', ...(dataDir === undefined ? ['--temp'] : ['--data', dataDir]), '-o', 'json'];
+  if (nodes !== undefined) args.push('--nodes', String(nodes));
+  if (basePort !== undefined) args.push('--base-port', String(basePort));
   if (options.secure === true) args.push('--secure');
   const protocols = [options.protocols ?? []].flat().join(',');
   if (protocols !== '') args.push('--protocols', protocols);
   if (options.faults !== false) args.push('--chaos');
-  const flags = Object.entries(settings).flatMap(([key, value]) => ['-X', `${key}=${value}`]);
-  const up = spawn(process.execPath, [program, ...args, ...flags], {
+  const up = spawn(process.execPath, [program, ...args, ...settingFlags(settings)], {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     // They are for the test: a debugger that waits in every process would keep the nodes from starting.
     env: { ...process.env, NODE_OPTIONS: undefined },
   });
-  const line = JSON.parse(await firstLine(up)) as {
-    readonly nodes: readonly RealNode[];
-    readonly security?: ClientAccess;
-  };
-  return new RealCluster(up, line.nodes, line.security);
+  let log = '';
+  up.stderr?.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-LOG_LENGTH_MAX)));
+  const info = JSON.parse(await firstLine(up, () => log)) as ClusterInfo;
+  return new RealCluster(up, info.nodes, info.security, { info, log: () => log });
 }
 
-function firstLine(up: ChildProcess): Promise<string> {
+function firstLine(up: ChildProcess, log: () => string): Promise<string> {
   return new Promise((resolve, reject) => {
     let out = '';
-    let errors = '';
-    up.stderr?.setEncoding('utf8').on('data', (text: string) => (errors += text));
     up.stdout?.setEncoding('utf8').on('data', (text: string) => {
       out += text;
       if (out.includes('\n')) resolve(out);
     });
     up.once('error', reject);
-    up.once('close', () => reject(new Error(`the cluster did not start: ${errors.replace(/^flotilla: /, '').trim()}`)));
+    up.once('close', () =>
+      reject(
+        new Error(
+          `the cluster did not start: ${log()
+            .replace(/^flotilla: /, '')
+            .trim()}`,
+        ),
+      ),
+    );
   });
 }
 
@@ -117,19 +153,32 @@ export class RealCluster {
   readonly nodes: readonly RealNode[];
   /** The CA and the admin login of a secure cluster. */
   readonly security: ClientAccess | null;
+  readonly info: ClusterInfo;
+  /** Resolves to the exit code of `up`, or to null if it was killed. */
+  readonly exited: Promise<number | null>;
   readonly #up: ChildProcess;
-  readonly #ended: Promise<void>;
+  readonly #log: () => string;
   readonly #waiting = new Map<number, (answer: Omit<Answer, 'call'>) => void>();
   #calls = 0;
   #clockOffsetMs = 0;
   #isStopped = false;
 
   /** @param up that is ready */
-  constructor(up: ChildProcess, nodes: readonly RealNode[], security: ClientAccess | null = null) {
+  constructor(
+    up: ChildProcess,
+    nodes: readonly RealNode[],
+    security: ClientAccess | null = null,
+    {
+      info = { clusterId: '', readyMs: 0, nodes },
+      log = () => '',
+    }: { readonly info?: ClusterInfo; readonly log?: () => string } = {},
+  ) {
+    this.info = info;
+    this.#log = log;
     this.security = security;
     this.#up = up;
     this.nodes = nodes.map(({ pid: _pid, ...node }: RealNode & { readonly pid?: number }) => node);
-    this.#ended = new Promise((resolve) => up.once('exit', () => resolve()));
+    this.exited = new Promise((resolve) => up.once('exit', resolve));
     up.on('message', (message) => {
       const answer = message as Answer;
       this.#waiting.get(answer.call)?.(answer);
@@ -139,7 +188,7 @@ export class RealCluster {
     });
     // A test that forgets to stop it must be able to end.
     up.stdout?.destroy();
-    up.stderr?.destroy();
+    (up.stderr as Socket | null)?.unref();
     up.channel?.unref();
     up.unref();
   }
@@ -147,6 +196,29 @@ export class RealCluster {
   /** `host:port` of each node, as Kafka clients want them. */
   get bootstrap(): string[] {
     return this.nodes.map(({ kafka }) => kafka);
+  }
+
+  /** The cluster's directory, for the `--data` option of commands. */
+  get dataDir(): string {
+    return dirname(this.node(1).dataDir);
+  }
+
+  /** The last MiB of the nodes' warnings and errors, and of notes on their exits. */
+  get log(): string {
+    return this.#log();
+  }
+
+  node(id: number): RealNode {
+    const node = this.nodes.find((each) => each.id === id);
+    if (node === undefined) throw new Error(`there is no node ${id}`);
+    return node;
+  }
+
+  /** The id of a node's latest process, or of the `up` process that supervises them. */
+  pid(node: number | 'up'): number {
+    const pid = node === 'up' ? this.#up.pid : this.#processOf(node)?.pid;
+    if (pid === undefined) throw new Error(`there is no process of node ${node}`);
+    return pid;
   }
 
   /** Resolves when every partition has a leader. */
@@ -196,14 +268,22 @@ export class RealCluster {
   }
 
   /** Controlled shutdown; resolves when the processes are gone. */
-  stopNode(node: Nodes): Promise<void> {
-    return this.#inject('stop', { node });
+  async stopNode(node: Nodes): Promise<void> {
+    if (this.#hasFaults) return this.#inject('stop', { node });
+    const running = this.#idsOf(node)
+      .map((id) => this.#processOf(id))
+      .filter(isAlive);
+    for (const { pid } of running) requestStop(pid, 'SIGTERM');
+    while (running.some(isAlive)) await sleep(POLL_MS);
+    // Resolves when `up` has seen the exits too.
+    await this.kill(node);
   }
 
   /** Starts dead nodes on their data and waits until they serve, which takes a majority. */
   async start(node: Nodes): Promise<void> {
-    if (node === 'all') return this.#inject('start', { node });
-    await Promise.all(this.#idsOf(node).map((id) => this.#call({ order: 'start', node: id })));
+    if (node === 'all' && this.#hasFaults) return this.#inject('start', { node });
+    const ids = this.#idsOf(node).filter((id) => node !== 'all' || !isAlive(this.#processOf(id)));
+    await Promise.all(ids.map((id) => this.#call({ order: 'start', node: id })));
   }
 
   /** SIGSTOP, until `resume` or `heal`. */
@@ -252,14 +332,32 @@ export class RealCluster {
     return this.#inject('free-disk', { node });
   }
 
-  /** Answers requests with an error, without executing them: `failRequests('Produce', 'NOT_ENOUGH_REPLICAS')`. */
-  failRequests(api: string, error: string, options: RequestFilter = {}): Promise<void> {
+  /**
+   * Answers requests with an error, without executing them: `failRequests('Produce', 'NOT_ENOUGH_REPLICAS')`,
+   * `failRequests('GET /readyz', 503)`, or on every protocol `failRequests('publish', 'full')`.
+   */
+  failRequests(api: string, error: string | number, options: RequestFilter = {}): Promise<void> {
     return this.#inject('fail-requests', { api, error, ...options });
   }
 
   /** Executes requests and closes the connection instead of responding. With `hang` it stays open and silent. */
   dropResponses(api: string, options: RequestFilter & { readonly hang?: boolean } = {}): Promise<void> {
     return this.#inject('drop-responses', { api, ...options });
+  }
+
+  /** Stores a published message and closes the connection instead of confirming it. A publisher that retries stores it twice. */
+  dropConfirms(options: RequestFilter & { readonly hang?: boolean } = {}): Promise<void> {
+    return this.#inject('drop-confirms', options);
+  }
+
+  /** Delivers a message again after its consumer has acknowledged it. */
+  deliverTwice(options: MessageFilter = {}): Promise<void> {
+    return this.#inject('deliver-twice', options);
+  }
+
+  /** Expires a message's lock as it is delivered. It is delivered again, and the first consumer can no longer settle it. */
+  expireLocks(options: MessageFilter = {}): Promise<void> {
+    return this.#inject('expire-locks', options);
   }
 
   /** Ends all pauses and network, disk and request faults. With `start` it also restarts dead nodes. */
@@ -284,17 +382,27 @@ export class RealCluster {
     return result as Result;
   }
 
-  /** Ends all nodes and removes their data. */
-  stop(): Promise<void> {
+  /** Ends all nodes and removes their data. With `dataDir` they shut down in order, and the data stays. */
+  async stop(): Promise<void> {
     this.#isStopped = true;
     if (this.#up.connected) this.#up.disconnect();
     this.#up.ref();
-    return this.#ended;
+    await this.exited;
   }
 
   /** For `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  get #hasFaults(): boolean {
+    return this.#up.spawnargs.includes('--chaos');
+  }
+
+  /** From the cluster file, which also knows the nodes that `flotilla node start` has started. */
+  #processOf(node: number): StartedProcess | null {
+    const { id } = this.node(node);
+    return readLocalCluster(this.dataDir)?.nodes.find((each) => each.id === id)?.process ?? null;
   }
 
   #idsOf(node: Nodes): readonly number[] {

@@ -1,18 +1,28 @@
 /**
- * Scripted errors and dropped responses, inside a node. They wrap the Kafka handlers, so they also work behind TLS.
+ * Request faults inside a node: fails a request, or executes it and drops the response, and traces it for `chaos exec`.
  *
- * The rules live in the fault controller, because "the next three requests" counts across all nodes. The node asks it about each
- * request of an intercepted API. Answers come in order, which keeps pipelined produce requests in order.
+ * `port-faults.ts` and `queue-faults.ts` pass the requests through here. They sit behind TLS and the codecs.
  */
-import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
-import { errorName } from '../../src/kafka-wire/index.ts';
-import type { ApiHandler, HandlerResult, RequestContext } from '../../src/protocols/kafka/server/index.ts';
-import { errorResponse, firstError } from './error-response.ts';
-import { CONTROLLER_CLIENT } from './node-messages.ts';
-import type { FromNode, RequestEffect, ToNode, TracedRequest } from './node-messages.ts';
+import type { FromNode, ToNode, TracedRequest } from './node-messages.ts';
+import { RequestRules } from './request-rules.ts';
+import type { ClientRequest, RequestEffect } from './request-rules.ts';
 
-type Result = HandlerResult<unknown>;
+export type ErrorEffect = Extract<RequestEffect, { readonly code: unknown }>;
 
+export interface Interception<Response> extends ClientRequest {
+  /** `host:port` of the connection. Null: `dropped` makes the protocol close it. */
+  readonly remote: string | null;
+  execute(): Response | Promise<Response>;
+  fail(effect: ErrorEffect): Response | Promise<Response>;
+  /** What to return in place of a dropped response. Default: the response, which no longer reaches the client. */
+  dropped?(): Response;
+  /** Calls back if the client disconnects. */
+  onGone?(callback: () => void): void;
+  /** `ok`, `dropped` or the name of the error. */
+  outcomeOf(response: Response): string;
+}
+
+export const INJECTED = 'injected fault';
 const TRACE_EVERY_MS = 50;
 /** Successful requests per report. Failed ones may take as many again. */
 const TRACED_MAX = 100;
@@ -20,20 +30,22 @@ const TRACED_MAX = 100;
 const ROUTINE_APIS = new Set(['ApiVersions', 'Metadata', 'Heartbeat', 'ConsumerGroupHeartbeat', 'FindCoordinator']);
 
 export class RequestFaults {
+  readonly rules: RequestRules;
   readonly #send: (message: FromNode) => void;
-  readonly #waiting: ((effect: RequestEffect | null) => void)[] = [];
   readonly #hanging = new Set<() => void>();
-  #apis: ReadonlySet<string> = new Set();
+  /** Oldest first. */
+  readonly #disconnecting: (() => void)[] = [];
   /** Null: not tracing. */
   #traced: TracedRequest[] | null = null;
 
-  constructor(send: (message: FromNode) => void) {
+  constructor(claimsDirectory: string, send: (message: FromNode) => void) {
     this.#send = send;
+    this.rules = new RequestRules(claimsDirectory, (rule) => send({ kind: 'used-up', rule }));
   }
 
-  receive(message: Extract<ToNode, { kind: 'intercept' | 'effect' | 'release' | 'trace' }>): void {
-    if (message.kind === 'intercept') this.#apis = new Set(message.apis);
-    else if (message.kind === 'effect') this.#waiting.shift()?.(message.effect);
+  receive(message: Extract<ToNode, { kind: 'rules' | 'disconnected' | 'release' | 'trace' }>): void {
+    if (message.kind === 'rules') this.rules.replace(message.rules);
+    else if (message.kind === 'disconnected') this.#disconnecting.shift()?.();
     else if (message.kind === 'release') for (const release of this.#hanging) release();
     else if (this.#traced === null) {
       const traced: TracedRequest[] = [];
@@ -44,51 +56,46 @@ export class RequestFaults {
     }
   }
 
-  wrap(handler: ApiHandler, image: () => MetadataImage): ApiHandler {
-    const api = handler.api.schema.name;
-    const handle: ApiHandler['handle'] = (request, context) => {
-      // A request must not overtake one that still waits for its answer.
-      const asks = this.#apis.has(api) || (handler.pipelined && this.#waiting.length > 0);
-      if (context.clientId === CONTROLLER_CLIENT || (!asks && this.#traced === null))
-        return handler.handle(request, context);
-      const run = async (effect: RequestEffect | null): Promise<Result> => {
-        const from = Date.now();
-        const result = await (effect?.kind === 'error'
-          ? errorResponse(handler, request, context, image(), effect.code)
-          : handler.handle(request, context));
-        const isDropped = effect !== null && effect.kind !== 'error';
-        this.#trace(api, context, from, isDropped ? null : result);
-        if (!isDropped) return result;
-        if (effect.kind === 'hang') await this.#hang(context);
-        return { kind: 'close', reason: `injected fault: the ${api} response was dropped` };
-      };
-      if (!asks) return run(null);
-      return new Promise((resolve) => {
-        this.#waiting.push((effect) => resolve(run(effect)));
-        this.#send({ kind: 'request', api, clientId: context.clientId });
-      });
-    };
-    return { ...handler, handle };
+  /** A request that is executed starts within this call, so requests keep their order. */
+  intercept<Response>(request: Interception<Response>): Response | Promise<Response> {
+    const effect = this.rules.take(request);
+    return effect === null && this.#traced === null ? request.execute() : this.#run(request, effect);
   }
 
-  #hang(context: RequestContext): Promise<void> {
+  trace({ protocol, clientId = protocol, apis: [api = ''] }: ClientRequest, from: number, result: string): void {
+    const isOk = result === 'ok';
+    if (this.#traced === null || (isOk && ROUTINE_APIS.has(api))) return;
+    if (this.#traced.length >= TRACED_MAX * (isOk ? 1 : 2)) return;
+    this.#traced.push({ clientId: clientId.slice(0, 60), api: api.slice(0, 80), from, until: Date.now(), result });
+  }
+
+  async #run<Response>(request: Interception<Response>, effect: RequestEffect | null): Promise<Response> {
+    const from = Date.now();
+    const response = await (effect !== null && 'code' in effect ? request.fail(effect) : request.execute());
+    const isDropped = effect?.kind === 'close' || effect?.kind === 'hang';
+    this.trace(request, from, isDropped ? 'dropped' : request.outcomeOf(response));
+    if (!isDropped) return response;
+    if (effect.kind === 'hang') await this.#hang(request);
+    if (request.remote !== null) await this.#disconnect(request.remote);
+    return request.dropped?.() ?? response;
+  }
+
+  #hang(request: Pick<Interception<unknown>, 'onGone'>): Promise<void> {
     return new Promise((resolve) => {
       const release = (): void => {
         this.#hanging.delete(release);
         resolve();
       };
       this.#hanging.add(release);
-      context.onGone(release);
+      request.onGone?.(release);
     });
   }
 
-  #trace(api: string, { clientId }: RequestContext, from: number, result: Result | null): void {
-    if (this.#traced === null) return;
-    const code = result?.kind === 'response' ? firstError(result.body) : 0;
-    const isDropped = result === null || result.kind === 'close';
-    const isOk = !isDropped && code === 0;
-    if ((isOk && ROUTINE_APIS.has(api)) || this.#traced.length >= TRACED_MAX * (isOk ? 1 : 2)) return;
-    const text = isDropped ? 'dropped' : isOk ? 'ok' : (errorName(code) ?? `error ${code}`);
-    this.#traced.push({ clientId: clientId.slice(0, 60), api, from, until: Date.now(), result: text });
+  /** The proxy resets the connection, so that no protocol gets to say goodbye. */
+  #disconnect(remote: string): Promise<void> {
+    return new Promise((resolve) => {
+      this.#disconnecting.push(resolve);
+      this.#send({ kind: 'disconnect', port: Number(remote.slice(remote.lastIndexOf(':') + 1)) });
+    });
   }
 }

@@ -1,5 +1,5 @@
 /**
- * A TCP proxy in user space: one way from one dialler to one listener, with the faults of a network and without root.
+ * A TCP proxy in user space: one way from one dialler to the listeners of one process, with the faults of a network and without root.
  *
  * ```
  *  dialler ──▶ [listen] ── forward ──▶ target        block, delay, throttle, flip: per direction, for all connections
@@ -10,14 +10,20 @@
  */
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
+import { present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { Pipe, soundLink } from './pipe.ts';
 import type { LinkState } from './pipe.ts';
 
-export interface ProxyOptions {
+export interface Route {
   readonly host: string;
   readonly port: number;
   readonly target: { readonly host: string; readonly port: number };
+}
+
+export interface ProxyOptions {
+  /** All share the state of the link. */
+  readonly routes: readonly Route[];
   readonly random: Random;
 }
 
@@ -36,10 +42,10 @@ export class TcpProxy {
   readonly back: LinkState = soundLink();
   readonly #pairs = new Set<Pair>();
   /** Accepted in a partition; connected when it heals. */
-  readonly #held = new Set<Socket>();
+  readonly #held = new Map<Socket, Route>();
   /** Kept half-open: never connected to anything again. */
   readonly #deaf = new Set<Socket>();
-  #server: Server | null = null;
+  readonly #servers = new Map<Route, Server>();
   #targetUp = false;
   #closed = false;
 
@@ -47,8 +53,9 @@ export class TcpProxy {
     this.#options = options;
   }
 
+  /** Of its first route. */
   get port(): number {
-    return this.#options.port;
+    return present(this.#options.routes[0], 'a route').port;
   }
 
   /** Connections that pass through now. */
@@ -65,13 +72,14 @@ export class TcpProxy {
   /** To be called after a change of `forward` or `back`. */
   changed(): void {
     const wanted = !this.#closed && (this.#targetUp || this.#blocked);
-    if (wanted && this.#server === null) this.#listen();
-    else if (!wanted && this.#server !== null) {
-      this.#server.close();
-      this.#server = null;
+    for (const route of this.#options.routes) {
+      if (wanted && !this.#servers.has(route)) this.#listen(route);
+      if (wanted) continue;
+      this.#servers.get(route)?.close();
+      this.#servers.delete(route);
     }
     if (!this.#blocked) {
-      for (const socket of this.#held) this.#forwardTo(socket);
+      for (const [socket, route] of this.#held) this.#forwardTo(socket, route);
       this.#held.clear();
     }
     for (const { forward, back } of this.#pairs) {
@@ -92,6 +100,15 @@ export class TcpProxy {
       target.destroy();
     }
     return count;
+  }
+
+  /** Ends the connection that the target sees coming from `port`. */
+  cutFrom(port: number): void {
+    for (const { dialler, target } of this.#pairs) {
+      if (target.localPort !== port) continue;
+      dialler.destroy();
+      target.destroy();
+    }
   }
 
   /** One side of each connection ends, and the other is never told. Answers how many. */
@@ -118,7 +135,7 @@ export class TcpProxy {
     this.#closed = true;
     this.forward.blocked = false;
     this.back.blocked = false;
-    for (const socket of [...this.#held, ...this.#deaf]) socket.destroy();
+    for (const socket of [...this.#held.keys(), ...this.#deaf]) socket.destroy();
     this.#held.clear();
     for (const { dialler, target } of this.#pairs) {
       dialler.destroy();
@@ -131,30 +148,30 @@ export class TcpProxy {
     return this.forward.blocked || this.back.blocked;
   }
 
-  #listen(): void {
-    const { host, port } = this.#options;
-    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.#accepted(socket));
-    this.#server = server;
+  #listen(route: Route): void {
+    const { host, port } = route;
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.#accepted(socket, route));
+    this.#servers.set(route, server);
     server.on('error', () => {
       // Somebody has the port for a moment, mostly a connection of this machine: again, as long as it is wanted.
-      if (this.#server === server) this.#server = null;
+      if (this.#servers.get(route) === server) this.#servers.delete(route);
       setTimeout(() => this.changed(), RELISTEN_MS);
     });
     server.listen({ host, port, exclusive: true });
   }
 
-  #accepted(socket: Socket): void {
+  #accepted(socket: Socket, route: Route): void {
     if (this.#blocked) {
       socket.on('error', () => undefined);
       socket.pause();
-      this.#held.add(socket);
+      this.#held.set(socket, route);
       socket.once('close', () => this.#held.delete(socket));
-    } else this.#forwardTo(socket);
+    } else this.#forwardTo(socket, route);
   }
 
-  #forwardTo(dialler: Socket): void {
+  #forwardTo(dialler: Socket, route: Route): void {
     if (dialler.destroyed) return;
-    const target = connect({ ...this.#options.target, allowHalfOpen: true, noDelay: true });
+    const target = connect({ ...route.target, allowHalfOpen: true, noDelay: true });
     target.setMaxListeners(0);
     const { random } = this.#options;
     const pair: Pair = {

@@ -16,12 +16,18 @@ interface FaultCommand {
   readonly action?: string;
 }
 
-const TEXT_FIELDS: readonly string[] = ['topic', 'api', 'error', 'clientId'];
+const TEXT_FIELDS: readonly string[] = ['topic', 'api', 'error', 'clientId', 'queue'];
 const TIMEOUT = ['--timeout <duration>', 'how long to wait for an election (default 30s)'] as const;
-const REQUEST_OPTIONS = [
-  ['--times <count>', 'number of requests across all nodes, or "always" (default 1)'],
-  ['--node <nodes>', 'only requests to these nodes'],
-  ['--client-id <id>', 'only requests of this client'],
+const FILTER = [
+  ['--times <count>', 'number of requests or messages across all nodes, or "always" (default 1)'],
+  ['--node <nodes>', 'only on these nodes'],
+  ['--protocol <name>', 'only kafka, native, http, amqp, stomp, beanstalk, rocketmq or rocketmq.grpc'],
+  ['--queue <name>', 'only this queue or topic'],
+] as const;
+const REQUEST_OPTIONS = [...FILTER, ['--client-id <id>', 'only requests of this Kafka client']] as const;
+const DROP_OPTIONS = [
+  ...REQUEST_OPTIONS,
+  ['--hang', 'leave the connection open, so that the client times out'],
 ] as const;
 
 function onNodes(name: string, description: string, options: FaultCommand['options'] = []): FaultCommand {
@@ -65,15 +71,19 @@ const COMMANDS: readonly FaultCommand[] = [
   {
     usage: 'fail-requests <api> <error>',
     fields: ['api', 'error'],
-    description: 'answer Kafka requests with an error, without executing them',
+    description:
+      'answer requests with an error, without executing them; <api> is publish, ack, a Kafka API or "METHOD /path"',
     options: REQUEST_OPTIONS,
   },
   {
     usage: 'drop-responses <api>',
     fields: ['api'],
-    description: 'execute Kafka requests, then close the connection without a response',
-    options: [...REQUEST_OPTIONS, ['--hang', 'leave the connection open, so that the client times out']],
+    description: 'execute requests, then close the connection without a response',
+    options: DROP_OPTIONS,
   },
+  { usage: 'drop-confirms', description: 'store published messages without confirming them', options: DROP_OPTIONS },
+  { usage: 'deliver-twice', description: 'deliver messages again after they were acknowledged', options: FILTER },
+  { usage: 'expire-locks', description: 'expire the locks of messages as they are delivered', options: FILTER },
   {
     usage: 'advance-time <duration>',
     fields: ['by'],
@@ -123,6 +133,7 @@ export function faultCommands(setExitCode: (code: number) => void): Command {
   return examples(parent.addHelpText('after', '\n<nodes> is an id, a comma-separated list of ids, or "all".'), [
     'fault kill "$(flotilla fault leader orders)"',
     'fault fail-requests Produce NOT_ENOUGH_REPLICAS --times 3',
+    'fault deliver-twice --queue emails --times always',
     'fault advance-time 7d',
     'fault heal --start',
   ]);

@@ -8,6 +8,9 @@ export interface FaultTargetNode {
   readonly id: number;
   readonly kafkaPort: number;
   readonly peerPort: number;
+  readonly adminPort: number;
+  /** Of the optional protocols that are enabled, by name. */
+  readonly protocolPorts?: Readonly<Record<string, number>>;
   /** URL of its HTTP port. */
   readonly admin: string;
   readonly dataDir: string;

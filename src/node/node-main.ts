@@ -57,6 +57,8 @@ type Report =
 
 /** What a node of a test cluster does differently. The production entry, `entry/index.ts`, passes none. */
 export interface NodeHooks {
+  readonly config?: (config: NodeConfig) => NodeConfig;
+  readonly http?: (answer: HttpAnswerer) => HttpAnswerer;
   /** Returns the ports to use instead of the real ones. */
   readonly ports?: (real: Ports, config: NodeConfig) => Ports;
   /** Called when the Kafka and peer listeners are open. */
@@ -278,8 +280,9 @@ async function watchVoters({ node, ready }: RunningNode, { voters: configured, n
 
 export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   const given = readArguments(process.argv.slice(2));
-  const configured = await configure(given);
-  const { config } = configured;
+  const read = await configure(given);
+  const config = hooks.config?.(read.config) ?? read.config;
+  const configured = { ...read, config };
   const real = openPorts(configured);
   logAdjustments(configured, real.ports.log);
   const tls = await openTls(configured, real);
@@ -300,7 +303,7 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
     loadApi: () => import('../protocols/http/api/index.ts'),
     readConsoleFile: (name) => readPackageFile(`console/${name}`, ports.log),
   });
-  const admin = await openAdmin(http, configured, real, running, answer);
+  const admin = await openAdmin(http, configured, real, running, hooks.http?.(answer) ?? answer);
   shutdownOnSignals(
     real,
     given.stay,

@@ -26,13 +26,13 @@ export class AuditLog {
   }
 
   /** An administrative request that was authorized. `fields` must hold no secret. */
-  change(caller: Caller, request: string, fields: LogFields = {}): void {
-    this.#sink.log('info', 'administrative change', shorten({ audit: 'change', ...caller, request, ...fields }));
+  change({ principal, host }: Caller, request: string, fields: LogFields = {}): void {
+    this.#sink.log('info', 'administrative change', shorten({ audit: 'change', principal, host, request, ...fields }));
   }
 
-  denied(caller: Caller, fields: LogFields): void {
-    if (this.#admits(`${caller.host} ${caller.principal}`))
-      this.#sink.log('warn', 'access denied', shorten({ audit: 'denied', ...caller, ...fields }));
+  denied({ principal, host }: Caller, fields: LogFields): void {
+    if (this.#admits(`${host} ${principal}`))
+      this.#sink.log('warn', 'access denied', shorten({ audit: 'denied', principal, host, ...fields }));
   }
 
   authenticationFailed(host: string, mechanism: string, { reason, user }: AuthFailure): void {

@@ -10,6 +10,8 @@ export interface Caller {
   readonly principal: Principal;
   /** The client's IP address, in the form of {@link canonicalHost}. */
   readonly host: string;
+  /** `host:port` of its connection. */
+  readonly remote?: string;
 }
 
 export interface Login {
@@ -41,7 +43,7 @@ export function userName(principal: Principal): string {
 
 /** @param remote `host:port` */
 export function callerOf(principal: Principal, remote: string): Caller {
-  return { principal, host: canonicalHost(remote.slice(0, remote.lastIndexOf(':'))) };
+  return { principal, host: canonicalHost(remote.slice(0, remote.lastIndexOf(':'))), remote };
 }
 
 /** One spelling per address: IPv6 compressed and without brackets or zone, IPv4-mapped addresses as IPv4. */

@@ -29,7 +29,7 @@ describe('a proxy', () => {
       socket.on('error', () => undefined);
     });
     await new Promise<void>((resolve) => server.listen({ host, port: target }, resolve));
-    proxy = new TcpProxy({ host, port: own, target: { host, port: target }, random });
+    proxy = new TcpProxy({ routes: [{ host, port: own, target: { host, port: target } }], random });
     proxy.setTargetUp(true);
     await until('the proxy listens', 2000, async () => (await dialled()) !== null);
   });

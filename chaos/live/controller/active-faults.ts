@@ -1,22 +1,14 @@
 /** The faults that are in force. The state of links, disks and handlers is derived from this list whenever it changes. */
 import type { Links } from '../links.ts';
 import { CLIENTS } from '../links.ts';
-import type { RequestEffect, ToNode } from '../node-messages.ts';
+import type { ToNode } from '../node-messages.ts';
 import { soundDisk } from '../recorded-disk.ts';
 import type { DiskFaultState } from '../recorded-disk.ts';
+import type { RequestRule } from '../request-rules.ts';
 import { FaultError } from './parameters.ts';
 
 /** One direction between two nodes, or between a node and {@link CLIENTS}. */
 export type Link = readonly [from: number, to: number];
-
-export interface RequestRule {
-  readonly api: string;
-  /** Null: any client. */
-  readonly clientId: string | null;
-  readonly effect: RequestEffect;
-  /** How many more requests it applies to. */
-  left: number;
-}
 
 export interface Fault {
   readonly kind: string;
@@ -34,6 +26,7 @@ const FAULTS_MAX = 1000;
 
 export class ActiveFaults {
   #faults: (Fault & { readonly since: number })[] = [];
+  #rules = 0;
 
   get all(): readonly (Fault & { readonly since: number })[] {
     return this.#faults;
@@ -58,15 +51,12 @@ export class ActiveFaults {
     this.#faults = [];
   }
 
-  /** Uses up one turn of the oldest rule that matches. */
-  takeRule(node: number, api: string, clientId: string): Fault | undefined {
-    const fault = this.#faults.find(
-      ({ nodes, rule }) => rule?.api === api && nodes.includes(node) && (rule.clientId ?? clientId) === clientId,
-    );
-    if (fault?.rule === undefined) return undefined;
-    fault.rule.left -= 1;
-    if (fault.rule.left === 0) this.#faults = this.#faults.filter((each) => each !== fault);
-    return fault;
+  newRuleId(): number {
+    return (this.#rules += 1);
+  }
+
+  removeRule(id: number): void {
+    this.#faults = this.#faults.filter(({ rule }) => rule?.id !== id);
   }
 
   isBlocked(one: number, other: number): boolean {
@@ -86,10 +76,14 @@ export class ActiveFaults {
   messagesFor(node: number): readonly ToNode[] {
     const own = this.#faults.filter(({ nodes }) => nodes.includes(node));
     const disk = own.reduce((state, fault) => ({ ...state, ...fault.disk }), soundDisk());
-    return [
-      { kind: 'disk', change: disk },
-      { kind: 'intercept', apis: own.flatMap(({ rule }) => rule?.api ?? []) },
-    ];
+    return [{ kind: 'disk', change: disk }];
+  }
+
+  rulesFor(node: number): ToNode {
+    return {
+      kind: 'rules',
+      rules: this.#faults.flatMap(({ nodes, rule }) => (nodes.includes(node) ? (rule ?? []) : [])),
+    };
   }
 }
 

@@ -1,15 +1,11 @@
 /** The actions that inject and end faults. Each resolves when its fault is in force. */
-import { nearest } from '../../../src/config/index.ts';
-import { ERROR_CODES, SERVED_APIS } from '../../../src/kafka-wire/index.ts';
-import type { ErrorName } from '../../../src/kafka-wire/index.ts';
 import { CLIENTS } from '../links.ts';
-import type { RequestEffect } from '../node-messages.ts';
 import type { DiskFaultState } from '../recorded-disk.ts';
 import { linksBetween, linksFrom, nameOf } from './active-faults.ts';
 import type { Fault, Link } from './active-faults.ts';
 import type { ControlledNode } from './controlled-node.ts';
 import type { FaultyCluster } from './faulty-cluster.ts';
-import { FaultError, shown } from './parameters.ts';
+import { FaultError } from './parameters.ts';
 import type { Parameters } from './parameters.ts';
 
 export interface FaultAction {
@@ -41,7 +37,7 @@ function noted(cluster: FaultyCluster, text: string): string {
   return text;
 }
 
-async function inject(cluster: FaultyCluster, fault: Fault): Promise<string> {
+export async function inject(cluster: FaultyCluster, fault: Fault): Promise<string> {
   const links = [...(fault.blocks ?? []), ...(fault.delays?.links ?? [])];
   if (!cluster.proxiesClients && links.some((link) => link.includes(CLIENTS)))
     throw new FaultError(409, 'faults between clients and nodes do not work with the listeners setting');
@@ -98,31 +94,6 @@ async function onDisks(
   const done = await Promise.all(texts);
   await cluster.untilDisksChecked(given.nodes('node'));
   return done.join('; ');
-}
-
-function named(field: string, given: string, names: readonly string[], example: string): string {
-  const found = names.find((name) => name.toLowerCase() === given.toLowerCase());
-  if (found !== undefined) return found;
-  const close = nearest(given, names);
-  const hint = close == null ? `use its Kafka name, such as ${example}` : `did you mean ${close}?`;
-  throw new FaultError(400, `unknown ${field} ${shown(given)}; ${hint}`);
-}
-
-function onRequests(
-  cluster: FaultyCluster,
-  given: Parameters,
-  kind: string,
-  effect: RequestEffect,
-  words: (what: string) => string,
-): Promise<string> {
-  const apis = SERVED_APIS.map(({ schema }) => schema.name);
-  const api = named('api', given.text('api'), apis, 'Produce or OffsetCommit');
-  const left = given.is('times', 'always') ? Infinity : given.integer('times', 1, 1_000_000, 1);
-  const nodes = given.has('node') ? given.nodes('node') : cluster.ids;
-  const clientId = given.has('clientId') ? given.text('clientId') : null;
-  const what = left === Infinity ? `every ${api} request` : left === 1 ? `1 ${api} request` : `${left} ${api} requests`;
-  const scope = `${clientId === null ? '' : ` of client ${shown(clientId)}`}${given.has('node') ? ` on ${nameOf(nodes)}` : ''}`;
-  return inject(cluster, { kind, nodes, text: words(what + scope), rule: { api, clientId, effect, left } });
 }
 
 /** Nodes are started together: one alone may never find a quorum. */
@@ -252,22 +223,6 @@ const NODE_ACTIONS: Readonly<Record<string, FaultAction>> = {
   'free-disk': {
     fields: ['node'],
     run: (cluster, given) => onDisks(cluster, given, 'full-disk', null, 'free the disk'),
-  },
-  'fail-requests': {
-    fields: ['api', 'error', 'times', 'node', 'clientId'],
-    run: (cluster, given) => {
-      const errors = Object.keys(ERROR_CODES).filter((name) => name !== 'NONE');
-      const error = named('error', given.text('error'), errors, 'NOT_LEADER_OR_FOLLOWER') as ErrorName;
-      const effect = { kind: 'error', code: ERROR_CODES[error].code } as const;
-      return onRequests(cluster, given, 'fail-requests', effect, (what) => `fail ${what} with ${error}`);
-    },
-  },
-  'drop-responses': {
-    fields: ['api', 'hang', 'times', 'node', 'clientId'],
-    run: (cluster, given) => {
-      const effect = { kind: given.flag('hang') ? 'hang' : 'close' } as const;
-      return onRequests(cluster, given, 'drop-responses', effect, (what) => `drop the response to ${what}`);
-    },
   },
   'advance-time': {
     fields: ['by'],

@@ -10,6 +10,7 @@ import type { Leadership } from './leadership.ts';
 import { Load, LOAD_PARTITIONS } from './load.ts';
 import type { LoadCounts } from './load.ts';
 import { FaultError, Parameters, shown } from './parameters.ts';
+import { REQUEST_ACTIONS } from './request-actions.ts';
 
 export interface ClusterState {
   readonly nodes: readonly {
@@ -59,6 +60,7 @@ interface Query {
   readonly run: (given: Parameters) => Promise<object>;
 }
 
+const ACTIONS = { ...FAULT_ACTIONS, ...REQUEST_ACTIONS };
 const PARTITIONS_MAX = 10_000;
 const READ_BYTES_MAX = 64 << 20;
 const RECORD_OVERHEAD_BYTES = 64;
@@ -111,14 +113,14 @@ export class FaultController {
   async perform(action: string, body: unknown): Promise<object> {
     const cluster = this.#cluster;
     if (cluster.isStopping) throw new FaultError(409, 'the cluster is stopping');
-    const fault = Object.hasOwn(FAULT_ACTIONS, action) ? FAULT_ACTIONS[action] : undefined;
+    const fault = Object.hasOwn(ACTIONS, action) ? ACTIONS[action] : undefined;
     if (fault !== undefined) {
       const done = await fault.run(cluster, new Parameters(body, fault.fields, cluster.ids));
       return { done, clockOffsetMs: cluster.clockOffsetMs };
     }
     const query = Object.hasOwn(this.#queries, action) ? this.#queries[action] : undefined;
     if (query === undefined) {
-      const known = Object.keys({ ...FAULT_ACTIONS, ...this.#queries }).join(', ');
+      const known = Object.keys({ ...ACTIONS, ...this.#queries }).join(', ');
       throw new FaultError(404, `unknown action ${shown(action)}; use one of ${known}`);
     }
     return query.run(new Parameters(body, query.fields, cluster.ids)).catch((error: unknown) => {

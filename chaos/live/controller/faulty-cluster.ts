@@ -2,13 +2,14 @@
  * The nodes of `up --chaos` behind the proxies and disk model of `chaos live`, with the faults in force and a log of events.
  *
  * ```
- *  clients ─▶ proxy on the advertised Kafka port ─▶ node's private port          node a ─▶ proxy(a, b) ─▶ peer port of b
+ *  clients ─▶ proxy on each advertised port ──────▶ node's private port          node a ─▶ proxy(a, b) ─▶ peer port of b
  * ```
  */
 import type { ChildProcess } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parentProtocol, PROTOCOL_NAMES } from '../../../src/config/protocols.ts';
 import type { FaultEndpoint, FaultTarget, NodeLaunch } from '../../../src/node/index.ts';
 import { formatAddress } from '../../../src/platform/ports/index.ts';
 import { nodeRandom } from '../../../src/platform/runtime/index.ts';
@@ -17,6 +18,7 @@ import { START_VARIABLE } from '../node-messages.ts';
 import type { FromNode, NodeStart, ToNode, TracedRequest } from '../node-messages.ts';
 import { NodePower } from '../node-power.ts';
 import { nodePrograms } from '../node-program.ts';
+import type { ClientProtocol } from '../request-rules.ts';
 import { ActiveFaults } from './active-faults.ts';
 import { ControlledNode } from './controlled-node.ts';
 import { FaultError } from './parameters.ts';
@@ -36,14 +38,37 @@ const TRACED_MAX = 10_000;
 const POLL_MS = 20;
 const APPLY_TIMEOUT_MS = 10_000;
 
+/** An advertised port that a proxy listens on. */
+export interface ProxiedPort {
+  readonly node: number;
+  /** The setting that holds it. */
+  readonly key: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** With the `listeners` setting the Kafka ports are the user's choice, so no proxy can take their place. */
+export function proxiedPorts({ nodes, setting }: FaultTarget): readonly ProxiedPort[] {
+  const host = setting('host') ?? '127.0.0.1';
+  return nodes.flatMap(({ id: node, kafkaPort, adminPort, protocolPorts = {} }) => [
+    ...(setting('listeners') === null ? [{ node, key: 'kafka.port', host, port: kafkaPort }] : []),
+    { node, key: 'admin.port', host, port: adminPort },
+    ...PROTOCOL_NAMES.flatMap((name) => {
+      const [port, own] = [
+        protocolPorts[name],
+        setting(`${name}.host`) ?? setting(`${parentProtocol(name) ?? name}.host`),
+      ];
+      return port === undefined ? [] : [{ node, key: `${name}.port`, host: own ?? host, port }];
+    }),
+  ]);
+}
+
 export class FaultyCluster {
   readonly target: FaultTarget;
   readonly nodes: readonly ControlledNode[];
   readonly faults = new ActiveFaults();
   readonly events: ClusterEvent[] = [];
-  /** Where the Kafka ports listen. */
-  readonly bindHost: string;
-  /** False with the `listeners` setting: those ports are the user's choice, so no proxy can take their place. */
+  /** False: the Kafka ports have no proxies, so there are no network faults between clients and nodes. */
   readonly proxiesClients: boolean;
   clockOffsetMs = 0;
   /** Null: not tracing. */
@@ -55,25 +80,30 @@ export class FaultyCluster {
   /** Why a node's disk model is unusable. */
   readonly #broken = new Map<number, unknown>();
 
-  /** @param ports as many as the square of the node count */
+  /** @param ports one for each proxied port and each ordered pair of nodes */
   constructor(target: FaultTarget, ports: readonly number[]) {
     const random = nodeRandom();
     this.target = target;
-    this.bindHost = target.setting('host') ?? '127.0.0.1';
+    const [bindHost, proxied] = [target.setting('host') ?? '127.0.0.1', proxiedPorts(target)];
     this.proxiesClients = target.setting('listeners') === null;
-    this.#privatePorts = new Map(target.nodes.map(({ kafkaPort }, index) => [kafkaPort, ports[index] ?? 0]));
+    this.#privatePorts = new Map(proxied.map(({ port }, index) => [port, ports[index] ?? 0]));
     this.#links = new Links({
-      host: this.bindHost,
-      peerHost: target.setting('peer.host') ?? this.bindHost,
+      host: bindHost,
+      peerHost: target.setting('peer.host') ?? bindHost,
       nodes: target.nodes.map(({ id, kafkaPort, peerPort }) => ({
         number: id,
         kafkaPort: this.privatePort(kafkaPort),
         peerPort,
-        clientPort: kafkaPort,
+        clientRoutes: proxied
+          .filter(({ node }) => node === id)
+          .map(({ host, port }) => ({ host, port, target: { host, port: this.privatePort(port) } })),
       })),
-      ports: ports.slice(target.nodes.length),
+      ports: ports.slice(proxied.length),
       random,
     });
+    // A killed `up` leaves its claims, and rule ids start again at 1.
+    rmSync(this.#claimsDir, { recursive: true, force: true });
+    mkdirSync(this.#claimsDir, { recursive: true });
     this.nodes = target.nodes.map(({ id, dataDir }) => {
       const power = new NodePower(dataDir, join(this.#recordsDir, `node-${id}`), random, RECORDED_BYTES_MAX);
       return new ControlledNode(id, power, {
@@ -91,15 +121,23 @@ export class FaultyCluster {
     return join(this.target.dataDir, 'disk-records');
   }
 
+  get #claimsDir(): string {
+    return join(this.target.dataDir, 'fault-claims');
+  }
+
+  serves(protocol: ClientProtocol): boolean {
+    return protocol === 'kafka' || protocol === 'http' || this.target.nodes[0]?.protocolPorts?.[protocol] !== undefined;
+  }
+
   node(id: number): ControlledNode {
     const node = this.nodes.find((each) => each.id === id);
     if (node === undefined) throw new FaultError(404, `there is no node ${id}`);
     return node;
   }
 
-  /** The port behind the proxy of an advertised Kafka port. */
+  /** The port behind the proxy of an advertised port. */
   privatePort(port: number): number {
-    return this.proxiesClients ? (this.#privatePorts.get(port) ?? port) : port;
+    return this.#privatePorts.get(port) ?? port;
   }
 
   /** The nodes that can reach a majority, or all that respond if there is no majority. */
@@ -113,19 +151,30 @@ export class FaultyCluster {
 
   launch(id: number, controller: FaultEndpoint): NodeLaunch {
     const node = this.node(id);
-    const start: NodeStart = { ...node.power.start, messages: this.#messagesFor(id), controller };
+    const start: NodeStart = {
+      ...node.power.start,
+      messages: this.#messagesFor(id),
+      claims: this.#claimsDir,
+      privatePorts: Object.fromEntries(this.#privatePorts),
+      controller,
+    };
     return {
       program: nodePrograms().power,
       args: this.#settingsOf(id).flatMap((setting) => ['-X', setting]),
       environment: { [START_VARIABLE]: JSON.stringify(start) },
-      onSpawn: (child) => node.attach(child as ChildProcess),
+      onSpawn: (child) => {
+        node.attach(child as ChildProcess);
+        // They may not fit into an environment variable.
+        node.send(this.faults.rulesFor(id));
+      },
     };
   }
 
   /** Brings links and nodes in line with the faults. Resolves when all nodes that are not paused have applied them. */
   async apply(...more: readonly ToNode[]): Promise<void> {
     this.faults.applyTo(this.#links);
-    for (const node of this.nodes) for (const message of [...this.#messagesFor(node.id), ...more]) node.send(message);
+    for (const node of this.nodes)
+      for (const message of [...this.#messagesFor(node.id), this.faults.rulesFor(node.id), ...more]) node.send(message);
     await Promise.all(this.nodes.map((node) => node.inspect([], APPLY_TIMEOUT_MS)));
   }
 
@@ -156,7 +205,7 @@ export class FaultyCluster {
 
   close(): void {
     this.#links.close();
-    rmSync(this.#recordsDir, { recursive: true, force: true });
+    for (const directory of [this.#recordsDir, this.#claimsDir]) rmSync(directory, { recursive: true, force: true });
   }
 
   #settingsOf(id: number): readonly string[] {
@@ -182,7 +231,7 @@ export class FaultyCluster {
 
   #setListening(id: number, isUp: boolean): void {
     this.#links.setUp(id, 'peers', isUp);
-    if (this.proxiesClients) this.#links.setUp(id, 'clients', isUp);
+    this.#links.setUp(id, 'clients', isUp);
   }
 
   #onMessage(node: ControlledNode, message: FromNode): void {
@@ -193,10 +242,10 @@ export class FaultyCluster {
     }
     if (message.kind === 'traced' && this.traced !== null && this.traced.length < TRACED_MAX)
       this.traced.push(...message.requests.map((request) => ({ ...request, node: node.id })));
-    if (message.kind !== 'request') return;
-    const rule = this.faults.takeRule(node.id, message.api, message.clientId)?.rule;
-    node.send({ kind: 'effect', effect: rule?.effect ?? null });
-    if (rule?.left === 0) void this.apply();
+    if (message.kind === 'used-up') this.faults.removeRule(message.rule);
+    if (message.kind !== 'disconnect') return;
+    this.#links.proxy(CLIENTS, node.id).cutFrom(message.port);
+    node.send({ kind: 'disconnected' });
   }
 
   #onExit(node: ControlledNode, how: string): void {

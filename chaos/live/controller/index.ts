@@ -4,21 +4,19 @@ import type { FaultModule, FaultTarget } from '../../../src/node/index.ts';
 import { listenRefusal } from '../../../src/node/listen-refusal.ts';
 import { ListenError } from '../../../src/platform/ports/index.ts';
 import { NodeNetwork, nodeRandom, reservePorts } from '../../../src/platform/runtime/index.ts';
-import { portsNeeded } from '../links.ts';
 import { FaultController } from './fault-controller.ts';
-import { FaultyCluster } from './faulty-cluster.ts';
+import { FaultyCluster, proxiedPorts } from './faulty-cluster.ts';
+import type { ProxiedPort } from './faulty-cluster.ts';
 import { serveHttp } from './http-interface.ts';
 
 export async function startFaultController(target: FaultTarget): ReturnType<FaultModule['startFaultController']> {
-  const reservation = await reservePorts(portsNeeded(target.nodes.length), '127.0.0.1', nodeRandom());
-  const cluster = new FaultyCluster(target, reservation.ports);
-  try {
-    await checkKafkaPorts(cluster);
-  } catch (error) {
-    cluster.close();
-    if (!(error instanceof ListenError)) throw error;
-    return listenRefusal(error, 'kafka.port');
+  const [proxied, count] = [proxiedPorts(target), target.nodes.length];
+  for (const each of proxied) {
+    const refusal = await refusalOf(each);
+    if (refusal !== null) return refusal;
   }
+  const reservation = await reservePorts(proxied.length + count * (count - 1), '127.0.0.1', nodeRandom());
+  const cluster = new FaultyCluster(target, reservation.ports);
   const controller = new FaultController(cluster);
   const perform = (action: string, body: unknown): Promise<unknown> => controller.perform(action, body);
   const token = randomBytes(24).toString('hex');
@@ -38,14 +36,16 @@ export async function startFaultController(target: FaultTarget): ReturnType<Faul
 }
 
 /** A proxy retries for ever on a port that is in use, and clients would reach whoever has that port. */
-async function checkKafkaPorts({ target, bindHost, proxiesClients }: FaultyCluster): Promise<void> {
-  if (!proxiesClients) return;
-  const network = new NodeNetwork(() => undefined);
-  for (const { kafkaPort } of target.nodes) {
-    const listener = await network.listen(bindHost, kafkaPort, (connection) => {
+async function refusalOf({ key, host, port }: ProxiedPort): Promise<ReturnType<typeof listenRefusal> | null> {
+  try {
+    const listener = await new NodeNetwork(() => undefined).listen(host, port, (connection) => {
       connection.destroy();
       return { onData: () => undefined, onDrain: () => undefined, onClose: () => undefined };
     });
     await listener.close();
+    return null;
+  } catch (error) {
+    if (!(error instanceof ListenError)) throw error;
+    return listenRefusal(error, key);
   }
 }

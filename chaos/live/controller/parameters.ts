@@ -62,6 +62,12 @@ export class Parameters {
     return fits ? value : this.#invalid(name, `an integer from ${least} to ${most}`);
   }
 
+  /** An HTTP error status, as a number or as text. */
+  status(name: string): number {
+    const text = JSON.stringify(this.#body[name] ?? null).replaceAll('"', '');
+    return /^[45]\d\d$/.test(text) ? Number(text) : this.#invalid(name, 'an HTTP status from 400 to 599');
+  }
+
   /** Milliseconds, from a number or a text such as `7d`. */
   duration(name: string, most: string, fallback?: number): number {
     const given = this.#body[name] ?? fallback;

@@ -39,7 +39,8 @@ export async function execCommand(args: readonly string[]): Promise<number> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupt.abort());
   let cluster: RealCluster | undefined;
   try {
-    cluster = await startRealCluster({ nodes: options.nodes, settings: options.settings }).catch(asUsageError);
+    const { nodes, settings, protocols } = options;
+    cluster = await startRealCluster({ nodes, settings, protocols }).catch(asUsageError);
     for (const { name, partitions } of options.topics) await cluster.createTopic(name, partitions).catch(asUsageError);
     await cluster.perform('start-load', { rate: LOAD_RATE });
     const timeline = new Timeline();
@@ -65,6 +66,26 @@ function wait(milliseconds: number, signal: AbortSignal): Promise<unknown> {
   return Promise.allSettled([sleep(milliseconds, undefined, { signal })]);
 }
 
+const SERVER_VARIABLES = {
+  admin: 'HTTP_SERVERS',
+  amqp: 'AMQP_SERVERS',
+  beanstalk: 'BEANSTALK_SERVERS',
+  rocketmq: 'ROCKETMQ_SERVERS',
+  rocketmqGrpc: 'ROCKETMQ_GRPC_SERVERS',
+  stomp: 'STOMP_SERVERS',
+} as const;
+
+/** Not `FLOTILLA_*`, which the `flotilla` command would take for settings. */
+function addressVariables({ nodes }: RealCluster): Readonly<Record<string, string>> {
+  const variables: Record<string, string> = {};
+  for (const [field, name] of Object.entries(SERVER_VARIABLES)) {
+    const addresses = nodes.flatMap((node) => node[field as keyof typeof SERVER_VARIABLES] ?? []);
+    if (addresses.length > 0) variables[name] = addresses.join(',');
+  }
+  const amqp = nodes[0]?.amqp;
+  return amqp === undefined ? variables : { ...variables, AMQP_URL: `amqp://${amqp}` };
+}
+
 async function run(
   cluster: RealCluster,
   options: ExecOptions,
@@ -76,7 +97,7 @@ async function run(
   interrupt.throwIfAborted();
   const bootstrap = cluster.bootstrap.join(',');
   process.stderr.write(`chaos exec: seed ${options.seed}, brokers ${bootstrap}\n`);
-  const variables = { FLOTILLA_BOOTSTRAP: bootstrap, KAFKA_BOOTSTRAP_SERVERS: bootstrap };
+  const variables = { FLOTILLA_BOOTSTRAP: bootstrap, KAFKA_BOOTSTRAP_SERVERS: bootstrap, ...addressVariables(cluster) };
   const command = await startCommand(options.command, variables, options.json ? 2 : 1);
   interrupt.addEventListener('abort', command.terminate);
   const over = new AbortController();
@@ -112,12 +133,17 @@ async function run(
 
 async function injectFaults(
   cluster: RealCluster,
-  { seed, nodes, faults: kinds, faultMs }: ExecOptions,
+  { seed, nodes, protocols, faults: kinds, faultMs }: ExecOptions,
   timeline: Timeline,
   over: AbortSignal,
 ): Promise<Pick<Outcome, 'faults' | 'healedAt'>> {
   const faults: string[] = [];
-  for (const { afterMs, forMs, action, family, body, node } of faultSchedule(seed, nodes, kinds)) {
+  for (const { afterMs, forMs, action, family, body, node } of faultSchedule(
+    seed,
+    nodes,
+    kinds,
+    protocols.length > 0,
+  )) {
     await wait(afterMs, over);
     const at = timeline.now();
     if (over.aborted || at >= faultMs) break;

@@ -80,7 +80,7 @@ export class Timeline {
   }
 
   #add({ clientId, api, node, from, until, result }: Observation['requests'][number]): void {
-    const outcome = result === 'ok' ? 'done' : result === 'dropped' ? 'unknown' : 'failed';
+    const outcome = result === 'ok' ? 'done' : ['dropped', 'redelivered'].includes(result) ? 'unknown' : 'failed';
     this.requests += 1;
     if (outcome !== 'done') this.failedRequests += 1;
     if (this.#operations.length >= REQUESTS_MAX * (outcome === 'done' ? 1 : 2)) return;

@@ -1,12 +1,9 @@
-/** The pure parts of the fault controller and of `chaos exec`: the loss check, request rules, validation and the schedule. */
+/** The pure parts of the fault controller and of `chaos exec`: the loss check, validation and the schedule. */
 import { describe, expect, it } from 'vitest';
-import { ActiveFaults } from '../../../chaos/live/controller/active-faults.ts';
 import { Ledger } from '../../../chaos/live/controller/ledger.ts';
 import { Parameters } from '../../../chaos/live/controller/parameters.ts';
 import { readExecOptions } from '../../../chaos/live/exec/options.ts';
 import { EXEC_FAULTS, faultSchedule } from '../../../chaos/live/exec/schedule.ts';
-import { RequestFaults } from '../../../chaos/live/request-faults.ts';
-import { API_TABLE } from '../../../src/kafka-wire/index.ts';
 
 function reading(...sequences) {
   const ledger = new Ledger();
@@ -35,43 +32,6 @@ describe('the ledger', () => {
   });
 });
 
-describe('request rules', () => {
-  it('count across nodes and spare other clients and APIs', () => {
-    const faults = new ActiveFaults();
-    faults.add({ nodes: [1, 2], rule: { api: 'Produce', clientId: 'a', effect: { kind: 'close' }, left: 2 } });
-    const requests = [
-      [3, 'Produce', 'a'],
-      [1, 'Fetch', 'a'],
-      [1, 'Produce', 'b'],
-      [1, 'Produce', 'a'],
-      [2, 'Produce', 'a'],
-      [2, 'Produce', 'a'],
-    ];
-    expect(requests.map((each) => faults.takeRule(...each) !== undefined)).toEqual([
-      false,
-      false,
-      false,
-      true,
-      true,
-      false,
-    ]);
-  });
-
-  it('keep produce requests in order when a rule ends between them', () => {
-    const handled = [];
-    const requests = new RequestFaults(() => undefined);
-    const handle = (request) => (handled.push(request), { kind: 'none' });
-    const wrapped = requests.wrap({ api: API_TABLE.produce, pipelined: true, handle }, () => null);
-    requests.receive({ kind: 'intercept', apis: ['Produce'] });
-    void wrapped.handle('first', { clientId: '' });
-    requests.receive({ kind: 'intercept', apis: [] });
-    void wrapped.handle('second', { clientId: '' });
-    requests.receive({ kind: 'effect', effect: null });
-    requests.receive({ kind: 'effect', effect: null });
-    expect(handled).toEqual(['first', 'second']);
-  });
-});
-
 describe('parameters', () => {
   const given = (body) => new Parameters(body, ['node', 'by'], [1, 2, 3]);
 
@@ -97,6 +57,13 @@ describe('chaos exec', () => {
     expect(first('1')).toEqual(first('1'));
     expect(first('1')).not.toEqual(first('2'));
     expect(new Set(first('1').map(({ action }) => action))).toEqual(new Set(EXEC_FAULTS));
+  });
+
+  it('keeps the schedule of a seed, and adds the queue faults only with --protocols', () => {
+    const faultsOf = (...args) => readExecOptions([...args, '--', 'a']).faults;
+    const [{ action, body, afterMs }] = faultSchedule('af', 3, faultsOf());
+    expect({ action, body, afterMs }).toEqual({ action: 'slow', body: { node: 3, ms: 39 }, afterMs: 308 });
+    expect(faultsOf('--protocols', 'amqp')).toEqual([...faultsOf(), 'drop-confirms', 'deliver-twice', 'expire-locks']);
   });
 
   it('leaves everything after -- to the command', () => {

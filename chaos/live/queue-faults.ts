@@ -1,0 +1,229 @@
+/**
+ * Request and delivery faults for all queue protocols at once. They decorate what the queue and routing services hand to an
+ * adapter, so each adapter reports a fault as it reports the real event. The product has no hook for them.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { MetadataImage } from '../../src/cluster/metadata/index.ts';
+import { PROTOCOL_NAMES } from '../../src/config/index.ts';
+import type { NodeServices } from '../../src/protocols/index.ts';
+import type { Routing, Session } from '../../src/queue/routing/index.ts';
+import { queueError, queueNameOfTopic } from '../../src/queue/service/index.ts';
+import type {
+  Consumer,
+  ConsumerOptions,
+  Delivery,
+  QueueError,
+  Queues,
+  Result,
+  Settlement,
+  SourcedReceipt,
+} from '../../src/queue/service/index.ts';
+import type { Caller } from '../../src/security/index.ts';
+import { INJECTED } from './request-faults.ts';
+import type { RequestFaults } from './request-faults.ts';
+import type { ClientProtocol, ClientRequest } from './request-rules.ts';
+
+type Node = Pick<NodeServices, 'queues' | 'routing' | 'image'>;
+type Outcome = { readonly kind: 'ok' } | { readonly kind: 'error'; readonly code: string };
+
+/** Does not count towards the delivery limit. */
+const REDELIVER: Settlement = { kind: 'release', delayMs: 0, failed: false };
+const EXPIRE: Settlement = { kind: 'renew', lockMs: 1 };
+const EXPIRED = queueError('stale', `${INJECTED}: the lock has expired`);
+/** The engine itself refuses older receipts, because their locks have long expired. */
+const EXPIRED_MAX = 10_000;
+const UNLOCK_POLL_MS = 10;
+
+/** A topic's own name, and the name of its queue in the other protocols. */
+export function namesOfTopic({ routing }: MetadataImage, topic: string): readonly string[] {
+  return [topic, routing.queues.get(topic)?.name ?? queueNameOfTopic(topic) ?? topic];
+}
+
+/** Adapters name their calls after their protocol, HTTP after the route, and Kafka after the API. */
+function protocolOf(request: string): ClientProtocol {
+  return (
+    PROTOCOL_NAMES.find((name) => name.replace('.', '-') === request) ?? (request.includes(' /') ? 'http' : 'kafka')
+  );
+}
+
+export function injectQueueFaults(faults: RequestFaults, node: Node): void {
+  const { queues, routing } = node;
+  const [queuesAs, routingAs] = [queues.as.bind(queues), routing.as.bind(routing)];
+  const expired = new Set<string>();
+  const faultsOf = (caller: Caller, request: string): CallerFaults =>
+    new CallerFaults(faults, node, expired, protocolOf(request), caller.remote ?? null);
+  queues.as = (...args) => faultsOf(args[0], args[1]).decorateQueues(queuesAs(...args));
+  routing.as = (...args) => faultsOf(args[0], args[1]).decorateRouting(routingAs(...args));
+}
+
+class CallerFaults {
+  readonly #faults: RequestFaults;
+  readonly #node: Node;
+  /** The receipts on this node whose locks were expired, oldest first. */
+  readonly #expired: Set<string>;
+  readonly #protocol: ClientProtocol;
+  readonly #remote: string | null;
+
+  constructor(
+    faults: RequestFaults,
+    node: Node,
+    expired: Set<string>,
+    protocol: ClientProtocol,
+    remote: string | null,
+  ) {
+    this.#faults = faults;
+    this.#node = node;
+    this.#expired = expired;
+    this.#protocol = protocol;
+    this.#remote = remote;
+  }
+
+  decorateRouting(routing: Routing): Routing {
+    const connect = routing.connect.bind(routing);
+    routing.connect = (...args) => {
+      const connected = connect(...args);
+      if (connected.kind === 'ok') {
+        const session = connected.value.session.bind(connected.value);
+        connected.value.session = (...options) => this.#decorateSession(session(...options));
+      }
+      return connected;
+    };
+    return routing;
+  }
+
+  decorateQueues(queues: Queues): Queues {
+    const [publish, consume] = [queues.publish.bind(queues), queues.consume.bind(queues)];
+    const [receive, settle] = [queues.receive.bind(queues), queues.settle.bind(queues)];
+    const expire = (delivery: Delivery): Promise<Result> => settle(delivery.source, delivery, EXPIRE);
+    queues.publish = (topic, ...rest) =>
+      this.#intercept(
+        'publish',
+        () => namesOfTopic(this.#node.image(), topic),
+        () => publish(topic, ...rest),
+      );
+    queues.settle = (source, receipt, settlement) =>
+      this.#settle({ ...receipt, source }, settlement, (how) => settle(source, receipt, how), null);
+    queues.consume = (options) => {
+      const started = consume(this.#withExpiry(options, expire));
+      if (started.kind === 'ok') this.#decorateConsumer(started.value, expire);
+      return started;
+    };
+    // `receive` is built on `consume`. Its client may settle on any node, so the response waits for the expiry.
+    queues.receive = async (source, options) => {
+      const received = await receive(source, options);
+      const deliveries = received.kind === 'ok' ? received.value : [];
+      const expiring = deliveries.filter((each) => this.#expired.has(this.#receiptKey(each)));
+      await Promise.all(expiring.map((each) => untilUnlocked(queues, each)));
+      return received;
+    };
+    return queues;
+  }
+
+  #decorateSession(session: Session): Session {
+    const publish = session.publish.bind(session);
+    session.publish = (message) =>
+      this.#intercept(
+        'publish',
+        () => [message.routingKey, message.exchange],
+        () => publish(message),
+      );
+    return session;
+  }
+
+  #decorateConsumer(consumer: Consumer, expire: (delivery: Delivery) => unknown): void {
+    const [settle, acquire] = [consumer.settle.bind(consumer), consumer.acquire.bind(consumer)];
+    consumer.settle = (receipt, settlement) =>
+      this.#settle(receipt, settlement, (how) => settle(receipt, how), consumer);
+    consumer.acquire = async (...args) => {
+      const acquired = await acquire(...args);
+      if (acquired.kind === 'ok' && acquired.value !== null && this.#expires(acquired.value)) expire(acquired.value);
+      return acquired;
+    };
+  }
+
+  /** The consumer hears of the expiry at once, so the outcome does not depend on how fast its handler is. */
+  #withExpiry(options: ConsumerOptions, expire: (delivery: Delivery) => unknown): ConsumerOptions {
+    const onDeliveries = (deliveries: readonly Delivery[]): void => {
+      const expiring = new Set(deliveries.filter((each) => this.#expires(each)));
+      for (const each of expiring) expire(each);
+      // The AMQP adapter closes the channel only for a lock that has run its full time.
+      const isTimed = this.#protocol === 'amqp';
+      options.onDeliveries(deliveries.map((each) => (isTimed && expiring.has(each) ? { ...each, lockMs: 0 } : each)));
+      if (expiring.size > 0) options.onRevoked?.([...expiring]);
+    };
+    return { ...options, onDeliveries };
+  }
+
+  #expires(delivery: Delivery): boolean {
+    if (!this.#redelivers('expire-lock', delivery)) return false;
+    this.#expired.add(this.#receiptKey(delivery));
+    const [oldest = ''] = this.#expired;
+    if (this.#expired.size > EXPIRED_MAX) this.#expired.delete(oldest);
+    return true;
+  }
+
+  async #settle(
+    receipt: SourcedReceipt,
+    settlement: Settlement,
+    settle: (settlement: Settlement) => Promise<Result>,
+    consumer: Consumer | null,
+  ): Promise<Result> {
+    const refuse = (error: QueueError): QueueError => {
+      if (settlement.kind !== 'renew') consumer?.forget(receipt);
+      return error;
+    };
+    if (this.#expired.size > 0 && this.#expired.has(this.#receiptKey(receipt))) return refuse(EXPIRED);
+    if (settlement.kind !== 'ack' || settlement.filtered === true) return settle(settlement);
+    const ack = (): Promise<Result> => settle(this.#redelivers('deliver-twice', receipt) ? REDELIVER : settlement);
+    return this.#intercept('ack', () => namesOfTopic(this.#node.image(), receipt.source.topic), ack, refuse);
+  }
+
+  #redelivers(api: 'deliver-twice' | 'expire-lock', receipt: SourcedReceipt): boolean {
+    const request: ClientRequest = {
+      protocol: this.#protocol,
+      apis: [api],
+      queues: () => namesOfTopic(this.#node.image(), receipt.source.topic),
+      message: this.#messageKey(receipt),
+    };
+    if (this.#faults.rules.take(request) === null) return false;
+    this.#faults.trace(request, Date.now(), 'redelivered');
+    return true;
+  }
+
+  /** Kafka's and HTTP's requests are intercepted at their ports. */
+  async #intercept<Response extends Outcome>(
+    api: 'publish' | 'ack',
+    queues: () => readonly string[],
+    execute: () => Promise<Response>,
+    refuse = (error: QueueError): QueueError => error,
+  ): Promise<Response | QueueError> {
+    const protocol = this.#protocol;
+    if (protocol === 'kafka' || protocol === 'http') return execute();
+    return this.#faults.intercept<Response | QueueError>({
+      protocol,
+      apis: [api],
+      queues,
+      remote: this.#remote,
+      execute,
+      fail: ({ kind, code }) => refuse(queueError(kind === 'queue-error' ? code : 'unavailable', INJECTED)),
+      outcomeOf: (result: Outcome) => (result.kind === 'ok' ? 'ok' : result.code),
+    });
+  }
+
+  #messageKey({ source: { topic, group }, partition, offset }: SourcedReceipt): string {
+    return JSON.stringify([this.#node.image().topicsByName.get(topic)?.id, group, partition, offset]);
+  }
+
+  #receiptKey(receipt: SourcedReceipt): string {
+    return `${this.#messageKey(receipt)} ${receipt.token}`;
+  }
+}
+
+async function untilUnlocked(queues: Queues, { source, partition, offset, attempts }: Delivery): Promise<void> {
+  for (;;) {
+    const peeked = await queues.peek(source, { partition, offset });
+    const [message] = peeked.kind === 'ok' ? peeked.value : [];
+    if (message === undefined || message.lockLeftMs === null || message.attempts !== attempts) return;
+    await sleep(UNLOCK_POLL_MS);
+  }
+}
