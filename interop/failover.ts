@@ -7,7 +7,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runCommand } from '../test/e2e/command.ts';
-import { RealCluster } from '../test/e2e/real-cluster.ts';
+import { startCluster } from '../chaos/testing.ts';
+import type { RealCluster } from '../chaos/testing.ts';
 
 export interface FailoverClient {
   /** Resolves once the broker has confirmed the message. Rejects if it refuses it or the connection ends. */
@@ -79,7 +80,15 @@ function longestGap(times: readonly number[], from: number): number {
 }
 
 async function leaderOf(cluster: RealCluster): Promise<number> {
-  const described = await runCommand(['topic', 'describe', QUEUE, '--bootstrap', cluster.bootstrap, '-o', 'json']);
+  const described = await runCommand([
+    'topic',
+    'describe',
+    QUEUE,
+    '--bootstrap',
+    cluster.bootstrap.join(),
+    '-o',
+    'json',
+  ]);
   if (described.code !== 0) throw new Error(`topic describe failed: ${described.stderr}`);
   return (JSON.parse(described.stdout) as { partitions: [{ leader: number }] }).partitions[0].leader;
 }
@@ -108,7 +117,7 @@ async function crash(cluster: RealCluster, connect: (node: number) => Promise<Fa
   // Leaves a backlog that only the disks can bring back.
   await consumer.close();
   await sleep(PHASE_MS / 2);
-  await cluster.killAll();
+  await cluster.kill('all');
   traffic.isRunning = false;
   await producer.close();
   return leaderKilled;
@@ -116,16 +125,15 @@ async function crash(cluster: RealCluster, connect: (node: number) => Promise<Fa
 
 /** Prints one line of JSON. Sets the exit code to 1 if a message is lost or a connection ended. */
 export async function runFailover(driver: FailoverDriver): Promise<void> {
-  const cluster = await RealCluster.create({ args: ['--protocols', driver.protocol] });
+  const cluster = await startCluster({ faults: false, protocols: driver.protocol });
   const traffic = new Traffic();
   const addressOf = (id: number): string => String(Reflect.get(cluster.node(id), driver.field ?? driver.protocol));
   const connect = (id: number): Promise<FailoverClient> =>
     driver.connect(addressOf(id), QUEUE, [1, 2, 3].map(addressOf));
   try {
-    await cluster.up();
     const leaderKilled = await crash(cluster, connect, traffic);
     const backlog = traffic.lost();
-    await cluster.up();
+    await cluster.start('all');
     const consumer = await connect(1);
     await consumer.consume(traffic.onBody);
     const deadline = performance.now() + DRAIN_MS;
@@ -140,6 +148,6 @@ export async function runFailover(driver: FailoverDriver): Promise<void> {
     if (lost > 0 || backlog === 0 || !(followsLeader || leaderKilled.connectionsStayedOpen)) process.exitCode = 1;
   } finally {
     traffic.isRunning = false;
-    await cluster.close();
+    await cluster.stop();
   }
 }

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 import { cache, pythonWith, succeed } from '../client.ts';
 import { requireBeanstalkd, withBeanstalkd } from './beanstalkd.ts';
 
@@ -35,15 +35,15 @@ function onBeanstalkd(command: readonly string[]): Promise<string[]> {
 }
 
 async function onFlotilla(command: readonly string[]): Promise<string[]> {
-  const cluster = await RealCluster.create({ args: ['--protocols', 'beanstalk'] });
+  const cluster = await startCluster({ faults: false, protocols: 'beanstalk' });
   try {
-    const { nodes } = await cluster.up();
+    const { nodes } = cluster;
     return await drive(
       command,
       nodes.map(({ beanstalk = '' }) => beanstalk),
     );
   } finally {
-    await cluster.close();
+    await cluster.stop();
   }
 }
 

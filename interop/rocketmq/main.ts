@@ -4,7 +4,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 import { cache } from '../client.ts';
 import { runSuite } from '../suite.ts';
 import { goProgram, javaProgram, source } from './programs.ts';
@@ -33,9 +33,11 @@ await runSuite({
     const credentials = join(cache, 'rocketmq-credentials');
     mkdirSync(cache, { recursive: true });
     writeFileSync(credentials, 'interop=interop-secret\n');
-    const config = [`rocketmq.credentials.file=${credentials}`];
-    const cluster = await RealCluster.create({ nodes, config, args: ['--protocols', 'rocketmq'] });
-    const line = await cluster.up();
-    return { addresses: line.nodes.map((node) => String(Reflect.get(node, 'rocketmq'))), close: () => cluster.close() };
+    const settings = { 'rocketmq.credentials.file': credentials };
+    const cluster = await startCluster({ faults: false, nodes, settings, protocols: 'rocketmq' });
+    return {
+      addresses: cluster.nodes.map((node) => String(Reflect.get(node, 'rocketmq'))),
+      close: () => cluster.stop(),
+    };
   },
 });

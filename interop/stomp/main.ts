@@ -4,7 +4,7 @@
  * To record, start `activemq/Broker.java` as docs/stomp.md describes, and run `STOMP_TCP=1 npm run interop:stomp -- --record ADDRESS`.
  */
 import { join } from 'node:path';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 import { pythonWith } from '../client.ts';
 import { runSuite } from '../suite.ts';
 
@@ -36,8 +36,7 @@ await runSuite({
     'raw/queue wildcard': refused('not supported'),
   },
   async start(nodes) {
-    const cluster = await RealCluster.create({ nodes, args: ['--protocols', 'stomp'] });
-    const line = await cluster.up();
-    return { addresses: line.nodes.map(({ stomp = '' }) => stomp), close: () => cluster.close() };
+    const cluster = await startCluster({ faults: false, nodes, protocols: 'stomp' });
+    return { addresses: cluster.nodes.map(({ stomp = '' }) => stomp), close: () => cluster.stop() };
   },
 });

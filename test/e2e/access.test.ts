@@ -3,18 +3,18 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runCommand } from './command.ts';
-import { withCluster } from './real-cluster.ts';
+import { localDirectory, withCluster } from './with-cluster.ts';
 
 it('manages users and ACLs, and exits with 77 when denied', () =>
-  withCluster({ nodes: 1, args: ['--secure'] }, async (cluster) => {
-    const environment = { FLOTILLA_HOME: join(cluster.data, 'home') };
-    const file = join(cluster.data, 'alice.txt');
+  withCluster({ nodes: 1, secure: true }, async (cluster) => {
+    const directory = localDirectory(cluster);
+    const file = join(cluster.dataDir, 'alice.txt');
     const alice = `--sasl-user alice --sasl-password-file ${file}`;
     writeFileSync(file, 's3cret\n');
     const check = (...cases) =>
       Promise.all(
         cases.map(async ([line, code, text]) => {
-          const result = await runCommand(line.split(' '), { environment, input: 'record\n' });
+          const result = await runCommand(line.split(' '), { directory, input: 'record\n' });
           expect([result.code, result.stdout + result.stderr], line).toEqual([code, expect.stringContaining(text)]);
         }),
       );

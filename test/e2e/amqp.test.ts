@@ -4,12 +4,11 @@ import { connect } from 'amqplib';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 
 it('a connection keeps its consumer and its deliveries when the leader dies', async () => {
-  const cluster = await RealCluster.create({ args: ['--protocols', 'amqp'] });
-  onTestFinished(() => cluster.close());
-  await cluster.up();
+  const cluster = await startCluster({ faults: false, protocols: 'amqp' });
+  onTestFinished(() => cluster.stop());
   const open = async (id) => {
     const connection = (await connect(`amqp://${cluster.node(id).amqp}`)).on('error', () => undefined);
     return connection.createConfirmChannel();
@@ -19,7 +18,15 @@ it('a connection keeps its consumer and its deliveries when the leader dies', as
   await setup.assertQueue('dead');
   await setup.assertQueue('jobs', { deadLetterExchange: '', deadLetterRoutingKey: 'dead' });
   await setup.bindQueue('jobs', 'events', 'job.*');
-  const described = await runCommand(['topic', 'describe', 'jobs', '--bootstrap', cluster.bootstrap, '-o', 'json']);
+  const described = await runCommand([
+    'topic',
+    'describe',
+    'jobs',
+    '--bootstrap',
+    cluster.bootstrap.join(),
+    '-o',
+    'json',
+  ]);
   const { leader } = JSON.parse(described.stdout).partitions[0];
 
   const channel = await open((leader % 3) + 1);

@@ -6,21 +6,21 @@ import type { Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { within } from './deadline.ts';
 import { NumberedProducer } from './numbered-producer.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import { createTopic } from './stock-client.ts';
 
 let cluster: RealCluster;
 let bystander: NumberedProducer;
 beforeAll(async () => {
-  cluster = await RealCluster.create({ nodes: 1 });
-  await cluster.up();
-  await createTopic(cluster.brokers, 'bystander', 1, 1);
-  bystander = new NumberedProducer(cluster.brokers, 'bystander', 1, false);
+  cluster = await startCluster({ faults: false, nodes: 1 });
+  await createTopic(cluster.bootstrap, 'bystander', 1, 1);
+  bystander = new NumberedProducer(cluster.bootstrap, 'bystander', 1, false);
   await bystander.start();
 });
 afterAll(async () => {
   await bystander.stop();
-  await cluster.close();
+  await cluster.stop();
 });
 
 async function open(): Promise<Socket> {

@@ -2,22 +2,29 @@
 import { Client } from 'node-beanstalk';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from './command.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 
 it('a connection outlives the leader of its tube, and jobs outlive every process', async () => {
-  const cluster = await RealCluster.create({ args: ['--protocols', 'beanstalk'] });
-  onTestFinished(() => cluster.close());
+  const cluster = await startCluster({ faults: false, protocols: 'beanstalk' });
+  onTestFinished(() => cluster.stop());
   const connect = async (id) => {
     const [host, port] = cluster.node(id).beanstalk.split(':');
     const client = new Client({ host, port: Number(port), dataReadTimeoutMs: 30_000 });
     await client.connect();
     return client;
   };
-  await cluster.up();
   const first = await connect(1);
   for (const name of ['held', 'deleted', 'kept']) await first.put(name, 600);
   await first.disconnect();
-  const described = await runCommand(['topic', 'describe', 'default', '--bootstrap', cluster.bootstrap, '-o', 'json']);
+  const described = await runCommand([
+    'topic',
+    'describe',
+    'default',
+    '--bootstrap',
+    cluster.bootstrap.join(),
+    '-o',
+    'json',
+  ]);
   const { leader } = JSON.parse(described.stdout).partitions[0];
   const client = await connect((leader % 3) + 1);
   const held = await client.reserve();
@@ -29,8 +36,8 @@ it('a connection outlives the leader of its tube, and jobs outlive every process
   expect([held.payload, deleted.payload, await client.delete(deleted.id)]).toEqual(['held', 'deleted', true]);
   await client.disconnect();
 
-  await cluster.killAll();
-  await cluster.up();
+  await cluster.kill('all');
+  await cluster.start('all');
   const worker = await connect(leader);
   const left = [await worker.reserve(), await worker.reserve(), await worker.reserveWithTimeout(0)];
   expect(left.map((job) => job?.payload)).toEqual(['kept', 'during the failover', undefined]);

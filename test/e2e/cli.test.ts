@@ -6,17 +6,18 @@ import { runCommand } from './command.ts';
 import type { CommandResult } from './command.ts';
 import { until } from './deadline.ts';
 import { freeBasePort } from './free-ports.ts';
-import { RealCluster, withCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
+import { withCluster } from './with-cluster.ts';
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await RealCluster.create();
-  await cluster.up();
+  cluster = await startCluster({ faults: false });
 });
-afterAll(() => cluster.close());
+afterAll(() => cluster.stop());
 
 const run = (args: readonly string[], input = ''): Promise<CommandResult> =>
-  runCommand([...args, '--bootstrap', cluster.bootstrap], { input });
+  runCommand([...args, '--bootstrap', cluster.bootstrap.join()], { input });
 
 /** Runs a command that must succeed, and reads its JSON. */
 async function json(args: readonly string[], input = ''): Promise<Readonly<Record<string, unknown>>> {
@@ -77,7 +78,7 @@ describe('the command line', () => {
       const answer = await run(['cluster', 'status', '-o', 'json']);
       return answer.code === 0 && (JSON.parse(answer.stdout) as Readonly<Record<string, unknown>>);
     });
-    expect(status).toMatchObject({ clusterId: cluster.line.clusterId, verdict: 'healthy', leaderless: { count: 0 } });
+    expect(status).toMatchObject({ clusterId: cluster.info.clusterId, verdict: 'healthy', leaderless: { count: 0 } });
     expect(status['brokers']).toHaveLength(3);
     const quorum = await json(['cluster', 'quorum']);
     expect(quorum['nodes']).toHaveLength(3);
@@ -163,7 +164,7 @@ describe('how commands fail', () => {
 
   it('unhealthy cluster: code 10, and the reason', async () => {
     await withCluster({}, async (hurt) => {
-      const bootstrap = ['--bootstrap', hurt.bootstrap, '-o', 'json'];
+      const bootstrap = ['--bootstrap', hurt.bootstrap.join(), '-o', 'json'];
       await runCommand(['topic', 'create', 'thin', '--partitions', '1', '--replication-factor', '3', ...bootstrap]);
       await hurt.kill(3);
       const status = await until('status says so', 15_000, async () => {
@@ -172,7 +173,7 @@ describe('how commands fail', () => {
       });
       expect(status['verdict']).not.toBe('healthy');
       expect(status['reasons']).not.toEqual([]);
-      await hurt.restart(3);
+      await hurt.start(3);
       await until(
         'healthy again',
         15_000,

@@ -10,8 +10,8 @@ function findRoot(folder: string): string {
 }
 
 const root = findRoot(import.meta.dirname);
-/** What `npm run e2e` has built. Another build, such as an installed package, can be named instead. */
-const command = process.env['E2E_COMMAND'] ?? join(root, 'dist/bin/flotilla.js');
+/** What `npm run e2e` has built. */
+const command = join(root, 'dist/bin/flotilla.js');
 
 export interface CommandResult {
   readonly code: number | null;

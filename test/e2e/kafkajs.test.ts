@@ -2,7 +2,8 @@
 import { CompressionTypes, ConfigResourceTypes } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from './deadline.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import {
   assignedPartitions,
   createTopic,
@@ -15,15 +16,14 @@ import {
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await RealCluster.create();
-  await cluster.up();
+  cluster = await startCluster({ faults: false });
 });
-afterAll(() => cluster.close());
+afterAll(() => cluster.stop());
 
 describe('kafkajs', () => {
   it('produces with each acks, keys, headers, gzip and batches, and reads all of it back', async () => {
-    await createTopic(cluster.brokers, 'mixed', 3);
-    await withProducer(cluster.brokers, false, async (producer) => {
+    await createTopic(cluster.bootstrap, 'mixed', 3);
+    await withProducer(cluster.bootstrap, false, async (producer) => {
       for (const acks of [0, 1, -1])
         await producer.send({ topic: 'mixed', acks, messages: [{ key: `acks ${acks}`, value: 'x' }] });
       await producer.send({
@@ -37,16 +37,16 @@ describe('kafkajs', () => {
       });
       await producer.sendBatch({ topicMessages: [{ topic: 'mixed', messages: [{ key: 'null', value: null }] }] });
     });
-    const records = await readAll(cluster.brokers, 'mixed');
+    const records = await readAll(cluster.bootstrap, 'mixed');
     expect(records.filter(({ key }) => key?.startsWith('gzip-') === true)).toHaveLength(500);
     expect(records.map(({ key }) => key)).toEqual(expect.arrayContaining(['acks 0', 'acks 1', 'acks -1', 'null']));
     expect(records.find(({ key }) => key === 'null')?.value).toBeNull();
   });
 
   it('a group shares partitions, commits, and goes on where it was', async () => {
-    await createTopic(cluster.brokers, 'shared', 4);
+    await createTopic(cluster.bootstrap, 'shared', 4);
     const produce = (from: number): Promise<unknown> =>
-      withProducer(cluster.brokers, true, (producer) =>
+      withProducer(cluster.bootstrap, true, (producer) =>
         producer.send({
           topic: 'shared',
           messages: Array.from({ length: 200 }, (_, index) => ({ partition: index % 4, value: String(from + index) })),
@@ -56,7 +56,7 @@ describe('kafkajs', () => {
     const seen: number[] = [];
     const assigned = new Map<string, readonly number[]>();
     const join = async (name: string): Promise<() => Promise<void>> => {
-      const consumer = kafkaOf(cluster.brokers).consumer({
+      const consumer = kafkaOf(cluster.bootstrap).consumer({
         groupId: 'sharing',
         sessionTimeout: 10_000,
         heartbeatInterval: 300,
@@ -83,14 +83,14 @@ describe('kafkajs', () => {
     await Promise.all(leave.map((each) => each()));
     // A member that joins may see again what the other had not committed yet; nobody may miss anything.
     expect(new Set(seen).size).toBe(400);
-    await withAdmin(cluster.brokers, async (admin) => {
+    await withAdmin(cluster.bootstrap, async (admin) => {
       const [topic] = await admin.fetchOffsets({ groupId: 'sharing', topics: ['shared'] });
       expect(topic?.partitions.map(({ offset }) => Number(offset))).toEqual([100, 100, 100, 100]);
     });
   });
 
   it('administers topics, configs, groups, offsets and records', async () => {
-    await withAdmin(cluster.brokers, async (admin) => {
+    await withAdmin(cluster.bootstrap, async (admin) => {
       await admin.createTopics({
         topics: [
           {
@@ -123,7 +123,7 @@ describe('kafkajs', () => {
           },
         ],
       });
-      await withProducer(cluster.brokers, false, (producer) =>
+      await withProducer(cluster.bootstrap, false, (producer) =>
         producer.send({
           topic: 'made',
           messages: Array.from({ length: 10 }, (_, index) => ({ partition: 0, value: String(index) })),
@@ -145,8 +145,8 @@ describe('kafkajs', () => {
   });
 
   it('looks up offsets by time, and seeks', async () => {
-    await createTopic(cluster.brokers, 'timed', 1);
-    await withProducer(cluster.brokers, false, (producer) =>
+    await createTopic(cluster.bootstrap, 'timed', 1);
+    await withProducer(cluster.bootstrap, false, (producer) =>
       producer.send({
         topic: 'timed',
         messages: Array.from({ length: 10 }, (_, index) => ({
@@ -155,13 +155,13 @@ describe('kafkajs', () => {
         })),
       }),
     );
-    await withAdmin(cluster.brokers, async (admin) => {
+    await withAdmin(cluster.bootstrap, async (admin) => {
       expect(await admin.fetchTopicOffsetsByTimestamp('timed', 1_700_000_004_500)).toEqual([
         { partition: 0, offset: '5' },
       ]);
     });
     const seen: string[] = [];
-    await withConsumer(cluster.brokers, 'seeker', async (consumer) => {
+    await withConsumer(cluster.bootstrap, 'seeker', async (consumer) => {
       await consumer.subscribe({ topic: 'timed', fromBeginning: false });
       await consumer.run({
         eachMessage: ({ message }) => Promise.resolve(void seen.push(message.value?.toString() ?? '')),
@@ -173,13 +173,13 @@ describe('kafkajs', () => {
   });
 
   it('makes a topic that it produces to, as Kafka does', async () => {
-    const producer = kafkaOf(cluster.brokers).producer({ allowAutoTopicCreation: true });
+    const producer = kafkaOf(cluster.bootstrap).producer({ allowAutoTopicCreation: true });
     await producer.connect();
     try {
       await producer.send({ topic: 'automatic', messages: [{ value: 'first' }] });
     } finally {
       await producer.disconnect();
     }
-    expect((await readAll(cluster.brokers, 'automatic')).map(({ value }) => value)).toEqual(['first']);
+    expect((await readAll(cluster.bootstrap, 'automatic')).map(({ value }) => value)).toEqual(['first']);
   });
 });

@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { complaints, NumberedProducer } from './numbered-producer.ts';
-import { withCluster } from './real-cluster.ts';
-import type { RealCluster } from './real-cluster.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
+import { withCluster } from './with-cluster.ts';
 import { controllerOf, createTopic, inSync, leaderOf, readAll } from './stock-client.ts';
 
 const TOPIC = 'numbers';
@@ -40,11 +40,11 @@ describe.each([{ idempotent: true }, { idempotent: false }])(
       await withCluster({}, (cluster) =>
         produceThrough(cluster, idempotent, async (producer) => {
           for (let round = 0; round < 2; round += 1) {
-            const leader = await leaderOf(cluster.brokers, TOPIC, 0);
+            const leader = await leaderOf(cluster.bootstrap, TOPIC, 0);
             await cluster.kill(leader);
             await producer.progress(20);
-            await cluster.restart(leader);
-            await inSync(cluster.brokers, TOPIC, 3);
+            await cluster.start(leader);
+            await inSync(cluster.bootstrap, TOPIC, 3);
           }
         }),
       );
@@ -53,13 +53,13 @@ describe.each([{ idempotent: true }, { idempotent: false }])(
     it('the controller: nothing acknowledged is lost, and there is another controller', async () => {
       await withCluster({}, (cluster) =>
         produceThrough(cluster, idempotent, async (producer) => {
-          const controller = await controllerOf(cluster.brokers);
+          const controller = await controllerOf(cluster.bootstrap);
           await cluster.kill(controller);
           await producer.progress(20);
-          const survivors = cluster.line.nodes.filter(({ id }) => id !== controller).map(({ kafka }) => kafka);
+          const survivors = cluster.nodes.filter(({ id }) => id !== controller).map(({ kafka }) => kafka);
           expect(await controllerOf(survivors)).not.toBe(controller);
-          await cluster.restart(controller);
-          await inSync(cluster.brokers, TOPIC, 3);
+          await cluster.start(controller);
+          await inSync(cluster.bootstrap, TOPIC, 3);
         }),
       );
     });
@@ -67,10 +67,10 @@ describe.each([{ idempotent: true }, { idempotent: false }])(
     it('all three at once: nothing acknowledged is lost, and the cluster goes on when they are back', async () => {
       await withCluster({}, (cluster) =>
         produceThrough(cluster, idempotent, async () => {
-          const ids = cluster.line.nodes.map(({ id }) => id);
-          await cluster.kill(...ids);
-          await Promise.all(ids.map((id) => cluster.restart(id)));
-          await inSync(cluster.brokers, TOPIC, 3);
+          const ids = cluster.nodes.map(({ id }) => id);
+          await cluster.kill(ids);
+          await Promise.all(ids.map((id) => cluster.start(id)));
+          await inSync(cluster.bootstrap, TOPIC, 3);
         }),
       );
     });

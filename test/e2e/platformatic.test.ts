@@ -10,19 +10,19 @@ import {
 } from '@platformatic/kafka';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { within } from './deadline.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import { inSync } from './stock-client.ts';
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await RealCluster.create();
-  await cluster.up();
+  cluster = await startCluster({ faults: false });
 });
-afterAll(() => cluster.close());
+afterAll(() => cluster.stop());
 
 const common = (): { clientId: string; bootstrapBrokers: string[]; retries: number; retryDelay: number } => ({
   clientId: 'e2e',
-  bootstrapBrokers: cluster.brokers,
+  bootstrapBrokers: cluster.bootstrap,
   retries: 20,
   retryDelay: 100,
 });
@@ -34,7 +34,7 @@ async function makeTopic(topic: string, partitions: number): Promise<void> {
   } finally {
     await admin.close();
   }
-  await inSync(cluster.brokers, topic, 3);
+  await inSync(cluster.bootstrap, topic, 3);
 }
 
 async function consume(groupId: string, topic: string, count: number): Promise<readonly string[]> {

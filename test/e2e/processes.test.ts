@@ -7,12 +7,14 @@ import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import { runCommand, startCommand } from './command.ts';
 import { until, within } from './deadline.ts';
 import { freeBasePort } from './free-ports.ts';
-import { RealCluster, withCluster } from './real-cluster.ts';
 import { createTopic, inSync, readAll, withProducer } from './stock-client.ts';
+import { withCluster } from './with-cluster.ts';
 
 function listen(port: number): Promise<Server> {
   return new Promise((resolve, reject) => {
@@ -22,8 +24,38 @@ function listen(port: number): Promise<Server> {
   });
 }
 
+async function temporaryDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'flotilla-e2e-'));
+  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+/** A cluster whose data outlives it. */
+async function startIn(dataDir: string, nodes = 3): Promise<RealCluster> {
+  const cluster = await startCluster({ faults: false, dataDir, nodes });
+  onTestFinished(() => cluster.stop());
+  return cluster;
+}
+
+/** Resolves to the exit code of `up`. */
+function terminate(cluster: RealCluster): Promise<number | null> {
+  process.kill(cluster.pid('up'), 'SIGTERM');
+  return within('up ends', 20_000, cluster.exited);
+}
+
+function upOneNode(data: string, basePort: number, ...more: readonly string[]) {
+  return runCommand(['up', '--nodes', '1', '--base-port', String(basePort), '--data', data, '-o', 'json', ...more]);
+}
+
+async function nodeConfig(id: number, data: string): Promise<string> {
+  const [file, port] = [join(await temporaryDirectory(), 'node.yaml'), await freeBasePort(1)];
+  const ports = `kafka.port: ${port}\npeer.port: ${port + 100}\nadmin.port: ${port + 552}`;
+  await writeFile(file, `node.id: ${id}\ndata.dir: ${data}\n${ports}\n`);
+  return file;
+}
+
 async function produceSome(cluster: RealCluster, topic: string, count: number): Promise<void> {
-  await withProducer(cluster.brokers, false, (producer) =>
+  await withProducer(cluster.bootstrap, false, (producer) =>
     producer.send({
       topic,
       acks: -1,
@@ -34,54 +66,61 @@ async function produceSome(cluster: RealCluster, topic: string, count: number): 
 
 describe('a cluster that is stopped in order', () => {
   it('ends with code 0 on SIGTERM, and what it held is there after the next start', async () => {
-    await withCluster({}, async (cluster) => {
-      await createTopic(cluster.brokers, 'kept', 1);
-      await produceSome(cluster, 'kept', 100);
-      expect(await cluster.stop()).toBe(0);
-      await cluster.up();
-      await inSync(cluster.brokers, 'kept', 3);
-      expect((await readAll(cluster.brokers, 'kept')).map(({ value }) => Number(value))).toEqual(
-        Array.from({ length: 100 }, (_, index) => index),
-      );
-      expect(await cluster.stop()).toBe(0);
-    });
+    const first = await startIn(await temporaryDirectory());
+    await createTopic(first.bootstrap, 'kept', 1);
+    await produceSome(first, 'kept', 100);
+    expect(await terminate(first)).toBe(0);
+    const second = await startIn(first.dataDir);
+    expect(second.bootstrap).toEqual(first.bootstrap);
+    await inSync(second.bootstrap, 'kept', 3);
+    expect((await readAll(second.bootstrap, 'kept')).map(({ value }) => Number(value))).toEqual(
+      Array.from({ length: 100 }, (_, index) => index),
+    );
+    expect(await terminate(second)).toBe(0);
   });
 
   it('tells nobody that it is ready when it is stopped before', async () => {
-    await withCluster({}, async (cluster) => {
-      const [first] = cluster.line.nodes;
-      await cluster.stop();
-      const up = startCommand(['up', '--data', cluster.data, '-o', 'json', '--config', 'election.compare.wait.ms=200']);
-      const ended = new Promise((resolve) => up.on('exit', resolve));
-      let told = '';
-      up.stdout?.setEncoding('utf8').on('data', (text: string) => (told += text));
-      const third = await until('node 3 runs', 10_000, async () => {
-        const file = await readFile(join(cluster.data, 'cluster.json'), 'utf8');
-        const { nodes } = JSON.parse(file) as {
-          readonly nodes: readonly { readonly process: { pid: number } | null }[];
-        };
-        return nodes[2]?.process?.pid;
-      });
-      process.kill(third, 'SIGSTOP');
-      try {
-        await until('another node is ready', 10_000, async () => (await fetch(`${first?.admin}/readyz`)).ok);
-      } finally {
-        // `up` resumes the paused node to stop it.
-        up.kill('SIGINT');
-      }
-      expect([await within('its end', 20_000, ended), told]).toEqual([0, '']);
+    const cluster = await startIn(await temporaryDirectory());
+    const [first] = cluster.nodes;
+    await cluster.stop();
+    const up = startCommand([
+      'up',
+      '--data',
+      cluster.dataDir,
+      '-o',
+      'json',
+      '--config',
+      'election.compare.wait.ms=200',
+    ]);
+    const ended = new Promise((resolve) => up.on('exit', resolve));
+    let told = '';
+    up.stdout?.setEncoding('utf8').on('data', (text: string) => (told += text));
+    const third = await until('node 3 runs', 10_000, async () => {
+      const file = await readFile(join(cluster.dataDir, 'cluster.json'), 'utf8');
+      const { nodes } = JSON.parse(file) as {
+        readonly nodes: readonly { readonly process: { pid: number } | null }[];
+      };
+      return nodes[2]?.process?.pid;
     });
+    process.kill(third, 'SIGSTOP');
+    try {
+      await until('another node is ready', 10_000, async () => (await fetch(`${first?.admin}/readyz`)).ok);
+    } finally {
+      // `up` resumes the paused node to stop it.
+      up.kill('SIGINT');
+    }
+    expect([await within('its end', 20_000, ended), told]).toEqual([0, '']);
   });
 
   it('one node: is ready, serves, and ends with code 0 even if it is paused', async () => {
     await withCluster({ nodes: 1 }, async (cluster) => {
-      expect(cluster.line.nodes).toHaveLength(1);
-      expect(cluster.line.readyMs).toBeGreaterThan(0);
-      await createTopic(cluster.brokers, 'single', 2, 1);
+      expect(cluster.nodes).toHaveLength(1);
+      expect(cluster.info.readyMs).toBeGreaterThan(0);
+      await createTopic(cluster.bootstrap, 'single', 2, 1);
       await produceSome(cluster, 'single', 10);
-      expect(await readAll(cluster.brokers, 'single')).toHaveLength(10);
-      for (const { pid } of cluster.line.nodes) process.kill(pid, 'SIGSTOP');
-      expect(await cluster.stop()).toBe(0);
+      expect(await readAll(cluster.bootstrap, 'single')).toHaveLength(10);
+      process.kill(cluster.pid(1), 'SIGSTOP');
+      expect(await terminate(cluster)).toBe(0);
     });
   });
 });
@@ -136,46 +175,31 @@ describe('what keeps a cluster from starting', () => {
   });
 
   it('port in use: code 78, naming the port', async () => {
-    const cluster = await RealCluster.create({ nodes: 1 });
-    const server = await listen(cluster.basePort);
-    try {
-      const { code, stdout, stderr } = await runCommand(cluster.upArguments());
-      expect(stdout + stderr).toContain(String(cluster.basePort));
-      expect(stdout + stderr).not.toMatch(/\n\s+at /);
-      expect(code).toBe(78);
-    } finally {
-      server.close();
-      await cluster.close();
-    }
+    const port = await freeBasePort(1);
+    const server = await listen(port);
+    onTestFinished(() => void server.close());
+    const { code, stdout, stderr } = await upOneNode(await temporaryDirectory(), port);
+    expect(stdout + stderr).toContain(String(port));
+    expect(stdout + stderr).not.toMatch(/\n\s+at /);
+    expect(code).toBe(78);
   });
 
   it('data directory in use: code 78, naming it', async () => {
     await withCluster({ nodes: 1 }, async (cluster) => {
-      const other = await RealCluster.create({ nodes: 1 });
-      try {
-        const args = other.upArguments().map((argument) => (argument === other.data ? cluster.data : argument));
-        const { code, stdout, stderr } = await runCommand(args);
-        expect(stdout + stderr).toContain(cluster.data);
-        expect(stdout + stderr).not.toMatch(/\n\s+at /);
-        expect(code).toBe(78);
-      } finally {
-        await other.close();
-      }
-      await createTopic(cluster.brokers, 'unharmed', 1, 1);
+      const { code, stdout, stderr } = await upOneNode(cluster.dataDir, await freeBasePort(1));
+      expect(stdout + stderr).toContain(cluster.dataDir);
+      expect(stdout + stderr).not.toMatch(/\n\s+at /);
+      expect(code).toBe(78);
+      await createTopic(cluster.bootstrap, 'unharmed', 1, 1);
     });
   });
 
   it('data directory of another node: refused, and left as it was', async () => {
     await withCluster({ nodes: 1 }, async (cluster) => {
-      await cluster.stop();
+      await cluster.stopNode(1);
       const directory = cluster.node(1).dataDir;
       const before = await readdir(directory);
-      const config = join(cluster.data, 'other.yaml');
-      await writeFile(
-        config,
-        `node.id: 7\ndata.dir: ${directory}\nkafka.port: ${cluster.basePort}\npeer.port: ${cluster.basePort + 100}\nadmin.port: ${cluster.basePort + 552}\n`,
-      );
-      const { code, stdout, stderr } = await runCommand(['node', '--config', config]);
+      const { code, stdout, stderr } = await runCommand(['node', '--config', await nodeConfig(7, directory)]);
       expect(stdout + stderr).toContain(directory);
       expect(stdout + stderr).toMatch(/node 1\b/);
       expect(code).toBe(78);
@@ -184,21 +208,12 @@ describe('what keeps a cluster from starting', () => {
   });
 
   it('a directory of something else: refused, and left as it was', async () => {
-    const cluster = await RealCluster.create({ nodes: 1 });
-    try {
-      const config = join(cluster.data, 'node.yaml');
-      await writeFile(join(cluster.data, 'letter.txt'), 'dear reader');
-      await writeFile(
-        config,
-        `node.id: 1\ndata.dir: ${cluster.data}\nkafka.port: ${cluster.basePort}\npeer.port: ${cluster.basePort + 100}\nadmin.port: ${cluster.basePort + 552}\n`,
-      );
-      const { code, stdout, stderr } = await runCommand(['node', '--config', config]);
-      expect(stdout + stderr).toContain(cluster.data);
-      expect(code).toBe(78);
-      expect(await readFile(join(cluster.data, 'letter.txt'), 'utf8')).toBe('dear reader');
-    } finally {
-      await cluster.close();
-    }
+    const data = await temporaryDirectory();
+    await writeFile(join(data, 'letter.txt'), 'dear reader');
+    const { code, stdout, stderr } = await runCommand(['node', '--config', await nodeConfig(1, data)]);
+    expect(stdout + stderr).toContain(data);
+    expect(code).toBe(78);
+    expect(await readFile(join(data, 'letter.txt'), 'utf8')).toBe('dear reader');
   });
 
   it.each([
@@ -206,15 +221,10 @@ describe('what keeps a cluster from starting', () => {
     { setting: 'flsh=os', names: ['flsh', 'flush'] },
     { setting: 'num.partitions=0', names: ['num.partitions', '0', '10000'] },
   ])('bad configuration $setting: code 78, naming key, value and what is allowed', async ({ setting, names }) => {
-    const cluster = await RealCluster.create({ nodes: 1, config: [setting] });
-    try {
-      const { code, stdout, stderr } = await runCommand(cluster.upArguments());
-      for (const name of names) expect(stdout + stderr).toContain(name);
-      expect(stdout + stderr).not.toMatch(/\n\s+at /);
-      expect(code).toBe(78);
-    } finally {
-      await cluster.close();
-    }
+    const { code, stdout, stderr } = await upOneNode(await temporaryDirectory(), 0, '--config', setting);
+    for (const name of names) expect(stdout + stderr).toContain(name);
+    expect(stdout + stderr).not.toMatch(/\n\s+at /);
+    expect(code).toBe(78);
   });
 
   it('a configuration file in UTF-16: code 78, naming the file and the encoding to use', async () => {
@@ -233,26 +243,25 @@ describe('what keeps a cluster from starting', () => {
 
 describe('damage on a disk', () => {
   it('a follower whose segment was cut is rebuilt from its peers, and nothing is missing', async () => {
-    await withCluster({}, async (cluster) => {
-      await createTopic(cluster.brokers, 'cut', 1);
-      await produceSome(cluster, 'cut', 200);
-      expect(await cluster.stop()).toBe(0);
-      const [victim] = await segmentsOf(cluster.node(2).dataDir, 'cut-0');
-      if (victim === undefined) throw new Error('node 2 has no segment of the topic');
-      await truncate(victim, 100);
-      await cluster.up();
-      await inSync(cluster.brokers, 'cut', 3);
-      expect(await readAll(cluster.brokers, 'cut')).toHaveLength(200);
-    });
+    const cluster = await startIn(await temporaryDirectory());
+    await createTopic(cluster.bootstrap, 'cut', 1);
+    await produceSome(cluster, 'cut', 200);
+    expect(await terminate(cluster)).toBe(0);
+    const [victim] = await segmentsOf(cluster.node(2).dataDir, 'cut-0');
+    if (victim === undefined) throw new Error('node 2 has no segment of the topic');
+    await truncate(victim, 100);
+    await startIn(cluster.dataDir);
+    await inSync(cluster.bootstrap, 'cut', 3);
+    expect(await readAll(cluster.bootstrap, 'cut')).toHaveLength(200);
   });
 });
 
 describe('a partition with one replica whose segment is damaged', () => {
   async function damaged(work: (cluster: RealCluster, path: string, was: Buffer, at: number) => Promise<void>) {
     await withCluster({ nodes: 1 }, async (cluster) => {
-      await createTopic(cluster.brokers, 'alone', 1, 1);
+      await createTopic(cluster.bootstrap, 'alone', 1, 1);
       for (let round = 0; round < 3; round += 1) await produceSome(cluster, 'alone', 100);
-      expect(await cluster.stop()).toBe(0);
+      await cluster.stopNode(1);
       const [path = ''] = await segmentsOf(cluster.node(1).dataDir, 'alone-0');
       const was = await readFile(path);
       // In the last of three batches.
@@ -261,12 +270,12 @@ describe('a partition with one replica whose segment is damaged', () => {
         path,
         Buffer.concat([was.subarray(0, at), Buffer.from([(was[at] ?? 0) ^ 1]), was.subarray(at + 1)]),
       );
-      await cluster.up();
+      await cluster.start(1);
       await work(cluster, path, was, at);
     });
   }
   const cli = (cluster: RealCluster, args: readonly string[]) =>
-    runCommand([...args, '--bootstrap', cluster.bootstrap]);
+    runCommand([...args, '--bootstrap', cluster.bootstrap.join()]);
 
   it('is refused with file and byte, and is there again after a restart with the file as it was', async () => {
     await damaged(async (cluster, path, was) => {
@@ -275,10 +284,10 @@ describe('a partition with one replica whose segment is damaged', () => {
       expect(view.leader).toBe(null);
       expect(view.local.failure).toMatch(new RegExp(`${path} at byte [0-9]+: `));
       expect((await cli(cluster, ['cluster', 'status'])).code).toBe(10);
-      await cluster.stop();
+      await cluster.stopNode(1);
       await writeFile(path, was);
-      await cluster.up();
-      expect(await readAll(cluster.brokers, 'alone')).toHaveLength(300);
+      await cluster.start(1);
+      expect(await readAll(cluster.bootstrap, 'alone')).toHaveLength(300);
       expect((await cli(cluster, ['cluster', 'status'])).code).toBe(0);
     });
   });
@@ -300,7 +309,7 @@ describe('a partition with one replica whose segment is damaged', () => {
         lost: { from: 200, to: 300 },
         aside: [`${path}.damaged`],
       });
-      expect(await readAll(cluster.brokers, 'alone')).toHaveLength(200);
+      expect(await readAll(cluster.bootstrap, 'alone')).toHaveLength(200);
       await produceSome(cluster, 'alone', 10);
       const status = await cli(cluster, ['cluster', 'status', '-o', 'json']);
       expect(JSON.parse(status.stdout)).toMatchObject({ uncleanElections: 1, leaderless: { count: 0 } });

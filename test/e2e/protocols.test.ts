@@ -5,7 +5,7 @@ import kafkajs from 'kafkajs';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 import { connectStomp } from './stomp-client.ts';
 
 const SENDERS = ['kafka', 'amqp', 'rocketmq', 'stomp', 'beanstalk'];
@@ -177,13 +177,14 @@ function beanstalk(address) {
 }
 
 it('every protocol reads what every protocol sends', async () => {
-  const cluster = await RealCluster.create({
+  const cluster = await startCluster({
+    faults: false,
     nodes: 1,
-    args: ['--protocols', 'amqp,rocketmq,stomp,beanstalk'],
-    config: ['group.initial.rebalance.delay.ms=0'],
+    protocols: 'amqp,rocketmq,stomp,beanstalk',
+    settings: { 'group.initial.rebalance.delay.ms': 0 },
   });
-  onTestFinished(() => cluster.close());
-  const [node] = (await cluster.up()).nodes;
+  onTestFinished(() => cluster.stop());
+  const [node] = cluster.nodes;
   const clients = {};
   for (const open of [amqp, kafka, rocketmq, stomp, beanstalk]) clients[open.name] = await open(node[open.name]);
   for (const reader of SENDERS) {
@@ -192,7 +193,7 @@ it('every protocol reads what every protocol sends', async () => {
   }
 
   const file = 'test/fixtures/rabbitmq-definitions.json';
-  const imported = await runCommand(['definitions', 'import', file, '--bootstrap', cluster.bootstrap]);
+  const imported = await runCommand(['definitions', 'import', file, '--bootstrap', cluster.bootstrap.join()]);
   expect(imported).toMatchObject({
     code: 0,
     stdout: expect.stringContaining('9 created, 0 updated, 1 unchanged, 5 skipped'),

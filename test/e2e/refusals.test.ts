@@ -11,8 +11,8 @@ import { nodePrograms } from '../../chaos/live/node-program.ts';
 import { seededRandom } from '../../raft/index.ts';
 import { until } from './deadline.ts';
 import { overheard } from './overheard-client.ts';
-import { withCluster } from './real-cluster.ts';
-import type { RealCluster } from './real-cluster.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
+import { withCluster } from './with-cluster.ts';
 import {
   controllerOf,
   createTopic,
@@ -42,7 +42,7 @@ async function refusalOf(brokers: readonly string[], value: string, timeout = 50
 
 /** Makes the topic `t`, which the controller leads and one other node must have, too; answers that one, and whom clients may ask. */
 async function pair(cluster: RealCluster): Promise<{ readonly follower: number; readonly brokers: readonly string[] }> {
-  const leader = await controllerOf(cluster.brokers);
+  const leader = await controllerOf(cluster.bootstrap);
   const follower = 1 + (leader % 3);
   const brokers = [cluster.node(leader).kafka];
   const replicaAssignment = [{ partition: 0, replicas: [leader, follower] }];
@@ -77,15 +77,15 @@ async function endOf(broker: string, currentLeaderEpoch: number): Promise<unknow
 it('a record times out while a follower stands still, is refused while it is dead, and is taken when it is back', async () => {
   // Who stands still is not fenced meanwhile.
   await withCluster(
-    { config: ['broker.session.timeout.ms=60000', 'replica.lag.time.max.ms=60000'] },
+    { settings: { 'broker.session.timeout.ms': 60000, 'replica.lag.time.max.ms': 60000 } },
     async (cluster) => {
       const { follower, brokers } = await pair(cluster);
-      cluster.signal(follower, 'SIGSTOP');
+      process.kill(cluster.pid(follower), 'SIGSTOP');
       expect(await refusalOf(brokers, 'late', 100)).toMatchObject({ type: 'REQUEST_TIMED_OUT', retriable: true });
       await cluster.kill(follower);
       await inSync(brokers, 't', 1);
       expect(await refusalOf(brokers, 'refused')).toMatchObject({ type: 'NOT_ENOUGH_REPLICAS', retriable: true });
-      await Promise.all([send(brokers, 'patient'), cluster.restart(follower)]);
+      await Promise.all([send(brokers, 'patient'), cluster.start(follower)]);
       expect((await readAll(brokers, 't')).map(({ value }) => value)).toEqual(['before', 'late', 'patient']);
     },
   );
@@ -93,14 +93,14 @@ it('a record times out while a follower stands still, is refused while it is dea
 
 it('a producer waits for a partition whose only replica is dead', async () => {
   await withCluster({}, async (cluster) => {
-    await createTopic(cluster.brokers, 't', 1, 1);
-    const only = await leaderOf(cluster.brokers, 't', 0);
+    await createTopic(cluster.bootstrap, 't', 1, 1);
+    const only = await leaderOf(cluster.bootstrap, 't', 0);
     const others = [cluster.node(1 + (only % 3)).kafka];
     await cluster.kill(only);
     const { kafka, hears } = overheard(others);
     const producer = kafka.producer();
     await producer.connect();
-    const comesBack = hears('LEADER_NOT_AVAILABLE').then(() => cluster.restart(only));
+    const comesBack = hears('LEADER_NOT_AVAILABLE').then(() => cluster.start(only));
     await Promise.all([producer.send({ topic: 't', messages: [{ value: 'patient' }] }), comesBack]);
     await producer.disconnect();
     expect((await readAll(others, 't')).map(({ value }) => value)).toEqual(['patient']);
@@ -117,12 +117,12 @@ it('a new leader tells no end before it has committed what it took over, and non
       producer.send({ topic: 't', acks: 1, messages: [{ value: 'alone' }] }),
     );
     await cluster.kill(leader.id);
-    await cluster.restart(leader.id);
+    await cluster.start(leader.id);
     await expect
       .poll(() => endOf(leader.kafka, -1), PATIENT)
       .toMatchObject({ apiId: 'OFFSET_NOT_AVAILABLE', canRetry: true });
     expect(await endOf(leader.kafka, 0)).toMatchObject({ apiId: 'FENCED_LEADER_EPOCH', canRetry: true });
-    await cluster.restart(follower);
+    await cluster.start(follower);
     await expect.poll(() => endOf(leader.kafka, -1), PATIENT).toBe(2n);
   });
 });
@@ -168,17 +168,17 @@ it('a producer waits for room on a full disk', async () => {
 });
 
 it('a client waits for a coordinator that cannot load before it has committed what it took over', async () => {
-  await withCluster({ config: ['offsets.topic.num.partitions=1'] }, async (cluster) => {
+  await withCluster({ settings: { 'offsets.topic.num.partitions': 1 } }, async (cluster) => {
     const topic = '__consumer_offsets';
     const configEntries = [{ name: 'min.insync.replicas', value: '3' }];
-    await withAdmin(cluster.brokers, async (admin) => {
+    await withAdmin(cluster.bootstrap, async (admin) => {
       await admin.describeGroups(['g']);
       await admin.alterConfigs({
         validateOnly: false,
         resources: [{ type: ConfigResourceTypes.TOPIC, name: topic, configEntries }],
       });
     });
-    const leader = await leaderOf(cluster.brokers, topic, 0);
+    const leader = await leaderOf(cluster.bootstrap, topic, 0);
     const follower = 1 + (leader % 3);
     const brokers = [cluster.node(leader).kafka];
     await cluster.kill(follower);
@@ -190,11 +190,11 @@ it('a client waits for a coordinator that cannot load before it has committed wh
     await producer.send({ topic, acks: 1, messages });
     await producer.disconnect();
     await cluster.kill(leader);
-    await cluster.restart(leader);
+    await cluster.start(leader);
     const { kafka, hears } = overheard(brokers);
     const admin = kafka.admin();
     await admin.connect();
-    const comesBack = hears('GROUP_LOAD_IN_PROGRESS').then(() => cluster.restart(follower));
+    const comesBack = hears('GROUP_LOAD_IN_PROGRESS').then(() => cluster.start(follower));
     const [{ groups }] = await Promise.all([admin.describeGroups(['g']), comesBack]);
     await admin.disconnect();
     expect(groups).toMatchObject([{ groupId: 'g', state: 'Dead' }]);
@@ -202,7 +202,7 @@ it('a client waits for a coordinator that cannot load before it has committed wh
 });
 
 it('members come by their ids and join again, and a producer waits for the abort of its predecessor', async () => {
-  await withCluster({ nodes: 1 }, async ({ brokers }) => {
+  await withCluster({ nodes: 1 }, async ({ bootstrap: brokers }) => {
     await createTopic(brokers, 't', 2, 1);
     const { kafka, hears } = overheard(brokers);
     const member = (): Consumer => kafka.consumer({ groupId: 'g', heartbeatInterval: 100, maxWaitTimeInMs: 100 });

@@ -5,16 +5,16 @@ import { connect as connectTcp } from 'node:net';
 import { Producer, SimpleConsumer } from 'rocketmq-client-nodejs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { runCommand } from './command.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 
 let cluster;
 let address;
 
 beforeAll(async () => {
-  cluster = await RealCluster.create({ nodes: 1, args: ['--protocols', 'rocketmq'] });
-  address = (await cluster.up()).nodes[0].rocketmqGrpc;
+  cluster = await startCluster({ faults: false, nodes: 1, protocols: 'rocketmq' });
+  address = cluster.nodes[0].rocketmqGrpc;
 });
-afterAll(() => cluster.close());
+afterAll(() => cluster.stop());
 
 /** Resolves to the gRPC status. */
 async function post(session, method, bytes) {
@@ -55,7 +55,7 @@ it('the stock client sends and receives, and shares its topics with Kafka client
     '--max',
     '2',
     '--bootstrap',
-    cluster.bootstrap,
+    cluster.bootstrap.join(),
   ]);
   expect(read.stdout.split('\n').map(({ length }) => length)).toEqual(expect.arrayContaining([7, body.length]));
 });

@@ -3,21 +3,22 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { expect, it } from 'vitest';
+import { readLocalCluster } from '../../src/cli/local-cluster.ts';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
-import { withCluster } from './real-cluster.ts';
+import { localDirectory, withCluster } from './with-cluster.ts';
 
 it('up --secure serves the local CLI and a stock client, and refuses others', () =>
-  withCluster({ nodes: 2, args: ['--secure'] }, async (cluster) => {
-    const { caFile, passwordFile } = cluster.line.security;
+  withCluster({ nodes: 2, secure: true }, async (cluster) => {
+    const { caFile, passwordFile } = cluster.security;
     const password = readFileSync(passwordFile, 'utf8').trim();
-    const environment = { FLOTILLA_HOME: join(cluster.data, 'home'), FLOTILLA_SASL_PASSWORD: 'wrong' };
-    const cli = (line, input) => runCommand(line.split(' '), { environment, input });
+    const [directory, environment] = [localDirectory(cluster), { FLOTILLA_SASL_PASSWORD: 'wrong' }];
+    const cli = (line, input) => runCommand(line.split(' '), { directory, environment, input });
     expect(await cli('topic create t')).toMatchObject({ code: 0 });
     const sasl = { mechanism: 'scram-sha-512', username: 'admin', password };
     const ssl = { ca: readFileSync(caFile) };
     const producer = new Kafka({
-      brokers: cluster.brokers,
+      brokers: cluster.bootstrap,
       ssl,
       sasl,
       connectionTimeout: 20_000,
@@ -34,19 +35,15 @@ it('up --secure serves the local CLI and a stock client, and refuses others', ()
       { code: 77, stderr: expect.stringContaining('--tls-ca') },
       { code: 69, stderr: expect.stringContaining('--tls') },
     ]);
-    await until('the refusal is logged', 10_000, () => cluster.errors.includes('plaintext on a TLS port'));
-    expect(cluster.errors + JSON.stringify(cluster.line)).not.toContain(password);
+    await until('the refusal is logged', 10_000, () => cluster.log.includes('plaintext on a TLS port'));
+    expect(cluster.log + JSON.stringify(cluster.info)).not.toContain(password);
     for (const name of ['ca.key', 'node-1.pem', 'admin.password', 'client.properties'])
-      expect(statSync(join(cluster.data, 'security', name)).mode & 0o077).toBe(0);
+      expect(statSync(join(cluster.dataDir, 'security', name)).mode & 0o077).toBe(0);
   }));
 
 it('names the cause when TLS reaches a plaintext port', () =>
   withCluster({ nodes: 1 }, async (cluster) => {
-    const ports = `${cluster.bootstrap},127.0.0.1:${cluster.basePort + 100}`;
+    const ports = `${cluster.node(1).kafka},127.0.0.1:${readLocalCluster(cluster.dataDir).nodes[0].peerPort}`;
     expect(await runCommand(['topic', 'list', '--tls', '-b', ports])).toMatchObject({ code: 69 });
-    await until(
-      'both ports log it',
-      10_000,
-      () => cluster.errors.split('TLS handshake on a plaintext port').length > 2,
-    );
+    await until('both ports log it', 10_000, () => cluster.log.split('TLS handshake on a plaintext port').length > 2);
   }));

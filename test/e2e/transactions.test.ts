@@ -9,18 +9,18 @@ import {
 import type { Producer, Transaction } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from './deadline.ts';
-import { RealCluster } from './real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import { createTopic, kafkaOf, withAdmin, withProducer } from './stock-client.ts';
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await RealCluster.create({ config: ['transaction.state.log.num.partitions=4'] });
-  await cluster.up();
+  cluster = await startCluster({ faults: false, settings: { 'transaction.state.log.num.partitions': 4 } });
 });
-afterAll(() => cluster.close());
+afterAll(() => cluster.stop());
 
 async function withTransactional<T>(transactionalId: string, body: (producer: Producer) => Promise<T>): Promise<T> {
-  const producer = kafkaOf(cluster.brokers).producer({ transactionalId, maxInFlightRequests: 1, idempotent: true });
+  const producer = kafkaOf(cluster.bootstrap).producer({ transactionalId, maxInFlightRequests: 1, idempotent: true });
   await producer.connect();
   try {
     return await body(producer);
@@ -50,7 +50,7 @@ const messages = (prefix: string, count: number): readonly Value[] =>
 
 /** What a new group reads of the topic up to the end of each partition (see `writeEnd`), in no order. */
 async function readToEnd(topic: string, isolated: boolean): Promise<readonly string[]> {
-  const consumer = kafkaOf(cluster.brokers).consumer({
+  const consumer = kafkaOf(cluster.bootstrap).consumer({
     groupId: `${topic}-${isolated}`,
     readUncommitted: !isolated,
     maxWaitTimeInMs: 100,
@@ -70,7 +70,7 @@ async function readToEnd(topic: string, isolated: boolean): Promise<readonly str
 
 /** Something not transactional in each partition, behind everything that was written before. */
 async function writeEnd(topic: string): Promise<void> {
-  const producer = kafkaOf(cluster.brokers).producer();
+  const producer = kafkaOf(cluster.bootstrap).producer();
   await producer.connect();
   for (const partition of [2, 1, 0]) await producer.send({ topic, messages: [{ partition, value: 'end' }] });
   await producer.disconnect();
@@ -78,7 +78,7 @@ async function writeEnd(topic: string): Promise<void> {
 
 describe('kafkajs', () => {
   it('sees what was committed and nothing of what was aborted, over three partitions', async () => {
-    await createTopic(cluster.brokers, 'pairs', 3);
+    await createTopic(cluster.bootstrap, 'pairs', 3);
     await withTransactional('pairs', async (producer) => {
       for (let round = 0; round < 6; round += 1) {
         const transaction = await producer.transaction();
@@ -99,14 +99,14 @@ describe('kafkajs', () => {
   });
 
   it('moves offsets of a group with what was made of them, or not at all', async () => {
-    await createTopic(cluster.brokers, 'orders', 1);
-    await createTopic(cluster.brokers, 'bills', 3);
-    const consumer = kafkaOf(cluster.brokers).consumer({ groupId: 'billing' });
+    await createTopic(cluster.bootstrap, 'orders', 1);
+    await createTopic(cluster.bootstrap, 'bills', 3);
+    const consumer = kafkaOf(cluster.bootstrap).consumer({ groupId: 'billing' });
     await consumer.connect();
     await consumer.subscribe({ topic: 'orders', fromBeginning: true });
     await consumer.run({ autoCommit: false, eachMessage: () => Promise.resolve() });
     const committed = async (): Promise<string | undefined> => {
-      const found = await withAdmin(cluster.brokers, (admin) =>
+      const found = await withAdmin(cluster.bootstrap, (admin) =>
         admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] }),
       );
       return found[0]?.partitions[0]?.offset;
@@ -132,7 +132,7 @@ describe('kafkajs', () => {
   });
 
   it('fences a zombie whose transaction was open, and aborts what it wrote', async () => {
-    await createTopic(cluster.brokers, 'zombies', 3);
+    await createTopic(cluster.bootstrap, 'zombies', 3);
     await withTransactional('zombie', async (old) => {
       const open = await old.transaction();
       await send(open, 'zombies', messages('old', 3));
@@ -151,10 +151,10 @@ describe('kafkajs', () => {
 
 describe('@platformatic/kafka', () => {
   it('commits and aborts', async () => {
-    await createTopic(cluster.brokers, 'plain', 3);
+    await createTopic(cluster.bootstrap, 'plain', 3);
     const producer = new PlatformaticProducer({
       clientId: 'e2e',
-      bootstrapBrokers: cluster.brokers,
+      bootstrapBrokers: cluster.bootstrap,
       idempotent: true,
       transactionalId: 'plain',
       serializers: stringSerializers,
@@ -181,17 +181,17 @@ describe('@platformatic/kafka', () => {
   });
 
   it('moves offsets of its group with what was made of the messages, or not at all', async () => {
-    await createTopic(cluster.brokers, 'clicks', 1);
-    await createTopic(cluster.brokers, 'counts', 3);
-    await withProducer(cluster.brokers, false, (producer) =>
+    await createTopic(cluster.bootstrap, 'clicks', 1);
+    await createTopic(cluster.bootstrap, 'counts', 3);
+    await withProducer(cluster.bootstrap, false, (producer) =>
       producer.send({ topic: 'clicks', messages: [0, 1, 2, 3].map((number) => ({ value: `click-${number}` })) }),
     );
-    const common = { clientId: 'e2e', bootstrapBrokers: cluster.brokers, retries: 20, retryDelay: 100 };
+    const common = { clientId: 'e2e', bootstrapBrokers: cluster.bootstrap, retries: 20, retryDelay: 100 };
     const ids = { idempotent: true, transactionalId: 'clicks', serializers: stringSerializers } as const;
     const producer = new PlatformaticProducer({ ...common, ...ids });
     const consumer = new PlatformaticConsumer({ ...common, groupId: 'counting', deserializers: stringDeserializers });
     const committed = async (): Promise<string | undefined> => {
-      const found = await withAdmin(cluster.brokers, (admin) =>
+      const found = await withAdmin(cluster.bootstrap, (admin) =>
         admin.fetchOffsets({ groupId: 'counting', topics: ['clicks'] }),
       );
       return found[0]?.partitions[0]?.offset;

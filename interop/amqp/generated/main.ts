@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'amqplib';
 import type { ChannelModel } from 'amqplib';
-import { RealCluster } from '../../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../../chaos/testing.ts';
 import { runGenerated } from '../../generated.ts';
 import { runSequence, untilExpected, untilStable } from './run.ts';
 import { sequences } from './steps.ts';
@@ -57,11 +57,12 @@ await runGenerated<Step>({
     const barrier = shared(
       () => new Promise((resolve) => void channel.sendToQueue(queue, Buffer.alloc(0), {}, resolve)),
     );
-    const cluster = await RealCluster.create({
+    const cluster = await startCluster({
+      faults: false,
       nodes: Number(process.env['FLOTILLA_NODES'] ?? 3),
-      args: ['--protocols', 'amqp'],
+      protocols: 'amqp',
     });
-    const addresses = (await cluster.up()).nodes.map(({ amqp = '' }) => `amqp://${amqp}`);
+    const addresses = cluster.nodes.map(({ amqp = '' }) => `amqp://${amqp}`);
     const patient = untilStable(() => sleep(PATIENCE_MS));
     return {
       reference: async (steps) =>
@@ -75,7 +76,7 @@ await runGenerated<Step>({
         );
       },
       close: async () => {
-        await cluster.close();
+        await cluster.stop();
         await channel.deleteQueue(queue);
         await rabbit.close();
       },

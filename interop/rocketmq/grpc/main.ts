@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { runCommand } from '../../../test/e2e/command.ts';
-import { RealCluster } from '../../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../../chaos/testing.ts';
 import { cache, once, succeed } from '../../client.ts';
 import { runSuite } from '../../suite.ts';
 
@@ -56,9 +56,8 @@ await runSuite({
     const credentials = join(cache, 'rocketmq-grpc-credentials');
     mkdirSync(cache, { recursive: true });
     writeFileSync(credentials, 'interop=interop-secret\n');
-    const config = [`rocketmq.credentials.file=${credentials}`];
-    const cluster = await RealCluster.create({ nodes, config, args: ['--protocols', 'rocketmq'] });
-    const line = await cluster.up();
+    const settings = { 'rocketmq.credentials.file': credentials };
+    const cluster = await startCluster({ faults: false, nodes, settings, protocols: 'rocketmq' });
     for (const [group, configs] of Object.entries(GROUPS)) {
       const { code, stderr } = await runCommand([
         'config',
@@ -67,15 +66,15 @@ await runSuite({
         group,
         ...configs,
         '--bootstrap',
-        line.bootstrap,
+        cluster.bootstrap.join(),
       ]);
       if (code === 0) continue;
-      await cluster.close();
+      await cluster.stop();
       throw new Error(`group ${group} cannot be configured: ${stderr}`);
     }
     return {
-      addresses: line.nodes.map((node) => String(Reflect.get(node, 'rocketmqGrpc'))),
-      close: () => cluster.close(),
+      addresses: cluster.nodes.map((node) => String(Reflect.get(node, 'rocketmqGrpc'))),
+      close: () => cluster.stop(),
     };
   },
 });

@@ -14,7 +14,7 @@ const folder = join(import.meta.dirname, '../../fixtures/data-directories');
 
 it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) =>
   withMixedCluster(async (cluster) => {
-    execFileSync('tar', ['-xzf', join(folder, archive), '-C', cluster.directory]);
+    execFileSync('tar', ['-xzf', join(folder, archive), '-C', cluster.nodes.dataDir]);
     const hasQueues = archive.includes('-queues-');
     cluster.servesAllProtocols = hasQueues;
     await cluster.startAll(CURRENT_BUILD);

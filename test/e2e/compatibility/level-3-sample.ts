@@ -111,7 +111,7 @@ export async function sealQueue(cluster, build) {
   const { leader } = JSON.parse(await cli('topic describe sealed -o json')).partitions[0];
   const { channel } = await openChannel(cluster, leader);
   await channel.assertQueue('sealed');
-  for (const id of NODES) if (id !== leader) cluster.nodes.get(id).child.kill('SIGSTOP');
+  for (const id of NODES) if (id !== leader) cluster.nodes.node(id).signal('SIGSTOP');
   channel.deleteQueue('sealed', { ifEmpty: true }).then(
     () => assert.fail('the queue was deleted without a controller'),
     (error) => assert.match(error.message, /closed|ended/),

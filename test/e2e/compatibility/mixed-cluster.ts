@@ -1,13 +1,10 @@
-/** Three real nodes on loopback, each of which can be restarted from a different build. */
+/** What the compatibility tests do with three nodes, each of which can run a different build. */
 import assert from 'node:assert/strict';
-import type { ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { runCommand, startCommand } from '../command.ts';
+import { manualCluster } from '../../../chaos/testing.ts';
+import type { ManualCluster, RealNodeProcess } from '../../../chaos/testing.ts';
+import { runCommand } from '../command.ts';
 import type { CommandResult } from '../command.ts';
 import { until } from '../deadline.ts';
-import { freeBasePort } from '../free-ports.ts';
 import { programOf } from './builds.ts';
 
 export const NODES = [1, 2, 3];
@@ -26,49 +23,32 @@ const SETTINGS = {
   'transaction.max.timeout.ms': 2 ** 31 - 1,
 };
 
-/** The first release knows none of these. Ports are given by their distance from the Kafka port. */
-const PROTOCOL_PORTS = { beanstalk: 200, amqp: 250, stomp: 300, rocketmq: 255, 'rocketmq.grpc': 305 };
+/** The first release knows none of these. */
 const LEVEL_2_SETTINGS = { protocols: 'all', authorizer: true, 'super.users': 'User:ANONYMOUS' };
 
-interface NodeProcess {
-  readonly child: ChildProcess;
-  readonly exited: Promise<number | null>;
-  log: string;
-}
-
 export class MixedCluster {
-  readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-compatibility-'));
-  readonly nodes = new Map<number, NodeProcess>();
+  readonly nodes: ManualCluster;
   /** Set it before the nodes start. */
   servesAllProtocols = false;
-  readonly #basePort: number;
 
-  constructor(basePort: number) {
-    this.#basePort = basePort;
+  constructor(nodes: ManualCluster) {
+    this.nodes = nodes;
   }
 
   get brokers(): string[] {
-    return NODES.map((id) => `127.0.0.1:${this.#ports(id)['kafka.port']}`);
+    return NODES.map((id) => this.address(id, 'kafka'));
   }
 
-  address(id: number, protocol: string): string {
-    return `127.0.0.1:${this.#ports(id)['kafka.port'] + PROTOCOL_PORTS[protocol]}`;
+  address(id: number, protocol): string {
+    return this.nodes.address(id, protocol);
   }
 
-  start(id: number, build: string, dataDirectory = `node-${id}`): NodeProcess {
-    const voters = NODES.map((voter) => `${voter}@127.0.0.1:${this.#ports(voter)['peer.port']}`).join();
-    const own = { 'node.id': id, 'data.dir': join(this.directory, dataDirectory), voters, ...this.#ports(id) };
-    const protocolPorts = Object.keys(PROTOCOL_PORTS).map((name) => [
-      `${name}.port`,
-      this.address(id, name).split(':')[1],
-    ]);
-    const more = this.servesAllProtocols ? { ...LEVEL_2_SETTINGS, ...Object.fromEntries(protocolPorts) } : {};
-    const flags = Object.entries({ ...SETTINGS, ...more, ...own }).flatMap(([key, value]) => ['-X', `${key}=${value}`]);
-    const child = startCommand(['node', ...flags], { program: programOf(build) });
-    const node = { child, log: '', exited: new Promise<number | null>((resolve) => child.on('close', resolve)) };
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (node.log += text));
-    this.nodes.set(id, node);
-    return node;
+  start(id: number, build: string, more = {}): RealNodeProcess {
+    const settings = { ...SETTINGS, ...(this.servesAllProtocols && LEVEL_2_SETTINGS), ...more };
+    return this.nodes.start(id, {
+      program: programOf(build),
+      settings: { ...settings, voters: this.nodes.voters(NODES) },
+    });
   }
 
   async startAll(build: string): Promise<void> {
@@ -76,20 +56,10 @@ export class MixedCluster {
     await this.healthy();
   }
 
-  stop(id: number, signal: NodeJS.Signals): Promise<number | null> {
-    const { child, exited } = this.nodes.get(id);
-    child.kill(signal);
-    return exited;
-  }
-
-  stopAll(signal: NodeJS.Signals): Promise<(number | null)[]> {
-    return Promise.all([...this.nodes.keys()].map((id) => this.stop(id, signal)));
-  }
-
   async healthy(): Promise<void> {
-    for (const [id, { child }] of this.nodes) {
+    for (const id of NODES) {
       await until(`node ${id} reports a healthy cluster`, TIMEOUT_MS, async () => {
-        assert.equal(child.exitCode, null, `node ${id} exited`);
+        assert.ok(this.nodes.node(id).isRunning, `node ${id} exited`);
         return (await this.#get(id, '/readyz')).ok && (await this.status(id)).verdict === 'healthy';
       });
     }
@@ -114,28 +84,18 @@ export class MixedCluster {
   }
 
   #get(id: number, path: string): Promise<Response> {
-    return fetch(`http://127.0.0.1:${this.#ports(id)['admin.port']}${path}`);
-  }
-
-  #ports(id: number): Record<string, number> {
-    const port = this.#basePort + id - 1;
-    return { 'kafka.port': port, 'peer.port': port + 100, 'admin.port': port + 552 };
+    return fetch(`http://${this.address(id, 'admin')}${path}`);
   }
 }
 
 export async function withMixedCluster(body: (cluster: MixedCluster) => Promise<void>): Promise<void> {
-  const cluster = new MixedCluster(await freeBasePort(NODES.length));
-  // An unhandled rejection in a client skips the `finally` below.
-  const killNodes = (): void => void cluster.stopAll('SIGKILL');
-  process.on('exit', killNodes);
+  const nodes = await manualCluster();
   try {
-    await body(cluster);
+    await body(new MixedCluster(nodes));
   } catch (error) {
-    for (const [id, { log }] of cluster.nodes) console.error(`node ${id}:\n${log.slice(-3000)}`);
+    console.error(nodes.log);
     throw error;
   } finally {
-    process.off('exit', killNodes);
-    await cluster.stopAll('SIGKILL');
-    rmSync(cluster.directory, { recursive: true, force: true });
+    await nodes.stop();
   }
 }

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { runCommand } from '../command.ts';
-import { RealCluster } from '../real-cluster.ts';
+import { startCluster } from '../../../chaos/testing.ts';
 import { withConsumer } from '../stock-client.ts';
 import { programOf } from './builds.ts';
 import { exportedNames } from './exported-names.ts';
@@ -122,20 +122,20 @@ async function routeFacts(admin: string, route: string): Promise<string[]> {
 
 async function clusterFacts(build: string): Promise<string[]> {
   const program = programOf(build);
-  const config = ['offsets.topic.num.partitions=1', 'group.initial.rebalance.delay.ms=0'];
-  const cluster = await RealCluster.create({ nodes: 1, config, program });
+  const settings = { 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.delay.ms': 0 };
+  const cluster = await startCluster({ faults: false, nodes: 1, settings, program });
   const facts = [];
-  const run = async (line: string, flags = ['-b', cluster.bootstrap]): Promise<void> => {
+  const run = async (line: string, flags = ['-b', cluster.bootstrap.join()]): Promise<void> => {
     const args = [...line.split(' '), '-o', 'json', ...flags];
     const { code, stdout } = await runCommand(args, { program, input: 'value\n', milliseconds: 60_000 });
     assert.notEqual(code, null, `${line} timed out`);
     facts.push(`run ${line}: exit ${code}`, ...(code === 0 ? jsonFacts(`run ${line}: `, JSON.parse(stdout)) : []));
   };
   try {
-    facts.push(...jsonFacts('run up: ', await cluster.up()));
+    facts.push(...jsonFacts('run up: ', cluster.info));
     await run('topic create t -c retention.ms=-1');
     await run('produce t -k key -H name=value');
-    await withConsumer(cluster.brokers, 'g', async (consumer) => {
+    await withConsumer(cluster.bootstrap, 'g', async (consumer) => {
       await consumer.subscribe({ topic: 't' });
       await consumer.run({ eachMessage: () => Promise.resolve() });
       await consumer.commitOffsets([{ topic: 't', partition: 0, offset: '1' }]);
@@ -144,7 +144,7 @@ async function clusterFacts(build: string): Promise<string[]> {
     for (const route of ROUTES) facts.push(...(await routeFacts(cluster.node(1).admin, route)));
     for (const line of CHANGES) await run(line);
   } finally {
-    await cluster.close();
+    await cluster.stop();
   }
   return facts;
 }

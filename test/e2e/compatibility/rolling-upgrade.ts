@@ -51,13 +51,13 @@ async function verifyLoad(cluster: MixedCluster, load: Map<string, NumberedProdu
 }
 
 async function expectReleaseRefused(cluster: MixedCluster): Promise<void> {
-  await cluster.stop(3, 'SIGTERM');
+  await cluster.nodes.node(3).stop('SIGTERM');
   const downgraded = cluster.start(3, release);
   assert.equal(await within('the old build exits', TIMEOUT_MS, downgraded.exited), 65);
   assert.match(downgraded.log, new RegExp(`has format ${NEWEST}`));
-  const empty = cluster.start(3, release, 'empty');
+  const empty = cluster.start(3, release, { 'data.dir': `${cluster.nodes.dataDir}/empty` });
   await until('the handshake is refused', TIMEOUT_MS, () => empty.log.includes('install a newer Flotilla on node 3'));
-  await cluster.stop(3, 'SIGKILL');
+  await cluster.nodes.node(3).stop('SIGKILL');
   cluster.start(3, CURRENT_BUILD);
   await cluster.healthy();
   console.log(`the old build is refused at level ${NEWEST}`);
@@ -83,7 +83,7 @@ await withMixedCluster(async (cluster) => {
   const load = await startLoad(cluster);
   const roll = async (ids: readonly number[], build: string, signal: NodeJS.Signals): Promise<void> => {
     for (const id of ids) {
-      assert.equal(await cluster.stop(id, signal), signal === 'SIGTERM' ? 0 : null);
+      assert.equal(await cluster.nodes.node(id).stop(signal), signal === 'SIGTERM' ? 0 : null);
       cluster.start(id, build);
       await cluster.healthy();
       for (const producer of load.values()) await producer.progress(50, TIMEOUT_MS);

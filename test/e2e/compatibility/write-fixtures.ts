@@ -27,8 +27,8 @@ for (const [ending, signal] of [
     await writeQueueSample(cluster, build);
     if (featureLevel >= 3) await writeLevel3Sample(cluster, build);
     if (featureLevel >= 3 && ending === 'killed') await sealQueue(cluster, build);
-    for (const code of await cluster.stopAll(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
-    const files = readdirSync(cluster.directory, { recursive: true, encoding: 'utf8' });
+    for (const code of await cluster.nodes.stopNodes(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
+    const files = readdirSync(cluster.nodes.dataDir, { recursive: true, encoding: 'utf8' });
     assert.ok(
       files.some((file) => /@metadata\/.*\.snapshot$/.test(file)),
       'no metadata snapshot was taken',
@@ -39,7 +39,7 @@ for (const [ending, signal] of [
       '-czf',
       archive,
       '-C',
-      cluster.directory,
+      cluster.nodes.dataDir,
       ...NODES.map((id) => `node-${id}`),
     ]);
     console.log(`wrote ${archive}`);

@@ -7,12 +7,12 @@ import {
   client,
   directory,
   eventually,
-  FLOTILLA,
   ports,
   read,
   RECORDS,
   roundTrip,
   start,
+  startFlotilla,
   untilReady,
 } from './processes.ts';
 
@@ -40,7 +40,7 @@ function startPrometheus() {
 }
 
 const startNode = ({ id, kafka, peer, admin }) =>
-  start(FLOTILLA, ['node'], {
+  startFlotilla(['node'], {
     FLOTILLA_NODE_ID: id,
     FLOTILLA_DATA_DIR: join(directory, `node-${id}`),
     FLOTILLA_KAFKA_PORT: kafka,

@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import { client, directory, FLOTILLA, ports, read, roundTrip, start, untilReady } from './processes.ts';
+import { client, directory, ports, read, roundTrip, startFlotilla, untilReady } from './processes.ts';
 
 const [kafka, peer, admin, external, ...published] = await ports(7);
 const PORTS = {
@@ -37,7 +37,7 @@ function onLoopback(text, hosts, at) {
 
 function startNode([command, ...args], env) {
   assert.match(command, /(^|\/)flotilla$/);
-  return start(FLOTILLA, args, {
+  return startFlotilla(args, {
     FLOTILLA_KAFKA_PORT: kafka,
     FLOTILLA_PEER_PORT: peer,
     FLOTILLA_ADMIN_PORT: admin,

@@ -1,4 +1,4 @@
-/** Child processes and a stock client for the checks of deploy/. */
+/** Flotilla's and Prometheus's processes, and a stock client, for the checks of deploy/. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,10 +7,12 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
+import { startNode } from '../../../chaos/testing.ts';
 import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
+import { within } from '../deadline.ts';
 
 /** The first argument names another installation to check. */
-export const FLOTILLA = resolve(process.argv[2] ?? 'dist/bin/flotilla.js');
+const FLOTILLA = resolve(process.argv[2] ?? 'dist/bin/flotilla.js');
 export const RECORDS = 90;
 export const directory = mkdtempSync(join(tmpdir(), 'flotilla-deploy-'));
 export const read = (path) => readFileSync(join('deploy', path), 'utf8');
@@ -24,8 +26,20 @@ process.on('exit', () => {
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
 /** Returns a function that sends SIGTERM and expects exit code 0. Any earlier exit fails the run. */
-export function start(command, args, env = {}) {
-  const child = spawn(command, args, { env: { PATH: process.env.PATH, ...env }, stdio: ['ignore', 'ignore', 'pipe'] });
+export function startFlotilla(args, env) {
+  const node = startNode({ program: FLOTILLA, args, env });
+  let isStopping = false;
+  const exited = node.exited.then((code) => assert.ok(isStopping && code === 0, `exited with ${code}:\n${node.log}`));
+  return () => {
+    isStopping = true;
+    node.signal('SIGTERM');
+    return within('the node exits', 60_000, exited);
+  };
+}
+
+/** The same for another program. */
+export function start(command, args) {
+  const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'] });
   let log = '';
   running.add(child);
   child.stderr.on('data', (chunk) => (log = `${log}${chunk}`.slice(-4000)));

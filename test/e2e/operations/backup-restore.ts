@@ -14,7 +14,7 @@ function batch(label) {
 }
 
 function write(fleet, label) {
-  return withProducer(fleet.brokers, true, async (producer) => {
+  return withProducer(fleet.nodes.bootstrap, true, async (producer) => {
     for (const topic of TOPICS) await producer.send({ topic, messages: batch(label).map((value) => ({ value })) });
   });
 }
@@ -23,28 +23,28 @@ async function verify(fleet, labels) {
   assert.equal((await fleet.healthy()).membership.toleratedFailures, 1);
   for (const topic of TOPICS)
     assert.deepEqual(
-      (await readAll(fleet.brokers, topic)).map(({ value }) => value),
+      (await readAll(fleet.nodes.bootstrap, topic)).map(({ value }) => value),
       labels.flatMap(batch),
     );
-  const [{ partitions }] = await withAdmin(fleet.brokers, (admin) =>
+  const [{ partitions }] = await withAdmin(fleet.nodes.bootstrap, (admin) =>
     admin.fetchOffsets({ groupId: 'billing', topics: ['isr'] }),
   );
   assert.equal(partitions[0].offset, '42');
 }
 
 function backUp(fleet, id, name) {
-  cpSync(fleet.dataDir(id), fleet.dataDir(`${id}.${name}`), { recursive: true });
+  cpSync(fleet.nodes.dataDirOf(id), fleet.nodes.dataDirOf(`${id}.${name}`), { recursive: true });
 }
 
 async function destroyAndRestore(fleet, ids, name) {
   await write(fleet, 'not in the backup');
-  await fleet.stopAll('SIGKILL');
+  await fleet.nodes.stopNodes('SIGKILL');
   for (const id of IDS) fleet.wipe(id);
-  for (const id of ids) cpSync(fleet.dataDir(`${id}.${name}`), fleet.dataDir(id), { recursive: true });
+  for (const id of ids) cpSync(fleet.nodes.dataDirOf(`${id}.${name}`), fleet.nodes.dataDirOf(id), { recursive: true });
 }
 
 async function wholeCluster(fleet) {
-  await fleet.stopAll();
+  await fleet.nodes.stopNodes();
   for (const id of IDS) backUp(fleet, id, 'whole');
   await Promise.all(IDS.map((id) => fleet.start(id)));
   await fleet.healthy();
@@ -58,9 +58,9 @@ async function wholeCluster(fleet) {
 
 async function oneNode(fleet) {
   const recover = (...more) =>
-    fleet.cli('cluster recover --node 2 --survivors 2 --data-dir', fleet.dataDir(2), ...more);
+    fleet.cli('cluster recover --node 2 --survivors 2 --data-dir', fleet.nodes.dataDirOf(2), ...more);
   await assert.rejects(recover(), /exited with 78/);
-  await fleet.stop(2);
+  await fleet.nodes.node(2).stop();
   backUp(fleet, 2, 'single');
   await assert.rejects(recover('--accept-loss'), /accepts connections/);
   await fleet.start(2);
@@ -72,7 +72,7 @@ async function oneNode(fleet) {
   );
   await fleet.start(2);
   await until('the lost nodes are fenced', PATIENCE_MS, async () => {
-    const { stdout } = await runCommand(['cluster', 'status', '-b', fleet.brokers.join(), '-o', 'json']);
+    const { stdout } = await runCommand(['cluster', 'status', '-b', fleet.nodes.bootstrap.join(), '-o', 'json']);
     return JSON.parse(stdout).brokers.every(({ node, fenced }) => fenced === (node !== 2));
   });
   await fleet.cli('cluster elect --unclean');
@@ -86,7 +86,7 @@ async function oneNode(fleet) {
 await withFleet(async (fleet) => {
   for (const topic of TOPICS) await fleet.cli(`topic create ${topic} -p 1 -r 3 -c replication=${topic}`);
   await write(fleet, 'first');
-  await withAdmin(fleet.brokers, (admin) =>
+  await withAdmin(fleet.nodes.bootstrap, (admin) =>
     admin.setOffsets({ groupId: 'billing', topic: 'isr', partitions: [{ partition: 0, offset: '42' }] }),
   );
   await wholeCluster(fleet);

@@ -6,7 +6,8 @@ import { Kafka, logLevel } from 'kafkajs';
 import { isAlive } from '../../../src/cli/local-cluster.ts';
 import { runCommand } from '../command.ts';
 import { until } from '../deadline.ts';
-import { withCluster } from '../real-cluster.ts';
+import { freeBasePort } from '../free-ports.ts';
+import { withCluster } from '../with-cluster.ts';
 
 const PATIENCE_MS = 120_000;
 let acknowledged = 0;
@@ -30,26 +31,27 @@ async function underLoad(connection, work) {
   await producer.disconnect();
 }
 
-await withCluster({}, async (cluster) => {
+const basePort = await freeBasePort(7);
+await withCluster({ basePort }, async (cluster) => {
   const cli = async (...args) => {
     const { code, stdout, stderr } = await runCommand(args, { milliseconds: PATIENCE_MS });
     equal(code, 0, stdout + stderr);
     return stdout;
   };
-  const certs = join(cluster.data, 'certs');
+  const certs = join(cluster.dataDir, 'certs');
   const ca = join(certs, 'ca.crt');
   await cli('cert', 'node', 'node1', 'node2', 'node3', '--dir', certs);
-  await cli('topic', 'create', 't', '-b', cluster.bootstrap);
-  const tlsAddress = (id) => `127.0.0.1:${cluster.basePort + 4 + id}`;
+  await cli('topic', 'create', 't', '-b', cluster.bootstrap.join());
+  const tlsAddress = (id) => `127.0.0.1:${basePort + 4 + id}`;
   const brokers = [1, 2, 3].map(tlsAddress);
   const overTls = ['-b', brokers.join(','), '--tls-ca', ca];
   const round = async (mode, access) => {
     const isLast = mode === 'require';
     for (const id of [1, 2, 3]) {
-      const file = join(cluster.data, 'cluster.json');
+      const file = join(cluster.dataDir, 'cluster.json');
       const read = () => JSON.parse(readFileSync(file, 'utf8'));
       const { process: running } = read().nodes[id - 1];
-      cluster.signal(id, 'SIGTERM');
+      process.kill(cluster.pid(id), 'SIGTERM');
       await until(`node ${id} stops`, PATIENCE_MS, () => !isAlive(running));
       const saved = read();
       saved.settings = [
@@ -59,16 +61,16 @@ await withCluster({}, async (cluster) => {
         `admin.tls=${isLast ? 'true' : 'allow'}`,
         `listeners=${isLast ? '' : `PLAINTEXT://${cluster.node(id).kafka},`}SSL://${tlsAddress(id)}`,
       ];
-      if (isLast) saved.nodes[id - 1].kafkaPort = cluster.basePort + 4 + id;
+      if (isLast) saved.nodes[id - 1].kafkaPort = basePort + 4 + id;
       writeFileSync(file, JSON.stringify(saved));
-      await cluster.restart(id);
+      await cli('node', 'start', String(id), '--data', cluster.dataDir);
       const before = acknowledged;
       await until('the cluster is healthy', PATIENCE_MS, () => cli('cluster', 'status', ...access));
       await until('writes continue', PATIENCE_MS, () => acknowledged > before);
     }
     console.log(`peer.tls=${mode} on all nodes; ${acknowledged} records acknowledged`);
   };
-  await underLoad({ brokers: cluster.brokers }, () => round('allow', ['-b', cluster.bootstrap]));
+  await underLoad({ brokers: cluster.bootstrap }, () => round('allow', ['-b', cluster.bootstrap.join()]));
   await underLoad({ brokers, ssl: { ca: readFileSync(ca) } }, async () => {
     await round('prefer', overTls);
     await round('require', overTls);

@@ -80,11 +80,11 @@ function progress() {
 
 async function replace(fleet, id) {
   await fleet.healthy();
-  const command = startCommand(['node', 'replace', `${id}`, '--wait', '120', '-b', fleet.brokers.join()]);
+  const command = startCommand(['node', 'replace', `${id}`, '--wait', '120', '-b', fleet.nodes.bootstrap.join()]);
   const closed = once(command, 'close');
   command.stderr.pipe(process.stderr);
   assert.match(String(await once(command.stderr, 'data')), /can be replaced/);
-  await fleet.stop(id, flags.kill ? 'SIGKILL' : 'SIGTERM');
+  await fleet.nodes.node(id).stop(flags.kill ? 'SIGKILL' : 'SIGTERM');
   fleet.wipe(id);
   // One of the replacements has another address.
   await fleet.start(id, { slot: id === 2 ? 7 : id });
@@ -98,7 +98,7 @@ async function growAndShrink(fleet) {
   for (const id of [5, 4, 1]) await fleet.cli(`cluster voters remove ${id}`);
   assert.deepEqual((await fleet.cli('cluster voters remove 2')).voters, [3]);
   for (const id of [4, 5]) {
-    await fleet.stop(id);
+    await fleet.nodes.node(id).stop();
     await until(`node ${id} is unregistered`, PATIENCE_MS, () => fleet.cli(`node unregister ${id}`));
   }
   await fleet.healthy();
@@ -107,15 +107,15 @@ async function growAndShrink(fleet) {
 await withFleet(async (fleet) => {
   for (const topic of TOPICS) await fleet.cli(`topic create ${topic} -p 3 -r 3 -c replication=${topic}`);
   await fleet.healthy();
-  const group = await consume(fleet.brokers, 'live', async () => {
-    const producers = Promise.all(lanes.map((lane) => produce(fleet.brokers, lane)));
+  const group = await consume(fleet.nodes.bootstrap, 'live', async () => {
+    const producers = Promise.all(lanes.map((lane) => produce(fleet.nodes.bootstrap, lane)));
     await progress();
     for (const id of [1, 2, 3]) await replace(fleet, id);
     await growAndShrink(fleet);
     load.stopping = true;
     await producers;
   });
-  const stored = await consume(fleet.brokers, 'afterwards', fleet.healthy.bind(fleet));
+  const stored = await consume(fleet.nodes.bootstrap, 'afterwards', fleet.healthy.bind(fleet));
   const longestGapMs = Object.fromEntries(
     TOPICS.map((topic) => [
       topic,
