@@ -212,11 +212,8 @@ export class AmqpConnection implements Session<Command> {
   #admits(admission: Admission, command: Command): boolean {
     const connection = this.#connection;
     if (this.#backlog >= BACKLOG_BYTES_MAX) return false;
-    const mustDrain =
-      command.name === 'basic.get' ||
-      connection.unsentBytes >= UNSENT_BYTES_MAX ||
-      this.#server.node.clients.responses.over;
-    if (mustDrain && connection.isCongested) return false;
+    const mustDrain = connection.unsentBytes >= UNSENT_BYTES_MAX || this.#server.node.clients.responses.over;
+    if (command.name === 'basic.get' ? connection.isCongested : mustDrain && connection.isBacklogged) return false;
     if (command.name !== 'basic.publish') return admission.admit(command.name === 'basic.get' ? 'consume' : null);
     this.#hasPublished = true;
     return admission.admit(command.bytes);
