@@ -156,7 +156,7 @@ export class StompConnection implements Session<Frame | Refusal> {
     const connection = this.#connection;
     if (this.#replies.length >= (command === 'DISCONNECT' ? 1 : PIPELINE_MAX)) return false;
     const mustDrain = connection.unsentBytes >= UNSENT_BYTES_MAX || this.#server.node.clients.responses.over;
-    if (mustDrain && headers.has('receipt') && connection.isCongested) return false;
+    if (mustDrain && headers.has('receipt') && connection.isBacklogged) return false;
     return this.#admission?.admit(command === 'SEND' ? bytes : null) ?? true;
   }
 
@@ -201,8 +201,7 @@ export class StompConnection implements Session<Frame | Refusal> {
     const login = await connection.login.attempt('STOMP', () => checkCredentials(node, connection.socket, credentials));
     if (login.kind !== 'authenticated') return refusal(login.message);
     if (connection.isClosed) return DONE;
-    const client = { version, deliver: this.#deliver, fail: ({ message }: Refusal) => connection.fail(message) };
-    const session = StompSession.open(this.#server, connection, frame, client);
+    const session = StompSession.open({ ...this.#server, connection, version, deliver: this.#deliver }, frame);
     if ('kind' in session) return session;
     const onReady = (): void => {
       this.onCongestion();
@@ -211,7 +210,12 @@ export class StompConnection implements Session<Frame | Refusal> {
     this.#session = session;
     Object.assign(this.#reader, { version, bodyBytesMax });
     connection.clientName = clientId ?? '';
-    connection.meter = this.#admission = new Admission(connection.login, clientId ?? 'stomp', onReady, session);
+    connection.meter = this.#admission = new Admission(
+      connection.login,
+      clientId ?? 'stomp',
+      onReady,
+      session.context.session,
+    );
     if (this.#state === 'open') this.#startHeartBeats(request);
     this.onCongestion();
     this.#write([connectedFrame(request, node.options.ports.random)]);

@@ -1,13 +1,11 @@
 /** SEND: finds the target of a frame, creates it if it is missing, and publishes. */
-import type { Clock } from '../../platform/ports/index.ts';
-import type { RoutedMessage, Session } from '../../queue/routing/index.ts';
-import type { ClientConnection } from '../../server/index.ts';
+import type { RoutedMessage } from '../../queue/routing/index.ts';
 import { hasWildcard, isTemporary, parseDestination, storedReplyTo, TOPIC_EXCHANGE } from './destination.ts';
 import type { Destination } from './destination.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import { GROUP, recordOf } from './message-mapping.ts';
-import type { QueueCreation } from './queue-creation.ts';
+import type { SessionContext } from './session-context.ts';
 import { outcomeOf, overlapping } from './step.ts';
 import type { Outcome, Step } from './step.ts';
 
@@ -20,22 +18,17 @@ export interface Outgoing {
 }
 
 export class Sender {
-  readonly #session: Session;
-  readonly #creation: QueueCreation;
-  readonly #clock: Clock;
-  readonly #connection: ClientConnection;
+  readonly #context: SessionContext;
   /** Sends to other queues run alone, because creating the queue must not reorder them. */
   readonly #knownQueues = new Set<string>();
 
-  constructor(session: Session, creation: QueueCreation, clock: Clock, connection: ClientConnection) {
-    this.#session = session;
-    this.#creation = creation;
-    this.#clock = clock;
-    this.#connection = connection;
+  constructor(context: SessionContext) {
+    this.#context = context;
   }
 
   /** Checks the frame and passes its message to `then`. */
   prepare(frame: Frame, then: (outgoing: Outgoing) => Step): Step {
+    const { creation, clock } = this.#context;
     const [target, reply] = [frame.headers.get('destination'), frame.headers.get('reply-to')];
     if (target === undefined) return missingHeader(frame, 'destination');
     const named = parseDestination('destination', target);
@@ -46,13 +39,13 @@ export class Sender {
     const parsedReply = reply === undefined ? null : parseDestination('reply-to', reply);
     const replyTo = parsedReply?.kind === 'error' ? null : parsedReply;
     const missing = [named, replyTo].find(
-      (each) => each !== null && isTemporary(each) && this.#creation.knownTemporary(each) === undefined,
+      (each) => each !== null && isTemporary(each) && creation.knownTemporary(each) === undefined,
     );
     if (missing != null)
-      return this.#creation
+      return creation
         .temporary(missing)
         .then((created) => (created.kind === 'error' ? created : outcomeOf(this.prepare(frame, then))));
-    const record = recordOf(frame, replyTo && storedReplyTo(this.#resolve(replyTo)), this.#clock.wallNow());
+    const record = recordOf(frame, replyTo && storedReplyTo(this.#resolve(replyTo)), clock.wallNow());
     if ('kind' in record) return record;
     const destination = this.#resolve(named);
     const exchange = destination.kind === 'topic' ? TOPIC_EXCHANGE : '';
@@ -62,7 +55,7 @@ export class Sender {
 
   /** For a transaction: what would refuse the message now. */
   check({ message }: Outgoing): Refusal | null {
-    return this.#session.checkPublish(message.exchange, message.routingKey);
+    return this.#context.session.checkPublish(message.exchange, message.routingKey);
   }
 
   send(outgoing: Outgoing): Step {
@@ -72,26 +65,27 @@ export class Sender {
   }
 
   #resolve(destination: Destination): Destination {
-    const name = isTemporary(destination) ? this.#creation.knownTemporary(destination) : undefined;
+    const name = isTemporary(destination) ? this.#context.creation.knownTemporary(destination) : undefined;
     if (name === undefined) return destination;
     return { kind: destination.kind === 'temp-queue' ? 'remote-temp-queue' : 'remote-temp-topic', name };
   }
 
   async #publish({ message, destination: { kind, name }, hasGroup }: Outgoing): Promise<Outcome> {
-    let result = await this.#session.publish(message);
+    const { session, creation, connection } = this.#context;
+    let result = await session.publish(message);
     if (kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
       this.#knownQueues.delete(name);
-      const created = await this.#creation.replicated(name);
+      const created = await creation.replicated(name);
       if (created.kind === 'error') return created;
-      result = await this.#session.publish(message);
+      result = await session.publish(message);
     }
     if (result.kind === 'error') return result;
     if (kind !== 'topic' && result.value === 'unroutable')
       return refusal(`destination: the queue ${quoted(name)} was deleted`);
     if (this.#knownQueues.size >= KNOWN_QUEUES_MAX) this.#knownQueues.clear();
     if (kind === 'queue') this.#knownQueues.add(name);
-    if (kind === 'queue' && hasGroup) this.#creation.checkGroups(name);
-    this.#connection.countPublished();
+    if (kind === 'queue' && hasGroup) creation.checkGroups(name);
+    connection.countPublished();
     return result;
   }
 }

@@ -2,73 +2,60 @@
 import type { Owner } from '../../queue/routing/index.ts';
 import type { Settlement } from '../../queue/service/index.ts';
 import { MemoryCharge } from '../../server/index.ts';
-import type { ClientConnection } from '../../server/index.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import { ignoredHeaders } from './ignored-headers.ts';
 import type { Ignored } from './ignored-headers.ts';
 import { QueueCreation } from './queue-creation.ts';
 import { Sender } from './sender.ts';
-import type { ServerState } from './server-state.ts';
+import type { ClientContext, SessionContext } from './session-context.ts';
 import { DONE, outcomeOf, overlapping } from './step.ts';
 import type { Step } from './step.ts';
 import { Subscriptions } from './subscriptions.ts';
-import type { Client } from './subscriptions.ts';
 import { Transactions } from './transactions.ts';
 import { REQUEUE, UNAWAITED_ACK, Unacknowledged } from './unacknowledged.ts';
 
-interface Login {
-  readonly connection: ClientConnection;
-  readonly owner: Owner;
-  readonly clientId: string | null;
-  /** Its entry in `ServerState.clientIds`. */
-  readonly claim: string | null;
-}
-
 export class StompSession {
+  readonly context: SessionContext;
   readonly subscriptions: Subscriptions;
-  /** Null while a SEND may start. */
-  readonly backpressure: () => Promise<void> | null;
-  readonly #server: ServerState;
-  readonly #login: Login;
+  readonly #owner: Owner;
+  /** Its entry in `ServerState.clientIds`. */
+  readonly #claim: string | null;
   readonly #sender: Sender;
   readonly #unacknowledged: Unacknowledged;
   readonly #transactions: Transactions;
   #closing: Promise<void> | null = null;
 
   /** Most clients send the server's name as `host`, so it selects a virtual host only if there is one of that name. */
-  static open(server: ServerState, connection: ClientConnection, frame: Frame, client: Client): StompSession | Refusal {
-    const { caller } = connection.login;
-    const { headers } = frame;
-    const routing = server.node.routing.as(caller, 'stomp');
-    const named = routing.connect(headers.get('host') || '/', (error) => client.fail(error));
+  static open(client: ClientContext, frame: Frame): StompSession | Refusal {
+    const { node, connection, clientIds } = client;
+    const routing = node.routing.as(connection.login.caller, 'stomp');
+    const named = routing.connect(frame.headers.get('host') || '/', ({ message }) => connection.fail(message));
     const owner = named.kind === 'error' && named.code === 'not-found' ? routing.connect('/') : named;
     if (owner.kind === 'error') return owner;
-    const clientId = headers.get('client-id') || null;
-    const claim = clientId && JSON.stringify([caller.principal, owner.value.vhost, clientId]);
-    if (claim !== null && server.clientIds.has(claim)) {
+    const clientId = frame.headers.get('client-id') || null;
+    const claim = clientId && JSON.stringify([connection.principal, owner.value.vhost, clientId]);
+    if (claim !== null && clientIds.has(claim)) {
       void owner.value.close();
       return refusal(`client-id: ${quoted(clientId ?? '')} is already connected`);
     }
-    const session = new StompSession(server, { connection, owner: owner.value, clientId, claim }, client);
+    if (claim !== null) clientIds.add(claim);
+    const session = new StompSession(client, owner.value, clientId, claim);
     session.#report(frame, ignoredHeaders(frame));
     return session;
   }
 
-  private constructor(server: ServerState, login: Login, client: Client) {
-    const { connection, owner, clientId, claim } = login;
+  private constructor(client: ClientContext, owner: Owner, clientId: string | null, claim: string | null) {
     const session = owner.session();
-    const creation = new QueueCreation(server.node, session, owner.vhost);
-    const memory = new MemoryCharge(connection);
-    const context = { node: server.node, session, creation, vhost: owner.vhost, clientId };
-    this.#server = server;
-    this.#login = login;
-    this.#sender = new Sender(session, creation, server.clock, connection);
+    const creation = new QueueCreation(client.node, session, owner.vhost);
+    const memory = new MemoryCharge(client.connection);
+    this.context = { ...client, session, creation, memory, vhost: owner.vhost, clientId };
+    this.#owner = owner;
+    this.#claim = claim;
+    this.#sender = new Sender(this.context);
     this.#unacknowledged = new Unacknowledged(memory, () => this.subscriptions.updateCredit());
-    this.backpressure = () => session.backpressure();
-    this.#transactions = new Transactions(this.#sender, this.#unacknowledged, memory, this.backpressure);
-    this.subscriptions = new Subscriptions(context, client, this.#unacknowledged, memory, server.clock);
-    if (claim !== null) server.clientIds.add(claim);
+    this.#transactions = new Transactions(this.context, this.#sender, this.#unacknowledged);
+    this.subscriptions = new Subscriptions(this.context, this.#unacknowledged);
   }
 
   execute(frame: Frame): Step {
@@ -83,7 +70,7 @@ export class StompSession {
     const destination = headers.get('destination');
     const resource = destination === undefined ? command : `${command} ${quoted(destination)}`;
     for (const [option, effect] of ignored)
-      this.#server.node.ignoredOptions.report({ protocol: 'stomp', option, resource, effect });
+      this.context.node.ignoredOptions.report({ protocol: 'stomp', option, resource, effect });
   }
 
   #execute(frame: Frame): Step {
@@ -120,8 +107,8 @@ export class StompSession {
 
   /** Discards open transactions, releases unacknowledged messages and deletes temporary queues. */
   close(): Promise<void> {
-    if (this.#closing === null && this.#login.claim !== null) this.#server.clientIds.delete(this.#login.claim);
-    return (this.#closing ??= this.#login.owner.close());
+    if (this.#closing === null && this.#claim !== null) this.context.clientIds.delete(this.#claim);
+    return (this.#closing ??= this.#owner.close());
   }
 
   #send(frame: Frame): Step {
@@ -145,8 +132,8 @@ export class StompSession {
     const taken = this.#unacknowledged.take(id, frame.command === 'ACK');
     const report = (failure: Refusal): typeof DONE => {
       if (headers.has('receipt')) return failure;
-      const fields = { ...this.#login.connection.login.caller, reason: failure.message };
-      this.#server.log.log('warn', `STOMP ${frame.command} had no effect`, fields);
+      const fields = { ...this.context.connection.login.caller, reason: failure.message };
+      this.context.log.log('warn', `STOMP ${frame.command} had no effect`, fields);
       return DONE;
     };
     if (taken.length === 0) return report(refusal(`no unacknowledged message has the id ${quoted(id)}`));

@@ -8,12 +8,11 @@
  * | durable | a replicated queue, bound to the topic with the selector as the binding's filter |
  */
 import { topicOfQueue } from '../../queue/routing/index.ts';
-import type { BindingDeclaration, Session } from '../../queue/routing/index.ts';
-import type { NodeServices } from '../index.ts';
+import type { BindingDeclaration } from '../../queue/routing/index.ts';
 import { bindingKey, durableQueueName, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
 import { quoted, refusal } from './frame.ts';
 import type { Refusal } from './frame.ts';
-import type { QueueCreation } from './queue-creation.ts';
+import type { SessionContext } from './session-context.ts';
 import type { Outcome } from './step.ts';
 import { DURABLE_NAME } from './subscription-request.ts';
 import type { SubscriptionRequest } from './subscription-request.ts';
@@ -23,14 +22,6 @@ const SINGLE_ACTIVE = 'queue.single.active.consumer';
 /** A slow topic subscriber loses its oldest messages, as in ActiveMQ's default configuration. It must not stop the publishers. */
 const BACKLOG_LIMITS = { 'x-max-length': 20_000, 'x-max-length-bytes': 8 << 20, 'x-overflow': 'drop-head' };
 const NO_CLIENT_ID = refusal(`${DURABLE_NAME} needs the header client-id in CONNECT`);
-
-export interface QueueContext {
-  readonly node: NodeServices;
-  readonly session: Session;
-  readonly creation: QueueCreation;
-  readonly vhost: string;
-  readonly clientId: string | null;
-}
 
 type Found = { readonly kind: 'ok'; readonly value: string } | Refusal;
 
@@ -44,19 +35,19 @@ function topicBinding(queue: string, pattern: string, selector: string | null = 
   };
 }
 
-async function bound({ session }: QueueContext, binding: BindingDeclaration): Promise<Found> {
+async function bound({ session }: SessionContext, binding: BindingDeclaration): Promise<Found> {
   const result = await session.bind(binding);
   return result.kind === 'error' ? result : { kind: 'ok', value: binding.destination };
 }
 
-const topicOf = ({ node, vhost }: QueueContext, queue: string): string =>
+const topicOf = ({ node, vhost }: SessionContext, queue: string): string =>
   topicOfQueue(node.security.crypto, vhost, queue);
 
-function hasSingleActiveConsumer(context: QueueContext, queue: string): boolean {
+function hasSingleActiveConsumer(context: SessionContext, queue: string): boolean {
   return context.node.image().topicsByName.get(topicOf(context, queue))?.configs.get(SINGLE_ACTIVE) === 'true';
 }
 
-async function namedQueue(context: QueueContext, { destination, isExclusive }: SubscriptionRequest): Promise<Found> {
+async function namedQueue(context: SessionContext, { destination, isExclusive }: SubscriptionRequest): Promise<Found> {
   const { name } = destination;
   const created = await context.creation.replicated(name, isExclusive ? { [SINGLE_ACTIVE]: 'true' } : {});
   if (created.kind === 'error') return created;
@@ -69,7 +60,7 @@ async function namedQueue(context: QueueContext, { destination, isExclusive }: S
 }
 
 async function privateQueue(
-  context: QueueContext,
+  context: SessionContext,
   { destination, selector, backlogMax }: SubscriptionRequest,
 ): Promise<Found> {
   const declaration = {
@@ -87,7 +78,7 @@ async function privateQueue(
 }
 
 /** As in JMS, subscribing with another topic or selector discards the old subscription. */
-async function durableQueue(context: QueueContext, name: string, request: SubscriptionRequest): Promise<Found> {
+async function durableQueue(context: SessionContext, name: string, request: SubscriptionRequest): Promise<Found> {
   const binding = topicBinding(name, request.destination.name, request.selector);
   const bindings = context.node.image().routing.byDestination.get(topicOf(context, name))?.values() ?? [];
   const existing = [...bindings].filter(({ source }) => source === TOPIC_EXCHANGE);
@@ -100,7 +91,7 @@ async function durableQueue(context: QueueContext, name: string, request: Subscr
   return created.kind === 'error' ? created : bound(context, binding);
 }
 
-export async function queueOf(context: QueueContext, request: SubscriptionRequest): Promise<Found> {
+export async function queueOf(context: SessionContext, request: SubscriptionRequest): Promise<Found> {
   const { destination, durableName } = request;
   if (destination.kind === 'queue') return namedQueue(context, request);
   if (destination.kind !== 'topic') return context.creation.temporary(destination);
@@ -109,7 +100,7 @@ export async function queueOf(context: QueueContext, request: SubscriptionReques
   return durableQueue(context, durableQueueName(context.clientId, durableName), request);
 }
 
-export async function deleteDurable({ session, clientId }: QueueContext, durableName: string): Promise<Outcome> {
+export async function deleteDurable({ session, clientId }: SessionContext, durableName: string): Promise<Outcome> {
   if (clientId === null) return NO_CLIENT_ID;
   return session.deleteQueue(durableQueueName(clientId, durableName), { ifUnused: true });
 }

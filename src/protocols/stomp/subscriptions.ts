@@ -1,19 +1,18 @@
 /** SUBSCRIBE and UNSUBSCRIBE, and the MESSAGE frames of a connection's subscriptions. */
 import { readOrigin } from '../../message/index.ts';
-import type { Clock } from '../../platform/ports/index.ts';
 import { readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory } from '../../server/index.ts';
-import type { ConsumerInfo, MemoryCharge } from '../../server/index.ts';
+import type { ConsumerInfo } from '../../server/index.ts';
 import { formatDestination, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
 import { memoryOfFrame, missingHeader, quoted, refusal } from './frame.ts';
-import type { Frame, Header, Refusal, ServerFrame, Version } from './frame.ts';
+import type { Frame, Header, ServerFrame } from './frame.ts';
 import { addMessageHeaders, endsGroup, hasExpired } from './message-mapping.ts';
+import type { SessionContext } from './session-context.ts';
 import { DONE } from './step.ts';
 import type { Outcome } from './step.ts';
 import { deleteDurable, queueOf } from './subscription-queues.ts';
-import type { QueueContext } from './subscription-queues.ts';
 import { DURABLE_NAME, readSubscription } from './subscription-request.ts';
 import { messageIdOf, RETURN, UNAWAITED_ACK } from './unacknowledged.ts';
 import type { Subscription, Unacknowledged } from './unacknowledged.ts';
@@ -21,13 +20,6 @@ import type { Subscription, Unacknowledged } from './unacknowledged.ts';
 const SUBSCRIPTIONS_MAX = 1000;
 /** ActiveMQ has no acknowledgement timeout. This is the longest lock, about 24 days. */
 const LOCK_MS = 2 ** 31 - 1;
-
-export interface Client {
-  readonly version: Version;
-  /** `onSent` follows once the socket has taken the frames. */
-  deliver(frames: readonly ServerFrame[], onSent: (() => void) | null): void;
-  fail(reason: Refusal): void;
-}
 
 /** `destination`, and `original-destination` for a dead letter or a message from a virtual topic. */
 function destinationHeaders({ destination, queue }: Subscription, { headers }: Delivery): Header[] {
@@ -41,27 +33,15 @@ function destinationHeaders({ destination, queue }: Subscription, { headers }: D
 }
 
 export class Subscriptions {
-  readonly #context: QueueContext;
-  readonly #client: Client;
+  readonly #context: SessionContext;
   readonly #unacknowledged: Unacknowledged;
-  readonly #memory: MemoryCharge;
-  readonly #clock: Clock;
   readonly #byId = new Map<string, Subscription>();
   #isFlowing = true;
   #isLimited = false;
 
-  constructor(
-    context: QueueContext,
-    client: Client,
-    unacknowledged: Unacknowledged,
-    memory: MemoryCharge,
-    clock: Clock,
-  ) {
+  constructor(context: SessionContext, unacknowledged: Unacknowledged) {
     this.#context = context;
-    this.#client = client;
     this.#unacknowledged = unacknowledged;
-    this.#memory = memory;
-    this.#clock = clock;
   }
 
   list(): ConsumerInfo[] {
@@ -77,14 +57,14 @@ export class Subscriptions {
 
   updateCredit(isFlowing = this.#isFlowing): void {
     this.#isFlowing = isFlowing;
-    const isLimited = !isFlowing || this.#memory.isOverdrawn;
+    const isLimited = !isFlowing || this.#context.memory.isOverdrawn;
     if (isLimited === this.#isLimited) return;
     this.#isLimited = isLimited;
     for (const { consumer } of this.#byId.values()) consumer.setCredit(isLimited ? 0 : Infinity);
   }
 
   async subscribe(frame: Frame): Promise<Outcome> {
-    const request = readSubscription(frame, this.#client.version);
+    const request = readSubscription(frame, this.#context.version);
     if ('kind' in request) return request;
     const { id, destination, prefetch, selector, durableName } = request;
     if (this.#byId.has(id)) return refusal(`id: the subscription ${quoted(id)} exists already`);
@@ -92,7 +72,7 @@ export class Subscriptions {
       return refusal(`a connection can have at most ${SUBSCRIPTIONS_MAX} subscriptions`);
     // A compiled selector takes many times the memory of its text.
     const memory = CONSUMER_BYTES + memoryOfFrame(frame) + 64 * (selector?.length ?? 0);
-    if (!this.#memory.add(memory)) return refusal(noSessionMemory('another subscription'));
+    if (!this.#context.memory.add(memory)) return refusal(noSessionMemory('another subscription'));
     const queue = await queueOf(this.#context, request);
     if (queue.kind === 'error') return queue;
     const consumer = await this.#context.session.consume(queue.value, {
@@ -105,7 +85,7 @@ export class Subscriptions {
       // A topic's selector has been applied before its messages were queued.
       ...(selector !== null && destination.kind !== 'topic' && { selector }),
       onDeliveries: (deliveries) => this.#deliver(subscription, deliveries),
-      onEnd: ({ message }) => this.#client.fail(refusal(`the subscription ${quoted(id)} has ended: ${message}`)),
+      onEnd: ({ message }) => this.#context.connection.fail(`the subscription ${quoted(id)} has ended: ${message}`),
     });
     if (consumer.kind === 'error') return consumer;
     const { isQuorum } = this.#context.session.traitsOf(queue.value);
@@ -142,7 +122,7 @@ export class Subscriptions {
   async #end(subscription: Subscription): Promise<Outcome> {
     const { id, consumer, destination, durableName, queue, pending } = subscription;
     this.#byId.delete(id);
-    this.#memory.remove(subscription.memory);
+    this.#context.memory.remove(subscription.memory);
     subscription.isClosed = true;
     const cancelled = consumer.cancel();
     const held = [...pending];
@@ -154,7 +134,7 @@ export class Subscriptions {
 
   #deliver(subscription: Subscription, deliveries: readonly Delivery[]): void {
     const { consumer, ack } = subscription;
-    const now = this.#clock.wallNow();
+    const now = this.#context.clock.wallNow();
     const live: Delivery[] = [];
     for (const delivery of deliveries) {
       if (hasExpired(delivery, now)) void consumer.settle(delivery, { kind: 'reject' });
@@ -165,11 +145,11 @@ export class Subscriptions {
         void consumer.settle(delivery, endsGroup(delivery) ? { ...UNAWAITED_ACK, endsGroup: true } : UNAWAITED_ACK);
     };
     const frames = live.map((delivery) => this.#frameOf(subscription, delivery));
-    this.#client.deliver(frames, ack === 'auto' ? acknowledge : null);
+    this.#context.deliver(frames, ack === 'auto' ? acknowledge : null);
   }
 
   #frameOf(subscription: Subscription, delivery: Delivery): ServerFrame {
-    const { version } = this.#client;
+    const { version } = this.#context;
     const needsAck = subscription.ack !== 'auto';
     const pending = needsAck ? this.#unacknowledged.add(subscription, delivery) : null;
     const id = pending?.id ?? messageIdOf(delivery);

@@ -5,10 +5,10 @@
  */
 import type { Settlement } from '../../queue/service/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
-import type { MemoryCharge } from '../../server/index.ts';
 import { memoryOfFrame, missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import type { Outgoing, Sender } from './sender.ts';
+import type { SessionContext } from './session-context.ts';
 import { DONE, firstRefusal, outcomeOf } from './step.ts';
 import type { Outcome } from './step.ts';
 import type { Pending, Unacknowledged } from './unacknowledged.ts';
@@ -26,24 +26,17 @@ export interface Transaction {
 }
 
 export class Transactions {
+  readonly #context: SessionContext;
   readonly #sender: Sender;
   readonly #unacknowledged: Unacknowledged;
-  readonly #memory: MemoryCharge;
-  readonly #backpressure: () => Promise<void> | null;
   readonly #open = new Map<string, Transaction>();
   #messages = 0;
   #bytes = 0;
 
-  constructor(
-    sender: Sender,
-    unacknowledged: Unacknowledged,
-    memory: MemoryCharge,
-    backpressure: () => Promise<void> | null,
-  ) {
+  constructor(context: SessionContext, sender: Sender, unacknowledged: Unacknowledged) {
+    this.#context = context;
     this.#sender = sender;
     this.#unacknowledged = unacknowledged;
-    this.#memory = memory;
-    this.#backpressure = backpressure;
   }
 
   begin(frame: Frame): Outcome {
@@ -83,7 +76,7 @@ export class Transactions {
   abort(frame: Frame): Outcome {
     const transaction = this.#end(frame);
     if ('kind' in transaction) return transaction;
-    this.#memory.remove(transaction.memory);
+    this.#context.memory.remove(transaction.memory);
     for (const { taken } of transaction.settlements) this.#unacknowledged.hold(taken, -1);
     this.#unacknowledged.restore(transaction.settlements.flatMap(({ taken }) => taken));
     return DONE;
@@ -93,7 +86,7 @@ export class Transactions {
     const transaction = this.#end(frame);
     if ('kind' in transaction) return transaction;
     const sent = await this.#sendAll(transaction.sends);
-    this.#memory.remove(transaction.memory);
+    this.#context.memory.remove(transaction.memory);
     if (sent.kind === 'error') return sent;
     return firstRefusal(
       transaction.settlements.map(({ taken, settlement }) => {
@@ -106,7 +99,7 @@ export class Transactions {
   async #sendAll(sends: readonly Outgoing[]): Promise<Outcome> {
     const outcomes: (Outcome | Promise<Outcome>)[] = [];
     for (const outgoing of sends) {
-      const room = this.#backpressure();
+      const room = this.#context.session.backpressure();
       if (room !== null) await room;
       const step = this.#sender.send(outgoing);
       outcomes.push(outcomeOf(step));
@@ -117,7 +110,7 @@ export class Transactions {
 
   #charge(transaction: Transaction, frame: Frame): Refusal | null {
     const bytes = memoryOfFrame(frame);
-    if (!this.#memory.add(bytes)) return refusal(noSessionMemory('the transaction'));
+    if (!this.#context.memory.add(bytes)) return refusal(noSessionMemory('the transaction'));
     transaction.memory += bytes;
     return null;
   }
