@@ -1,5 +1,5 @@
 /**
- * Divides one memory budget among a node's buffers. The shares add up to about half of it; the rest is for the runtime, metadata,
+ * Divides one memory budget among a node's buffers. The shares add up to 11/16 of it; the rest is for the runtime, metadata,
  * and freed buffers that the garbage collector has not reclaimed yet. A limit that the operator sets overrides its share.
  */
 import type { Host } from '../platform/ports/index.ts';
@@ -17,6 +17,8 @@ export interface MemoryBudget {
   readonly responses: number;
   /** State that only a client can end, such as the open transactions of AMQP and STOMP. */
   readonly sessions: number;
+  /** Unconfirmed messages of the queue protocols. Reading pauses here, and they are refused at four times as much. */
+  readonly publishes: number;
   readonly tail: number;
   /** Batches waiting for the disk before the node rejects more. */
   readonly writeBacklog: number;
@@ -40,6 +42,7 @@ export function memoryBudget(config: Pick<NodeConfig, 'settings'>, host: Host): 
     requests: configured('queued.max.request.bytes') ?? share(16, 128),
     responses: configured('queued.responses.max.bytes') ?? share(16, 256),
     sessions: share(8, 512),
+    publishes: share(16, 32),
     tail: configured('tail.max.bytes') ?? share(16, 64),
     writeBacklog: share(8, 256),
     compactionKeys: share(16, 64),

@@ -262,6 +262,7 @@ export class ClusterNode implements NodeServices {
       security: this.security,
       commands: this.commands(),
       batchBytesDefault: config.topics.batchBytesMax,
+      bufferBytes: memoryBudget(config, ports.host).publishes,
       engine: () => this.queueEngine,
       image: () => this.image(),
       producerId: () => producerIds.next(),

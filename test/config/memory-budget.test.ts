@@ -13,9 +13,9 @@ it('uses the documented defaults when memory is ample or unknown', () => {
   expect(memoryBudget(defaults, {})).toMatchObject(ample);
 });
 
-it('gives the buffers half of a container limit, or of the configured budget', () => {
+it('gives the buffers 11/16 of a container limit, or of the configured budget', () => {
   const { total, ...shares } = memoryBudget(defaults, host(512));
-  expect(Object.values(shares).reduce((sum, share) => sum + share)).toBe(256 * MIB);
+  expect(Object.values(shares).reduce((sum, share) => sum + share)).toBe(352 * MIB);
   expect(memoryBudget(config('memory.budget.bytes', total), host(65_536))).toEqual({ total, ...shares });
 });
 

@@ -24,7 +24,8 @@ import { Settler } from './settler.ts';
 /** Starts the holder names of routing's consumers, which a queue's keeper counts by itself. */
 export const ROUTED_HOLDER = 'routed.';
 
-export interface NodeQueuesOptions extends AdminContext, Pick<PublisherOptions, 'producerId' | 'batchBytesDefault'> {
+export interface NodeQueuesOptions
+  extends AdminContext, Pick<PublisherOptions, 'producerId' | 'batchBytesDefault' | 'bufferBytes'> {
   readonly self: NodeId;
   readonly incarnation: string;
   readonly ports: Pick<Ports, 'clock' | 'log'>;

@@ -6,11 +6,8 @@ import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';
 import { UserBytes } from './user-bytes.ts';
 
-/** Listeners stop reading at a quarter of it. */
-const BYTES_MAX = 128 << 20;
 /** A user who holds less is not paused because of what others hold. */
 const UNPAUSED_BYTES = 1 << 20;
-const STALLED_BYTES_MAX = 32 << 20;
 /** A stalled partition may hold this much in any case, because only a publish shows that it has recovered. */
 const PROBE_BYTES = 64 << 10;
 const FULL = queueError('full', 'the publish buffer of the node is full; retry later');
@@ -28,13 +25,14 @@ export class PublishBuffer {
   #stalled = 0;
   #room: { readonly promise: Promise<void>; readonly resolve: () => void } | null = null;
 
-  constructor(bytesMax = BYTES_MAX) {
+  /** Listeners stop reading at a quarter of `bytesMax`, and stalled partitions hold another quarter. */
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
   /** Null if the message was counted. `reason` says why the partition is stalled. */
   take(share: BufferShare, user: string | null, bytes: number, reason = ''): QueueError | null {
-    if (share.isStalled && this.#stalled >= (share.bytes < PROBE_BYTES ? BYTES_MAX : STALLED_BYTES_MAX))
+    if (share.isStalled && this.#stalled >= this.#bytesMax / (share.bytes < PROBE_BYTES ? 1 : 4))
       return queueError('unavailable', `too many publishes are waiting: ${reason}`);
     const free = this.#bytesMax - this.#flowing;
     if (this.#users.exceeds(user, 0, free) || (free <= 0 && !share.isStalled)) return FULL;

@@ -19,6 +19,8 @@ const HEADER_OVERHEAD = 10;
 export interface PublisherOptions extends Pick<PublisherContext, 'router' | 'turn' | 'producerId'> {
   /** The node's `message.max.bytes`. */
   readonly batchBytesDefault: number;
+  /** Unconfirmed bytes at which listeners stop reading. */
+  readonly bufferBytes: number;
 }
 
 interface TopicPublishers {
@@ -37,13 +39,14 @@ function sizeOf({ key, value, headers = [] }: NewMessage): number {
 }
 
 export class Publisher {
-  readonly buffer = new PublishBuffer();
+  readonly buffer: PublishBuffer;
   readonly #options: PublisherOptions;
   readonly #context: PublisherContext;
   readonly #topics = new Map<string, TopicPublishers>();
 
   constructor(options: PublisherOptions) {
     this.#options = options;
+    this.buffer = new PublishBuffer(4 * options.bufferBytes);
     this.#context = {
       ...options,
       batchBytes: ({ topicId }) => Math.min(BATCH_BYTES_TARGET, this.#batchBytesMax(topicId) - BATCH_OVERHEAD),
