@@ -151,12 +151,6 @@ export class Security {
     return { kind: 'authenticated', login: { principal, expiresAt: null, isRevoked: () => choose() !== principal } };
   }
 
-  /** Null: no mapping rule matches, and the client must be refused. */
-  certificatePrincipal(subject: CertificateSubject): Principal | null {
-    const result = this.checkCertificate(subject);
-    return result.kind === 'authenticated' ? result.login.principal : null;
-  }
-
   /** Whether `super.users`, an ACL or a quota names the principal. */
   #isReferredTo(principal: Principal): boolean {
     const image = this.#options.image().security;

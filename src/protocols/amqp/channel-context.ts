@@ -9,9 +9,6 @@ import type { MethodName } from './codec/methods.ts';
 import type { Output } from './output.ts';
 import type { MappedProperties } from './record-mapping.ts';
 
-/** The pseudo-queue of direct reply-to. */
-export const REPLY_QUEUE = 'amq.rabbitmq.reply-to';
-
 /** What a client said of itself in `connection.start-ok`. */
 export interface ClientTraits {
   readonly acceptsBlocked: boolean;

@@ -3,12 +3,12 @@
  * Routing enforces each consumer's prefetch. The channel's shared prefetch, congestion and quotas act through the consumers' credit.
  */
 import { millis } from '../../../raft/index.ts';
-import { readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
+import { DIRECT_REPLY, readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import type { QueueConsumer, QueueTraits, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory, UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
 import type { ConsumerInfo } from '../../server/index.ts';
-import { amqpErrorOf, REPLY_QUEUE } from './channel-context.ts';
+import { amqpErrorOf } from './channel-context.ts';
 import type { ChannelContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { COPY_BYTES_MAX } from './codec/frame-writer.ts';
@@ -208,7 +208,7 @@ export class Consuming {
     if (this.#consumers.has(tag)) return new AmqpError('NOT_ALLOWED', `attempt to reuse consumer tag '${tag}'`);
     if (this.#consumers.size >= CONSUMERS_MAX)
       return new AmqpError('NOT_ALLOWED', `reached maximum (${CONSUMERS_MAX}) of consumers per channel`);
-    if (queue === REPLY_QUEUE && !method.noAck)
+    if (queue === DIRECT_REPLY && !method.noAck)
       return new AmqpError('PRECONDITION_FAILED', 'reply consumer cannot acknowledge');
     if (method.arguments.has('x-stream-offset'))
       return new AmqpError('PRECONDITION_FAILED', "invalid arg 'x-stream-offset': stream queues are not supported");

@@ -1,8 +1,8 @@
 /** The publishing side of a channel: checks messages, hands them to routing, and sends returns and confirms. */
-import { memoryOf } from '../../queue/routing/index.ts';
+import { DIRECT_REPLY, memoryOf } from '../../queue/routing/index.ts';
 import type { RoutedMessage, RoutingResult } from '../../queue/routing/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
-import { amqpErrorOf, REPLY_QUEUE } from './channel-context.ts';
+import { amqpErrorOf } from './channel-context.ts';
 import type { ChannelContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { MEMO_BYTES_MAX } from './codec/command-reader.ts';
@@ -17,7 +17,7 @@ import type { MappedProperties } from './record-mapping.ts';
 /** Of the uncommitted messages of one channel, each counted with its overhead. */
 const TRANSACTION_BYTES_MAX = 64 << 20;
 const MESSAGE_OVERHEAD = 256;
-const REPLY_QUEUE_BYTES = Buffer.from(REPLY_QUEUE);
+const DIRECT_REPLY_BYTES = Buffer.from(DIRECT_REPLY);
 
 type PublishResult = RoutingResult<'routed' | 'unroutable'>;
 
@@ -124,7 +124,7 @@ export class Publishing {
         'PRECONDITION_FAILED',
         `user_id property set to '${claimed}' but authenticated user was '${user}'`,
       );
-    if (properties.replyTo?.equals(REPLY_QUEUE_BYTES) === true)
+    if (properties.replyTo?.equals(DIRECT_REPLY_BYTES) === true)
       return session.replyAddress === null
         ? new AmqpError('PRECONDITION_FAILED', 'fast reply consumer does not exist')
         : mapProperties({ ...properties, replyTo: Buffer.from(session.replyAddress) });
