@@ -131,14 +131,6 @@ export class ControllerClient {
     this.#flushing = false;
   }
 
-  /** A block of producer ids for this life of the node; null: no controller in time, or refused. */
-  async allocateProducerIds(timeout: Millis): Promise<{ readonly first: number; readonly count: number } | null> {
-    const { node, incarnation } = this.#ports.self;
-    // Asking twice may waste a block, never give one out twice.
-    const outcome = await this.ask({ kind: 'allocate-producer-ids', node, incarnation }, timeout, 'repeatable');
-    return outcome.kind === 'answer' && outcome.answer.kind === 'done' ? outcome.answer.value : null;
-  }
-
   /** Gives up as soon as another controller than `target` is known: a paused one would keep us waiting. */
   #askOnce<C extends RemoteCommand>(target: NodeId, command: C, left: Millis): Promise<Outcome<C>> {
     const { self, controller, rpc, knownController } = this.#ports;

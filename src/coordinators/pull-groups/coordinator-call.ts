@@ -3,6 +3,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { queueError } from '../../queue/service/index.ts';
 import type { LeaderHandler, QueueService, Result } from '../../queue/service/index.ts';
+import type { RequestCheck } from '../../replication/rpc/index.ts';
 import { OFFSETS_TOPIC } from '../groups/index.ts';
 import type { GroupCoordinator } from '../groups/index.ts';
 
@@ -28,8 +29,9 @@ export function defineCoordinatorCall<Request, Response>(
   node: GroupNode,
   name: string,
   handler: LeaderHandler<Request, Response>,
+  isRequest?: RequestCheck,
 ): CoordinatorCall<Request, Response> {
-  const call = node.queues.leaders.define(`rocketmq-${name}`, handler);
+  const call = node.queues.leaders.define(`rocketmq-${name}`, handler, isRequest);
   return async (group, request, timeoutMs) => {
     // Asking for the partition has a missing topic created.
     if (node.coordinators.groups.partitionOf(group) === null)

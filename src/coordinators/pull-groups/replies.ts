@@ -7,6 +7,7 @@ import type { Clock } from '../../platform/ports/index.ts';
 import { sleep } from '../../queue/forwarding/index.ts';
 import { ok } from '../../queue/service/index.ts';
 import type { QueueError, Result } from '../../queue/service/index.ts';
+import { hasFields } from '../../replication/rpc/index.ts';
 import { defineCoordinatorCall } from './coordinator-call.ts';
 import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 import { NO_MEMORY } from './user-memory.ts';
@@ -40,7 +41,13 @@ export class Replies {
   constructor(node: GroupNode, memory: UserMemory) {
     this.#memory = memory;
     this.#clock = node.options.ports.clock;
-    this.#await = defineCoordinatorCall(node, 'await-reply', (_partition, waiting) => this.#awaitHere(waiting));
+    const isWaiting = hasFields({ timeoutMs: Number.isSafeInteger });
+    this.#await = defineCoordinatorCall(
+      node,
+      'await-reply',
+      (_partition, waiting) => this.#awaitHere(waiting),
+      isWaiting,
+    );
     this.#deliver = defineCoordinatorCall(node, 'reply', (_partition, { key, reply }) => this.#deliverHere(key, reply));
   }
 

@@ -1,8 +1,10 @@
 /** The calls that the service makes to a subscription on one partition, and what the leader does for each. */
 import type { Partition } from '../../partition/index.ts';
+import { hasFields } from '../../replication/rpc/index.ts';
 import type * as engine from '../index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import { readRange, RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
+import { outOfRange } from './limits.ts';
 import type { MessageState, PeekedMessage, RecordRange, StartPosition } from './messages.ts';
 import type { LeaderCall as Call, LeaderCalls, ReadOptions } from './queue-service.ts';
 import { ok, queueError } from './result.ts';
@@ -143,7 +145,7 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
         ),
     );
   return {
-    read: leaders.define('read', readRange),
+    read: leaders.define('read', readRange, isReadOptions),
     groups: defineOnLeader(leaders, queues, 'groups', (leader) => Promise.resolve(ok(leader.groups()))),
     subscribe: leaders.define('subscribe', async (partition, { group, start, version }) => {
       const leader = withoutGroups(partition) ?? (await queues().whenLeader(partition)) ?? LEADERSHIP_LOST;
@@ -170,4 +172,10 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     }),
     peek: onSubscription<SubscriptionRef & Selection, PeekedMessage[]>('peek', peek),
   };
+}
+
+function isReadOptions(options: unknown): boolean {
+  return (
+    hasFields({ from: Number.isInteger, max: Number.isInteger })(options) && outOfRange(options as object) === null
+  );
 }

@@ -6,6 +6,7 @@ import { millis } from '../../../raft/index.ts';
 import { compileSqlFilter } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
+import { hasFields } from '../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../replication/rpc/index.ts';
 import { among } from '../index.ts';
 import type * as engine from '../index.ts';
@@ -16,7 +17,10 @@ import type { Delivery } from './messages.ts';
 import type { LeaderMethod, StreamHandler } from './relay/router.ts';
 import { OK } from './result.ts';
 
-export const CONSUME: LeaderMethod<ConsumeRequest, ConsumeCommand, ConsumeEvent> = { name: 'consume' };
+export const CONSUME: LeaderMethod<ConsumeRequest, ConsumeCommand, ConsumeEvent> = {
+  name: 'consume',
+  isRequest: hasFields({ holder: (holder) => typeof holder === 'string', reclaim: Array.isArray }),
+};
 /** After a `take` that got nothing although a message is ready. */
 const ANNOUNCE_AGAIN = millis(1000);
 

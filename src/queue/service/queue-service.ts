@@ -3,6 +3,7 @@
  * the relay, and are retried across leader changes until they time out.
  */
 import type { Partition } from '../../partition/index.ts';
+import type { RequestCheck } from '../../replication/rpc/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type {
   Counts,
@@ -228,5 +229,9 @@ export interface LeaderCalls {
    * Registers a method, on every node, and returns the function that calls it. The handler runs only while this node leads the
    * partition. A call is retried until `timeoutMs` (default 30 s), so the handler must tolerate repeats.
    */
-  define<Request, Response>(method: string, handler: LeaderHandler<Request, Response>): LeaderCall<Request, Response>;
+  define<Request, Response>(
+    method: string,
+    handler: LeaderHandler<Request, Response>,
+    isRequest?: RequestCheck,
+  ): LeaderCall<Request, Response>;
 }

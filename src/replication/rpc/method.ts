@@ -21,9 +21,20 @@ export interface Method<Request, Response> {
   readonly codec: Codec<Request, Response>;
 }
 
+export type RequestCheck = (request: unknown) => boolean;
+
+/** Accepts an object whose named fields pass their checks. Other fields are allowed, because a later release may add some. */
+export function hasFields(checks: Readonly<Record<string, RequestCheck>>): RequestCheck {
+  const fields = Object.entries(checks);
+  return (request) =>
+    typeof request === 'object' &&
+    request !== null &&
+    fields.every(([name, check]) => check(Reflect.get(request, name)));
+}
+
 export interface MethodOptions extends Pick<Method<never, never>, 'timeoutMs' | 'requestBytesMax'> {
   /** A request that fails this check is refused as malformed. */
-  readonly isRequest?: (request: unknown) => boolean;
+  readonly isRequest?: RequestCheck;
 }
 
 /** A method whose requests and responses are plain data: objects, arrays, strings, numbers, booleans, null and Uint8Array. */

@@ -1,4 +1,5 @@
 /** The declaration of a stream between nodes, and its two ends. A stream opens with a request and ends with a result. */
+import type { RequestCheck } from './method.ts';
 import type { RpcError, RpcResult } from './result.ts';
 
 /** Whatever its handler does, a stream can end with one of these. */
@@ -11,6 +12,8 @@ export type StreamResult = RpcResult<unknown, string>;
  */
 export interface StreamMethod<Request, End extends StreamResult, Command = never, Event = never> {
   readonly name: string;
+  /** A request that fails this check ends its stream as `invalid`. */
+  readonly isRequest?: RequestCheck | undefined;
   /** Never set; it carries the types. */
   readonly types?: [Request, End, Command, Event];
 }

@@ -70,10 +70,14 @@ export class Streams {
   }
 
   serve<Request, End extends StreamResult, Command, Event>(
-    { name }: StreamMethod<Request, End, Command, Event>,
+    { name, isRequest }: StreamMethod<Request, End, Command, Event>,
     handler: (request: Request, stream: ServerStream<Event, End>, target: unknown) => Served<NoInfer<End>, Command>,
   ): void {
-    this.#handlers.set(name, handler);
+    this.#handlers.set(name, (request, stream, target) =>
+      isRequest?.(request) === false
+        ? rpcError('invalid', `malformed ${name} request`)
+        : handler(request, stream, target),
+    );
   }
 
   /** The listener is never called before this returns. `target` tells the handler what on its node the stream is for. */

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../raft/index.ts';
 import { DEFAULT_PEER_LIMITS } from '../../../src/replication/peer/index.ts';
+import { hasFields } from '../../../src/replication/rpc/index.ts';
 import { encodeValue, ValueWriter } from '../../../src/replication/rpc/value-codec.ts';
 import { wiredNodes } from './wired-nodes.ts';
 
@@ -95,6 +96,23 @@ describe('a call on a stream', () => {
     await run();
     expect(await result).toMatchObject(expected);
     expect(timers.size).toBe(0);
+  });
+
+  it('is invalid, and reaches no handler, if its request fails the check', async () => {
+    const { one, two, run, logged } = wiredNodes();
+    const method = { name: 'm', isRequest: hasFields({ from: Number.isSafeInteger }) };
+    two.streams.serve(method, () => OK);
+    const requests = [null, 7, {}, { from: 0.5 }, { from: 1, later: true }];
+    const results = Promise.all(requests.map((request) => one.streams.call(2, method, request, 100)));
+    await run();
+    expect((await results).map(({ kind, code }) => code ?? kind)).toEqual([
+      'invalid',
+      'invalid',
+      'invalid',
+      'invalid',
+      'ok',
+    ]);
+    expect(logged).toEqual([]);
   });
 
   it('is aborted at its timeout', async () => {

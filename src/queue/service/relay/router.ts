@@ -11,6 +11,7 @@ import type { Clock, Timer } from '../../../platform/ports/index.ts';
 import type {
   CallerListener,
   CallerStream,
+  RequestCheck,
   Served,
   ServerStream,
   StreamMethod,
@@ -201,8 +202,9 @@ export class Router implements LeaderCalls {
   define<Request, Response>(
     name: string,
     handler: LeaderHandler<Request, Response>,
+    isRequest?: RequestCheck,
   ): (target: PartitionRef, request: Request, timeoutMs?: number) => Promise<Result<Response>> {
-    const method: LeaderMethod<Request> = { name };
+    const method: LeaderMethod<Request> = { name, isRequest };
     this.serve(method, (partition, request) => handler(partition, request));
     return (target, request, timeoutMs = REQUEST_TIMEOUT_MS) =>
       this.#call(method, target, request, timeoutMs) as Promise<Result<Response>>;
