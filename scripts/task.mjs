@@ -10,6 +10,7 @@ const TASKS = {
   'backup-restore': ['bin', 'test/e2e/operations/backup-restore.ts', 'test both backup procedures'],
   bench: ['all', 'bench/main.ts', 'measure throughput, latency and scale'],
   'chaos:damage': ['bin', 'chaos/main.ts damage', "damage real nodes' data directories"],
+  'connection-memory': ['bin', 'bench/connection-memory/main.ts', 'hold what the limits allow on 1,000 connections'],
   'console:bench': ['bin', 'bench/console.ts', 'time the console'],
   'deploy:check': ['bin', 'test/e2e/deploy/check-settings.ts', 'start nodes with the settings in deploy/'],
   'failover:amqp': ['bin', 'interop/amqp/failover.ts', 'kill nodes under AMQP load'],

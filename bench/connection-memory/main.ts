@@ -1,5 +1,5 @@
 /**
- * `npm run connection-memory [-- FILTER --connections 1000 --seconds 20]`: for each load, a new node with a budget of 256 MiB gets
+ * `npm run task -- connection-memory [FILTER --connections 1000 --seconds 20]`: for each load, a new node with a budget of 256 MiB gets
  * connections that hold what they may. Exits with 1 if its peak resident memory exceeds twice the budget, or if a healthy client
  * of that protocol or of Kafka is not served. Linux only.
  */
@@ -8,9 +8,10 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import { AdminClient } from '../../src/client/index.ts';
 import { until as waitFor } from '../../test/e2e/deadline.ts';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
 import { batchOf, connectClient, fetchFrom, produceTo } from '../bench-cluster.ts';
 import { LOADS, TOPICS } from './loads.ts';
 import type { ProtocolLoads, Script } from './loads.ts';
@@ -83,7 +84,7 @@ async function slowestProbe(address: string, loads: ProtocolLoads, until: number
 
 /** The queue gets `megabytes`, and the stream at most 64. */
 async function fillTopics(cluster: RealCluster, megabytes: number): Promise<void> {
-  const client = connectClient(cluster.brokers);
+  const client = connectClient(cluster.bootstrap);
   const records = batchOf(15, 65_000);
   for (const name of Object.values(TOPICS)) {
     const configs = name === TOPICS.stream ? {} : { 'queue.mode': 'queue' };
@@ -112,11 +113,10 @@ async function measure(
   count: number,
   seconds: number,
 ): Promise<boolean> {
-  const config = [`memory.budget.bytes=${BUDGET_MIB << 20}`, 'flush=os', 'protocols=all'];
-  const cluster = await RealCluster.create({ nodes: 1, config, startMs: 120_000 });
+  const settings = { 'memory.budget.bytes': BUDGET_MIB << 20, flush: 'os' };
+  const cluster = await startCluster({ nodes: 1, faults: false, protocols: 'all', settings });
   const clients: Client[] = [];
   try {
-    await cluster.up();
     await fillTopics(cluster, name.startsWith('unread') ? 600 : 1);
     const node = cluster.node(1);
     const address = Reflect.get(node, FIELDS[protocol] ?? protocol) as string;
@@ -130,14 +130,14 @@ async function measure(
       slowestProbe(address, LOADS[protocol], until),
       slowestProbe(node.kafka, LOADS.kafka, until),
     ]);
-    const peak = peakMib(node.pid);
+    const peak = peakMib(cluster.pid(1));
     const isMet = peak <= 2 * BUDGET_MIB && own + kafka < Infinity;
     const waits = [own, kafka].map((ms) => (ms === Infinity ? 'never' : `${(ms / 1000).toFixed(1)} s`));
     console.log(`| ${protocol} | ${name} | ${peak} MiB | ${waits.join(' | ')} | ${isMet ? 'met' : 'MISSED'} |`);
     return isMet;
   } finally {
     for (const client of clients) client.destroy();
-    await cluster.close();
+    await cluster.stop();
   }
 }
 
@@ -154,7 +154,7 @@ async function main(): Promise<number> {
     );
   if (chosen.length === 0 || ![values.connections, values.seconds].every((text) => /^[1-9]\d{0,3}$/.test(text))) {
     console.error(
-      'usage: npm run connection-memory -- [PART OF "PROTOCOL LOAD"...] [--connections 1..9999] [--seconds 1..9999]',
+      'usage: npm run task -- connection-memory [PART OF "PROTOCOL LOAD"...] [--connections 1..9999] [--seconds 1..9999]',
     );
     return 64;
   }

@@ -13,6 +13,7 @@ import type { Principal, Security } from '../security/index.ts';
 import type { ConnectionInfo } from './connections.ts';
 import { ClientLogin } from './login.ts';
 import { Output } from './output.ts';
+import { UNPAUSED_BYTES } from './request-memory.ts';
 import type { RequestAccount, RequestMemory } from './request-memory.ts';
 import type { ResponseMemory } from './response-memory.ts';
 import type { SessionMemory } from './session-memory.ts';
@@ -73,7 +74,6 @@ export interface ConnectionOptions {
 const BYTES_PER_MS = 32;
 /** A connection may start so many requests at a time even if the node's work budget is used up. */
 const REQUESTS_PER_TURN = 32;
-const THROTTLED_FREE_BYTES = 128 << 10;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
 export const SHUTDOWN: CloseCause = { kind: 'shutdown', message: 'the node is shutting down or fenced' };
 const OPENING: Session = { read: () => null, start: () => false, sizeOf: () => 0, finish() {}, onClose() {} };
@@ -214,12 +214,6 @@ export class ClientConnection implements ConnectionInfo {
       if (this.#cause === null) this.#regulateInput();
     }
     this.#isAdvancing = false;
-  }
-
-  /** For a session that decodes outside `read`: a request is complete, so the deadline of the next one starts anew. */
-  requestReceived(): void {
-    this.#requestAt = null;
-    this.account.received();
   }
 
   /** One write. `written` is called when the operating system has the bytes, or with `isGone` when it never will. */
@@ -429,7 +423,8 @@ export class ClientConnection implements ConnectionInfo {
         this.#next = session.read();
         this.#isWaiting = this.#next !== null;
         if (this.#next === null || this.#cause !== null) return;
-        this.requestReceived();
+        this.#requestAt = null;
+        account.received(this.#bufferedBytes);
       }
       if (!session.start(this.#next)) return this.#chargeNext();
       this.#dropNext();
@@ -466,8 +461,8 @@ export class ClientConnection implements ConnectionInfo {
     const isWaiting = this.#isWaiting;
     if (!isWaiting && bytes > loginBytesMax && !this.login.isAuthenticated)
       return this.abort(error(`a request before the login exceeds ${loginBytesMax} bytes`));
-    // A throttled connection must not be evicted as stalled for its read-ahead.
-    const charged = isWaiting && this.meter?.isWaiting === true ? Math.max(0, bytes - THROTTLED_FREE_BYTES) : bytes;
+    // Pausing cannot free the read-ahead. If it counted, many waiting connections would keep the memory full for all.
+    const charged = isWaiting ? Math.max(0, bytes - UNPAUSED_BYTES) : bytes;
     const isOutOfMemory = !this.account.receiving(Math.max(this.#session.expectedBytes?.() ?? 0, charged), charged);
     const isPaused = isOutOfMemory || this.#isStreamPaused || (isWaiting && bytes >= readAheadBytes);
     // While the node does not read, the client is not to blame.

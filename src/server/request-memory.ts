@@ -12,6 +12,8 @@ import type { Clock } from '../../storage/index.ts';
 /** Clients send requests of up to 1 MiB by default. */
 const LARGE_BYTES = 2 << 20;
 const FREE_BYTES = 64 << 10;
+/** What a connection can buffer before a pause takes effect: the free bytes and one more read. */
+export const UNPAUSED_BYTES = 2 * FREE_BYTES;
 /** Progress is receiving this many bytes, or starting or finishing a request. */
 const PROGRESS_BYTES = 256 << 10;
 const STALLED_CHECKS = 3;
@@ -134,7 +136,8 @@ export class RequestAccount {
   receiving(size: number, bytes: number): boolean {
     const advanced = Math.floor(bytes / PROGRESS_BYTES) > Math.floor(this.partialBytes / PROGRESS_BYTES);
     if (this.bytes === 0 || advanced) this.noteProgress();
-    const pool = this.#memory.poolFor(size);
+    // A request of unknown size stays in its pool. Each one that left would make room for another.
+    const pool = this.partialBytes > UNPAUSED_BYTES ? this.#pool : this.#memory.poolFor(size);
     if (pool !== this.#pool) this.#dropPartial();
     this.#pool = pool;
     this.#setPartial(bytes);
@@ -147,9 +150,10 @@ export class RequestAccount {
     return false;
   }
 
-  /** The request being received is complete. */
-  received(): void {
-    if (this.partialBytes > 0 || this.#pool.overdrawnBy === this) this.#dropPartial();
+  /** A request is complete, and `left` bytes stay buffered. A connection with further large requests under way keeps its pool and its overdraft. */
+  received(left = 0): void {
+    if (left > UNPAUSED_BYTES) this.#setPartial(left);
+    else if (this.partialBytes > 0 || this.#pool.overdrawnBy === this) this.#dropPartial();
   }
 
   /** Counts a complete request until {@link release} of the same size, even if the connection closes. */

@@ -81,12 +81,12 @@ it('limits the time and the bytes before a login, and lets the session say why',
   expect(lines.join()).toMatch(/before the login exceeds 131072 bytes.*no login within 30000 ms/);
 });
 
-it('reads ahead while a request waits, and charges both', () => {
+it('reads ahead while a request waits, and charges only the request', () => {
   const { clients, connect } = node();
   const client = connect();
   client.mayStart = false;
   client.send(`12345\n${'x'.repeat(64 * KIB - 1)}`);
-  expect([client.socket.paused, clients.requests.bytes]).toEqual([false, 64 * KIB + 4]);
+  expect([client.socket.paused, clients.requests.bytes]).toEqual([false, 5]);
   client.send('x');
   expect(client.socket.paused).toBe(true);
   client.connection.close({ kind: 'operator', message: 'maintenance' });
@@ -109,6 +109,18 @@ it.each([100 * KIB, 3000 * KIB])(
     expect(clients.requests.bytes).toBe(0);
   },
 );
+
+it('bounds requests that do not announce their size', async () => {
+  const { clock, clients, connect } = node({ memory: { requests: 2048 * KIB } });
+  const senders = Array.from({ length: 10 }, () => connect());
+  const chunk = Buffer.alloc(64 * KIB, 'x');
+  for (let round = 0; round < 400; round += 1) {
+    for (const { socket, connection, handler } of senders)
+      if (!socket.paused && connection.bytesIn < 3000 * KIB) handler.onData(chunk);
+    await clock.advance(1);
+  }
+  expect(clients.requests.bytes).toBeLessThan(5000 * KIB);
+});
 
 it('tells a session that it is blocked, and does not close it while the node takes no publishes', async () => {
   let isBackedUp = true;

@@ -5,7 +5,7 @@ export function testClients(ports, { memory = {}, limits = {}, isBackedUp = () =
   const audit = { authenticationFailed: (_host, _mechanism, { reason }) => ports.log.log('warn', reason) };
   return new ClientServer({
     ports,
-    security: { clock: ports.clock, quotas: { enabled: false }, audit },
+    security: { clock: ports.clock, quotas: { enabled: false }, audit, watchUsers: () => () => undefined },
     memory: { requests: Infinity, responses: Infinity, sessions: Infinity, ...memory },
     limit: (key) => limits[key] ?? 10_000,
     isBackedUp,
