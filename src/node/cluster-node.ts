@@ -20,7 +20,7 @@ import {
   serveController,
   tellLeaderless,
 } from '../cluster/controller/index.ts';
-import type { CommandPort, LifecycleState } from '../cluster/controller/index.ts';
+import type { BrokerLife, CommandPort, LifecycleState } from '../cluster/controller/index.ts';
 import { Bootstrap, MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
 import { emptyImage, ImageWaiters, integerOf, setBrokerConfig, TopicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
@@ -131,9 +131,7 @@ export class ClusterNode implements NodeServices {
     this.transport = createPeerTransport(transportOptions(config, ports, store, incarnation), this.#peerEvents());
     this.transport.onRoom(() => this.replicas.onRoom());
     const life = { node: config.node, incarnation };
-    const mayFragment = (): boolean => this.image().featureLevel >= FeatureLevel.V3;
-    this.rpc = new Rpc({ self: life, ports, transport: this.transport, mayFragment });
-    this.rpc.serve(DISCOVER_VOTERS, () => describeVoters(this.image()));
+    this.rpc = this.#makeRpc(life);
     this.#discovery = new VoterDiscovery(options, this.transport, this.rpc, () => this.#connectPeers(this.image()));
     const configured = config.join.length > 0 ? [] : config.voters.map(({ node }) => node);
     // The handshakes go on showing an empty directory until somebody leads: others may not have seen all of them yet.
@@ -143,16 +141,7 @@ export class ClusterNode implements NodeServices {
     this.versions = new FeatureLevels(options, this.transport, () => this.#voterIds());
     this.controller = this.#makeController();
     serveController(this.rpc, this.controller);
-    this.#client = new ControllerClient(
-      {
-        self: life,
-        clock: ports.clock,
-        rpc: this.rpc,
-        controller: this.controller,
-        knownController: () => this.metadataLeader,
-      },
-      CLIENT_SETTINGS,
-    );
+    this.#client = this.#makeControllerClient(life);
     this.#requests = new ControllerRequests(life, this.#client, ports.log);
     this.hosting = this.#makeHosting();
     const image = (): MetadataImage => this.image();
@@ -190,6 +179,22 @@ export class ClusterNode implements NodeServices {
     this.protocols = { kafka: this.server };
     this.#gate = new ProtocolGate(ports, config.timing.brokerSession, this.protocols);
     this.maintenance = new LogMaintenance(options, image, this);
+  }
+
+  #makeRpc(self: BrokerLife): Rpc {
+    const mayFragment = (): boolean => this.image().featureLevel >= FeatureLevel.V3;
+    const rpc = new Rpc({ self, ports: this.options.ports, transport: this.transport, mayFragment });
+    rpc.serve(DISCOVER_VOTERS, () => describeVoters(this.image()));
+    return rpc;
+  }
+
+  #makeControllerClient(self: BrokerLife): ControllerClient {
+    const { rpc, controller } = this;
+    const knownController = (): NodeId | null => this.metadataLeader;
+    return new ControllerClient(
+      { self, clock: this.options.ports.clock, rpc, controller, knownController },
+      CLIENT_SETTINGS,
+    );
   }
 
   #makeController(): Controller {

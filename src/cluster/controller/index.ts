@@ -1,31 +1,22 @@
 /** The face of the controller room: the loop, the way to it, and what can be asked. */
 export { Controller } from './controller.ts';
-export type { ControllerPorts, ControllerSettings, ControllerStatus } from './controller.ts';
 export type { Appended, MetadataLog } from './metadata-log.ts';
 export type { ContactOf } from './sessions.ts';
-export type { ControllerDefaults, Decision, DecisionContext, MemberVersion, NodeVersions } from './decision.ts';
-export { decide, PRODUCER_ID_BLOCK } from './decide.ts';
+export type { Decision, DecisionContext, MemberVersion, NodeVersions } from './decision.ts';
+export { decide } from './decide.ts';
 export { isLive } from './election.ts';
 export { serveController } from './controller-service.ts';
 export { ControllerClient } from './controller-client.ts';
-export type {
-  ControllerClientPorts,
-  ControllerClientSettings,
-  ProposalResult,
-  Repeatable,
-} from './controller-client.ts';
 export { BrokerLifecycle } from './broker-lifecycle.ts';
-export type { BrokerLifecyclePorts, BrokerLifecycleSettings, LifecycleState } from './broker-lifecycle.ts';
+export type { LifecycleState } from './broker-lifecycle.ts';
 export type { RemoteCommand } from './controller-codec.ts';
-export { KAFKA_ERROR_OF, kafkaErrorOf } from './refusal.ts';
-export type { Refusal, RefusalReason } from './refusal.ts';
+export { kafkaErrorOf } from './refusal.ts';
+export type { Refusal } from './refusal.ts';
 export type {
-  AdminCommand,
   AllocateProducerIds,
   AlterConfigs,
   AnswerOf,
   Answers,
-  BrokerCommand,
   BrokerLife,
   Command,
   ConfigChange,
@@ -48,8 +39,8 @@ export { noAnswer } from './command-port.ts';
 export type { CommandPort } from './command-port.ts';
 export { tellLeaderless } from './tell-leaderless.ts';
 export type { ChangeVoter, ReportQuorumVoters } from './command.ts';
-export type { AlterQuotas, QuotaChange, SecurityCommand, UserChange } from './security-command.ts';
+export type { QuotaChange, SecurityCommand, UserChange } from './security-command.ts';
 export type { ChangeSubscription } from './decide-subscription.ts';
-export type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
+export type { ChangeRouting } from './routing-command.ts';
 export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknownVhost } from './routing-rules.ts';
 export { DELAY_TOPIC_PREFIX, delayTopicOf } from './decide-topic.ts';

@@ -3,13 +3,11 @@ export { emptyImage } from './image.ts';
 export type { Broker, LossyReplica, MetadataImage, Partition, Replication, Topic } from './image.ts';
 export type { ConfigScope, Leadership, MetadataRecord, PartitionChanged } from './record.ts';
 export { decodeRecord, encodeRecord } from './record-codec.ts';
-export type { DecodedRecord } from './record-codec.ts';
 export { isAllowedAtLevel } from './record-level.ts';
 export { applyRecord, applyRecords, withPosition } from './apply.ts';
 export { decodeImage, encodeImage } from './snapshot.ts';
-export type { DecodedImage } from './snapshot.ts';
 export { describeConfigType, integerOf, invalidConfigValue, listOf, tidyConfigValue } from './config-definition.ts';
-export type { ConfigDefinition, ConfigType } from './config-definition.ts';
+export type { ConfigDefinition } from './config-definition.ts';
 export { TOPIC_CONFIGS, invalidTopicConfig, topicConfigDefinition } from './topic-config.ts';
 export { CLUSTER_CONFIGS, clusterConfigDefinition, invalidClusterConfig } from './cluster-config.ts';
 export {
@@ -35,7 +33,7 @@ export {
   topicConfigList,
   topicConfigNumber,
 } from './effective-config.ts';
-export type { ConfigSource, ConfigSynonym, DescribedConfig, NodeValue, NodeValues } from './effective-config.ts';
+export type { DescribedConfig, NodeValue, NodeValues } from './effective-config.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
 export { PersistentMap } from './persistent-map.ts';

@@ -25,7 +25,6 @@ import type { TopicFilter } from './consumer/topics-view.ts';
 
 /** The internal topic that holds groups and offsets: 50 partitions, `cleanup.policy=compact`. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
-export const OFFSETS_TOPIC_PARTITIONS = 50;
 
 export interface GroupCoordinatorOptions {
   readonly settings: CoordinatorSettings;

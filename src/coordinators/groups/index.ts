@@ -7,7 +7,7 @@
 export { deleteGroups, describeGroups, listGroups } from './admin-requests.ts';
 export { consumerGroupDescribe, consumerGroupHeartbeat } from './consumer/consumer-requests.ts';
 export { findCoordinator } from './find-coordinator.ts';
-export { GroupCoordinator, OFFSETS_TOPIC, OFFSETS_TOPIC_PARTITIONS } from './group-coordinator.ts';
+export { GroupCoordinator, OFFSETS_TOPIC } from './group-coordinator.ts';
 export type { GroupCoordinatorOptions, GroupRequestContext, VerifyOffsets } from './group-coordinator.ts';
 export { heartbeat, joinGroup, leaveGroup, syncGroup } from './classic/membership-requests.ts';
 export { offsetCommit } from './offsets/offset-commit.ts';

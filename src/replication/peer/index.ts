@@ -1,6 +1,5 @@
 /** The peer transport's face. Outsiders import this file only. */
-export { DEFAULT_PEER_LIMITS, DEFAULT_PEER_TIMINGS } from './peer-settings.ts';
-export type { PeerLimits, PeerTimings } from './peer-settings.ts';
+export { DEFAULT_PEER_LIMITS } from './peer-settings.ts';
 export type { PeerEvents, PeerIdentity, PeerStatus, PeerTransport } from './peer-transport.ts';
 export type { CallItem } from './frame-item.ts';
 export { createPeerTransport } from './transport.ts';

@@ -148,13 +148,6 @@ export function hasRegex(member: MemberSubscription): boolean {
   return member.topicRegex !== null && member.topicRegex !== '';
 }
 
-/** Whether somebody in the group reads `topic`. */
-export function readsTopic(group: ConsumerGroup, topic: string): boolean {
-  for (const { topicNames } of group.members.values()) if (topicNames.includes(topic)) return true;
-  for (const { topics } of group.regexes.values()) if (topics.includes(topic)) return true;
-  return false;
-}
-
 /** Who has the partition now; null: nobody. */
 export function ownerOf(group: ConsumerGroup, topicId: string, partition: number): string | null {
   return group.owners.get(topicId)?.get(partition) ?? null;
