@@ -1,4 +1,9 @@
-/** 1,000 records of 1 KiB a second: from when a record was due to when the consumer has it. */
+/**
+ * 1,000 records of 1 KiB a second: from when a record was due to when the consumer has it.
+ *
+ * Like a stock producer, it keeps at most five requests in flight and batches what is due. Kafka handles one request of a
+ * connection at a time, so a request for each record would only measure its growing backlog.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildBatch, nextBatch, readRecords, refuseCompressed } from '../../storage/batch/index.ts';
 import { fetchFrom, leaderOf, produceTo } from '../bench-cluster.ts';
@@ -10,11 +15,16 @@ import type { Workload } from './workload.ts';
 
 const RATE = 1000;
 const VALUE_BYTES = 1024;
+const IN_FLIGHT = 5;
+const BATCH_RECORDS_MAX = 900;
 
-function numbered(number: number): Uint8Array {
-  const value = Buffer.alloc(VALUE_BYTES);
-  value.writeUInt32BE(number);
-  return buildBatch({ records: [{ key: null, value, timestamp: Date.now() }] });
+function numbered(first: number, count: number): Uint8Array {
+  const records = Array.from({ length: count }, (_, index) => {
+    const value = Buffer.alloc(VALUE_BYTES);
+    value.writeUInt32BE(first + index);
+    return { key: null, value, timestamp: Date.now() };
+  });
+  return buildBatch({ records });
 }
 
 export async function deliveryLatency(
@@ -55,19 +65,21 @@ export async function deliveryLatency(
       }
     }
   };
-  const write = async (): Promise<void> => {
-    const sent: Promise<void>[] = [];
-    for (let number = 0; number < count;) {
-      while (number < count && dueAt(number) <= performance.now()) {
-        sent.push(produceTo(producer, node, topic, [{ partition: 0, records: numbered(number) }]));
-        number += 1;
+  let next = 0;
+  const lane = async (): Promise<void> => {
+    while (next < count) {
+      const due = Math.min(count, Math.floor(((performance.now() - started) * RATE) / 1000) + 1);
+      const size = Math.min(due - next, BATCH_RECORDS_MAX);
+      if (size <= 0) await sleep(1);
+      else {
+        const records = numbered(next, size);
+        next += size;
+        await produceTo(producer, node, topic, [{ partition: 0, records }]);
       }
-      await sleep(1);
     }
-    await Promise.all(sent);
   };
   const warmedUp = sleep(dueAt(warm) - performance.now()).then(() => new Stretch(bench.pids));
-  const [stretch] = await Promise.all([warmedUp, read(), write()]);
+  const [stretch] = await Promise.all([warmedUp, read(), ...Array.from({ length: IN_FLIGHT }, lane)]);
   const { seconds, nodesCpu, otherCores } = stretch.end();
   figures.latencies('due to received', times);
   figures.add('server CPU', (nodesCpu / seconds) * 100, '% of a core');

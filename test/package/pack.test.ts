@@ -150,7 +150,9 @@ describe('installed offline into an empty folder', () => {
     await type('flotilla up --detach --temp --protocols all');
     const pages = runnablePages().filter((page) => !startsCluster(page));
     const runs = pages.map((page) => followPage(page, folder, basePort));
-    const steps = await Promise.all(runs).finally(() => Promise.allSettled(runs));
+    await Promise.allSettled(runs);
+    // A page that failed has stopped the cluster.
+    const steps = await Promise.all(runs);
     await type('flotilla down');
     expect(steps.flat()).toEqual(expect.arrayContaining(['node emails.mjs', 'node amqp.mjs', 'node grpc.mjs']));
   });
