@@ -1,5 +1,6 @@
 /** `flotilla connection`, its HTTP routes, and the dead-letter queues that the CLI and the HTTP API report. */
 import { expect, it } from 'vitest';
+import { closeConnections, listConnections } from '../../src/cli/commands/connection.ts';
 import { listDeadLetterQueues } from '../../src/cli/commands/dlq.ts';
 import { cannedContext } from '../cli/canned-context.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
@@ -19,6 +20,55 @@ function cli(cluster, begin, format = 'table') {
     return output();
   };
 }
+
+it('lists the consumers of a queue on every node, and closing one returns its messages', () =>
+  amqplibStory({ nodes: 3 }, async ({ cluster, connect, client, pause }) => {
+    const { ok, begin } = serveApi(cluster);
+    const [run, errors] = [cli(cluster, begin), []];
+    await client(async () => {
+      for (const node of [2, 3]) {
+        const connection = await connect(node);
+        connection.on('close', (error) => errors.push(error?.message));
+        const channel = await connection.createConfirmChannel();
+        await channel.assertQueue('jobs');
+        await channel.prefetch(node);
+        for (let index = 0; index < 4; index += 1) channel.sendToQueue('jobs', Buffer.from('x'));
+        await channel.waitForConfirms();
+        await channel.consume('jobs', () => {}, { consumerTag: `worker\u001b${node}` });
+      }
+      await pause(200);
+    });
+    const { connections, total } = await ok('GET /connections?topic=jobs');
+    expect(total).toBe(2);
+    expect(connections).toMatchObject(
+      [2, 3].map((node) => ({
+        node,
+        protocol: 'amqp',
+        totals: { published: 4, delivered: node },
+        rates: { published: 0 },
+        consumers: [{ queue: 'jobs', prefetch: node, unacknowledged: node }],
+      })),
+    );
+    expect(await ok('GET /connections?protocol=amqp&offset=1&limit=1')).toMatchObject({
+      total: 2,
+      connections: [{ node: 3 }],
+    });
+    const table = await run(listConnections, { queue: 'jobs' });
+    expect(table).toMatch(/jobs +worker\S+2 +2 +2 /);
+    expect(table).not.toContain('\u001b');
+
+    const { id } = connections[1];
+    expect(await run(closeConnections, [id], { reason: 'stuck' })).toBe('closed 1 connection\n');
+    await client(() => pause(500));
+    expect(errors).toEqual([expect.stringContaining('closed by an operator: stuck')]);
+    expect((await ok('GET /queues/jobs')).subscriptions).toMatchObject([{ ready: 6, acquired: 2 }]);
+    await cluster.run(10_000);
+    await expect(run(closeConnections, [id], {})).rejects.toMatchObject({ exitCode: 65 });
+    await expect(run(closeConnections, [], {})).rejects.toMatchObject({ exitCode: 64 });
+    cluster.machine(2).kill();
+    expect(await ok('GET /connections?protocol=amqp')).toMatchObject({ total: 0, missingNodes: [2] });
+    await expect(run(closeConnections, [connections[0].id], {})).rejects.toThrow('no response from node 2');
+  }));
 
 it("closes a user's connections for an operator with alter only, and audits it", async () => {
   const cluster = await SaslCluster.start([], 1);
