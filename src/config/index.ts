@@ -1,25 +1,16 @@
 /** The face of configuration: settings as they are written, and as a node uses them. */
 export { nearest } from './nearest.ts';
 export { nodeConfig } from './node-config.ts';
-export type {
-  InternalTopicSettings,
-  NodeConfig,
-  NodeConfigResult,
-  NodeLimits,
-  Timing,
-  TopicDefaults,
-  VoterAddress,
-} from './node-config.ts';
+export type { InternalTopicSettings, NodeConfig, VoterAddress } from './node-config.ts';
 export { segmentFilesMax } from './open-files.ts';
 export { describeSettings, readEnvironment, readSettings } from './read-settings.ts';
-export type { ReadSettings, SettingInForce, Settings, SettingSources, SettingsResult } from './read-settings.ts';
+export type { ReadSettings, Settings, SettingSources } from './read-settings.ts';
 export { describeAllowed } from './setting.ts';
 export type { Setting } from './setting.ts';
 export { SETTINGS } from './settings.ts';
-export type { SettingKey } from './settings.ts';
 export { memoryBudget } from './memory-budget.ts';
 export { NODE_CERTIFICATE_NAME } from './listener-settings.ts';
-export type { ListenerConfig, ProtocolConfig } from './listeners.ts';
+export type { ProtocolConfig } from './listeners.ts';
 export { enabledProtocols, parentProtocol, PROTOCOL_NAMES, PROTOCOLS } from './protocols.ts';
 export type { ProtocolName } from './protocols.ts';
 export { isLoopback, openListeners } from './open-listeners.ts';

@@ -19,7 +19,7 @@ import {
 } from '../config/index.ts';
 import type { NodeConfig, Settings } from '../config/index.ts';
 import { ListenError } from '../platform/ports/index.ts';
-import type { HttpAnswerer, HttpListener, LogFields, LogLevel, LogSink, Ports } from '../platform/ports/index.ts';
+import type { HttpAnswerer, Listener, LogFields, LogLevel, LogSink, Ports } from '../platform/ports/index.ts';
 import {
   absolutePath,
   keepHeapRoom,
@@ -225,7 +225,7 @@ async function openAdmin(
   real: RealPorts,
   running: RunningNode,
   answer: HttpAnswerer,
-): Promise<HttpListener> {
+): Promise<Listener> {
   const { config } = configured;
   try {
     return await http.listen(config.admin.host, config.admin.port, answer);

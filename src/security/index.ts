@@ -2,7 +2,6 @@
 export { CLUSTER_RESOURCE } from '../cluster/metadata/index.ts';
 export type { Operation, ResourceType } from '../cluster/metadata/index.ts';
 export { AccessKeys, parseAccessKeys } from './access-keys.ts';
-export { AuditLog } from './audit-log.ts';
 export { Authorizer, describeVerdict, parseSuperUsers } from './authorizer.ts';
 export { parseMappingRules } from './principal-mapping.ts';
 export { ANONYMOUS, callerOf, canonicalHost, permanentLogin, userName } from './principal.ts';

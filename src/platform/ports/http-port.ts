@@ -49,15 +49,3 @@ export interface HttpAnswer {
 }
 
 export type HttpAnswerer = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
-
-export interface HttpListener {
-  /** The port actually bound. */
-  readonly port: number;
-  /** Stops listening and closes all connections. */
-  close(): Promise<void>;
-}
-
-export interface HttpPort {
-  /** Answers every request with `answer`. Rejects with `ListenError`. */
-  listen(host: string, port: number, answer: HttpAnswerer): Promise<HttpListener>;
-}

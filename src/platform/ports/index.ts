@@ -8,16 +8,7 @@ export { HASH_BYTES } from './crypto-port.ts';
 export type { CryptoPort, HashName, TokenResult, TokenRules, TokenVerifier } from './crypto-port.ts';
 export type { Endpoint } from './endpoint.ts';
 export type { Host } from './host.ts';
-export type {
-  BodyProgress,
-  HttpAnswer,
-  HttpAnswerer,
-  HttpListener,
-  HttpPort,
-  HttpRequest,
-  HttpSocket,
-  HttpWrite,
-} from './http-port.ts';
+export type { BodyProgress, HttpAnswer, HttpAnswerer, HttpRequest, HttpSocket, HttpWrite } from './http-port.ts';
 export type { Http2, Http2Headers, Http2Options, Http2Stream } from './http2-port.ts';
 export type { LogFields, LogLevel, LogSink } from './log-sink.ts';
 export { formatAddress, ListenError } from './network.ts';

@@ -3,8 +3,6 @@ export { optimizeEarly } from './early-optimization.ts';
 export { freePorts } from './free-ports.ts';
 export { reservePorts } from './port-reservation.ts';
 export { keepHeapRoom, heapGrowingPercent } from './heap-growth.ts';
-export { formatLogLine } from './log-line.ts';
-export type { LogFormat, LogLine } from './log-line.ts';
 export { NodeClock } from './node-clock.ts';
 export { NodeHost } from './node-host.ts';
 export { NodeHttp } from './node-http.ts';

@@ -1,22 +1,14 @@
 /**
- * The real `HttpPort`: node:http behind a plain listener.
+ * The server of the admin port: node:http behind a plain listener.
  *
  *   node:net listens at once ── first connection ──▶ node:http is loaded and given this connection and all later ones
  *
  * node:http costs 9 ms and 2 MiB, which nobody who never asks has to pay, least of all the start of a node.
  */
-import { createServer as createListener } from 'node:net';
 import type { Socket } from 'node:net';
 import type { Server } from 'node:http';
-import type {
-  BodyProgress,
-  CertificateSubject,
-  HttpAnswerer,
-  HttpListener,
-  HttpPort,
-  HttpRequest,
-} from '../ports/index.ts';
-import { listenError } from './node-network.ts';
+import type { BodyProgress, CertificateSubject, HttpAnswerer, HttpRequest, Listener } from '../ports/index.ts';
+import { listenTcp } from './node-network.ts';
 import { acceptorOf } from './socket-security.ts';
 import type { SocketSecurity } from './socket-security.ts';
 import { readBody, sendAnswer } from './http-bodies.ts';
@@ -78,7 +70,7 @@ async function makeServer(
   return server;
 }
 
-export class NodeHttp implements HttpPort {
+export class NodeHttp {
   readonly #requestMs: number;
   readonly #security: SocketSecurity;
 
@@ -88,7 +80,8 @@ export class NodeHttp implements HttpPort {
     this.#requestMs = requestMs;
   }
 
-  listen(host: string, port: number, answer: HttpAnswerer): Promise<HttpListener> {
+  /** Rejects with `ListenError`. Closing the listener also closes its connections. */
+  async listen(host: string, port: number, answer: HttpAnswerer): Promise<Listener> {
     let loading: Promise<Server> | null = null;
     const connections = new HttpConnections();
     const clients = new WeakMap<Socket, Client>();
@@ -106,26 +99,15 @@ export class NodeHttp implements HttpPort {
         },
       );
     };
-    return new Promise((resolve, reject) => {
-      const acceptor = acceptorOf(this.#security, take);
-      const listener = createListener((socket) => acceptor.take(socket));
-      listener.once('error', (error) => reject(listenError(error, `${host}:${port}`)));
-      listener.listen({ host, port }, () => {
-        // Connections that there was no file handle for are lost, the listener lives on.
-        listener.on('error', () => undefined);
-        const address = listener.address();
-        const close = (): Promise<void> => {
-          connections.closeAll();
-          listener.close();
-          acceptor.close();
-          loading?.then(
-            (server) => server.close(),
-            () => undefined,
-          );
-          return Promise.resolve();
-        };
-        resolve({ port: address !== null && typeof address === 'object' ? address.port : port, close });
-      });
-    });
+    const listener = await listenTcp(host, port, acceptorOf(this.#security, take), () => undefined);
+    const close = (): Promise<void> => {
+      connections.closeAll();
+      loading?.then(
+        (server) => server.close(),
+        () => undefined,
+      );
+      return listener.close();
+    };
+    return { port: listener.port, close };
   }
 }

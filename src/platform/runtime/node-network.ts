@@ -18,7 +18,7 @@ import type {
 } from '../ports/index.ts';
 import { NameResolver } from './name-resolver.ts';
 import { acceptorOf, describeTlsError } from './socket-security.ts';
-import type { SocketSecurity } from './socket-security.ts';
+import type { SocketAcceptor, SocketSecurity } from './socket-security.ts';
 
 const HIGH_MARK_BYTES = 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -199,30 +199,11 @@ export class NodeNetwork implements Network {
     accept: (connection: Connection) => ConnectionHandler,
     security: SocketSecurity = {},
   ): Promise<Listener> {
-    return new Promise((resolve, reject) => {
-      const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
-      const acceptor = acceptorOf(security, (socket, subject) => {
-        const connection = new NodeConnection(socket, this.#count, subject);
-        connection.attach(accept(connection));
-      });
-      server.on('connection', (socket) => acceptor.take(socket));
-      server.once('error', (error) => reject(listenError(error, `${host}:${port}`)));
-      server.listen({ host, port, backlog: BACKLOG }, () => {
-        server.removeAllListeners('error');
-        server.on('error', (error) => this.#warn(`accept on ${host}:${port} failed: ${error.message}`));
-        const address = server.address();
-        const bound = address !== null && typeof address === 'object' ? address.port : port;
-        resolve({
-          port: bound,
-          close: () => {
-            // The port is free at once; Node's own callback would wait for the connections to end.
-            if (server.listening) server.close();
-            acceptor.close();
-            return Promise.resolve();
-          },
-        });
-      });
+    const acceptor = acceptorOf(security, (socket, subject) => {
+      const connection = new NodeConnection(socket, this.#count, subject);
+      connection.attach(accept(connection));
     });
+    return listenTcp(host, port, acceptor, this.#warn);
   }
 
   connect(
@@ -276,7 +257,35 @@ const LISTEN_ERRORS: ReadonlyMap<string, ListenErrorKind> = new Map([
   ['ENFILE', 'handles'],
 ]);
 
+/** Rejects with `ListenError`. A connection that cannot be accepted is lost, and the listener lives on. */
+export function listenTcp(
+  host: string,
+  port: number,
+  acceptor: SocketAcceptor,
+  warn: (line: string) => void,
+): Promise<Listener> {
+  return new Promise((resolve, reject) => {
+    const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
+    server.on('connection', (socket) => acceptor.take(socket));
+    server.once('error', (error) => reject(listenError(error, `${host}:${port}`)));
+    server.listen({ host, port, backlog: BACKLOG }, () => {
+      server.removeAllListeners('error');
+      server.on('error', (error) => warn(`accept on ${host}:${port} failed: ${error.message}`));
+      const address = server.address();
+      resolve({
+        port: address !== null && typeof address === 'object' ? address.port : port,
+        close: () => {
+          // The port is free at once; Node's own callback would wait for the connections to end.
+          if (server.listening) server.close();
+          acceptor.close();
+          return Promise.resolve();
+        },
+      });
+    });
+  });
+}
+
 /** What `error`, of a listener of node:net, means. */
-export function listenError(error: Error, address: string): ListenError {
+function listenError(error: Error, address: string): ListenError {
   return new ListenError(LISTEN_ERRORS.get(codeOf(error)) ?? 'unavailable', address, error.message);
 }

@@ -1,5 +1,4 @@
 /** The admin room's face: what nodes show, and the server that shows it. */
-export { boundedList, LIST_MAX } from './admin-view.ts';
 export type {
   AdminActions,
   AdminView,
@@ -7,16 +6,10 @@ export type {
   BrokerStatus,
   ClusterStatusView,
   HostedReplica,
-  LocalReplica,
-  MetricSample,
   PartitionName,
   PartitionView,
-  QuorumMember,
   QuorumView,
-  ReplicaStatus,
   SettingView,
-  TopicView,
-  Verdict,
 } from './admin-view.ts';
 export { adminRoutes } from './admin-routes.ts';
 export { serveRoutes } from './admin-server.ts';

@@ -1,13 +1,13 @@
-/** The real HttpPort: on loopback, asked with node:http. */
+/** The server of the admin port: on loopback, asked with node:http. */
 import { once } from 'node:events';
 import { get } from 'node:http';
 import { connect, Server } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { HttpListener, HttpRequest } from '../../../src/platform/ports/http-port.ts';
+import type { HttpRequest, Listener } from '../../../src/platform/ports/index.ts';
 import { ListenError } from '../../../src/platform/ports/index.ts';
 import { NodeHttp } from '../../../src/platform/runtime/index.ts';
 
-let listener: HttpListener | null = null;
+let listener: Listener | null = null;
 afterEach(async () => {
   await listener?.close();
   listener = null;
