@@ -8,9 +8,10 @@ import { NodeClock, NodeNetwork, nodeRandom } from '../src/platform/runtime/inde
 import { API_TABLE } from '../src/kafka-wire/index.ts';
 import { buildBatch } from '../storage/batch/index.ts';
 import { until } from '../test/e2e/deadline.ts';
-import { RealCluster } from '../test/e2e/real-cluster.ts';
+import { startCluster } from '../chaos/testing.ts';
+import type { RealCluster } from '../chaos/testing.ts';
 import type { ConnectionSecurity } from '../src/cli/connection-security.ts';
-import { createAcls, IS_SECURE, SECURE_ARGUMENTS, securityOf } from './secure.ts';
+import { createAcls, IS_SECURE, SECURE_SETTINGS, securityOf } from './secure.ts';
 
 /** How long a client waits for one answer. */
 export type ClientPatience = Pick<ClientOptions, 'requestTimeoutMs' | 'connectTimeoutMs'> & {
@@ -55,28 +56,25 @@ export function connectClient(
 }
 
 export async function startBenchCluster(flush: string, config: readonly string[] = []): Promise<BenchCluster> {
-  const cluster = await RealCluster.create({
-    config: [`flush=${flush}`, ...config],
-    startMs: 120_000,
-    args: IS_SECURE ? SECURE_ARGUMENTS : [],
-  });
-  await cluster.up();
+  const given = Object.fromEntries(config.map((each) => each.split(/=(.*)/s, 2) as [string, string]));
+  const settings = { flush, ...given, ...(IS_SECURE && SECURE_SETTINGS) };
+  const cluster = await startCluster({ faults: false, secure: IS_SECURE, settings });
   const clients: KafkaClient[] = [];
-  const security = IS_SECURE ? await securityOf(cluster.data) : undefined;
+  const security = IS_SECURE ? await securityOf(cluster.dataDir) : undefined;
   const bench: BenchCluster = {
     cluster,
     flush,
-    pids: () => cluster.line.nodes.map(({ pid }) => pid),
+    pids: () => cluster.nodes.map(({ id }) => cluster.pid(id)),
     client: (patience) => {
-      const client = connectClient(cluster.brokers, patience, security);
+      const client = connectClient(cluster.bootstrap, patience, security);
       clients.push(client);
       return client;
     },
     close: async () => {
       for (const client of clients) client.close();
       // In order first, so that a profiler of the nodes can write what it saw.
+      await cluster.stopNode('all');
       await cluster.stop();
-      await cluster.close();
     },
   };
   try {

@@ -42,7 +42,7 @@ export async function sampleResources(
     for (const part of ['logs', 'journal', 'meta'])
       add(
         `disk in ${part}/:MiB`,
-        bench.cluster.line.nodes.map(({ dataDir }) => diskMiB(join(dataDir, part))),
+        bench.cluster.nodes.map(({ dataDir }) => diskMiB(join(dataDir, part))),
       );
   }
   for (const [name, values] of series) {

@@ -69,7 +69,7 @@ async function produceUntil(end: number, client: KafkaClient, partition: number,
 }
 
 function printLogs({ cluster }: BenchCluster): void {
-  const lines = cluster.line.nodes.flatMap(({ id }) => readFileSync(logFileOf(cluster.data, id), 'utf8').split('\n'));
+  const lines = cluster.nodes.flatMap(({ id }) => readFileSync(logFileOf(cluster.dataDir, id), 'utf8').split('\n'));
   for (const line of lines.filter((each) => LOG_LINES.test(each)).sort()) console.log(line);
   console.log(`log lines about ISR changes, all nodes: ${lines.filter((line) => line.includes('ISR changed')).length}`);
 }

@@ -7,13 +7,7 @@ import { API_TABLE } from '../src/kafka-wire/index.ts';
 
 export const IS_SECURE: boolean = process.argv.includes('--secure');
 /** The cluster resource has no ACL, which lets the user create the others. */
-export const SECURE_ARGUMENTS: readonly string[] = [
-  '--secure',
-  '-X',
-  'super.users=User:nobody',
-  '-X',
-  'allow.everyone.if.no.acl.found=true',
-];
+export const SECURE_SETTINGS = { 'super.users': 'User:nobody', 'allow.everyone.if.no.acl.found': true } as const;
 
 const ACLS = 10_000;
 const ACLS_PER_REQUEST = 500;

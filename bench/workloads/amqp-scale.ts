@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'amqplib';
 import type { ChannelModel, ConfirmChannel } from 'amqplib';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import type { Figures } from '../figure.ts';
 import { residentBytes, Stretch } from '../node-processes.ts';
 import type { Workload } from './workload.ts';
@@ -56,7 +57,7 @@ async function useTemporaryQueue(cluster: RealCluster, index: number, publisher:
 async function churn(cluster: RealCluster, seconds: number, figures: Figures): Promise<void> {
   const { connection, channel } = await open(cluster, 0);
   await channel.assertExchange('replies', 'direct');
-  const stretch = new Stretch(cluster.line.nodes.map(({ pid }) => pid));
+  const stretch = new Stretch(cluster.nodes.map(({ id }) => cluster.pid(id)));
   const start = performance.now();
   const uses: Promise<number>[] = [];
   for (let index = 0; index < seconds * TEMPORARY_PER_SECOND; index += 1) {
@@ -75,7 +76,7 @@ async function churn(cluster: RealCluster, seconds: number, figures: Figures): P
 }
 
 async function leftBehind(cluster: RealCluster): Promise<Record<string, number>> {
-  const { nodes } = cluster.line;
+  const { nodes } = cluster;
   const get = async (url: string): Promise<string> => {
     const response = await fetch(url);
     if (!response.ok) throw new Error(`${url}: status ${response.status}`);
@@ -99,12 +100,12 @@ export const amqpScale: Workload = {
   name: 'amqp-scale',
   about: '5,000 AMQP connections, 1,000 queues and 200 temporary queues a second: memory, and what is left behind',
   run: async (flush, figures, { quick }) => {
-    const cluster = await RealCluster.create({ config: [`flush=${flush}`], args: ['--protocols', 'amqp'] });
+    const cluster = await startCluster({ faults: false, settings: { flush }, protocols: 'amqp' });
     let peak = 0;
     let sampler: NodeJS.Timeout | undefined;
     try {
-      const { nodes } = await cluster.up();
-      const largest = (): number => Math.max(...nodes.map(({ pid }) => residentBytes(pid))) / 2 ** 20;
+      const { nodes } = cluster;
+      const largest = (): number => Math.max(...nodes.map(({ id }) => residentBytes(cluster.pid(id)))) / 2 ** 20;
       sampler = setInterval(() => (peak = Math.max(peak, largest())), 200);
       const endPhase = (phase: string): void => {
         figures.add(`peak memory of a node, ${phase}`, peak, 'MiB');
@@ -142,7 +143,7 @@ export const amqpScale: Workload = {
       for (const [what, count] of await grown()) figures.add(`left behind: ${what}`, count, what);
     } finally {
       clearInterval(sampler);
-      await cluster.close();
+      await cluster.stop();
     }
   },
 };

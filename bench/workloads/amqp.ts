@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'amqplib';
 import type { Channel, ConfirmChannel } from 'amqplib';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 import { Figures } from '../figure.ts';
 import type { Workload } from './workload.ts';
 
@@ -118,12 +118,11 @@ function amqpWorkload(name: string, about: string, phases: Phases): Workload {
     run: async (flush, figures, { quick, amqpUrl }) => {
       const scale = quick ? 1 : 8;
       if (amqpUrl !== null) return measure(amqpUrl, phases, figures, scale);
-      const cluster = await RealCluster.create({ args: ['--protocols', 'amqp'], config: [`flush=${flush}`] });
+      const cluster = await startCluster({ faults: false, protocols: 'amqp', settings: { flush } });
       try {
-        await cluster.up();
         await measure(`amqp://${cluster.node(1).amqp}`, phases, figures, scale);
       } finally {
-        await cluster.close();
+        await cluster.stop();
       }
     },
   };

@@ -49,7 +49,7 @@ async function fill(client: KafkaClient, bytes: number): Promise<void> {
 
 /** Bytes of the topic's segments, by node, and whether a file is being cleaned there. */
 function logBytes(bench: BenchCluster): readonly number[] {
-  return bench.cluster.line.nodes.map(({ dataDir }) => {
+  return bench.cluster.nodes.map(({ dataDir }) => {
     const logs = join(dataDir, 'logs');
     const directories = readdirSync(logs).filter((name) => name.startsWith(`${TOPIC}-`));
     return directories.reduce((sum, name) => sum + sizeOf(join(logs, name)), 0);
@@ -73,7 +73,7 @@ interface Pass {
 
 /** What the nodes have told of their passes over the topic. */
 function passes(bench: BenchCluster): readonly Pass[] {
-  return bench.cluster.line.nodes.flatMap(({ id, dataDir }) =>
+  return bench.cluster.nodes.flatMap(({ id, dataDir }) =>
     // Where `up` lets a node write its lines.
     readFileSync(join(dirname(dataDir), 'logs', `node-${id}.log`), 'utf8')
       .split('\n')
@@ -134,13 +134,13 @@ const run: (replicas: number) => Workload['run'] =
       let sizes = logBytes(bench);
       const watch = setInterval(() => {
         const now = logBytes(bench);
-        for (const { pid } of bench.cluster.line.nodes) peak = Math.max(peak, residentBytes(pid));
+        for (const pid of bench.pids()) peak = Math.max(peak, residentBytes(pid));
         if (now.some((bytes, node) => bytes < (sizes[node] ?? 0))) {
           last = performance.now();
         }
         sizes = now;
       }, 20);
-      const resident = Math.max(...bench.cluster.line.nodes.map(({ pid }) => residentBytes(pid)));
+      const resident = Math.max(...bench.pids().map((pid) => residentBytes(pid)));
       await admin.alterConfigs(topic, [set('min.cleanable.dirty.ratio', '0.1')]);
       const isOver = (): boolean => last > 0 && performance.now() - last > 3000;
       const beside = await write(client, 0, () => isOver());

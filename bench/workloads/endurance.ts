@@ -104,7 +104,7 @@ async function timeCommands(bench: BenchCluster, figures: Figures, partitions: n
     await commit(`t${number}`, range(PARTITIONS_PER_TOPIC), 0);
   }
   const run = (command: string) =>
-    runCommand([...command.split(' '), '--bootstrap', bench.cluster.bootstrap], { milliseconds: 60_000 });
+    runCommand([...command.split(' '), '--bootstrap', bench.cluster.bootstrap.join()], { milliseconds: 60_000 });
   await until('a healthy cluster', 60_000, async () => (await run('cluster status')).code === 0);
   for (const command of ['cluster status', 'group describe wide', 'explain partition t0 0']) {
     const times: number[] = [];
@@ -135,7 +135,7 @@ function churnTopics(bench: BenchCluster, figures: Figures, rounds: number): Pro
 }
 
 async function churnConnections(bench: BenchCluster, figures: Figures, connections: number): Promise<void> {
-  const { kafka, pid } = bench.cluster.node(1);
+  const [{ kafka }, pid] = [bench.cluster.node(1), bench.cluster.pid(1)];
   const options = {
     ports: bench.client().ports,
     codec: new WireCodec(),

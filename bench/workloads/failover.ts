@@ -92,12 +92,12 @@ async function hurt(bench: BenchCluster, id: number, how: 'kill' | 'pause', prod
     const before = producer.acknowledged.length;
     await until('acknowledgements go on', 30_000, () => producer.acknowledged.length > before + 50);
     const { gap } = producer;
-    await bench.cluster.restart(id);
+    await bench.cluster.start(id);
     return gap;
   }
-  bench.cluster.signal(id, 'SIGSTOP');
+  process.kill(bench.cluster.pid(id), 'SIGSTOP');
   await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-  bench.cluster.signal(id, 'SIGCONT');
+  process.kill(bench.cluster.pid(id), 'SIGCONT');
   const before = producer.acknowledged.length;
   await until('acknowledgements go on', 30_000, () => producer.acknowledged.length > before + 50);
   return producer.gap;

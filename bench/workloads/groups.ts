@@ -95,7 +95,7 @@ async function round(bench: BenchCluster, protocol: GroupProtocol, number: numbe
 
 /** Until each of ten stock consumers has had a record. */
 async function kafkajsRound(bench: BenchCluster, number: number): Promise<number> {
-  const kafka = new Kafka({ brokers: [...bench.cluster.brokers], clientId: 'bench', logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({ brokers: [...bench.cluster.bootstrap], clientId: 'bench', logLevel: logLevel.NOTHING });
   const consumers = Array.from({ length: MEMBERS }, () =>
     kafka.consumer({
       groupId: `kafkajs-${number}`,

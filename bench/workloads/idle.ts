@@ -25,12 +25,12 @@ export const idle: Workload = {
     try {
       await sleep(quick ? 5000 : 50_000);
       await measureIdle(bench.pids(), figures, '');
-      for (const { id, pid } of bench.cluster.line.nodes)
-        figures.add(`RSS of node ${id}`, residentBytes(pid) / 2 ** 20, 'MiB');
+      for (const { id } of bench.cluster.nodes)
+        figures.add(`RSS of node ${id}`, residentBytes(bench.cluster.pid(id)) / 2 ** 20, 'MiB');
       const times: number[] = [];
       for (let round = 0; round < 10; round += 1) {
         const began = performance.now();
-        const { code, stderr } = await runCommand(['topic', 'list', '--bootstrap', bench.cluster.bootstrap]);
+        const { code, stderr } = await runCommand(['topic', 'list', '--bootstrap', bench.cluster.bootstrap.join()]);
         if (code !== 0) throw new Error(stderr);
         times.push(performance.now() - began);
       }

@@ -35,7 +35,7 @@ function workload(name: string, about: string, run: (parts: QueueBench) => Promi
     run: async (flush, figures, { quick }) => {
       const bench = await startBenchCluster(flush);
       try {
-        const client = await connect(bench.cluster.bootstrap);
+        const client = await connect(bench.cluster.bootstrap.join());
         try {
           await run({ bench, client, queue: await client.queue(NAME), figures, scale: quick ? 0.1 : 1 });
         } finally {
@@ -146,7 +146,7 @@ async function reclaim({ bench, queue, figures, scale }: QueueBench): Promise<vo
   await sendAndWork(queue, (5e9 * scale) / value.length, value);
   await sleep(5000);
   const largest = (part: string): number =>
-    Math.max(...bench.cluster.line.nodes.map(({ dataDir }) => diskMiB(join(dataDir, part))));
+    Math.max(...bench.cluster.nodes.map(({ dataDir }) => diskMiB(join(dataDir, part))));
   for (const part of ['logs', 'queue-index', 'journal']) figures.add(`disk in ${part}/`, largest(part), 'MiB');
   figures.add('buried', (await queue.counts()).buried, 'messages');
 }

@@ -10,8 +10,8 @@ import { encodeAclFilter } from '../../src/cluster/metadata/index.ts';
 import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
 import { runCommand } from '../../test/e2e/command.ts';
 import { until, within } from '../../test/e2e/deadline.ts';
-import { withCluster } from '../../test/e2e/real-cluster.ts';
-import type { RealCluster } from '../../test/e2e/real-cluster.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
+import { localDirectory, withCluster } from '../../test/e2e/with-cluster.ts';
 import { connectClient } from '../bench-cluster.ts';
 import { createAcls, securityOf } from '../secure.ts';
 import type { Workload } from './workload.ts';
@@ -34,18 +34,18 @@ const REVOCATIONS: Readonly<Record<string, (admin: KafkaClient, user: string) =>
 };
 
 async function cli(cluster: RealCluster, line: string): Promise<void> {
-  const environment = { FLOTILLA_HOME: join(cluster.data, 'home') };
-  const { code, stderr } = await runCommand(line.split(' '), { environment });
+  const directory = localDirectory(cluster);
+  const { code, stderr } = await runCommand(line.split(' '), { directory });
   if (code !== 0) throw new Error(`flotilla ${line} exited with ${code}: ${stderr}`);
 }
 
 async function connectNewUser(cluster: RealCluster, saslUser: string): Promise<KafkaClient> {
-  const saslPasswordFile = join(cluster.data, 'user.password');
+  const saslPasswordFile = join(cluster.dataDir, 'user.password');
   writeFileSync(saslPasswordFile, `password of ${saslUser}\n`);
   await cli(cluster, `user create ${saslUser} --password-file ${saslPasswordFile}`);
   await cli(cluster, `acl add --principal ${saslUser} --operation read --topic ${TOPIC}`);
-  const tlsCa = clientAccess(securityDirectoryOf(cluster.data)).caFile;
-  return connectClient(cluster.brokers, {}, await connectionSecurity({ tlsCa, saslUser, saslPasswordFile }));
+  const tlsCa = clientAccess(securityDirectoryOf(cluster.dataDir)).caFile;
+  return connectClient(cluster.bootstrap, {}, await connectionSecurity({ tlsCa, saslUser, saslPasswordFile }));
 }
 
 /** A closed connection is no answer: only a denial or a failed login counts as refused. */
@@ -81,8 +81,8 @@ export const revocation: Workload = {
   name: 'revocation',
   about: 'with 10,000 ACLs: from sending a revocation until every node refuses the user',
   run: (flush, figures, { quick }) =>
-    withCluster({ config: [`flush=${flush}`], args: ['--secure'] }, async (cluster) => {
-      const admin = connectClient(cluster.brokers, {}, await securityOf(cluster.data));
+    withCluster({ settings: { flush }, secure: true }, async (cluster) => {
+      const admin = connectClient(cluster.bootstrap, {}, await securityOf(cluster.dataDir));
       const clients: KafkaClient[] = [];
       const rounds = async (when: string, nodes: readonly number[]): Promise<void> => {
         for (const [what, revoke] of Object.entries(REVOCATIONS)) {
@@ -99,7 +99,7 @@ export const revocation: Workload = {
       try {
         await createAcls(admin);
         await cli(cluster, `topic create ${TOPIC}`);
-        const nodes = cluster.line.nodes.map(({ id }) => id);
+        const nodes = cluster.nodes.map(({ id }) => id);
         await rounds('all nodes up', nodes);
         const controller = present((await new AdminClient(admin).describeCluster()).controller, 'a controller');
         await cluster.kill(controller);

@@ -5,7 +5,8 @@ import type { KafkaClient } from '../../src/client/index.ts';
 import { untilAllSucceed } from '../../src/client/leader-requests.ts';
 import { listOffsets } from '../../src/client/log-offsets.ts';
 import { until } from '../../test/e2e/deadline.ts';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/testing.ts';
 import { batchOf, connectClient, produceTo, startBenchCluster } from '../bench-cluster.ts';
 import type { BenchCluster } from '../bench-cluster.ts';
 import type { Figures } from '../figure.ts';
@@ -47,7 +48,7 @@ async function timed(figures: Figures, what: string, work: () => Promise<unknown
 }
 
 function largestResidentMiB(cluster: RealCluster): number {
-  return Math.max(...cluster.line.nodes.map(({ pid }) => residentBytes(pid))) / 2 ** 20;
+  return Math.max(...cluster.nodes.map(({ id }) => residentBytes(cluster.pid(id)))) / 2 ** 20;
 }
 
 /** Resolves when every partition has `inSync` in-sync replicas and its leader has answered a request. */
@@ -100,15 +101,15 @@ async function measureFailures(bench: BenchCluster, figures: Figures, shape: Sha
     await untilServed(client, names, 2);
   });
   await timed(figures, `${label}: its restart until all are in sync`, async () => {
-    await cluster.restart(victim);
+    await cluster.start(victim);
     await untilServed(client, names, 3);
   });
-  await cluster.killAll();
+  await cluster.kill('all');
   await timed(figures, `${label}: restart after kill -9 of all nodes until all are in sync`, async () => {
-    await cluster.up();
+    await cluster.start('all');
     await untilServed(bench.client(PATIENCE), names, 3);
   });
-  await cluster.killAll();
+  await cluster.kill('all');
 }
 
 /** Waits for the checkpoint that follows the last change, which writes a file for every partition. */
@@ -148,7 +149,7 @@ export const scale: Workload = {
 };
 
 async function withClient(cluster: RealCluster, use: (client: KafkaClient) => Promise<unknown>): Promise<void> {
-  const client = connectClient(cluster.brokers);
+  const client = connectClient(cluster.bootstrap);
   try {
     await use(client);
   } finally {
@@ -167,13 +168,13 @@ async function append(client: KafkaClient, bytes: number): Promise<void> {
 
 async function measureRestarts(cluster: RealCluster, figures: Figures, label: string): Promise<void> {
   const start = async (): Promise<void> => {
-    await cluster.up();
+    await cluster.start('all');
     await withClient(cluster, (client) => untilServed(client, [LOG_TOPIC], 1));
   };
   figures.add(`${label}: RSS after writing`, largestResidentMiB(cluster), 'MiB');
-  await cluster.killAll();
+  await cluster.kill('all');
   await timed(figures, `${label}: restart after kill -9 until served`, start);
-  await cluster.stop();
+  await cluster.stopNode('all');
   await timed(figures, `${label}: restart after SIGTERM until served`, start);
   figures.add(`${label}: RSS after that restart`, largestResidentMiB(cluster), 'MiB');
 }
@@ -182,9 +183,8 @@ export const logSize: Workload = {
   name: 'log-size',
   about: 'one node with 1 and 10 GB in one partition: restart and memory',
   run: async (flush, figures, { quick }) => {
-    const cluster = await RealCluster.create({ nodes: 1, config: [`flush=${flush}`] });
+    const cluster = await startCluster({ faults: false, nodes: 1, settings: { flush } });
     try {
-      await cluster.up();
       const topic = { name: LOG_TOPIC, partitions: 1, replicationFactor: 1, configs: {} };
       await withClient(cluster, (client) => new AdminClient(client).createTopic(topic));
       let written = 0;
@@ -195,7 +195,7 @@ export const logSize: Workload = {
         await measureRestarts(cluster, figures, `${gigabytes} GB`);
       }
     } finally {
-      await cluster.close();
+      await cluster.stop();
     }
   },
 };

@@ -1,5 +1,5 @@
 /** From the start of `flotilla up` on an empty directory to its line of readiness, and to the first record with acks=all. */
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 import { batchOf, connectClient, leaderOf, makeTopic, produceTo } from '../bench-cluster.ts';
 import { percentile } from '../figure.ts';
 import { cpuSeconds } from '../node-processes.ts';
@@ -13,24 +13,23 @@ interface Start {
 }
 
 async function startOnce(nodes: number, flush: string): Promise<Start> {
-  const cluster = await RealCluster.create({ nodes, config: [`flush=${flush}`] });
+  const began = performance.now();
+  const cluster = await startCluster({ faults: false, nodes, settings: { flush } });
   try {
-    const began = performance.now();
-    const line = await cluster.up();
     const ready = performance.now() - began;
-    const cpu = cpuSeconds(line.nodes.map(({ pid }) => pid));
-    const client = connectClient(cluster.brokers);
+    const cpu = cpuSeconds(cluster.nodes.map(({ id }) => cluster.pid(id)));
+    const client = connectClient(cluster.bootstrap);
     try {
       if (nodes === 3) {
         await makeTopic(client, 'first', 1);
         await produceTo(client, leaderOf(client, 'first', 0), 'first', [{ partition: 0, records: batchOf(1, 100) }]);
       }
-      return { ready, reported: line.readyMs, firstRecord: performance.now() - began, cpu };
+      return { ready, reported: cluster.info.readyMs, firstRecord: performance.now() - began, cpu };
     } finally {
       client.close();
     }
   } finally {
-    await cluster.close();
+    await cluster.stop();
   }
 }
 

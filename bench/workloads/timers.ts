@@ -58,7 +58,7 @@ async function killLeader(bench: BenchCluster, topic: string, at: number): Promi
   const leader = leaderOf(client, topic, 0);
   await bench.cluster.kill(leader);
   await sleep(1000);
-  await bench.cluster.restart(leader);
+  await bench.cluster.start(leader);
 }
 
 export const timers: Workload = {

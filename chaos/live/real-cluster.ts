@@ -273,7 +273,8 @@ export class RealCluster {
     const running = this.#idsOf(node)
       .map((id) => this.#processOf(id))
       .filter(isAlive);
-    for (const { pid } of running) requestStop(pid, 'SIGTERM');
+    // With SIGUSR2 a node does not try to move its leaderships to nodes that are stopping too.
+    for (const { pid } of running) requestStop(pid, node === 'all' ? 'SIGUSR2' : 'SIGTERM');
     while (running.some(isAlive)) await sleep(POLL_MS);
     // Resolves when `up` has seen the exits too.
     await this.kill(node);

@@ -1,7 +1,7 @@
 /** `npm run interop:amqp`: stock AMQP clients against Flotilla, compared with their recorded outcomes on RabbitMQ. See `../suite.ts`. */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { RealCluster } from '../../test/e2e/real-cluster.ts';
+import { startCluster } from '../../chaos/testing.ts';
 import { cache, jarsOfPom, once, pythonWith, succeed } from '../client.ts';
 import { runSuite } from '../suite.ts';
 
@@ -59,8 +59,7 @@ await runSuite({
     },
   },
   start: async (nodes) => {
-    const cluster = await RealCluster.create({ nodes, args: ['--protocols', 'amqp'] });
-    const line = await cluster.up();
-    return { addresses: line.nodes.map(({ amqp = '' }) => amqp), close: () => cluster.close() };
+    const cluster = await startCluster({ faults: false, nodes, protocols: 'amqp' });
+    return { addresses: cluster.nodes.map(({ amqp = '' }) => amqp), close: () => cluster.stop() };
   },
 });

@@ -4,10 +4,10 @@ import { connect } from 'amqplib';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
-import { startCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
 
 it('a connection keeps its consumer and its deliveries when the leader dies', async () => {
-  const cluster = await startCluster({ faults: false, protocols: 'amqp' });
+  const cluster = await startRealCluster({ faults: false, protocols: 'amqp' });
   onTestFinished(() => cluster.stop());
   const open = async (id) => {
     const connection = (await connect(`amqp://${cluster.node(id).amqp}`)).on('error', () => undefined);

@@ -6,14 +6,14 @@ import type { Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { within } from './deadline.ts';
 import { NumberedProducer } from './numbered-producer.ts';
-import { startCluster } from '../../chaos/testing.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { createTopic } from './stock-client.ts';
 
 let cluster: RealCluster;
 let bystander: NumberedProducer;
 beforeAll(async () => {
-  cluster = await startCluster({ faults: false, nodes: 1 });
+  cluster = await startRealCluster({ faults: false, nodes: 1 });
   await createTopic(cluster.bootstrap, 'bystander', 1, 1);
   bystander = new NumberedProducer(cluster.bootstrap, 'bystander', 1, false);
   await bystander.start();

@@ -2,10 +2,10 @@
 import { Client } from 'node-beanstalk';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from './command.ts';
-import { startCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
 
 it('a connection outlives the leader of its tube, and jobs outlive every process', async () => {
-  const cluster = await startCluster({ faults: false, protocols: 'beanstalk' });
+  const cluster = await startRealCluster({ faults: false, protocols: 'beanstalk' });
   onTestFinished(() => cluster.stop());
   const connect = async (id) => {
     const [host, port] = cluster.node(id).beanstalk.split(':');

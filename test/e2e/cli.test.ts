@@ -6,13 +6,13 @@ import { runCommand } from './command.ts';
 import type { CommandResult } from './command.ts';
 import { until } from './deadline.ts';
 import { freeBasePort } from './free-ports.ts';
-import { startCluster } from '../../chaos/testing.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { withCluster } from './with-cluster.ts';
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ faults: false });
+  cluster = await startRealCluster({ faults: false });
 });
 afterAll(() => cluster.stop());
 

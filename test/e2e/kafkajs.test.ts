@@ -2,8 +2,8 @@
 import { CompressionTypes, ConfigResourceTypes } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from './deadline.ts';
-import { startCluster } from '../../chaos/testing.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import {
   assignedPartitions,
   createTopic,
@@ -16,7 +16,7 @@ import {
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ faults: false });
+  cluster = await startRealCluster({ faults: false });
 });
 afterAll(() => cluster.stop());
 

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { complaints, NumberedProducer } from './numbered-producer.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { withCluster } from './with-cluster.ts';
 import { controllerOf, createTopic, inSync, leaderOf, readAll } from './stock-client.ts';
 

@@ -10,13 +10,13 @@ import {
 } from '@platformatic/kafka';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { within } from './deadline.ts';
-import { startCluster } from '../../chaos/testing.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { inSync } from './stock-client.ts';
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ faults: false });
+  cluster = await startRealCluster({ faults: false });
 });
 afterAll(() => cluster.stop());
 

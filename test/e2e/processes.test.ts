@@ -8,8 +8,8 @@ import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../../chaos/testing.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { runCommand, startCommand } from './command.ts';
 import { until, within } from './deadline.ts';
 import { freeBasePort } from './free-ports.ts';
@@ -32,7 +32,7 @@ async function temporaryDirectory(): Promise<string> {
 
 /** A cluster whose data outlives it. */
 async function startIn(dataDir: string, nodes = 3): Promise<RealCluster> {
-  const cluster = await startCluster({ faults: false, dataDir, nodes });
+  const cluster = await startRealCluster({ faults: false, dataDir, nodes });
   onTestFinished(() => cluster.stop());
   return cluster;
 }

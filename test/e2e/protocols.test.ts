@@ -5,7 +5,7 @@ import kafkajs from 'kafkajs';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from './command.ts';
 import { until } from './deadline.ts';
-import { startCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
 import { connectStomp } from './stomp-client.ts';
 
 const SENDERS = ['kafka', 'amqp', 'rocketmq', 'stomp', 'beanstalk'];
@@ -177,7 +177,7 @@ function beanstalk(address) {
 }
 
 it('every protocol reads what every protocol sends', async () => {
-  const cluster = await startCluster({
+  const cluster = await startRealCluster({
     faults: false,
     nodes: 1,
     protocols: 'amqp,rocketmq,stomp,beanstalk',

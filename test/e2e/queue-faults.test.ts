@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect as connectAmqp } from 'amqplib';
 import { Client as Beanstalk } from 'node-beanstalk';
+import { Producer, SimpleConsumer } from 'rocketmq-client-nodejs';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startRealCluster } from '../../chaos/live/real-cluster.ts';
 import { connect } from '../../src/client/connect.ts';
@@ -129,6 +130,28 @@ it('STOMP: a lost receipt and two redeliveries', async () => {
   await arrived(seen, 3);
   await drained('stomp');
   expect(seen).toEqual(['a', 'a', 'a']);
+});
+
+it('RocketMQ gRPC: a lost response and two redeliveries', async () => {
+  const logger = { info() {}, warn() {}, error() {} };
+  const common = { endpoints: node.rocketmqGrpc, namespace: '', logger, requestTimeout: WAIT_MS };
+  const producer = new Producer({ ...common, topic: 'grpc', maxAttempts: 1 });
+  const consumer = new SimpleConsumer({ ...common, consumerGroup: 'g', subscriptions: new Map([['grpc', '*']]) });
+  await producer.startup();
+  await cluster.dropConfirms({ protocol: 'rocketmq.grpc' });
+  await expect(producer.send({ topic: 'grpc', body: Buffer.from('a') })).rejects.toThrow(/UNAVAILABLE|CANCELLED/);
+  expect(await stored('grpc')).toEqual(['a']);
+  await consumer.startup();
+  await cluster.expireLocks({ protocol: 'rocketmq.grpc' });
+  await cluster.deliverTwice({ protocol: 'rocketmq.grpc' });
+  const acks = [];
+  for (let round = 0; round < 3; round += 1) {
+    const [message] = await consumer.receive(1, 60_000);
+    const [{ status }] = await Promise.allSettled([consumer.ack(message)]);
+    acks.push(`${message.body} ${status}`);
+  }
+  expect(acks).toEqual(['a rejected', 'a fulfilled', 'a fulfilled']);
+  await Promise.all([producer.shutdown(), consumer.shutdown()]);
 });
 
 it('the native client stores a message once although its confirm is lost, and works it three times', async () => {

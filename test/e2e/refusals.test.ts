@@ -11,7 +11,7 @@ import { nodePrograms } from '../../chaos/live/node-program.ts';
 import { seededRandom } from '../../raft/index.ts';
 import { until } from './deadline.ts';
 import { overheard } from './overheard-client.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { withCluster } from './with-cluster.ts';
 import {
   controllerOf,

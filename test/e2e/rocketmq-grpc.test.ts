@@ -5,13 +5,13 @@ import { connect as connectTcp } from 'node:net';
 import { Producer, SimpleConsumer } from 'rocketmq-client-nodejs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { runCommand } from './command.ts';
-import { startCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
 
 let cluster;
 let address;
 
 beforeAll(async () => {
-  cluster = await startCluster({ faults: false, nodes: 1, protocols: 'rocketmq' });
+  cluster = await startRealCluster({ faults: false, nodes: 1, protocols: 'rocketmq' });
   address = cluster.nodes[0].rocketmqGrpc;
 });
 afterAll(() => cluster.stop());

@@ -9,13 +9,13 @@ import {
 import type { Producer, Transaction } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from './deadline.ts';
-import { startCluster } from '../../chaos/testing.ts';
-import type { RealCluster } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import type { RealCluster } from '../../chaos/live/real-cluster.ts';
 import { createTopic, kafkaOf, withAdmin, withProducer } from './stock-client.ts';
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ faults: false, settings: { 'transaction.state.log.num.partitions': 4 } });
+  cluster = await startRealCluster({ faults: false, settings: { 'transaction.state.log.num.partitions': 4 } });
 });
 afterAll(() => cluster.stop());
 

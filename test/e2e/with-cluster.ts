@@ -1,15 +1,15 @@
 /** `flotilla/testing`'s cluster with production nodes, for the length of one test. */
-import { symlinkSync } from 'node:fs';
+import { existsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { startCluster } from '../../chaos/testing.ts';
-import type { RealCluster, StartRealClusterOptions } from '../../chaos/testing.ts';
+import { startRealCluster } from '../../chaos/live/real-cluster.ts';
+import type { RealCluster, StartRealClusterOptions } from '../../chaos/live/real-cluster.ts';
 
 /** Stops the cluster afterwards, and shows its log if `body` fails. */
 export async function withCluster(
   options: StartRealClusterOptions,
   body: (cluster: RealCluster) => Promise<void>,
 ): Promise<void> {
-  const cluster = await startCluster({ faults: false, ...options });
+  const cluster = await startRealCluster({ faults: false, ...options });
   try {
     await body(cluster);
   } catch (error) {
@@ -20,8 +20,9 @@ export async function withCluster(
   }
 }
 
-/** A working directory in which commands take this cluster for the local one. Call it once. */
+/** A working directory in which commands take this cluster for the local one. */
 export function localDirectory({ dataDir }: RealCluster): string {
-  symlinkSync(dataDir, join(dataDir, 'flotilla-data'));
+  const link = join(dataDir, 'flotilla-data');
+  if (!existsSync(link)) symlinkSync(dataDir, link);
   return dataDir;
 }

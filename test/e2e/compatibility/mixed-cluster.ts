@@ -1,7 +1,7 @@
 /** What the compatibility tests do with three nodes, each of which can run a different build. */
 import assert from 'node:assert/strict';
-import { manualCluster } from '../../../chaos/testing.ts';
-import type { ManualCluster, RealNodeProcess } from '../../../chaos/testing.ts';
+import { manualCluster } from '../../../chaos/live/manual-cluster.ts';
+import type { ManualCluster, RealNodeProcess } from '../../../chaos/live/manual-cluster.ts';
 import { runCommand } from '../command.ts';
 import type { CommandResult } from '../command.ts';
 import { until } from '../deadline.ts';

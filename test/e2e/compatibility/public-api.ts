@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { runCommand } from '../command.ts';
-import { startCluster } from '../../../chaos/testing.ts';
+import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
 import { withConsumer } from '../stock-client.ts';
 import { programOf } from './builds.ts';
 import { exportedNames } from './exported-names.ts';
@@ -123,7 +123,7 @@ async function routeFacts(admin: string, route: string): Promise<string[]> {
 async function clusterFacts(build: string): Promise<string[]> {
   const program = programOf(build);
   const settings = { 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.delay.ms': 0 };
-  const cluster = await startCluster({ faults: false, nodes: 1, settings, program });
+  const cluster = await startRealCluster({ faults: false, nodes: 1, settings, program });
   const facts = [];
   const run = async (line: string, flags = ['-b', cluster.bootstrap.join()]): Promise<void> => {
     const args = [...line.split(' '), '-o', 'json', ...flags];

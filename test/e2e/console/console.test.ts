@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { startCluster } from '../../../chaos/testing.ts';
+import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
 import { launchBrowser } from './browser.ts';
 
 const HOSTILE = `<img src=x onerror="document.title='run'"><script>document.title='run'</script>`;
@@ -51,7 +51,7 @@ describe('a local cluster', () => {
   };
 
   beforeAll(async () => {
-    cluster = await startCluster({ settings: { 'offsets.topic.num.partitions': 3 } });
+    cluster = await startRealCluster({ settings: { 'offsets.topic.num.partitions': 3 } });
     await open(cluster.nodes[0].admin);
   });
   afterAll(async () => {
@@ -258,7 +258,7 @@ describe('a secured cluster of production nodes', () => {
   afterAll(() => cluster?.stop());
 
   it('asks for a login, keeps no password, and has no chaos panel', async () => {
-    cluster = await startCluster({ nodes: 1, secure: true, faults: false });
+    cluster = await startRealCluster({ nodes: 1, secure: true, faults: false });
     const password = readFileSync(cluster.security.passwordFile, 'utf8').trim();
     // The cluster's own CA is not in the browser's store.
     await open(`${cluster.nodes[0].admin}/#/topics`, { ignoreHTTPSErrors: true });

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
-import { startNode } from '../../../chaos/testing.ts';
+import { startNode } from '../../../chaos/live/manual-cluster.ts';
 import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
 import { within } from '../deadline.ts';
 

@@ -1,6 +1,6 @@
 /** What an operator does with nodes that were started one by one. */
 import { rmSync } from 'node:fs';
-import { manualCluster } from '../../../chaos/testing.ts';
+import { manualCluster } from '../../../chaos/live/manual-cluster.ts';
 import { runCommand } from '../command.ts';
 import { until, within } from '../deadline.ts';
 
