@@ -173,7 +173,7 @@ function report(options: ExecOptions, timeline: Timeline, outcome: Outcome): num
   const reason = failureOf(outcome, options.timeoutMs);
   const verdict = `${reason === null ? 'PASSED' : 'FAILED'}: ${reason ?? 'the command exited with code 0'}`;
   const notes = [
-    `seed ${seed}: ${faults.length} ${faults.length === 1 ? 'fault' : 'faults'} in ${(endedAt / 1000).toFixed(1)} s; ${timeline.failedRequests} of the command's requests failed or lost their response`,
+    `seed ${seed}: ${faults.length} ${faults.length === 1 ? 'fault' : 'faults'} in ${(endedAt / 1000).toFixed(1)} s; ${timeline.failedRequests} of the command's requests failed, lost their response or were redelivered`,
     `background load: ${load.acknowledged} records acknowledged, ${load.readable} readable, ${load.lost} lost`,
     ...(faults.length === 0 ? ['warning: the command ended before the first fault'] : []),
     ...(timeline.requests === 0
