@@ -10,10 +10,10 @@ import {
 } from '../../cluster/metadata/routing/index.ts';
 import type { Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { queueNameOfTopic } from '../service/index.ts';
+import { denied } from '../service/denials.ts';
 import type * as api from './api.ts';
 import { applyAudited } from './exchange-operations.ts';
 import { exchangeResource, topicOfQueue } from './names.ts';
-import { denied } from './parts.ts';
 import type { CallerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingResult } from './result.ts';
@@ -90,7 +90,7 @@ export class CallerRouting implements api.Routing {
   async counts(vhost: string, queue: string): Promise<RoutingResult<api.QueueCounts>> {
     const { context, temporaries, keepers } = this.#parts;
     const name = topicOfQueue(context.ports.crypto, vhost, queue);
-    const denial = denied(this.#parts, 'describe', name);
+    const denial = denied(this.#parts.access, 'describe', name);
     if (denial !== null) return denial;
     const home = context.image().routing.queues.get(name)?.home;
     if (home && isReachable(context.image(), home)) return temporaries.counts(home);

@@ -1,4 +1,4 @@
-/** What routing needs from its node. */
+/** What routing needs from its node: the metadata, the controller, the queue service and streams to other nodes. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { CommandPort } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';

@@ -4,9 +4,9 @@ import { findExchange, invalidChange } from '../../cluster/metadata/routing/inde
 import type { ExchangeType, RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { OK } from '../service/index.ts';
 import type { QueueError } from '../service/index.ts';
+import { denied, deniedCreation } from '../service/denials.ts';
 import type { BindingDeclaration, ExchangeDeclaration } from './api.ts';
 import { DELAYED_TOPIC, exchangeResource } from './names.ts';
-import { denied, deniedCreation } from './parts.ts';
 import type { CallerParts, OwnerParts } from './parts.ts';
 import { refuseAccess, topicOf } from './queue-operations.ts';
 import type { RoutingResult } from './result.ts';
@@ -23,7 +23,7 @@ const resourceOf = ({ context, vhost }: OwnerParts, name: string): string =>
   exchangeResource(context.ports.crypto, vhost, name);
 
 export const deniedSource = (parts: OwnerParts, exchange: string): QueueError | null =>
-  denied(parts, 'read', resourceOf(parts, exchange));
+  denied(parts.access, 'read', resourceOf(parts, exchange));
 
 /** Audits `description` if the table changed. */
 export async function applyAudited(
@@ -40,7 +40,9 @@ export async function applyAudited(
 
 export function checkExchange(parts: OwnerParts, name: string): RoutingResult {
   const exists = findExchange(parts.context.image().routing, parts.vhost, name) !== undefined;
-  return denied(parts, 'describe', resourceOf(parts, name)) ?? (exists ? OK : notFound('exchange', parts.vhost, name));
+  return (
+    denied(parts.access, 'describe', resourceOf(parts, name)) ?? (exists ? OK : notFound('exchange', parts.vhost, name))
+  );
 }
 
 export async function declareExchange(parts: OwnerParts, declaration: ExchangeDeclaration): Promise<RoutingResult> {
@@ -63,11 +65,11 @@ export async function declareExchange(parts: OwnerParts, declaration: ExchangeDe
   const refusal =
     exists && parts.access.allows('describe', 'topic', resource)
       ? null
-      : (deniedCreation(parts, resource) ??
+      : (deniedCreation(parts.access, resource) ??
         (typeof alternate === 'string'
-          ? (denied(parts, 'write', resourceOf(parts, alternate)) ?? deniedSource(parts, name))
+          ? (denied(parts.access, 'write', resourceOf(parts, alternate)) ?? deniedSource(parts, name))
           : null) ??
-        (exists ? denied(parts, 'describe', resource) : null));
+        (exists ? denied(parts.access, 'describe', resource) : null));
   if (refusal !== null) return refusal;
   if (exchange.type === 'x-delayed-message' && invalidChange(change) === null) {
     const holder = await context.queues.internal.declare(DELAYED_TOPIC, { internal: true, configs: DELAYED_CONFIGS });
@@ -79,7 +81,7 @@ export async function declareExchange(parts: OwnerParts, declaration: ExchangeDe
 export async function deleteExchange(parts: OwnerParts, name: string, ifUnused: boolean): Promise<RoutingResult> {
   const resource = resourceOf(parts, name);
   const change = { kind: 'delete-exchange', vhost: parts.vhost, name } as const;
-  return denied(parts, 'delete', resource) ?? applyAudited(parts, change, `delete ${resource}`, { ifUnused });
+  return denied(parts.access, 'delete', resource) ?? applyAudited(parts, change, `delete ${resource}`, { ifUnused });
 }
 
 /** A binding reads from its source and writes to its destination. */
@@ -92,8 +94,8 @@ export async function changeBinding(
   const topic = declaration.destinationType === 'queue' ? topicOf(parts, destination) : null;
   const [from, to] = [resourceOf(parts, source), topic ?? resourceOf(parts, destination)];
   const refusal =
-    denied(parts, 'read', from) ??
-    (topic === null ? denied(parts, 'write', to) : refuseAccess(parts, destination, 'write'));
+    denied(parts.access, 'read', from) ??
+    (topic === null ? denied(parts.access, 'write', to) : refuseAccess(parts, destination, 'write'));
   const binding = { vhost: parts.vhost, source, destination, topic, routingKey, arguments: given };
   const isTemporary = topic !== null && parts.owned.has(destination);
   return refusal ?? applyAudited(parts, { kind, binding }, isTemporary ? null : `${kind} ${to} to ${from}`);

@@ -1,8 +1,7 @@
 /** The node-wide parts of routing, and the same together with one caller's permissions. */
 import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
-import type { Operation, RequestAccess } from '../../security/index.ts';
-import { queueError } from '../service/index.ts';
-import type { QueueError, Queues } from '../service/index.ts';
+import type { RequestAccess } from '../../security/index.ts';
+import type { Queues } from '../service/index.ts';
 import type { RoutingContext } from './context.ts';
 import type { QueueKeepers } from './queue-keepers.ts';
 import type { RoutedPublisher } from './routed-publisher.ts';
@@ -33,14 +32,4 @@ export interface OwnerParts extends CallerParts {
   readonly vhost: string;
   /** The owner's exclusive queues, by name. */
   readonly owned: Map<string, OwnedQueue>;
-}
-
-export function denied({ access }: Pick<CallerParts, 'access'>, operation: Operation, name: string): QueueError | null {
-  return access.denies(operation, 'topic', name)
-    ? queueError('denied', `not authorized to ${operation} topic ${name}`)
-    : null;
-}
-
-export function deniedCreation({ access }: Pick<CallerParts, 'access'>, name: string): QueueError | null {
-  return access.deniesTopicCreation(name) ? queueError('denied', `not authorized to create topic ${name}`) : null;
 }

@@ -8,11 +8,11 @@ import type { Filter } from '../../message/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
 import type { Operation } from '../../security/index.ts';
 import { ok } from '../service/index.ts';
+import { denied, deniedCreation } from '../service/denials.ts';
 import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } from './api.ts';
 import { IN_USE, NOT_EMPTY } from './deletion-check.ts';
 import type { Conditions } from './deletion-check.ts';
 import { DIRECT_REPLY, exchangeResource, queueResource, replyNode, topicOfQueue } from './names.ts';
-import { denied, deniedCreation } from './parts.ts';
 import type { OwnerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
@@ -45,10 +45,12 @@ function ownedQueue({ owned, context }: OwnerParts, name: string): OwnedQueue | 
 export function refuseAccess(parts: OwnerParts, name: string, operation: Operation): RoutingError | null {
   const owned = ownedQueue(parts, name);
   const topic = topicOf(parts, name);
-  if (owned !== undefined) return owned.serverNamed ? null : denied(parts, operation, topic);
+  if (owned !== undefined) return owned.serverNamed ? null : denied(parts.access, operation, topic);
   const image = parts.context.image();
   const home = image.routing.queues.get(topic)?.home;
-  return denied(parts, operation, topic) ?? (home && isReachable(image, home) ? lockedQueue(parts.vhost, name) : null);
+  return (
+    denied(parts.access, operation, topic) ?? (home && isReachable(image, home) ? lockedQueue(parts.vhost, name) : null)
+  );
 }
 
 export function findQueue(parts: OwnerParts, name: string, operation: Operation): FoundQueue | RoutingError {
@@ -99,7 +101,7 @@ function deniedDeadLettering(parts: OwnerParts, entry: DeclaredQueue, mayRead: b
     exchange === '' && typeof key === 'string'
       ? queueResource(crypto, vhost, key)
       : exchangeResource(crypto, vhost, exchange);
-  return denied(parts, 'write', target) ?? (mayRead ? null : denied(parts, 'read', entry.topic));
+  return denied(parts.access, 'write', target) ?? (mayRead ? null : denied(parts.access, 'read', entry.topic));
 }
 
 function refuseDeclaration(
@@ -116,8 +118,9 @@ function refuseDeclaration(
     return refuseAccess(parts, name, 'describe');
   if (given.startsWith('amq.')) return routingError('denied', `queue name '${name}' contains reserved prefix 'amq.*'`);
   const isPrivate = given === '' && exclusive === true;
-  const denial = (isPrivate ? null : deniedCreation(parts, topic)) ?? deniedDeadLettering(parts, entry, isPrivate);
-  return denial ?? (exists ? denied(parts, 'describe', topic) : null);
+  const denial =
+    (isPrivate ? null : deniedCreation(parts.access, topic)) ?? deniedDeadLettering(parts, entry, isPrivate);
+  return denial ?? (exists ? denied(parts.access, 'describe', topic) : null);
 }
 
 async function declareTemporary(

@@ -1,12 +1,12 @@
 /** The publishing half of a session: routes and authorizes each, and knows when all earlier ones have their results. */
 import { notFound } from '../../cluster/controller/index.ts';
 import { ok } from '../service/index.ts';
+import { denied } from '../service/denials.ts';
 import type { RoutedMessage } from './api.ts';
 import { NONE } from './copy-headers.ts';
 import { isShortText } from './envelope.ts';
 import { refuseHeld } from './exchange-router.ts';
 import { exchangeResource } from './names.ts';
-import { denied } from './parts.ts';
 import type { OwnerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
@@ -124,7 +124,7 @@ export class SessionPublishes {
       this.#resolve(exchange, routingKey, message);
     if ('kind' in route || (route === this.#allowed && access.stamp === this.#stamp)) return route;
     for (const resource of route.resources) {
-      const denial = denied(this.#parts, 'write', resource);
+      const denial = denied(this.#parts.access, 'write', resource);
       if (denial !== null) return denial;
     }
     if (route.internal)
@@ -141,7 +141,7 @@ export class SessionPublishes {
     if (otherKeys.length > OTHER_KEYS_MAX || ![routingKey, ...otherKeys].every(isShortText)) return INVALID_KEYS;
     return (
       routes.resolve({ vhost, exchange, routingKey, otherKeys, headers, delayed: delayMs > 0 }) ??
-      denied(this.#parts, 'write', exchangeResource(context.ports.crypto, vhost, exchange)) ??
+      denied(this.#parts.access, 'write', exchangeResource(context.ports.crypto, vhost, exchange)) ??
       notFound('exchange', vhost, exchange)
     );
   }

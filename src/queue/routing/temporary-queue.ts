@@ -251,7 +251,8 @@ export class TemporaryQueue {
 
   /**
    * A queue that asks for `drop-head` would rather lose messages than stop its publishers. Its backlog leaves half of the node's
-   * memory, or of what its user may hold, to queues that keep up. False: what its consumers hold leaves no room, so the new message is dropped.
+   * memory, or of what its user may hold, to queues that keep up.
+   * False: what its consumers hold leaves no room, so the new message is dropped.
    */
   #dropForMemory(bytes: number): boolean {
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;

@@ -14,11 +14,11 @@ import { sleep } from '../forwarding/context.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
+import { denied } from '../service/denials.ts';
 import type { QueueCounts } from './api.ts';
 import { RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
 import { DIRECT_REPLY, exchangeResource } from './names.ts';
-import { denied } from './parts.ts';
 import type { Dying } from './rerouting.ts';
 import type { RoutingError } from './result.ts';
 import { replyKey } from './routes.ts';
@@ -166,7 +166,7 @@ export class TemporaryQueues {
     for (const owned of this.#owned.values()) {
       const { entry, queue, serverNamed } = owned;
       for (const binding of table.byDestination.get(entry.topic)?.values() ?? []) this.#checkBinding(owned, binding);
-      const denial = serverNamed || queue.counts().consumers === 0 ? null : denied(owned, 'read', entry.topic);
+      const denial = serverNamed || queue.counts().consumers === 0 ? null : denied(owned.access, 'read', entry.topic);
       if (denial !== null) queue.endConsumers(denial);
     }
   }
@@ -174,7 +174,7 @@ export class TemporaryQueues {
   /** Removing only the binding would need the controller, and the queue would get messages until then. */
   #checkBinding(owned: OwnedQueue, { vhost, source }: Binding): void {
     if (owned.queue.ended) return;
-    const denial = denied(owned, 'read', exchangeResource(this.#context.ports.crypto, vhost, source));
+    const denial = denied(owned.access, 'read', exchangeResource(this.#context.ports.crypto, vhost, source));
     if (denial !== null) void this.delete(owned, denial);
   }
 

@@ -13,6 +13,7 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { deniedForwarding, permittedSubscriptionConfigs } from '../../security/index.ts';
 import type { Operation, RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
+import { denied, deniedCreation } from './denials.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
 import { MESSAGES_MAX, outOfRange } from './limits.ts';
 import type * as messages from './messages.ts';
@@ -96,8 +97,8 @@ export class CallerQueues implements api.Queues {
     // A queue that the caller may not describe is refused like a missing one.
     if (image.topicsByName.has(name) && this.#access?.allows('describe', 'topic', name) !== false)
       return map(this.describe(name), (info) => ({ ...info, created: false }));
-    if (this.#access?.deniesTopicCreation(name) === true)
-      return queueError('denied', `not authorized to create topic ${name}`);
+    const refusal = deniedCreation(this.#access, name);
+    if (refusal !== null) return refusal;
     const configs = new Map(Object.entries({ ...declaration.configs, [QUEUE_MODE]: 'queue' }));
     const denial = this.#access && deniedForwarding(this.#access, image, { type: 'topic', name, configs });
     if (denial !== null) return queueError('denied', denial);
@@ -155,7 +156,7 @@ export class CallerQueues implements api.Queues {
 
   async unsubscribe(source: Required<Source>): Promise<Result> {
     const topic =
-      withoutGroup(source) ?? this.#denied('delete', 'group', source.group) ?? this.#source(source, 'describe');
+      withoutGroup(source) ?? denied(this.#access, 'delete', source.group, 'group') ?? this.#source(source, 'describe');
     return done(await this.#onAll(topic, source, (at, { group }) => this.#parts.calls.unsubscribe(at, group)));
   }
 
@@ -306,15 +307,10 @@ export class CallerQueues implements api.Queues {
     return isHidden ? queueError('invalid', `topic ${topic.value.name} holds undecided half messages`) : topic;
   }
 
-  #denied(operation: Operation | null, type: 'topic' | 'group', name: string): QueueError | null {
-    const isDenied = operation !== null && this.#access?.denies(operation, type, name) === true;
-    return isDenied ? queueError('denied', `not authorized to ${operation} ${type} ${name}`) : null;
-  }
-
   #topic(name: string, operation: Operation | null): Result<Topic> {
     const topic = this.#parts.image().topicsByName.get(name);
-    const denied = this.#denied(operation, 'topic', name);
-    return denied ?? (topic === undefined ? queueError('not-found', `no queue or topic is named ${name}`) : ok(topic));
+    const denial = operation && denied(this.#access, operation, name);
+    return denial ?? (topic === undefined ? queueError('not-found', `no queue or topic is named ${name}`) : ok(topic));
   }
 
   /** With a group, the operation applies to the group, and the topic needs READ unless it is only described. */
@@ -323,8 +319,8 @@ export class CallerQueues implements api.Queues {
     // A share group may have a longer name. Its subscription must still be described and deleted.
     if (operation === 'read' && group !== undefined && Buffer.byteLength(group) > GROUP_BYTES_MAX)
       return queueError('invalid', `group must have at most ${GROUP_BYTES_MAX} bytes`);
-    const denied = group === undefined ? null : this.#denied(operation, 'group', group);
-    const topic = denied ?? this.#topic(name, group !== undefined && operation === 'delete' ? 'read' : operation);
+    const denial = group === undefined ? null : operation && denied(this.#access, operation, group, 'group');
+    const topic = denial ?? this.#topic(name, group !== undefined && operation === 'delete' ? 'read' : operation);
     return topic.kind === 'error' ? topic : (wrongMode(topic.value, group) ?? topic);
   }
 
