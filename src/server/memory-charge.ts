@@ -2,8 +2,8 @@
 import type { ClientConnection } from './connection.ts';
 
 /** Heap memory of a consumer, and of an unacknowledged delivery, in the adapter and the queue service. */
-export const CONSUMER_BYTES = 8 << 10;
-export const UNACKNOWLEDGED_BYTES = 256;
+export const CONSUMER_BYTES = 12 << 10;
+export const UNACKNOWLEDGED_BYTES = 288;
 
 export function noSessionMemory(what: string): string {
   return `no memory for ${what}: open transactions, consumers and unacknowledged messages fill their share of memory.budget.bytes`;
