@@ -129,16 +129,10 @@ export class Inbox {
     return this.#options.group;
   }
 
-  get topic(): string {
-    return this.#options.source.topic;
-  }
-
-  get heldCount(): number {
-    return this.#held.size;
-  }
-
-  get isClosed(): boolean {
-    return this.#closed || this.#consumer === null;
+  /** Null once it has ended. */
+  get usage(): { readonly topic: string; readonly unacknowledged: number } | null {
+    if (this.#closed || this.#consumer === null) return null;
+    return { topic: this.#options.source.topic, unacknowledged: this.#held.size };
   }
 
   get isIdle(): boolean {

@@ -11,13 +11,14 @@ import { openBatches } from '../../client/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { LEADER_CHANGED } from '../forwarding/index.ts';
-import { ok, queueError } from '../service/index.ts';
+import { ok, payloadBytes, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
 
 const PAGE_BYTES = 256 << 10;
 const KEPT_BYTES_MAX = 32 << 20;
 /** Heap that a decoded record takes besides its bytes. */
 const RECORD_OVERHEAD = 512;
+const HEADER_OVERHEAD = 128;
 const KEPT_MS = millis(5000);
 export const VIEW = { term: null, lastFetchedTerm: null, isolation: 'committed' } as const;
 
@@ -54,7 +55,7 @@ export async function readPage(partition: Partition, from: number, wanted?: Buff
   const { records, position, unreadable } = openBatches(bytes, { from, aborted: read.aborted ?? [], batchBytesMax });
   if (unreadable !== null && position === from)
     return queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
-  const decoded = records.reduce((sum, { value }) => sum + RECORD_OVERHEAD + (value?.length ?? 0), 0);
+  const decoded = records.reduce((sum, record) => sum + RECORD_OVERHEAD + record.headers.length * HEADER_OVERHEAD + payloadBytes(record), 0);
   return ok({ records, next: position, bytes: Math.max(bytes.length, decoded) });
 }
 

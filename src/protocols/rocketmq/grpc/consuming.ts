@@ -152,8 +152,8 @@ export class Consuming {
   }
 
   consumers(): readonly ConsumerInfo[] {
-    return [...this.#inboxes.values()].flatMap(({ topic, group: tag, heldCount: unacknowledged, isClosed }) =>
-      isClosed ? [] : { queue: nameOf(topic) ?? topic, topic, tag, prefetch: null, unacknowledged },
+    return [...this.#inboxes.values()].flatMap(({ usage, group: tag }) =>
+      usage === null ? [] : { ...usage, queue: nameOf(usage.topic) ?? usage.topic, tag, prefetch: null },
     );
   }
 
