@@ -61,7 +61,7 @@ export class RemotingSession implements Session<Frame> {
   }
 
   isBusy(): boolean {
-    return this.#running >= RUNNING_MAX || this.#connection.isCongested;
+    return this.#running >= RUNNING_MAX || this.#connection.isBacklogged;
   }
 
   isWorking(): boolean {
