@@ -8,7 +8,7 @@ import type { Partition } from '../../partition/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { LEADER_CHANGED } from '../forwarding/index.ts';
 import { storedMessage } from '../service/leader-read.ts';
-import { ok, queueError } from '../service/index.ts';
+import { ok, payloadBytes, queueError } from '../service/index.ts';
 import type { LeaderCalls, LeaderHandler, PartitionRef, QueueError, Result, StoredMessage } from '../service/index.ts';
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
@@ -73,11 +73,8 @@ async function atTime(partition: Partition, time: number): ReturnType<LogCalls['
   const extent = extentOf(partition);
   if (extent.kind === 'error') return extent;
   const { end } = extent.value;
-  return partition.replica.log.findTimestamp(Math.max(time, 0), toOffset(end)).then(
-    (found) => ok({ offset: found?.offset ?? end, timestamp: found?.timestamp ?? -1 }),
-    // The log reports its own failure, and another replica takes over.
-    () => LEADER_CHANGED,
-  );
+  const found = await partition.replica.log.findTimestamp(Math.max(time, 0), toOffset(end));
+  return ok({ offset: found?.offset ?? end, timestamp: found?.timestamp ?? -1 });
 }
 
 async function message(partition: Partition, id: number, format: LogFormat<never>): ReturnType<LogCalls['message']> {
@@ -111,9 +108,9 @@ async function search(
       if (record.timestamp < request.begin || record.timestamp > request.end || !format.hasKey(record, request))
         continue;
       found.push(storedMessage(partition.id.index, record));
-      foundBytes += record.value?.length ?? 0;
+      foundBytes += payloadBytes(record);
       while (found.length > 1 && (found.length > request.max || foundBytes > request.foundBytesMax))
-        foundBytes -= found.shift()?.value?.length ?? 0;
+        foundBytes -= payloadBytes(found.shift() ?? record);
     }
     from = page.value.next;
   }

@@ -55,7 +55,10 @@ export async function readPage(partition: Partition, from: number, wanted?: Buff
   const { records, position, unreadable } = openBatches(bytes, { from, aborted: read.aborted ?? [], batchBytesMax });
   if (unreadable !== null && position === from)
     return queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
-  const decoded = records.reduce((sum, record) => sum + RECORD_OVERHEAD + record.headers.length * HEADER_OVERHEAD + payloadBytes(record), 0);
+  const decoded = records.reduce(
+    (sum, record) => sum + RECORD_OVERHEAD + record.headers.length * HEADER_OVERHEAD + payloadBytes(record),
+    0,
+  );
   return ok({ records, next: position, bytes: Math.max(bytes.length, decoded) });
 }
 

@@ -8,12 +8,12 @@ import type { ClientConnection } from '../../../server/index.ts';
 import { RocketClient } from '../client.ts';
 import type { Broker } from './broker.ts';
 import { REQUEST } from './codes.ts';
-import type { Response } from './codes.ts';
+import type { Outcome, Response } from './codes.ts';
 import { PullPositions } from './pull-positions.ts';
 import type { Request } from './request.ts';
 import { checkRequest } from './transactions.ts';
 
-export type Handler = (broker: Broker, client: Client, request: Request) => Response | Promise<Response>;
+export type Handler = (broker: Broker, client: Client, request: Request) => Outcome | Promise<Outcome>;
 
 /** Its client id for quotas, and the name of its requests in the audit log. */
 const NAME = 'rocketmq';

@@ -1,5 +1,5 @@
 /** The request and response codes of the remoting protocol that Flotilla uses, and the responses for errors. */
-import type { QueueError, QueueErrorCode } from '../../../queue/service/index.ts';
+import type { QueueErrorCode, Result } from '../../../queue/service/index.ts';
 
 export const REQUEST = {
   send: 10,
@@ -77,8 +77,12 @@ const CODE_OF_ERROR: Readonly<Record<QueueErrorCode, number>> = {
   unavailable: RESPONSE.serviceNotAvailable,
 };
 
-export function errorResponse({ code, message }: QueueError): Response {
-  return { code: CODE_OF_ERROR[code], remark: message };
+/** What a handler returns. A successful result becomes an empty response. */
+export type Outcome = Response | Result<unknown>;
+
+export function responseOf(outcome: Outcome): Response {
+  if (!('kind' in outcome)) return outcome;
+  return outcome.kind === 'ok' ? SUCCESS : { code: CODE_OF_ERROR[outcome.code], remark: outcome.message };
 }
 
 export function jsonResponse(value: unknown): Response {

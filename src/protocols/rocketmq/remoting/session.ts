@@ -5,7 +5,7 @@ import { reportIgnored, SHARED_NAMESPACE } from '../ignored.ts';
 import { RequestLogin } from '../request-login.ts';
 import type { Broker } from './broker.ts';
 import { Client } from './client.ts';
-import { errorResponse, notSupported, RESPONSE } from './codes.ts';
+import { notSupported, RESPONSE, responseOf } from './codes.ts';
 import type { Response } from './codes.ts';
 import { encodeHead, FLAG, FrameReader } from './frame.ts';
 import type { Frame, Header } from './frame.ts';
@@ -79,7 +79,7 @@ export class RemotingSession implements Session<Frame> {
     // The broker's own requests are one-way, but some clients respond anyway.
     if (frame.header.flag & FLAG.response) return true;
     if (frame.kind === 'frame') return this.#startRequest(frame.header, frame.body, this.sizeOf(frame));
-    return this.#respond(frame.header, errorResponse(oversizedBody(frame.bodyBytes, this.#broker.messageBytesMax)));
+    return this.#respond(frame.header, responseOf(oversizedBody(frame.bodyBytes, this.#broker.messageBytesMax)));
   }
 
   flush(): void {
@@ -126,11 +126,12 @@ export class RemotingSession implements Session<Frame> {
     if (isRead && !connection.retain(bytes)) return this.#respond(header, NO_MEMORY);
     const request = new Request(header, isRead ? EMPTY : body);
     const outcome = handler?.(broker, client, request) ?? notSupported(header.code);
-    if (!isRead && !(outcome instanceof Promise)) return this.#respond(header, outcome);
+    if (!isRead && !(outcome instanceof Promise)) return this.#respond(header, responseOf(outcome));
     const held = bytes + request.decodedBytes;
     if (!isRead) connection.hold(held);
     this.#running += 1;
-    void Promise.resolve(outcome).then((response) => {
+    void Promise.resolve(outcome).then((settled) => {
+      const response = responseOf(settled);
       this.#running -= 1;
       this.#respond(header, response);
       if (!isRead) return connection.release(held);

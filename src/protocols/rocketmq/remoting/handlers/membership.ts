@@ -6,7 +6,7 @@ import { reportIgnored } from '../../ignored.ts';
 import { invalidGroup, invalidTopic, isRetryTopic, topicOf } from '../../names.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
-import { errorResponse, jsonResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
+import { jsonResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import { isObject, objectsOf, textOf } from '../json.ts';
 import type { JsonObject } from '../json.ts';
 import { EVERYTHING } from '../subscription.ts';
@@ -53,7 +53,7 @@ export const heartbeat: Handler = (broker, client, request) => {
   const data = request.json();
   const clientId = textOf(data['clientID']);
   const invalid = request.fault ?? invalidClientId(clientId);
-  if (invalid !== null) return errorResponse(invalid);
+  if (invalid !== null) return invalid;
   client.connection.clientName = clientId;
   for (const producer of objectsOf(data['producerDataSet'])) {
     const group = textOf(producer['groupName']);
@@ -64,7 +64,7 @@ export const heartbeat: Handler = (broker, client, request) => {
   const [refusal] = objectsOf(data['consumerDataSet']).flatMap(
     (each) => joinConsumer(broker, client, clientId, each) ?? [],
   );
-  return refusal === undefined ? SUCCESS : errorResponse(refusal);
+  return refusal === undefined ? SUCCESS : refusal;
 };
 
 export const unregister: Handler = async (broker, client, request) => {
@@ -80,7 +80,7 @@ export const unregister: Handler = async (broker, client, request) => {
 export const consumerList: Handler = async (broker, client, request) => {
   const group = request.text('consumerGroup');
   const view = request.fault ?? client.topics.deniedGroup(group, 'describe') ?? (await broker.groups.describe(group));
-  if (view.kind === 'error') return errorResponse(view);
+  if (view.kind === 'error') return view;
   const { members } = view.value;
   return members.length === 0
     ? { code: RESPONSE.systemError, remark: `no consumer for this group, ${group}` }
@@ -98,25 +98,25 @@ export const lockQueues: Handler = async (broker, client, request) => {
   const data = request.json();
   const [group, clientId] = [textOf(data['consumerGroup']), textOf(data['clientId'])];
   const refusal = request.fault ?? invalidClientId(clientId) ?? client.topics.deniedGroup(group);
-  if (refusal !== null) return errorResponse(refusal);
+  if (refusal !== null) return refusal;
   const kind = request.code === REQUEST.lock ? 'lock' : 'unlock';
   const asked = new Map<string, JsonObject>();
   for (const { topic, brokerName, queueId } of objectsOf(data['mqSet'])) {
     if (invalidTopic(textOf(topic)) !== null || !Number.isInteger(queueId))
-      return errorResponse(queueError('invalid', 'each entry of mqSet needs a valid topic and queueId'));
+      return queueError('invalid', 'each entry of mqSet needs a valid topic and queueId');
     const [name, index] = [textOf(topic), Number(queueId)];
     if (client.topics.allows('read', name) && (kind === 'unlock' || hasQueue(broker, name, index)))
       asked.set(`${name}/${index}`, { brokerName: textOf(brokerName), queueId, topic });
   }
   if (kind === 'unlock') await broker.offsets.flush(group);
   const granted = await broker.groups.lock(group, client, { kind, clientId, queues: [...asked.keys()] });
-  if (granted.kind === 'error') return errorResponse(granted);
+  if (granted.kind === 'error') return granted;
   return kind === 'lock' ? jsonResponse({ lockOKMQSet: granted.value.map((queue) => asked.get(queue)) }) : SUCCESS;
 };
 
 export const checkFilter: Handler = (broker, _client, request) => {
   const data = request.json()['subscriptionData'];
-  if (request.fault !== null) return errorResponse(request.fault);
+  if (request.fault !== null) return request.fault;
   const filter = broker.filters.compile(isObject(data) ? subscriptionOf(data) : EVERYTHING);
   return typeof filter === 'string' ? { code: RESPONSE.subscriptionParseFailed, remark: filter } : SUCCESS;
 };

@@ -7,14 +7,13 @@ import type { Operation } from '../../../../security/index.ts';
 import { isRetryTopic, topicOf } from '../../names.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
-import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
+import { REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
 import type { Pull } from '../log-format.ts';
 import { topicNumberOf } from '../message-id.ts';
 import type { Request } from '../request.ts';
 import { EVERYTHING } from '../subscription.ts';
 import type { Expression } from '../subscription.ts';
-import { responseOf } from './routes.ts';
 
 const PULL_FLAG = { commit: 1, suspend: 2, subscription: 4, classFilter: 8 } as const;
 const MESSAGES_MAX = 1024;
@@ -95,7 +94,7 @@ export const pull: Handler = async (broker, client, request) => {
     queue = permitted();
     waitMs = 0;
   }
-  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.kind === 'error') return queue;
   if (queue.value === null)
     return pullResponse({ status: offset === 0 ? 'no-new' : 'moved', next: 0, start: 0, end: 0, count: 0, body: null });
   if (flags & PULL_FLAG.classFilter)
@@ -119,7 +118,7 @@ export const pull: Handler = async (broker, client, request) => {
     const now = permitted();
     return now.kind === 'error' ? now : null;
   });
-  if (pulled.kind === 'error') return errorResponse(pulled);
+  if (pulled.kind === 'error') return pulled;
   position.next = pulled.value.next;
   client.connection.countDelivered(pulled.value.count);
   return pullResponse(pulled.value);
@@ -164,15 +163,15 @@ async function pullUntil(
 export const queryOffset: Handler = async (broker, client, request) => {
   const group = request.text('consumerGroup');
   const queue = request.fault ?? client.topics.deniedGroup(group, 'describe') ?? queueOf(client, request, 'describe');
-  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.kind === 'error') return queue;
   if (queue.value === null) return numberResponse('offset', 0);
   const { topic, partition } = queue.value;
   client.positions.update({ group, topic, partition });
   const committed = await broker.offsets.committed({ group, topic: topic.name, partition });
-  if (committed.kind === 'error') return errorResponse(committed);
+  if (committed.kind === 'error') return committed;
   if (committed.value !== null) return numberResponse('offset', committed.value);
   const extent = await broker.logs.extent(targetOf(queue.value), null);
-  if (extent.kind === 'error') return errorResponse(extent);
+  if (extent.kind === 'error') return extent;
   const isYoung = extent.value.start === 0 && extent.value.bytes < YOUNG_QUEUE_BYTES;
   return isYoung && request.text('setZeroIfNotFound', '') !== 'false'
     ? numberResponse('offset', 0)
@@ -182,25 +181,23 @@ export const queryOffset: Handler = async (broker, client, request) => {
 export const updateOffset: Handler = async (broker, client, request) => {
   const [group, offset] = [request.text('consumerGroup'), request.integer('commitOffset')];
   const queue = request.fault ?? client.topics.deniedGroup(group) ?? queueOf(client, request, 'read');
-  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.kind === 'error') return queue;
   if (queue.value === null || offset < 0) return SUCCESS;
   const { topic, partition } = queue.value;
   if (offset > 0 && client.positions.isStale({ group, topic, partition }))
-    return errorResponse(
-      queueError('conflict', 'commitOffset belongs to a deleted topic of this name: pull again first'),
-    );
+    return queueError('conflict', 'commitOffset belongs to a deleted topic of this name: pull again first');
   if (!client.positions.isStale({ group, topic, partition }))
     client.positions.update({ group, topic, partition }).committed = offset;
   broker.offsets.note({ group, topic: topic.name, partition, offset }, topic.id);
-  return responseOf(await broker.offsets.flush(group));
+  return await broker.offsets.flush(group);
 };
 
 export const queueBound: Handler = async (broker, client, request) => {
   const queue = queueOf(client, request, 'describe');
-  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.kind === 'error') return queue;
   const extent =
     queue.value === null ? ok({ start: 0, end: 0 }) : await broker.logs.extent(targetOf(queue.value), null);
-  if (extent.kind === 'error') return errorResponse(extent);
+  if (extent.kind === 'error') return extent;
   return numberResponse('offset', request.code === REQUEST.minOffset ? extent.value.start : extent.value.end);
 };
 
@@ -210,10 +207,10 @@ export const searchByTime: Handler = async (broker, client, request) => {
   const past = request.text('boundaryType', '').toLowerCase() === 'upper' ? 1 : 0;
   const time = isEarliest ? 0 : request.integer('timestamp') + past;
   const queue = queueOf(client, request, 'describe');
-  if (queue.kind === 'error') return errorResponse(queue);
+  if (queue.kind === 'error') return queue;
   const found =
     queue.value === null ? ok({ offset: 0, timestamp: -1 }) : await broker.logs.atTime(targetOf(queue.value), time);
-  if (found.kind === 'error') return errorResponse(found);
+  if (found.kind === 'error') return found;
   const { offset, timestamp } = found.value;
   return isEarliest ? numberResponse('timestamp', timestamp) : numberResponse('offset', Math.max(0, offset - past));
 };

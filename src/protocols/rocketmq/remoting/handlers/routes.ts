@@ -6,13 +6,12 @@
  */
 import { sleep } from '../../../../queue/forwarding/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
-import type { Result } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
 import { BROKER_NAME, CLUSTER_NAME, DEFAULT_TOPIC, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
 import { DEFAULT_QUEUES } from '../../topics.ts';
 import type { Broker } from '../broker.ts';
 import type { Handler } from '../client.ts';
-import { errorResponse, jsonResponse, RESPONSE, SUCCESS } from '../codes.ts';
+import { jsonResponse, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
 import { applyGroupSettings } from '../group-settings.ts';
 import { textOf } from '../json.ts';
@@ -35,19 +34,15 @@ function routeOf(broker: Broker, queues: number, perm = READ_WRITE): Response {
   });
 }
 
-export function responseOf(result: Result<unknown>): Response {
-  return result.kind === 'ok' ? SUCCESS : errorResponse(result);
-}
-
 export const route: Handler = async (broker, client, request) => {
   const { node, clock } = broker;
   const name = request.text('topic');
-  if (request.fault !== null) return errorResponse(request.fault);
+  if (request.fault !== null) return request.fault;
   if (node.metadataLeader === null) await sleep(clock, CONTROLLER_WAIT_MS);
   if (node.metadataLeader === null) {
     // Java clients try another name server only when the connection fails.
     client.connection.close({ kind: 'shutdown', message: 'this node cannot reach the controller' });
-    return errorResponse(queueError('unavailable', 'this node cannot reach the controller'));
+    return queueError('unavailable', 'this node cannot reach the controller');
   }
   if (name === REPLY_TOPIC) return routeOf(broker, 1);
   if (name === DEFAULT_TOPIC && node.options.config.autoCreateTopics)
@@ -56,7 +51,7 @@ export const route: Handler = async (broker, client, request) => {
   if (topic.kind === 'ok') return routeOf(broker, topic.value.partitions.length);
   // A retry topic is created by the first failure. Its consumers wait for that in their pulls.
   if (topic.code === 'not-found' && isRetryTopic(name)) return routeOf(broker, 1);
-  return errorResponse(topic);
+  return topic;
 };
 
 export const clusterInfo: Handler = (broker) =>
@@ -96,7 +91,7 @@ export const createTopic: Handler = async ({ node }, client, request) => {
   const name = request.text('topic');
   const queues = Math.max(request.integer('readQueueNums'), request.integer('writeQueueNums'));
   const perm = request.integer('perm', READ_WRITE);
-  if (request.fault !== null) return errorResponse(request.fault);
+  if (request.fault !== null) return request.fault;
   if ((perm & READ_WRITE) !== READ_WRITE)
     return {
       code: RESPONSE.notSupported,
@@ -105,12 +100,12 @@ export const createTopic: Handler = async ({ node }, client, request) => {
   const resized = await client.topics.resize(name, queues);
   if (resized.kind === 'ok')
     for (const [field, effect] of ignoredTopicFields(request)) reportIgnored(node, field, `topic ${name}`, effect);
-  return responseOf(resized);
+  return resized;
 };
 
 export const deleteTopic: Handler = async (_broker, client, request) => {
   const name = request.text('topic');
-  return responseOf(request.fault ?? (await client.topics.delete(name)));
+  return request.fault ?? (await client.topics.delete(name));
 };
 
 /** Routes follow the topics, so there is nothing to delete. */
@@ -120,8 +115,8 @@ export const createGroup: Handler = async ({ node }, client, request) => {
   const settings = request.json();
   const group = textOf(settings['groupName']);
   const refusal = request.fault ?? client.topics.deniedGroup(group);
-  if (refusal !== null) return errorResponse(refusal);
+  if (refusal !== null) return refusal;
   if (settings['consumeEnable'] === false)
     return { code: RESPONSE.notSupported, remark: 'Flotilla does not support consumeEnable=false: use ACLs' };
-  return responseOf(await applyGroupSettings(node, client, group, settings));
+  return await applyGroupSettings(node, client, group, settings);
 };

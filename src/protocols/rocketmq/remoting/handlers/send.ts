@@ -13,13 +13,12 @@ import { delayOf } from '../../delay.ts';
 import { DEFAULT_QUEUES } from '../../topics.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
-import { errorResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
-import type { Response } from '../codes.ts';
+import { REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
+import type { Outcome, Response } from '../codes.ts';
 import { decodeBatch, parseProperties, SENT_PROPERTIES_BYTES_MAX } from '../message-codec.ts';
 import { messageIds, topicNumberOf, unpackLocation } from '../message-id.ts';
 import type { Request } from '../request.ts';
 import { halfLocation, halfTopicOf } from '../transactions.ts';
-import { responseOf } from './routes.ts';
 
 export const RECONSUME_TIMES_DEFAULT = 16;
 
@@ -29,35 +28,6 @@ const COMPRESSED = 1;
 /** By bits 8 to 10 of `sysFlag`. */
 const COMPRESSIONS: readonly BodyCompression[] = ['zlib', 'lz4', 'zstd', 'zlib'];
 const DECISIONS: Readonly<Record<number, 'commit' | 'rollback'>> = { 8: 'commit', 12: 'rollback' };
-
-const FULL_NAMES = {
-  group: 'producerGroup',
-  topic: 'topic',
-  queues: 'defaultTopicQueueNums',
-  queueId: 'queueId',
-  sysFlag: 'sysFlag',
-  bornTimestamp: 'bornTimestamp',
-  flag: 'flag',
-  properties: 'properties',
-  reconsumeTimes: 'reconsumeTimes',
-  reconsumeTimesMax: 'maxReconsumeTimes',
-  batch: 'batch',
-  unitMode: 'unitMode',
-};
-const COMPACT_NAMES: typeof FULL_NAMES = {
-  group: 'a',
-  topic: 'b',
-  queues: 'd',
-  queueId: 'e',
-  sysFlag: 'f',
-  bornTimestamp: 'g',
-  flag: 'h',
-  properties: 'i',
-  reconsumeTimes: 'j',
-  reconsumeTimesMax: 'l',
-  batch: 'm',
-  unitMode: 'k',
-};
 
 interface Send {
   readonly group: string;
@@ -79,21 +49,22 @@ interface Send {
 }
 
 function readSend(request: Request): Send {
-  const names = request.code === REQUEST.send || request.code === REQUEST.reply ? FULL_NAMES : COMPACT_NAMES;
+  const isCompact = request.code !== REQUEST.send && request.code !== REQUEST.reply;
+  const name = (full: string, compact: string): string => (isCompact ? compact : full);
   return {
-    group: request.text(names.group),
-    topic: request.text(names.topic),
-    queues: Math.max(1, Math.min(request.integer(names.queues, 4), DEFAULT_QUEUES)),
-    queueId: request.integer(names.queueId),
-    sysFlag: request.integer(names.sysFlag, 0),
-    bornTimestamp: request.integer(names.bornTimestamp),
-    flag: request.integer(names.flag, 0) | 0,
-    properties: request.text(names.properties, ''),
-    reconsumeTimes: Math.max(0, request.integer(names.reconsumeTimes, 0) | 0),
-    reconsumeTimesMax: request.integer(names.reconsumeTimesMax, RECONSUME_TIMES_DEFAULT),
+    group: request.text(name('producerGroup', 'a')),
+    topic: request.text(name('topic', 'b')),
+    queues: Math.max(1, Math.min(request.integer(name('defaultTopicQueueNums', 'd'), 4), DEFAULT_QUEUES)),
+    queueId: request.integer(name('queueId', 'e')),
+    sysFlag: request.integer(name('sysFlag', 'f'), 0),
+    bornTimestamp: request.integer(name('bornTimestamp', 'g')),
+    flag: request.integer(name('flag', 'h'), 0) | 0,
+    properties: request.text(name('properties', 'i'), ''),
+    reconsumeTimes: Math.max(0, request.integer(name('reconsumeTimes', 'j'), 0) | 0),
+    reconsumeTimesMax: request.integer(name('maxReconsumeTimes', 'l'), RECONSUME_TIMES_DEFAULT),
     timeoutUnitMs: request.isFromGo ? 1000 : 1,
-    isUnitMode: request.text(names.unitMode, '') === 'true',
-    isBatch: request.code === REQUEST.sendBatch || request.text(names.batch, '') === 'true',
+    isUnitMode: request.text(name('unitMode', 'k'), '') === 'true',
+    isBatch: request.code === REQUEST.sendBatch || request.text(name('batch', 'm'), '') === 'true',
   };
 }
 
@@ -109,8 +80,8 @@ function illegal(remark: string): Response {
 }
 
 /** For the errors of a message, as opposed to those of the request. */
-function refused(error: QueueError): Response {
-  return error.code === 'invalid' ? illegal(error.message) : errorResponse(error);
+function refused(error: QueueError): Outcome {
+  return error.code === 'invalid' ? illegal(error.message) : error;
 }
 
 function sent(msgId: string, queueId: number, queueOffset: number, transactionId: string | undefined): Response {
@@ -160,12 +131,12 @@ async function isDeadLetter(broker: Broker, group: string, send: Send): Promise<
   return view.kind === 'error' ? view : ok(view.value.hasLocks);
 }
 
-async function sendRetry(broker: Broker, client: Client, send: Send, message: RocketMessage): Promise<Response> {
+async function sendRetry(broker: Broker, client: Client, send: Send, message: RocketMessage): Promise<Outcome> {
   const group = groupOfTopic(send.topic) ?? '';
   const isDead = client.topics.deniedGroup(group) ?? (await isDeadLetter(broker, group, send));
-  if (isDead.kind === 'error') return errorResponse(isDead);
+  if (isDead.kind === 'error') return isDead;
   const topic = await client.topics.ensure(isDead.value ? deadLetterTopicOf(group) : send.topic, 'write', 1);
-  if (topic.kind === 'error') return errorResponse(topic);
+  if (topic.kind === 'error') return topic;
   const delay = isDead.value ? ok(0) : delayOf(message, broker.clock.wallNow());
   return delay.kind === 'error' ? refused(delay) : store(broker, client, topic.value, 0, [message], delay.value);
 }
@@ -177,7 +148,7 @@ async function store(
   partition: number,
   messages: readonly RocketMessage[],
   delayMs: number,
-): Promise<Response> {
+): Promise<Outcome> {
   for (const message of messages.length > 1 ? messages : []) {
     const unfit = client.refusalBy(topic, toRecord(message));
     if (unfit !== null) return refused(unfit);
@@ -205,7 +176,7 @@ async function prepare(
   client: Client,
   place: { readonly group: string; readonly topic: Topic; readonly partition: number },
   message: RocketMessage,
-): Promise<Response> {
+): Promise<Outcome> {
   const { group, topic, partition } = place;
   const id = invalidGroup(group) ?? (await client.prepare(group, topic, partition, message));
   if (id.kind === 'error') return refused(id);
@@ -222,10 +193,10 @@ function sendTo(
   send: Send,
   topic: Topic,
   messages: readonly RocketMessage[],
-): Response | Promise<Response> {
+): Outcome | Promise<Outcome> {
   const queues = topic.partitions.length;
   if (send.queueId >= queues)
-    return errorResponse(queueError('invalid', `queueId is ${send.queueId}, but the topic has ${queues} queues`));
+    return queueError('invalid', `queueId is ${send.queueId}, but the topic has ${queues} queues`);
   const partition = send.queueId < 0 ? Math.abs(send.bornTimestamp) % queues : send.queueId;
   if (send.isUnitMode) reportIgnored(broker.node, 'unitMode', `topic ${send.topic}`, 'there are no units');
   const now = broker.clock.wallNow();
@@ -239,10 +210,10 @@ function sendTo(
     const replyKey = send.isBatch ? null : replyKeyOf(message.properties);
     if (replyKey !== null) {
       if (client.awaitedReplies >= AWAITED_MAX)
-        return errorResponse(queueError('full', `the connection already waits for ${AWAITED_MAX} replies`));
+        return queueError('full', `the connection already waits for ${AWAITED_MAX} replies`);
       const timeout = Number(message.properties.get(PROPERTY.replyTimeout));
       const reply = broker.replies.expect(client.principal, replyKey, (timeout + 1) * send.timeoutUnitMs);
-      if (!(reply instanceof Promise)) return errorResponse(reply);
+      if (!(reply instanceof Promise)) return reply;
       client.awaitedReplies += 1;
       void reply.then((answer) => {
         client.awaitedReplies -= 1;
@@ -256,14 +227,14 @@ function sendTo(
 
 export const send: Handler = (broker, client, request) => {
   const header = readSend(request);
-  if (request.fault !== null) return errorResponse(request.fault);
+  if (request.fault !== null) return request.fault;
   const topic = client.topics.find(header.topic, 'write');
-  if (topic.kind === 'error' && topic.code !== 'not-found') return errorResponse(topic);
+  if (topic.kind === 'error' && topic.code !== 'not-found') return topic;
   const messages = messagesOf(broker, client, header, request.body);
   if (messages.kind === 'error') return refused(messages);
   request.decodedBytes = memoryOf(messages.value);
   const forged = groupOfTopic(header.topic) === null ? null : deniedOrigin(client, messages.value);
-  if (forged !== null) return errorResponse(forged);
+  if (forged !== null) return forged;
   if (isRetryTopic(header.topic)) {
     const [message] = messages.value;
     return header.isBatch || message === undefined
@@ -273,16 +244,14 @@ export const send: Handler = (broker, client, request) => {
   if (topic.kind === 'ok') return sendTo(broker, client, header, topic.value, messages.value);
   return client.topics
     .ensure(header.topic, 'write', header.queues)
-    .then((made) =>
-      made.kind === 'error' ? errorResponse(made) : sendTo(broker, client, header, made.value, messages.value),
-    );
+    .then((made) => (made.kind === 'error' ? made : sendTo(broker, client, header, made.value, messages.value)));
 };
 
 export const reply: Handler = async (broker, client, request) => {
   const { group, topic, queues, queueId, sysFlag, bornTimestamp, flag, properties } = readSend(request);
-  if (request.fault !== null) return errorResponse(request.fault);
+  if (request.fault !== null) return request.fault;
   if (client.access.denies('write', 'topic', REPLY_TOPIC))
-    return errorResponse(queueError('denied', `not authorized to write topic ${REPLY_TOPIC}`));
+    return queueError('denied', `not authorized to write topic ${REPLY_TOPIC}`);
   const key = replyKeyOf(parseProperties(properties));
   if (key === null) return illegal(`a reply needs the properties ${PROPERTY.replyTo} and ${PROPERTY.correlationId}`);
   const values = {
@@ -293,7 +262,7 @@ export const reply: Handler = async (broker, client, request) => {
   const fields = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
   client.chargePublish({ key: Buffer.from(properties), value: request.body, headers: [] });
   const delivered = await broker.replies.deliver(key, { fields, body: request.body });
-  if (delivered.kind === 'error') return errorResponse(delivered);
+  if (delivered.kind === 'error') return delivered;
   return delivered.value
     ? sent('0', queueId, 0, undefined)
     : { code: RESPONSE.systemError, remark: 'no client waits for this reply; its request may have timed out' };
@@ -303,10 +272,10 @@ export const endTransaction: Handler = async (broker, client, request) => {
   const group = request.text('producerGroup');
   const [offset, packed] = [request.integer('tranStateTableOffset'), request.long('commitLogOffset')];
   const decision = DECISIONS[request.integer('commitOrRollback')];
-  if (request.fault !== null) return errorResponse(request.fault);
+  if (request.fault !== null) return request.fault;
   if (decision === undefined) return SUCCESS;
   const half = halfTopicOf(broker.node, group);
   if (half === undefined || topicNumberOf(half) !== unpackLocation(packed).topicNumber)
-    return errorResponse(queueError('invalid', 'commitLogOffset names no half message of this producer group'));
-  return responseOf(await client.messages.decide(group, `${half.id}:${offset}`, decision));
+    return queueError('invalid', 'commitLogOffset names no half message of this producer group');
+  return await client.messages.decide(group, `${half.id}:${offset}`, decision);
 };

@@ -3,7 +3,7 @@ import { isTraced } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { HEADER_PREFIX, HEADERS } from '../../../../message/index.ts';
 import type { KeySearch } from '../../../../queue/pull/index.ts';
-import { ok, queueError } from '../../../../queue/service/index.ts';
+import { ok, payloadBytes, queueError } from '../../../../queue/service/index.ts';
 import type { Result, StoredMessage } from '../../../../queue/service/index.ts';
 import { fromRecord, PROPERTY, toRecord } from '../../message.ts';
 import type { RocketMessage, RocketRecord } from '../../message.ts';
@@ -11,9 +11,8 @@ import { deadLetterTopicOf, groupOfTopic, nameOf, retryTopicOf, topicOf } from '
 import { delayOfLevel } from '../../delay.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
-import { errorResponse, RESPONSE, SUCCESS } from '../codes.ts';
+import { RESPONSE, SUCCESS } from '../codes.ts';
 import { messageIds, topicNumberOf, unpackLocation } from '../message-id.ts';
-import { responseOf } from './routes.ts';
 import { RECONSUME_TIMES_DEFAULT } from './send.ts';
 
 const FOUND_MAX = 64;
@@ -65,7 +64,7 @@ export const viewMessage: Handler = async (broker, client, request) => {
   const found =
     request.fault ??
     (await broker.turns.run(client, MESSAGE_BYTES, () => locate(broker, client, packed, [request.text('topic', '')])));
-  if (found.kind === 'error') return errorResponse(found);
+  if (found.kind === 'error') return found;
   return { ...SUCCESS, body: encode(broker, found.value.name, found.value.topic, [found.value.record]) };
 };
 
@@ -95,7 +94,7 @@ function keepNewest(records: readonly StoredMessage[], max: number): StoredMessa
   let room = FOUND_BYTES_MAX;
   return [...records]
     .sort((left, right) => right.timestamp - left.timestamp || right.offset - left.offset)
-    .filter(({ value }, index) => ((room -= value?.length ?? 0) >= 0 || index === 0) && index < max);
+    .filter((record, index) => ((room -= payloadBytes(record)) >= 0 || index === 0) && index < max);
 }
 
 export const queryMessage: Handler = async (broker, client, request) => {
@@ -104,11 +103,11 @@ export const queryMessage: Handler = async (broker, client, request) => {
   const max = Math.max(1, Math.min(request.integer('maxNum'), FOUND_MAX));
   const isId = request.text('_UNIQUE_KEY_QUERY', '') === 'true' || request.text('indexType', '') === 'U';
   const topic = request.fault ?? client.topics.find(name, 'read');
-  if (topic.kind === 'error') return errorResponse(topic);
+  if (topic.kind === 'error') return topic;
   const searchedBytesMax = SEARCHED_BYTES_MAX / topic.value.partitions.length;
   const search = { key, isId, begin, end, max, searchedBytesMax, foundBytesMax: FOUND_BYTES_MAX };
   const found = await broker.turns.run(client, FOUND_BYTES_MAX, () => findByKey(broker, client, topic.value, search));
-  if (found.kind === 'error') return errorResponse(found);
+  if (found.kind === 'error') return found;
   const fields = {
     indexLastUpdateTimestamp: String(Math.floor(broker.clock.wallNow())),
     indexLastUpdatePhyoffset: '0',
@@ -157,5 +156,5 @@ export const sendBack: Handler = async (broker, client, request) => {
     if (target.kind === 'error') return target;
     return client.store(target.value, 0, nextAttempt(broker, found.value, history, level), delayOfLevel(level));
   };
-  return responseOf(request.fault ?? (await broker.turns.run(client, MESSAGE_BYTES, move)));
+  return request.fault ?? (await broker.turns.run(client, MESSAGE_BYTES, move));
 };
