@@ -17,11 +17,16 @@ const ANSWER_BYTES_MIN = 64 << 10;
 export class ResponseMemory {
   readonly #max: number;
   readonly #onChange: () => void;
-  #queued = 0;
-  #over = false;
-  #full = false;
-  #shortages = 0;
-  #answers = 0;
+  /** Bytes. */
+  queued = 0;
+  /** True: who has unsent responses gets no more. */
+  over = false;
+  /** True: nobody gets a large response. */
+  full = false;
+  /** How often it became {@link over}. */
+  shortages = 0;
+  /** Answers that were queued, since the start. */
+  answers = 0;
 
   /**
    * @param max bytes
@@ -32,46 +37,21 @@ export class ResponseMemory {
     this.#onChange = onChange;
   }
 
-  /** Bytes. */
-  get queued(): number {
-    return this.#queued;
-  }
-
-  /** True: who has unsent responses gets no more. */
-  get over(): boolean {
-    return this.#over;
-  }
-
-  /** True: nobody gets more. */
-  get full(): boolean {
-    return this.#full;
-  }
-
-  /** How often it became {@link over}. */
-  get shortages(): number {
-    return this.#shortages;
-  }
-
-  /** Answers that were queued, since the start. */
-  get answers(): number {
-    return this.#answers;
-  }
-
   /** Bytes that the next answer should keep to. */
   get left(): number {
-    return Math.max(ANSWER_BYTES_MIN, this.#max - this.#queued);
+    return Math.max(ANSWER_BYTES_MIN, this.#max - this.queued);
   }
 
   /** The queue of a connection has grown or shrunk by so many bytes. */
   note(change: number): void {
-    this.#queued += change;
-    if (change > 0) this.#answers += 1;
-    const over = this.#queued > this.#max * (this.#over ? 0.75 : 1);
-    const full = this.#queued > this.#max * (this.#full ? 1.75 : 2);
-    const hasChanged = over !== this.#over || full !== this.#full;
-    if (over && !this.#over) this.#shortages += 1;
-    this.#over = over;
-    this.#full = full;
+    this.queued += change;
+    if (change > 0) this.answers += 1;
+    const over = this.queued > this.#max * (this.over ? 0.75 : 1);
+    const full = this.queued > this.#max * (this.full ? 1.75 : 2);
+    const hasChanged = over !== this.over || full !== this.full;
+    if (over && !this.over) this.shortages += 1;
+    this.over = over;
+    this.full = full;
     if (hasChanged) this.#onChange();
   }
 }

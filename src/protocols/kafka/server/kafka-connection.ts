@@ -51,17 +51,16 @@ export interface ConnectionOptions {
 /** A request from its arrival until its response is written. */
 interface Turn {
   readonly handler: ApiHandler;
-  readonly correlationId: number;
+  /** Null: a SASL message without Kafka headers. */
+  readonly correlationId: number | null;
   readonly context: RequestContext;
   /** Read when its turn comes: a request may take thirty times the memory of its frame. Throws {@link WireError}. */
   read: () => unknown;
   /** Size of the frame. */
   readonly bytes: number;
   readonly receivedAt: number;
-  /** A SASL message without Kafka headers. */
-  readonly raw?: true;
-  /** Set if a quota applies. */
-  meter?: RequestMeter;
+  /** Null if no quota applies. */
+  readonly meter: RequestMeter | null;
   started: boolean;
   /** Set when the handler has answered. */
   result: HandlerResult<unknown> | null;
@@ -141,7 +140,12 @@ export class KafkaConnection implements Session<Buffer> {
   }
 
   start(frame: Buffer): true {
-    this.#onFrame(frame);
+    try {
+      this.#understand(frame);
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      this.#refuse(error.message);
+    }
     if (!this.#connection.isGone) this.#startTurns();
     return true;
   }
@@ -214,88 +218,41 @@ export class KafkaConnection implements Session<Buffer> {
     }
   }
 
-  #onFrame(frame: Buffer): void {
-    try {
-      const turn = this.#understand(frame);
-      if (turn === null) return;
-      const meter = this.#throttle.takeMeter();
-      if (meter !== null) turn.meter = meter;
-      this.#turns.push(turn);
-      this.#pendingBytes += turn.bytes;
-      this.#account.hold(turn.bytes);
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      this.#refuse(error.message);
+  /** Queues the request. Throws {@link WireError} for bytes that are none. */
+  #understand(frame: Buffer): void {
+    const { handlers, codec } = this.#options;
+    if (this.#session.expectsRawToken) {
+      const handler = present(handlers.get(SASL_AUTHENTICATE_KEY), 'the SaslAuthenticate handler');
+      return this.#queue(handler, null, this.#contextOf(0, ''), frame.length, () => ({ authBytes: frame }));
     }
-  }
-
-  /** Null when the frame was refused. Throws {@link WireError} for bytes that are no request. */
-  #understand(frame: Buffer): Turn | null {
-    if (this.#session.expectsRawToken) return this.#rawToken(frame);
-    const start = readRequestStart(frame);
-    const handler = this.#options.handlers.get(start.apiKey);
-    if (handler === undefined) {
-      this.#refuse(`unknown API key ${start.apiKey}`);
-      return null;
-    }
+    const { apiKey, apiVersion, correlationId } = readRequestStart(frame);
+    const handler = handlers.get(apiKey);
+    if (handler === undefined) return this.#refuse(`unknown API key ${apiKey}`);
     const { schema } = handler.api;
-    if (!this.#session.admits(schema)) {
-      this.#connection.abort(LOGIN_FAILED);
-      return null;
+    if (!this.#session.admits(schema)) return this.#connection.abort(LOGIN_FAILED);
+    if (!accepts(handler.api, apiVersion)) {
+      if (apiKey !== API_VERSIONS_KEY) return this.#refuse(`unsupported version ${apiVersion} of ${schema.name}`);
+      // The handler answers in version 0 with UNSUPPORTED_VERSION.
+      return this.#queue(handler, correlationId, this.#contextOf(0, ''), 0, () => ({ unsupported: true }));
     }
-    if (!accepts(handler.api, start.apiVersion)) {
-      if (start.apiKey === API_VERSIONS_KEY) return this.#unsupportedApiVersions(handler, start.correlationId);
-      this.#refuse(`unsupported version ${start.apiVersion} of ${schema.name}`);
-      return null;
-    }
-    const header = readRequestHeader(frame, schema);
-    const read = (): unknown => this.#options.codec.decodeRequest(schema, start.apiVersion, frame, header.bodyAt);
-    this.#connection.clientName = header.clientId;
-    const context = this.#contextOf(start.apiVersion, header.clientId);
-    const { correlationId } = start;
-    return {
-      handler,
-      correlationId,
-      context,
-      read,
-      bytes: frame.length,
-      receivedAt: this.#connection.activeAt,
-      started: false,
-      result: null,
-    };
+    const { clientId, bodyAt } = readRequestHeader(frame, schema);
+    const read = (): unknown => codec.decodeRequest(schema, apiVersion, frame, bodyAt);
+    this.#connection.clientName = clientId;
+    this.#queue(handler, correlationId, this.#contextOf(apiVersion, clientId), frame.length, read);
   }
 
-  /** A version of ApiVersions that we do not know is answered in version 0 with error 35 (see the handler). */
-  #unsupportedApiVersions(handler: ApiHandler, correlationId: number): Turn {
-    const context = this.#contextOf(0, '');
-    const read = (): unknown => ({ unsupported: true });
-    return {
-      handler,
-      correlationId,
-      context,
-      read,
-      bytes: 0,
-      receivedAt: this.#connection.activeAt,
-      started: false,
-      result: null,
-    };
-  }
-
-  #rawToken(authBytes: Buffer): Turn {
-    const handler = present(this.#options.handlers.get(SASL_AUTHENTICATE_KEY), 'the SaslAuthenticate handler');
-    const context = this.#contextOf(0, '');
-    const read = (): unknown => ({ authBytes });
-    return {
-      handler,
-      correlationId: 0,
-      context,
-      read,
-      bytes: authBytes.length,
-      raw: true,
-      receivedAt: this.#options.clock.now(),
-      started: false,
-      result: null,
-    };
+  #queue(
+    handler: ApiHandler,
+    correlationId: number | null,
+    context: RequestContext,
+    bytes: number,
+    read: () => unknown,
+  ): void {
+    const meter = this.#throttle.takeMeter();
+    const receivedAt = this.#connection.activeAt;
+    this.#turns.push({ handler, correlationId, context, read, bytes, receivedAt, meter, started: false, result: null });
+    this.#pendingBytes += bytes;
+    this.#account.hold(bytes);
   }
 
   #contextOf(version: number, clientId: string): RequestContext {
@@ -386,7 +343,7 @@ export class KafkaConnection implements Session<Buffer> {
   /** Null when the bytes are no such request: the connection is closed. */
   #readRequest(turn: Turn): unknown {
     try {
-      const request = turn.meter === undefined ? turn.read() : turn.meter.decode(turn.read);
+      const request = turn.meter === null ? turn.read() : turn.meter.decode(turn.read);
       turn.read = ALREADY_READ;
       if (turn.bytes > ENTRIES_MAX) checkEntries(request as object);
       this.#connection.countPublished(publishedRecords(turn.handler.api.schema, request));
@@ -425,7 +382,7 @@ export class KafkaConnection implements Session<Buffer> {
       }
       if (result.kind === 'none') continue;
       const frame =
-        turn.meter === undefined
+        turn.meter === null
           ? this.#frameOf(turn, result.body)
           : turn.meter.encode(result.body, this.#frameOf.bind(this, turn));
       if (frame === null) return;
@@ -454,8 +411,8 @@ export class KafkaConnection implements Session<Buffer> {
 
   /** Null when the body does not fit the wire (a text that repeats an overlong name): the connection is closed. */
   #frameOf(turn: Turn, body: unknown): readonly Uint8Array[] | null {
-    if (turn.raw) return rawFrame((body as SaslAuthenticateResponse).authBytes);
     const { handler, context, correlationId } = turn;
+    if (correlationId === null) return rawFrame((body as SaslAuthenticateResponse).authBytes);
     const { schema } = handler.api;
     try {
       return responseFrame(
@@ -480,7 +437,7 @@ function rawFrame(bytes: Uint8Array): readonly Uint8Array[] {
 }
 
 function handle({ handler, context, meter }: Turn, request: unknown): ReturnType<ApiHandler['handle']> {
-  return meter === undefined
+  return meter === null
     ? handler.handle(request, context)
     : meter.account.timed(() => handler.handle(request, context));
 }
