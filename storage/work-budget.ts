@@ -42,7 +42,13 @@ export class WorkBudget {
     return false;
   }
 
-  /** Calls back in a later slice that has time left. Call only after {@link exhausted} returned true. */
+  /** Like {@link exhausted}, but also true once work that began at `since` has had its share of a slice among those that wait. */
+  exceedsShare(since: number): boolean {
+    const { length } = this.#waiting;
+    return this.exhausted() || (length > 0 && this.#clock.now() - since >= SLICE_MS / length);
+  }
+
+  /** Calls back when it is its turn and a slice has time left. Call only after {@link exhausted} or {@link exceedsShare} returned true. */
   later(callback: () => void): void {
     this.#waiting.push({ wake: callback, takesSlice: false });
   }

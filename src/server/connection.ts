@@ -116,6 +116,7 @@ export class ClientConnection implements ConnectionInfo {
   /** The read loop has stopped for another reason than a lack of input. */
   #isWaiting = false;
   #isYielding = false;
+  #busySince = 0;
   #isOutOfMemory = false;
   #isStreamPaused = false;
   #isPaused = false;
@@ -417,7 +418,7 @@ export class ClientConnection implements ConnectionInfo {
     const { account } = this;
     for (let count = 1; this.#cause === null; count += 1) {
       this.#isWaiting = true;
-      if (this.#isYielding || (count % REQUESTS_PER_TURN === 0 && this.#yields())) return;
+      if (this.#isYielding || (count % REQUESTS_PER_TURN === 0 && this.#yields(count === REQUESTS_PER_TURN))) return;
       if (this.#next === null) {
         if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
         this.#next = session.read();
@@ -431,9 +432,11 @@ export class ClientConnection implements ConnectionInfo {
     }
   };
 
-  #yields(): boolean {
-    const budget = WorkBudget.of(this.#options.shared.clock);
-    this.#isYielding = budget.exhausted();
+  #yields(isFirstCheck: boolean): boolean {
+    const { clock } = this.#options.shared;
+    const budget = WorkBudget.of(clock);
+    if (isFirstCheck) this.#busySince = clock.now();
+    this.#isYielding = budget.exceedsShare(this.#busySince);
     if (this.#isYielding)
       budget.later(() => {
         this.#isYielding = false;

@@ -1,5 +1,6 @@
 /** What every protocol gets from the server layer, shown with a protocol of lines. */
 import { expect, it } from 'vitest';
+import { WorkBudget } from '../../storage/index.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 import { FakeConnection } from '../protocols/kafka/server/fake-connection.ts';
 import { keepingSink } from '../replication/replica/fake-transport.ts';
@@ -184,6 +185,20 @@ it('spreads a long pipeline over turns, and serves another client in between', a
   expect([busy.started.length < 200, other.started]).toEqual([true, ['b']]);
   await clock.advance(10_000);
   expect(busy.started).toHaveLength(1000);
+});
+
+it('gives each of many long pipelines a short turn, so that other work does not wait a slice for each', async () => {
+  const { clock, connect } = node();
+  const busy = Array.from({ length: 20 }, () => connect());
+  const started = () => busy.reduce((sum, client) => sum + client.started.length, 0);
+  const budget = WorkBudget.of(clock);
+  clock.creep = 1;
+  for (const client of busy) client.send('a\n'.repeat(2000));
+  const before = started();
+  let waitedFor = Infinity;
+  budget.later(() => (waitedFor = started() - before));
+  await clock.advance(100_000);
+  expect([waitedFor <= 20 * 32, started()]).toEqual([true, 40_000]);
 });
 
 it('closes and refuses connections while the node is fenced', () => {
