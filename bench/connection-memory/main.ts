@@ -14,44 +14,52 @@ import { AdminClient } from '../../src/client/index.ts';
 import { until as waitFor } from '../../test/e2e/deadline.ts';
 import { batchOf, connectClient, fetchFrom, produceTo } from '../bench-cluster.ts';
 import { LOADS, TOPICS } from './loads.ts';
-import type { ProtocolLoads, Script } from './loads.ts';
+import type { GrpcCall, ProtocolLoads, Script } from './loads.ts';
 
 const BUDGET_MIB = 256;
 /** The default request timeout of Kafka's clients. */
 const PATIENCE_MS = 30_000;
 const FIELDS: Readonly<Record<string, string>> = { 'rocketmq.grpc': 'rocketmqGrpc' };
 
-interface Client {
-  once(event: 'close', listener: () => void): unknown;
-  destroy(): void;
+type Client = net.Socket | http2.ClientHttp2Session;
+
+/** The node may close the connection at any time, which is no failure of the load. */
+function connect(address: string, script: Script): Client {
+  const { hostname, port } = new URL(`tcp://${address}`);
+  const client = Buffer.isBuffer(script)
+    ? net.connect(Number(port), hostname).pause()
+    : http2.connect(`http://${address}`, { maxSessionMemory: 1000 });
+  return client.on('error', () => client.destroy());
 }
 
-/** Without `onData`, nothing is read. The node may close the connection at any time, which is no failure of the load. */
-function send(address: string, script: Script, onData?: (chunk: Buffer) => void): Client {
-  if (Buffer.isBuffer(script)) {
-    const { hostname, port } = new URL(`tcp://${address}`);
-    const socket = net.connect(Number(port), hostname).on('error', () => socket.destroy());
-    if (onData === undefined) socket.pause();
-    else socket.on('data', onData);
-    socket.write(script);
-    return socket;
+/** Without `onData`, nothing is read. */
+function send(client: Client, script: Script, onData?: (chunk: Buffer) => void): void {
+  if (client.destroyed) return;
+  if (client instanceof net.Socket) {
+    if (onData !== undefined) client.on('data', onData).resume();
+    return void client.write(script as Buffer);
   }
-  const session = http2.connect(`http://${address}`, { maxSessionMemory: 1000 }).on('error', () => session.destroy());
-  for (const { method, body } of script) {
+  for (const { method, body } of script as readonly GrpcCall[]) {
     const path = `/apache.rocketmq.v2.MessagingService/${method}`;
-    const stream = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
+    const stream = client.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
     stream.on('error', () => stream.destroy()).write(body);
     if (body.readUInt32BE(1) + 5 === body.length) stream.end();
     if (onData !== undefined) stream.on('data', onData);
   }
-  return session;
+}
+
+async function countConnections(admin: string): Promise<number> {
+  const metrics = await (await fetch(`${admin}/metrics`)).text();
+  const counts = [...metrics.matchAll(/^flotilla_(?:protocol_)?connections(?:\{.*\})? (\d+)/gm)];
+  return counts.reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
 /** True if a new connection gets its reply before the deadline, and before the node closes it. */
 function exchange(address: string, [script, success]: ProtocolLoads['probe'], deadline: number): Promise<boolean> {
   return new Promise((resolve) => {
     let replies = '';
-    const client = send(address, script, (chunk) => {
+    const client = connect(address, script);
+    send(client, script, (chunk) => {
       replies += chunk.toString('latin1');
       if (success.test(replies)) client.destroy();
     });
@@ -121,10 +129,13 @@ async function measure(
     const node = cluster.node(1);
     const address = Reflect.get(node, FIELDS[protocol] ?? protocol) as string;
     while (clients.length < count) {
-      clients.push(send(address, script));
+      clients.push(connect(address, script));
       // The listen backlog is shorter than the load.
       if (clients.length % 100 === 0) await sleep(100);
     }
+    const isAccepted = async (): Promise<boolean> => (await countConnections(node.admin)) >= count;
+    await waitFor('the node has accepted the connections', PATIENCE_MS, isAccepted);
+    for (const client of clients) send(client, script);
     const until = performance.now() + seconds * 1000;
     const [own, kafka] = await Promise.all([
       slowestProbe(address, LOADS[protocol], until),
