@@ -122,7 +122,6 @@ function grpcReceive(topic: string): GrpcCall {
   return { method: 'ReceiveMessage', body: frame(v2.ReceiveMessageRequest, request) };
 }
 
-/* oxlint-disable no-control-regex -- the replies are binary */
 export const LOADS: Readonly<Record<ProtocolName | 'kafka', ProtocolLoads>> = {
   kafka: {
     // One partition, number 0, with error code 0.

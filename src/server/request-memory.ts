@@ -150,7 +150,7 @@ export class RequestAccount {
     return false;
   }
 
-  /** A request is complete, and `left` bytes stay buffered. A connection with further large requests under way keeps its pool and its overdraft. */
+  /** A request is complete, and `left` bytes stay buffered. If that is much, the connection keeps its pool and overdraft. */
   received(left = 0): void {
     if (left > UNPAUSED_BYTES) this.#setPartial(left);
     else if (this.partialBytes > 0 || this.#pool.overdrawnBy === this) this.#dropPartial();
