@@ -16,7 +16,7 @@ import { FrameError, given, named, whole } from './frame-error.ts';
 import { decodeMessage } from './message-decoder.ts';
 import { encodeMessage } from './message-encoder.ts';
 import type { WireItem } from './message-encoder.ts';
-import type { PeerIdentity } from './peer-transport.ts';
+import type { CallItem, PeerIdentity } from './peer-transport.ts';
 
 /** Stays 1, or a rolling upgrade would be impossible. New items are gated on the cluster feature level. */
 export const PROTOCOL_VERSION = 1;
@@ -45,11 +45,6 @@ export interface HelloReply {
   readonly refusal: HandshakeRefusal | null;
   readonly detail: string;
 }
-
-export type CallItem =
-  | { readonly kind: 'request'; readonly id: number; readonly method: string; readonly body: Uint8Array }
-  | { readonly kind: 'answer'; readonly id: number; readonly body: Uint8Array }
-  | { readonly kind: 'failure'; readonly id: number; readonly reason: string };
 
 export type FrameItem =
   | { readonly kind: 'hello'; readonly hello: Hello }

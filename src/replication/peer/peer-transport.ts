@@ -14,7 +14,6 @@
 import type { DirectoryId, GroupId, Incarnation, Message, Millis, NodeId } from '../../../raft/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
-import type { CallItem } from './frame-item.ts';
 import type { PeerEndpoint } from './peer-address.ts';
 
 /** What a handshake tells about the other side; fixed for the life of a connection. */
@@ -28,6 +27,11 @@ export interface PeerIdentity {
   /** Its data directory was empty when it started and nothing was written since (bootstrap, docs/internals/replication.md). */
   readonly empty: boolean;
 }
+
+export type CallItem =
+  | { readonly kind: 'request'; readonly id: number; readonly method: string; readonly body: Uint8Array }
+  | { readonly kind: 'answer'; readonly id: number; readonly body: Uint8Array }
+  | { readonly kind: 'failure'; readonly id: number; readonly reason: string };
 
 export interface PeerEvents {
   /** A group message. `attachment` holds the raw batches (or snapshot chunk) in order; it is the receiver's to keep. */
