@@ -10,12 +10,10 @@
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isAlive, readLocalCluster, requestStop } from '../../src/cli/local-cluster.ts';
-import type { StartedProcess } from '../../src/cli/local-cluster.ts';
 import type { ClientAccess } from '../../src/client/index.ts';
 import type { CrashMode } from '../sim/index.ts';
 import type { ClusterState, EncodedRecord } from './controller/fault-controller.ts';
@@ -95,6 +93,10 @@ export interface ClusterInfo {
   readonly readyMs: number;
   readonly nodes: readonly RealNode[];
   readonly security?: ClientAccess;
+}
+
+interface ClusterFile {
+  readonly nodes: readonly { readonly id: number; readonly process: { readonly pid: number } | null }[];
 }
 
 interface Answer {
@@ -216,7 +218,7 @@ export class RealCluster {
 
   /** The id of a node's latest process, or of the `up` process that supervises them. */
   pid(node: number | 'up'): number {
-    const pid = node === 'up' ? this.#up.pid : this.#processOf(node)?.pid;
+    const pid = node === 'up' ? this.#up.pid : this.#pidOf(node);
     if (pid === undefined) throw new Error(`there is no process of node ${node}`);
     return pid;
   }
@@ -270,12 +272,11 @@ export class RealCluster {
   /** Controlled shutdown; resolves when the processes are gone. */
   async stopNode(node: Nodes): Promise<void> {
     if (this.#hasFaults) return this.#inject('stop', { node });
-    const running = this.#idsOf(node)
-      .map((id) => this.#processOf(id))
-      .filter(isAlive);
     // With SIGUSR2 a node does not try to move its leaderships to nodes that are stopping too.
-    for (const { pid } of running) requestStop(pid, node === 'all' ? 'SIGUSR2' : 'SIGTERM');
-    while (running.some(isAlive)) await sleep(POLL_MS);
+    const signal = node === 'all' ? 'SIGUSR2' : 'SIGTERM';
+    const pids = this.#idsOf(node).map((id) => this.#pidOf(id));
+    for (const pid of pids) if (sendSignal(pid, signal)) sendSignal(pid, 'SIGCONT');
+    while (pids.some((pid) => sendSignal(pid, 0))) await sleep(POLL_MS);
     // Resolves when `up` has seen the exits too.
     await this.kill(node);
   }
@@ -283,7 +284,7 @@ export class RealCluster {
   /** Starts dead nodes on their data and waits until they serve, which takes a majority. */
   async start(node: Nodes): Promise<void> {
     if (node === 'all' && this.#hasFaults) return this.#inject('start', { node });
-    const ids = this.#idsOf(node).filter((id) => node !== 'all' || !isAlive(this.#processOf(id)));
+    const ids = this.#idsOf(node).filter((id) => node !== 'all' || !sendSignal(this.#pidOf(id), 0));
     await Promise.all(ids.map((id) => this.#call({ order: 'start', node: id })));
   }
 
@@ -401,9 +402,10 @@ export class RealCluster {
   }
 
   /** From the cluster file, which also knows the nodes that `flotilla node start` has started. */
-  #processOf(node: number): StartedProcess | null {
+  #pidOf(node: number): number | undefined {
     const { id } = this.node(node);
-    return readLocalCluster(this.dataDir)?.nodes.find((each) => each.id === id)?.process ?? null;
+    const { nodes } = JSON.parse(readFileSync(join(this.dataDir, 'cluster.json'), 'utf8')) as ClusterFile;
+    return nodes.find((each) => each.id === id)?.process?.pid;
   }
 
   #idsOf(node: Nodes): readonly number[] {
@@ -429,6 +431,16 @@ export class RealCluster {
     if (this.#waiting.size === 0 && !this.#isStopped) this.#up.unref();
     if (failure !== null) throw new Error(failure);
     return result;
+  }
+}
+
+/** False if there is no such process. Signal 0 only checks that. */
+function sendSignal(pid: number | undefined, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return pid !== undefined && process.kill(pid, signal);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
+    throw error;
   }
 }
 
