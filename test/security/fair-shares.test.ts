@@ -1,6 +1,7 @@
 /** One user cannot use up the routing table, the memory of temporary queues or the publish buffer. */
 import { beforeAll, expect, it, vi } from 'vitest';
 import { ROUTING_LIMITS } from '../../src/cluster/metadata/routing/index.ts';
+import { PublishBuffer } from '../../src/queue/service/publish-buffer.ts';
 import { EXCLUSIVE, startQueueRig } from './queue-rig.ts';
 import type { QueueRig } from './queue-rig.ts';
 import { acl } from './sasl-cluster.ts';
@@ -43,14 +44,31 @@ it('the memory of temporary queues', async () => {
   const own = await times(4, () => alice.session.declareQueue(EXCLUSIVE));
   const fill = () => times(120, (index) => alice.publish('', own[index % 4].value.name, LARGE));
   expect(codesOf(await fill())).toEqual(['ok', 'full']);
-  expect(rig.node.routing.usage.temporaryBytes).toBeLessThanOrEqual(48 * MIB);
+  expect(Math.ceil(rig.node.routing.usage.temporaryBytes / MIB)).toBe(96);
   for (const given of [{}, { 'x-overflow': 'drop-head' }]) {
     const { name } = await rig.ok(bob.session.declareQueue({ ...EXCLUSIVE, arguments: given }));
-    expect(codesOf(await times(5, () => bob.publish('', name, LARGE)))).toEqual(['ok']);
-    expect((await rig.ok(bob.session.checkQueue(name))).messages).toBe(5);
+    expect(codesOf(await times(3, () => bob.publish('', name, LARGE)))).toEqual(['ok']);
+    expect((await rig.ok(bob.session.checkQueue(name))).messages).toBe(3);
   }
   await rig.result(Promise.all([alice.owner.close(), bob.owner.close()]));
   expect(rig.node.routing.usage.temporaryBytes).toBe(0);
+});
+
+it('a user who is alone drops messages no earlier than without ACLs', async () => {
+  const alice = rig.connect('alice');
+  const own = await times(2, () =>
+    alice.session.declareQueue({ ...EXCLUSIVE, arguments: { 'x-overflow': 'drop-head' } }),
+  );
+  await times(60, (index) => alice.publish('', own[index % 2].value.name, LARGE));
+  expect(Math.ceil(rig.node.routing.usage.temporaryBytes / MIB)).toBe(48);
+  await rig.result(alice.owner.close());
+});
+
+it('a user who is alone has the whole publish buffer, such as for the copies of one fan-out', () => {
+  const [buffer, share] = [new PublishBuffer(128 * MIB), { bytes: 0, isStalled: false }];
+  const taken = (user: string) =>
+    Array.from({ length: 200 }).filter(() => buffer.take(share, user, MIB) === null).length;
+  expect(['alice', 'bob', 'carol'].map(taken)).toEqual([128, 16, 8]);
 });
 
 it('the publish buffer', async () => {

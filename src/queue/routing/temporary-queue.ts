@@ -10,6 +10,7 @@ import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { readAttributes } from '../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
 import type { Delivery, NewMessage, Result, Settlement, Source } from '../service/index.ts';
+import { WITH_RESERVE } from '../service/user-bytes.ts';
 import type { QueueCounts } from './api.ts';
 import { TIMER_MAX_MS } from './context.ts';
 import type { Death } from './envelope.ts';
@@ -237,9 +238,7 @@ export class TemporaryQueue {
     if (this.#bytes + bytes > queueBytes)
       return queueError('full', `temporary queue '${this.name}' has reached its limit of ${queueBytes} bytes`);
     const { totals, user } = this.#host;
-    if (totals.users.exceeds(user, bytes, nodeBytes - totals.bytes))
-      return queueError('full', `the temporary queues of a user may hold as much as stays free of ${nodeBytes} bytes`);
-    return totals.bytes + bytes > nodeBytes
+    return totals.users.isFull(user, bytes, totals.bytes, nodeBytes)
       ? queueError('full', `the temporary queues of a node have reached their limit of ${nodeBytes} bytes`)
       : null;
   }
@@ -259,9 +258,8 @@ export class TemporaryQueue {
     const { totals, user } = this.#host;
     const isShort = (): boolean =>
       this.#bytes + bytes > queueBytes ||
-      (user === null
-        ? totals.bytes + bytes > nodeBytes / 2
-        : totals.users.exceeds(user, bytes, (nodeBytes - totals.bytes) / 2));
+      (totals.bytes + bytes > nodeBytes / 2 &&
+        totals.users.exceeds(user, bytes, (nodeBytes * WITH_RESERVE - totals.bytes) / 2));
     if (isShort()) this.#makeRoom(isShort, 'memory');
     return this.#bytes + bytes <= queueBytes;
   }

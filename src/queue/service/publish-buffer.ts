@@ -32,10 +32,10 @@ export class PublishBuffer {
 
   /** Null if the message was counted. `reason` says why the partition is stalled. */
   take(share: BufferShare, user: string | null, bytes: number, reason = ''): QueueError | null {
-    if (share.isStalled && this.#stalled >= this.#bytesMax / (share.bytes < PROBE_BYTES ? 1 : 4))
+    const isFull = this.#users.isFull(user, 1, share.isStalled ? this.#stalled : this.#flowing, this.#bytesMax);
+    if (share.isStalled && (share.bytes < PROBE_BYTES ? isFull : this.#stalled >= this.#bytesMax / 4))
       return queueError('unavailable', `too many publishes are waiting: ${reason}`);
-    const free = this.#bytesMax - this.#flowing;
-    if (this.#users.exceeds(user, 0, free) || (free <= 0 && !share.isStalled)) return FULL;
+    if (isFull) return FULL;
     this.#users.add(user, bytes);
     this.#add(share, bytes);
     return null;

@@ -1,7 +1,8 @@
-/**
- * What each user holds of a resource that all share. A user may hold at most as much as stays free, so something is always left for
- * the others. The user is null while the authorizer is off, and nothing is counted.
- */
+/** What each user holds of a resource that all share. The user is null while the authorizer is off, and nothing is counted. */
+
+/** A limit together with the reserve beyond it, as a multiple of the limit. */
+export const WITH_RESERVE = 1.25;
+
 export class UserBytes {
   readonly #bytes = new Map<string, number>();
 
@@ -9,9 +10,14 @@ export class UserBytes {
     return this.#bytes.get(user) ?? 0;
   }
 
-  /** `free` is what is left before the user takes `bytes`. */
+  /** A user may hold as much as stays free, so something is always left for others. `free` is what is left before it takes `bytes`. */
   exceeds(user: string | null, bytes: number, free: number): boolean {
-    return user !== null && this.of(user) + bytes > free - bytes;
+    return user === null || this.of(user) + bytes > free - bytes;
+  }
+
+  /** Anyone may fill `limit`. The reserve beyond it is for users who hold little. `held` is the total before `bytes` are taken. */
+  isFull(user: string | null, bytes: number, held: number, limit: number): boolean {
+    return held + bytes > limit && this.exceeds(user, bytes, limit * WITH_RESERVE - held);
   }
 
   /** Negative `bytes` are given back. */
