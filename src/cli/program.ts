@@ -320,7 +320,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
         timeout: Number(options['timeout']),
       });
       try {
-        const args = all.slice(0, -2).map((arg) => (typeof arg === 'number' ? String(arg) : arg));
+        const args = all.slice(0, -2).flatMap((arg) => (typeof arg === 'number' ? String(arg) : arg));
         const code = await work(context, args as readonly string[], options as Options);
         if (typeof code === 'number') setExitCode(code);
       } finally {
