@@ -70,6 +70,17 @@ it('lists the consumers of a queue on every node, and closing one returns its me
     await expect(run(closeConnections, [connections[0].id], {})).rejects.toThrow('no response from node 2');
   }));
 
+it('finds consumers by the name that an AMQP client gave their queue', () =>
+  amqplibStory({}, async ({ cluster, connect, client }) => {
+    await client(async () => {
+      const channel = await (await connect()).createChannel();
+      for (const name of ['mail/out', 'other'])
+        await channel.consume((await channel.assertQueue(name)).queue, () => {});
+    });
+    const table = await cli(cluster, serveApi(cluster).begin)(listConnections, { queue: 'mail/out' });
+    expect(table.trim().split('\n').slice(1)).toEqual([expect.stringMatching(/^mail\/out /)]);
+  }));
+
 it("closes a user's connections for an operator with alter only, and audits it", async () => {
   const cluster = await SaslCluster.start([], 1);
   const { ok, send } = serveApi(cluster, as('admin'));

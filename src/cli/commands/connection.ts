@@ -1,5 +1,6 @@
 /** `flotilla connection list | close`, through the HTTP API. */
 import type { Static } from '@sinclair/typebox';
+import { invalidTopicName } from '../../cluster/metadata/index.ts';
 import type * as Schemas from '../../protocols/http/api/schemas/index.ts';
 import { apiPath } from '../admin-servers.ts';
 import { show } from '../context.ts';
@@ -75,14 +76,21 @@ function consumerTable(connections: readonly Connection[]): string {
 }
 
 export async function listConnections(context: CliContext, options: ListOptions): Promise<void> {
-  const query = { protocol: options.protocol, user: options.ofUser, topic: options.queue, limit: PAGE_ROWS };
+  const { protocol, ofUser: user, queue } = options;
+  // The API knows a queue by its topic, whose name differs if the client's is not a valid one.
+  const topic = queue !== undefined && invalidTopicName(queue) === null ? queue : undefined;
+  const query = { protocol, user, topic, limit: PAGE_ROWS };
   const byId = new Map<string, Connection>();
   const missing = new Set<number>();
   for (let offset = 0, total = 1; offset < total; offset += PAGE_ROWS) {
     const page = (await context.access.api('GET', apiPath(['connections'], { ...query, offset }))) as Static<
       typeof Schemas.Connections
     >;
-    for (const each of page.connections) byId.set(each.id, each);
+    for (const each of page.connections) {
+      const consumers = each.consumers.filter((consumer) => consumer.queue === queue);
+      if (topic === queue) byId.set(each.id, each);
+      else if (consumers.length > 0) byId.set(each.id, { ...each, consumers, consumerCount: consumers.length });
+    }
     for (const node of page.missingNodes) missing.add(node);
     total = page.total;
   }
@@ -92,7 +100,7 @@ export async function listConnections(context: CliContext, options: ListOptions)
     value: { connections, missingNodes },
     items: connections,
     table: () =>
-      options.consumers === true || options.queue !== undefined
+      options.consumers === true || queue !== undefined
         ? consumerTable(connections)
         : connectionTable(connections, context.access.kafka.ports.clock.wallNow()),
   });
