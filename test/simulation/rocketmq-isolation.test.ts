@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { RemotingClient } from '../../chaos/wire/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
+import { topicOf } from '../../src/protocols/rocketmq/names.ts';
 import { encodeHead } from '../../src/protocols/rocketmq/remoting/frame.ts';
 import { group, shown, story as grpcStory } from './rocketmq-grpc-rig.ts';
 
@@ -229,3 +230,38 @@ it('an operator sees the consumers of a connection, and closing it releases what
     expect([await wait(ann.members()), await wait(ann.lock('ann', [0]))]).toEqual([1, [0]]);
     expect(await next.receive({ longPollingTimeout: timeOf(15_000) })).not.toEqual([]);
   }));
+
+it("a consumer in a namespace may name its topic without it, as Java's orderly consumer does", () =>
+  story(async ({ wait, acl, eve }) => {
+    await acl('allow', 'eve', 'topic', topicOf('shop%orders'), 'read');
+    const giveUp = async (topic, origin) => (await wait(eve.send(topic, 'x', { RETRY_TOPIC: origin }, { j: 99 }))).code;
+    expect(await giveUp('%RETRY%shop%g', 'orders')).toBe(0);
+    expect([await giveUp('%RETRY%shop%g', 'hidden'), await giveUp('%RETRY%g', 'orders')]).toEqual([16, 16]);
+  }));
+
+it.each(['remoting', 'grpc'])('%s sends to a topic without a leader hold back no other topic', (protocol) =>
+  grpcStory({ nodes: 3, settings: [`memory.budget.bytes=${256 * MIB}`] }, async ({ cluster, connect, node }) => {
+    const wait = (promise) => cluster.wait(promise);
+    await wait(createServer(node, cluster.config(1, ['protocols=rocketmq']).protocols[0]).start());
+    const placed = (name, number) => {
+      const assignments = [[number]];
+      return { name, partitions: null, replicationFactor: null, assignments, configs: [], internal: false };
+    };
+    const topics = [placed('t', 3), placed('healthy', 1)];
+    await wait(node.commands().submit({ kind: 'create-topics', topics, validateOnly: false }, 5000));
+    const { network } = cluster.clientPorts();
+    const remoting = () => wait(RemotingClient.connect(network, 'node1', 9876));
+    const [stalled, other, grpc] = [await remoting(), await remoting(), await connect()];
+    await cluster.run(500);
+    cluster.kill(3);
+    const body = Buffer.alloc(MIB / 2);
+    const message = { topic: { name: 't' }, body, systemProperties: { messageId: 'id' } };
+    for (let count = 0; count < 24; count += 1)
+      if (protocol === 'grpc') grpc.open('SendMessage', { messages: [message] });
+      else void Promise.allSettled([stalled.send('t', body)]);
+    await cluster.run(6000);
+    const began = cluster.world.now();
+    for (const client of [other, stalled]) expect((await wait(client.send('healthy', body))).code).toBe(0);
+    expect(cluster.world.now() - began).toBeLessThan(1000);
+  }),
+);

@@ -1,4 +1,5 @@
 /** An authenticated connection of either protocol: its permissions and quotas, and how it stores messages. */
+import { delayTopicOf } from '../../cluster/controller/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import type { Messages } from '../../queue/message-service/index.ts';
 import { payloadBytes, queueError } from '../../queue/service/index.ts';
@@ -8,11 +9,11 @@ import { Admission } from '../../server/index.ts';
 import type { ClientConnection } from '../../server/index.ts';
 import type { NodeServices } from '../index.ts';
 import { reportProperties } from './ignored.ts';
-import { PROPERTY, toRecord } from './message.ts';
+import { fromRecord, memoryOf, PROPERTY, toRecord } from './message.ts';
 import type { RocketMessage, RocketRecord } from './message.ts';
 import { isGroupTopic } from './names.ts';
 import type { RocketServer } from './server.ts';
-import { Topics } from './topics.ts';
+import { halfTopicOf, Topics } from './topics.ts';
 
 export class RocketClient {
   readonly server: RocketServer;
@@ -79,7 +80,9 @@ export class RocketClient {
       );
     // Once the record is due, the producer could not be told.
     const refusal = this.refusalBy(topic, record);
-    return refusal === null ? this.server.delays.publish(topic.name, record, delayMs) : Promise.resolve(refusal);
+    if (refusal !== null) return Promise.resolve(refusal);
+    const stored = this.server.delays.publish(topic.name, record, delayMs);
+    return delayTopicOf(this.node.image(), topic.name) === null ? this.#holding(record, stored) : stored;
   }
 
   /** Stores a half message of the producer group, and returns the id for `messages.decide`. */
@@ -89,11 +92,19 @@ export class RocketClient {
     const checkAfterMs = /^\d{1,8}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
     const record = { ...toRecord(message), ...(partition !== null && { partition }) };
     this.chargePublish(record);
-    return this.messages.prepare(group, topic.name, record, { checkAfterMs });
+    const stored = this.messages.prepare(group, topic.name, record, { checkAfterMs });
+    return halfTopicOf(this.node, group) === undefined ? this.#holding(record, stored) : stored;
   }
 
   /** A request's size says little about what it stores, so a publish is admitted for nothing and charged here. */
   chargePublish(record: RocketRecord): void {
     if (this.node.security.quotas.enabled) this.admission.account.charge('producer_byte_rate', payloadBytes(record));
+  }
+
+  /** Charges a record that waits for an internal queue to be created, and so is not in the publish buffer yet. */
+  #holding<Value>(record: RocketRecord, stored: Promise<Value>): Promise<Value> {
+    const bytes = memoryOf([fromRecord({ ...record, timestamp: 0 })]);
+    this.connection.hold(bytes);
+    return stored.finally(() => this.connection.release(bytes));
   }
 }

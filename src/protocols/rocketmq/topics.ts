@@ -5,7 +5,7 @@
  * A group's retry and dead-letter topics belong to the group: READ on the group allows reading, writing and creating them.
  */
 import { delayTopicOf } from '../../cluster/controller/index.ts';
-import { QUEUE_MODE } from '../../cluster/metadata/index.ts';
+import { HALF_TOPIC_PREFIX, QUEUE_MODE } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { changeTopic, OK, ok, queueError } from '../../queue/service/index.ts';
 import type { QueueError, Result, TopicCommand } from '../../queue/service/index.ts';
@@ -24,6 +24,10 @@ export const DEFAULT_QUEUES = 8;
 const RECORD_OVERHEAD_BYTES = 256 << 10;
 /** Publishes stop when the disk has no room for two more segments, so the usual 1 GiB would be wasteful. */
 const SEGMENT_BYTES = 128 << 20;
+
+export function halfTopicOf(node: NodeServices, group: string): Topic | undefined {
+  return node.image().topicsByName.get(HALF_TOPIC_PREFIX + topicOf(group));
+}
 
 export class Topics {
   readonly access: RequestAccess;

@@ -32,7 +32,12 @@ export function endWithStatus(call: Call, status: Status): void {
   call.end();
 }
 
-type Handle<Request, Result> = (services: Services, request: Request, call: Call) => Result | Promise<Result>;
+type Handle<Request, Result> = (
+  services: Services,
+  request: Request,
+  call: Call,
+  bytes: number,
+) => Result | Promise<Result>;
 
 /** A call with one request. */
 function single<Request, Response extends object>(
@@ -44,7 +49,7 @@ function single<Request, Response extends object>(
   const serve = async (services: Services, call: Call, bytes: Buffer): Promise<void> => {
     const decoded = decodeRequest(decoder, bytes);
     if (decoded.kind === 'fault') return call.fail(decoded);
-    const response = await handle(services, decoded.request, call);
+    const response = await handle(services, decoded.request, call, bytes.length);
     if (isRefusal(response)) return endWithStatus(call, response);
     call.send(encoder, response);
     call.end();
@@ -90,7 +95,8 @@ const BY_NAME: Readonly<Record<string, Method>> = {
   SendMessage: single(
     v2.SendMessageRequest,
     v2.SendMessageResponse,
-    ({ client, telemetry }, request) => sendMessage(client, request, (topic) => telemetry.checkBack(topic)),
+    ({ client, telemetry }, request, _call, bytes) =>
+      sendMessage(client, request, bytes, (topic) => telemetry.checkBack(topic)),
     'publish',
   ),
   EndTransaction: withStatus(v2.EndTransactionRequest, ({ client }, request) => endTransaction(client, request)),

@@ -74,6 +74,7 @@ async function store(
 export async function sendMessage(
   client: Client,
   { messages }: apache.rocketmq.v2.SendMessageRequest,
+  requestBytes: number,
   onHalf: (topic: string) => void,
 ): Promise<apache.rocketmq.v2.SendMessageResponse.$Properties | Refusal> {
   const name = messages[0]?.topic?.name ?? '';
@@ -92,7 +93,8 @@ export async function sendMessage(
     batch.push(outgoing);
   }
   if (batch.some(({ isHalf }) => isHalf)) onHalf(name);
-  const held = memoryOf(batch.map(({ message }) => message));
+  // The publish buffer counts the messages.
+  const held = Math.max(0, requestBytes - memoryOf(batch.map(({ message }) => message)));
   client.connection.hold(held);
   const entries = await Promise.all(batch.map((outgoing) => store(client, name, topic, outgoing)));
   client.connection.release(held);

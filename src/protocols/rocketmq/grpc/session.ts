@@ -24,7 +24,7 @@ import { Telemetry } from './telemetry.ts';
 const STREAMS_MAX = 1000;
 /** Of a request, besides the bodies of its messages. */
 const REQUEST_BYTES_MAX = 256 << 10;
-/** A request of short fields takes this many times its size once it is decoded. A send counts its messages itself. */
+/** A request of short fields takes this many times its size once it is decoded. A send charges itself. */
 const DECODED_FACTOR = 8;
 /** The bytes of a connection's incomplete requests and unsent responses. */
 const BUFFERED_BYTES_MAX = 64 << 20;
@@ -226,7 +226,7 @@ export class GrpcSession implements Session<Step> {
     const { call, method } = incoming;
     const [connection, services] = [this.#connection, present(this.#services, 'the services of an authenticated call')];
     if (!services.client.admission.admit(method.traffic === 'publish' ? 0 : method.traffic)) return false;
-    const bytes = message.length * (method.traffic === 'publish' ? 1 : DECODED_FACTOR);
+    const bytes = method.traffic === 'publish' ? 0 : message.length * DECODED_FACTOR;
     // A long poll in the request memory would keep other clients from being read.
     const isPoll = method.traffic === 'consume';
     // Waiting would stop the reading of the window updates that let the responses out.

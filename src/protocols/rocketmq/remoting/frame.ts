@@ -17,8 +17,6 @@ export const FLAG = { response: 1, oneWay: 2 } as const;
 /** 5.0.0 in RocketMQ's numbering. Clients send SQL filters only to a broker that reports at least 4.1. */
 const VERSION = 413;
 const LANGUAGE_GO = 9;
-/** A header of short fields takes this many times its size once it is decoded. */
-const DECODED_FACTOR = 8;
 const PREFIX_BYTES = 8;
 const BINARY_FIXED_BYTES = 21;
 
@@ -31,8 +29,8 @@ export interface Header {
   readonly flag: number;
   readonly remark: string;
   readonly fields: Readonly<Record<string, string>>;
-  /** The most memory that it takes. */
-  readonly decodedBytes: number;
+  /** Its size in the frame. */
+  readonly bytes: number;
 }
 
 export type Frame =
@@ -61,7 +59,6 @@ function jsonHeader(bytes: Buffer): Header | string {
   }
   const remark = textOf(parsed['remark']);
   const isFromGo = parsed['language'] === 'GO';
-  const decodedBytes = bytes.length * DECODED_FACTOR;
   return {
     isBinary: false,
     isFromGo,
@@ -71,7 +68,7 @@ function jsonHeader(bytes: Buffer): Header | string {
     flag,
     remark,
     fields: fields as Header['fields'],
-    decodedBytes,
+    bytes: bytes.length,
   };
 }
 
@@ -94,8 +91,8 @@ function binaryHeader(bytes: Buffer): Header | string {
   }
   const [code, version] = [bytes.readInt16BE(0), bytes.readInt16BE(3)];
   const [opaque, flag] = [bytes.readInt32BE(5), bytes.readInt32BE(9)];
-  const [isFromGo, decodedBytes] = [bytes[2] === LANGUAGE_GO, bytes.length * DECODED_FACTOR];
-  return { isBinary: true, isFromGo, code, version, opaque, flag, remark, fields, decodedBytes };
+  const isFromGo = bytes[2] === LANGUAGE_GO;
+  return { isBinary: true, isFromGo, code, version, opaque, flag, remark, fields, bytes: bytes.length };
 }
 
 /** Decodes a header only once its frame is complete, so that an unfinished frame takes no more memory than its bytes. */

@@ -17,6 +17,8 @@ export class Request {
   fault: QueueError | null = null;
   /** The memory of what the handler has decoded from the body before its first wait. */
   decodedBytes = 0;
+  /** What it has decoded went straight to the publish buffer, which counts it. */
+  isPublished = false;
   readonly #fields: Header['fields'];
 
   constructor({ code, isFromGo, fields }: Header, body: Buffer) {

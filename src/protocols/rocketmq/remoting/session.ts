@@ -19,6 +19,8 @@ const RUNNING_MAX = 16_384;
 const BODY_BYTES_MIN = 1 << 20;
 /** The promises and timers of a running request. */
 const REQUEST_OVERHEAD = 2048;
+/** A header of short fields takes this many times its size once it is decoded. */
+const DECODED_FACTOR = 8;
 const EMPTY = Buffer.alloc(0);
 const NO_MEMORY = { code: RESPONSE.systemBusy, remark: 'the node has no memory for more waiting reads of this user' };
 const LOGIN_REFUSALS = {
@@ -57,7 +59,7 @@ export class RemotingSession implements Session<Frame> {
 
   sizeOf(frame: Frame): number {
     if (frame.kind === 'malformed') return 0;
-    return REQUEST_OVERHEAD + frame.header.decodedBytes + (frame.kind === 'frame' ? frame.body.length : 0);
+    return REQUEST_OVERHEAD + frame.header.bytes * DECODED_FACTOR + (frame.kind === 'frame' ? frame.body.length : 0);
   }
 
   isBusy(): boolean {
@@ -105,10 +107,15 @@ export class RemotingSession implements Session<Frame> {
     return this.#client?.positions.consumers() ?? [];
   }
 
+  /** Apart from `#startRequest`, whose closures would otherwise keep the whole frame while the request runs. */
+  #checkLogin(header: Header, body: Buffer): ReturnType<RequestLogin['check']> {
+    return this.#login.check((keys) => verifySignature(keys, header, body));
+  }
+
   #startRequest(header: Header, body: Buffer, bytes: number): boolean {
     const [broker, connection] = [this.#broker, this.#connection];
     if (!this.#isAuthenticated) {
-      const outcome = this.#login.check((keys) => verifySignature(keys, header, body));
+      const outcome = this.#checkLogin(header, body);
       if (outcome === null) return false;
       // A node with old metadata would report topics as missing. Clients try another name server if it closes.
       if (!broker.node.security.isReady()) connection.close({ kind: 'shutdown', message: 'the node is not ready' });
@@ -127,13 +134,15 @@ export class RemotingSession implements Session<Frame> {
     const request = new Request(header, isRead ? EMPTY : body);
     const outcome = handler?.(broker, client, request) ?? notSupported(header.code);
     if (!isRead && !(outcome instanceof Promise)) return this.#respond(header, responseOf(outcome));
-    const held = bytes + request.decodedBytes;
+    const { decodedBytes, isPublished } = request;
+    const held = isPublished ? Math.max(0, header.bytes + body.length - decodedBytes) : bytes + decodedBytes;
+    const { code, flag, isBinary, opaque } = header;
     if (!isRead) connection.hold(held);
     this.#running += 1;
     void Promise.resolve(outcome).then((settled) => {
       const response = responseOf(settled);
       this.#running -= 1;
-      this.#respond(header, response);
+      this.#respond({ code, flag, isBinary, opaque }, response);
       if (!isRead) return connection.release(held);
       connection.unretain(bytes);
       client.admission.chargeDelivery(response.body?.length ?? 0);
@@ -141,7 +150,10 @@ export class RemotingSession implements Session<Frame> {
     return true;
   }
 
-  #respond({ code, flag, isBinary, opaque }: Header, response: Response): true {
+  #respond(
+    { code, flag, isBinary, opaque }: Pick<Header, 'code' | 'flag' | 'isBinary' | 'opaque'>,
+    response: Response,
+  ): true {
     if ((flag & FLAG.oneWay) === 0) this.#write(response, isBinary, opaque, FLAG.response);
     else if (response.code !== RESPONSE.success) {
       if (HANDLERS.get(code)?.[1] === 'produce') this.#connection.countDropped();

@@ -3,21 +3,14 @@
  *
  * Clients identify a half message by two numbers: its offset in the producer group's queue, and its packed location there.
  */
-import { HALF_TOPIC_PREFIX } from '../../../cluster/metadata/index.ts';
-import type { Topic } from '../../../cluster/metadata/index.ts';
 import type { CheckBack } from '../../../queue/message-service/index.ts';
-import type { NodeServices } from '../../index.ts';
 import { fromRecord, PROPERTY } from '../message.ts';
-import { BROKER_NAME, nameOf, topicOf } from '../names.ts';
+import { BROKER_NAME, nameOf } from '../names.ts';
 import { REQUEST } from './codes.ts';
 import type { Response } from './codes.ts';
 import type { MessageEncoder } from './message-codec.ts';
 import { messageIds, packLocation, topicNumberOf } from './message-id.ts';
 import type { Location } from './message-id.ts';
-
-export function halfTopicOf(node: NodeServices, group: string): Topic | undefined {
-  return node.image().topicsByName.get(HALF_TOPIC_PREFIX + topicOf(group));
-}
 
 export function halfLocation(id: string): Location {
   const [topicId = '', offset] = id.split(':');

@@ -4,13 +4,13 @@ import { queueError } from '../../../../queue/service/index.ts';
 import type { QueueError } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
 import { invalidGroup, invalidTopic, isRetryTopic, topicOf } from '../../names.ts';
+import { halfTopicOf } from '../../topics.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
 import { jsonResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import { isObject, objectsOf, textOf } from '../json.ts';
 import type { JsonObject } from '../json.ts';
 import { EVERYTHING } from '../subscription.ts';
-import { halfTopicOf } from '../transactions.ts';
 
 const GROUPS_MAX = 1000;
 const CLIENT_ID_LENGTH_MAX = 255;

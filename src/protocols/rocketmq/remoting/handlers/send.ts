@@ -10,7 +10,7 @@ import { memoryOf, PROPERTY, toRecord } from '../../message.ts';
 import type { RocketMessage } from '../../message.ts';
 import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
 import { delayOf } from '../../delay.ts';
-import { DEFAULT_QUEUES } from '../../topics.ts';
+import { DEFAULT_QUEUES, halfTopicOf } from '../../topics.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
 import { REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
@@ -18,7 +18,7 @@ import type { Outcome, Response } from '../codes.ts';
 import { decodeBatch, parseProperties, SENT_PROPERTIES_BYTES_MAX } from '../message-codec.ts';
 import { messageIds, topicNumberOf, unpackLocation } from '../message-id.ts';
 import type { Request } from '../request.ts';
-import { halfLocation, halfTopicOf } from '../transactions.ts';
+import { halfLocation } from '../transactions.ts';
 
 export const RECONSUME_TIMES_DEFAULT = 16;
 
@@ -114,11 +114,16 @@ function messagesOf(broker: Broker, client: Client, send: Send, given: Buffer): 
   );
 }
 
-/** Consumers take `RETRY_TOPIC` for the topic of the message, so only a reader or writer of that topic may name it. */
-function deniedOrigin({ topics }: Client, messages: readonly RocketMessage[]): QueueError | null {
+/**
+ * Consumers take `RETRY_TOPIC` for the topic of the message, so only a reader or writer of that topic may name it.
+ * An orderly Java consumer leaves out its namespace, which the group's name has before a `%`.
+ */
+function deniedOrigin({ topics }: Client, group: string, messages: readonly RocketMessage[]): QueueError | null {
+  const namespace = group.slice(0, group.indexOf('%') + 1);
+  const mayUse = (name: string): boolean => topics.allows('read', name) || topics.allows('write', name);
   const origin = messages
     .map(({ properties }) => properties.get(PROPERTY.retryTopic))
-    .find((name) => name !== undefined && !topics.allows('read', name) && !topics.allows('write', name));
+    .find((name) => name !== undefined && !mayUse(name) && !mayUse(namespace + name));
   return origin === undefined
     ? null
     : queueError('denied', `${PROPERTY.retryTopic} must name a topic that you may read or write`);
@@ -233,7 +238,8 @@ export const send: Handler = (broker, client, request) => {
   const messages = messagesOf(broker, client, header, request.body);
   if (messages.kind === 'error') return refused(messages);
   request.decodedBytes = memoryOf(messages.value);
-  const forged = groupOfTopic(header.topic) === null ? null : deniedOrigin(client, messages.value);
+  const group = groupOfTopic(header.topic);
+  const forged = group === null ? null : deniedOrigin(client, group, messages.value);
   if (forged !== null) return forged;
   if (isRetryTopic(header.topic)) {
     const [message] = messages.value;
@@ -241,6 +247,7 @@ export const send: Handler = (broker, client, request) => {
       ? illegal('a batch cannot go to a retry topic')
       : sendRetry(broker, client, header, message);
   }
+  request.isPublished = topic.kind === 'ok';
   if (topic.kind === 'ok') return sendTo(broker, client, header, topic.value, messages.value);
   return client.topics
     .ensure(header.topic, 'write', header.queues)
