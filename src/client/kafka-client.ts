@@ -13,7 +13,7 @@
  * producers, consumers and admin calls; `close` ends them all.
  */
 import { millis } from '../../raft/index.ts';
-import { API_TABLE, WireCodec } from '../kafka-wire/index.ts';
+import { API_TABLE, ERROR_CODES, WireCodec } from '../kafka-wire/index.ts';
 import type { ApiSchema, Decoded, Encodable } from '../kafka-wire/index.ts';
 import { formatAddress } from './address.ts';
 import type { Address } from './address.ts';
@@ -194,6 +194,8 @@ export class KafkaClient {
       : this.any(api, body, this.requestTimeoutMs, avoid));
     this.#metadata = metadataAfter(this.#metadata, response, topics === null);
     for (const { name, errorCode } of response.topics) {
+      if (errorCode === ERROR_CODES.TOPIC_AUTHORIZATION_FAILED.code)
+        throw refusal(errorCode, `topic ${name ?? '?'}`, 'the user has no permission on this topic: add an ACL');
       // Not there (yet): that is an answer, seen in the metadata. Anything else is refused.
       if (errorCode !== 0 && errorCode !== 3 && errorCode !== 5) throw refusal(errorCode, `topic ${name ?? '?'}`);
     }

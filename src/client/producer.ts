@@ -296,6 +296,9 @@ export class Producer {
           transactionalId: null,
           transactionTimeoutMs: 60_000,
         });
+        // Kafka's protocol reports a user who may write to no topic as a denial on the cluster.
+        if (answer.errorCode === errorCode('CLUSTER_AUTHORIZATION_FAILED'))
+          throw refusal(answer.errorCode, 'send', 'this needs the write permission on the topic');
         if (answer.errorCode !== 0) throw refusal(answer.errorCode, 'producer id');
         return { id: answer.producerId, epoch: answer.producerEpoch };
       }, this.#options.deliveryTimeoutMs);

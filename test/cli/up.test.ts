@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { missingMajority, upDetached } from '../../src/cli/commands/local.ts';
-import { up, upLine } from '../../src/cli/commands/up.ts';
+import { up, upLine, upTable } from '../../src/cli/commands/up.ts';
 import { CliError, fileRefusal } from '../../src/cli/exit-code.ts';
 import { startedProcess, writeLocalCluster } from '../../src/cli/local-cluster.ts';
 import { nodeArguments, nodeEnvironment, planCluster } from '../../src/cli/up/cluster-plan.ts';
@@ -142,6 +142,12 @@ describe('the line of up -o json', () => {
       ],
     });
   });
+});
+
+it('the table of up has a role column only if the controller is known', () => {
+  const line = upLine(plan(), 'abc', 1, () => 1);
+  expect(upTable(line, 2, '/data', false)).toMatch(/NODE +ROLE +KAFKA[^]*2 +controller +127/);
+  expect(upTable(line, null, '/data', true)).toMatch(/NODE +KAFKA/);
 });
 
 describe('up that is refused', () => {

@@ -57,6 +57,8 @@ interface FakeOptions {
   readonly partitions: number;
   readonly requestTimeoutMs?: number;
   readonly callTimeoutMs?: number;
+  /** The error code of every InitProducerId response. */
+  readonly producerIdError?: number;
 }
 
 type Cluster = { -readonly [Name in keyof FakeCluster]: FakeCluster[Name] };
@@ -66,7 +68,7 @@ function metadataHandler(cluster: Cluster, node: number, alive: () => readonly n
     cluster.refreshes.push(node);
     const asked = request.topics?.map(({ name }) => name ?? '') ?? ['orders'];
     const topics = asked.map((name) => ({
-      errorCode: name === 'orders' ? 0 : 3,
+      errorCode: { orders: 0, denied: 29 }[name] ?? 3,
       name,
       topicId: TOPIC_ID,
       partitions: cluster.partitions.map(({ leader, term: leaderEpoch }, partitionIndex) => ({
@@ -258,7 +260,7 @@ export async function fakeCluster(options: FakeOptions): Promise<FakeCluster> {
         }),
       ),
       apiHandler(API_TABLE.initProducerId, () =>
-        respond({ errorCode: 0, producerId: (nextProducer += 1), producerEpoch: 0 }),
+        respond({ errorCode: options.producerIdError ?? 0, producerId: (nextProducer += 1), producerEpoch: 0 }),
       ),
       apiHandler(API_TABLE.createTopics, (request) => {
         cluster.creates.push(node);

@@ -204,6 +204,15 @@ describe('the producer', () => {
     expect(cluster.values(0)).toHaveLength(6);
   });
 
+  it.each([
+    ['denied', 'TOPIC_AUTHORIZATION_FAILED', 'no permission on this topic'],
+    ['orders', 'CLUSTER_AUTHORIZATION_FAILED', 'needs the write permission on the topic'],
+  ])('a denied send to %s says which permission is missing', async (topic, code, text) => {
+    const cluster = await rig('denied', { producerIdError: 31 });
+    const sent = new Producer(cluster.client).send({ topic, key: null, value: null }).catch((error: unknown) => error);
+    expect(await cluster.world.complete(sent)).toMatchObject({ code, message: expect.stringContaining(text) });
+  });
+
   it('an unknown topic and an unknown partition are refused', async () => {
     const cluster = await rig('unknown', { callTimeoutMs: 500 });
     const producer = new Producer(cluster.client, { deliveryTimeoutMs: 500 });

@@ -89,7 +89,7 @@ export function upTable(line: UpLine, controller: number | null, dataDir: string
   const protocols = PROTOCOL_NAMES.filter((name) => line.nodes[0]?.[fieldOf(name)] !== undefined);
   const rows = line.nodes.map(({ id, kafka, admin, pid, ...addresses }) => [
     id,
-    id === controller ? 'controller' : '',
+    ...(controller === null ? [] : [id === controller ? 'controller' : '']),
     kafka,
     admin,
     ...protocols.map((name) => addresses[fieldOf(name)] ?? ''),
@@ -100,7 +100,7 @@ export function upTable(line: UpLine, controller: number | null, dataDir: string
   return [
     `flotilla ${VERSION}: ${line.nodes.length === 1 ? 'one node' : `${line.nodes.length} nodes`} ready in ${(line.readyMs / 1000).toFixed(2)} s, data and logs in ${place}`,
     '',
-    table(['node', 'role', 'kafka', 'admin', ...protocols, 'pid'], rows),
+    table(['node', ...(controller === null ? [] : ['role']), 'kafka', 'admin', ...protocols, 'pid'], rows),
     '',
     `bootstrap  ${line.bootstrap}`,
     `console    ${line.nodes[0]?.admin}`,
