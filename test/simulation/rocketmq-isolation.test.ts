@@ -1,7 +1,7 @@
 /** What one RocketMQ user cannot do to the node or to other users, on both protocols. */
 import { createHmac } from 'node:crypto';
 import { deflateSync, gzipSync } from 'node:zlib';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { RemotingClient } from '../../chaos/wire/index.ts';
 import { timeOf, v2 } from '../../src/protocols/rocketmq/grpc/api.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
@@ -265,3 +265,12 @@ it.each(['remoting', 'grpc'])('%s sends to a topic without a leader hold back no
     expect(cluster.world.now() - began).toBeLessThan(1000);
   }),
 );
+
+it("Java's unused connection to a name server is no failed login", () =>
+  story(async ({ cluster, node, remoting }) => {
+    const failures = vi.spyOn(node.security.audit, 'authenticationFailed');
+    const [unused, stranger] = [await remoting('ann'), await remoting(null)];
+    stranger.write(Buffer.alloc(1));
+    await cluster.run(36_000);
+    expect([unused.closed, stranger.closed, failures.mock.calls.length]).toEqual([true, true, 1]);
+  }));

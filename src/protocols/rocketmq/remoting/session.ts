@@ -1,5 +1,5 @@
 /** The remoting protocol on one connection: authenticates requests, starts them in order, and writes each response when it is ready. */
-import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
+import type { ClientConnection, CloseCause, ConnectionLimits, ConsumerInfo, Session } from '../../../server/index.ts';
 import { oversizedBody } from '../body-compression.ts';
 import { reportIgnored, SHARED_NAMESPACE } from '../ignored.ts';
 import { RequestLogin } from '../request-login.ts';
@@ -33,6 +33,8 @@ export class RemotingSession implements Session<Frame> {
   readonly #connection: ClientConnection;
   readonly #reader: FrameReader;
   readonly #login: RequestLogin;
+  /** The limits that apply from its first byte on. Null after that. */
+  #limits: ConnectionLimits | null;
   #client: Client | null = null;
   /** The request that waits has been authenticated. */
   #isAuthenticated = false;
@@ -47,9 +49,16 @@ export class RemotingSession implements Session<Frame> {
     this.#connection = connection;
     this.#reader = new FrameReader(Math.max(broker.messageBytesMax, BODY_BYTES_MIN), connection.input);
     this.#login = new RequestLogin(broker, connection, 'RocketMQ signature');
+    // Java clients keep an unused connection to every name server. It is closed as idle, not audited as a failed login.
+    this.#limits = { ...connection.limits };
+    Object.assign(connection.limits, { loginMs: Infinity, idleMs: this.#limits.loginMs });
   }
 
   read(): Frame | null {
+    if (this.#limits !== null && this.#connection.bytesIn > 0) {
+      Object.assign(this.#connection.limits, this.#limits);
+      this.#limits = null;
+    }
     return this.#reader.next();
   }
 
