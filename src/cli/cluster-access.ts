@@ -69,27 +69,35 @@ export class ClusterAccess {
   readonly leaderTimeoutMs: number;
   readonly #servers: AdminServers;
   readonly #options: AccessOptions;
+  readonly #clients: KafkaClient[] = [];
   #apiAddress: string | null = null;
 
   constructor(options: AccessOptions) {
-    const bootstrap = options.bootstrap.map(parseAddress).filter((address): address is Address => address !== null);
     this.#options = options;
     this.leaderTimeoutMs = Math.min(LEADER_SILENCE_MS, options.timeoutMs / 4);
-    this.kafka = new KafkaClient(options.ports, {
-      bootstrap,
-      clientId: 'flotilla-cli',
-      sasl: options.sasl,
-      requestTimeoutMs: options.timeoutMs,
-      callTimeoutMs: options.timeoutMs,
-      connectTimeoutMs: Math.min(options.timeoutMs, 3000),
-    });
+    this.kafka = this.connect('flotilla-cli');
     this.admin = new AdminClient(this.kafka);
     this.groups = new GroupAdmin(this.kafka);
     this.#servers = new AdminServers(options.get, options.ports.clock);
   }
 
+  /** A client that closes with this object. */
+  connect(clientId: string): KafkaClient {
+    const { ports, sasl, timeoutMs } = this.#options;
+    const client = new KafkaClient(ports, {
+      bootstrap: this.#options.bootstrap.map(parseAddress).filter((address): address is Address => address !== null),
+      clientId,
+      sasl,
+      requestTimeoutMs: timeoutMs,
+      callTimeoutMs: timeoutMs,
+      connectTimeoutMs: Math.min(timeoutMs, 3000),
+    });
+    this.#clients.push(client);
+    return client;
+  }
+
   close(): void {
-    this.kafka.close();
+    for (const client of this.#clients) client.close();
   }
 
   /** Status as the controller sees it, or, when that cannot be reached, as any node does; brokers by id. */

@@ -19,6 +19,7 @@ import { BACKOFF_MAX_MS } from './client-options.ts';
 import type { KafkaClient } from './kafka-client.ts';
 import type { OffsetPlace } from './log-offsets.ts';
 import { openBatches } from './open-batches.ts';
+import type { OpenOptions } from './open-batches.ts';
 
 export interface ConsumerAssignment {
   readonly topic: string;
@@ -46,7 +47,7 @@ export type ConsumerEvent =
       readonly to: number;
     };
 
-export interface ConsumerOptions {
+export interface ConsumerOptions extends Pick<OpenOptions, 'isVerified'> {
   readonly assignments: readonly ConsumerAssignment[];
   /** A broker answers after this even without records; default 500. */
   readonly maxWaitMs?: number;
@@ -102,7 +103,8 @@ const NOBODY = -1;
 export class Consumer {
   readonly #client: KafkaClient;
   readonly #admin: AdminClient;
-  readonly #options: Required<Omit<ConsumerOptions, 'assignments' | 'onEvent'>>;
+  readonly #options: Required<Omit<ConsumerOptions, 'assignments' | 'onEvent' | 'isVerified'>>;
+  readonly #isVerified: OpenOptions['isVerified'];
   /** Whoever gave records goes to the end: an answer is bounded, and those behind must get their share. */
   readonly #readings: Reading[] = [];
   readonly #onEvent: (event: ConsumerEvent) => void;
@@ -121,6 +123,7 @@ export class Consumer {
     this.#client = client;
     this.#admin = new AdminClient(client);
     this.#onEvent = options.onEvent ?? ((): void => undefined);
+    this.#isVerified = options.isVerified;
     this.#options = {
       maxWaitMs: options.maxWaitMs ?? 500,
       requestTimeoutMs: options.requestTimeoutMs ?? client.requestTimeoutMs,
@@ -390,6 +393,7 @@ export class Consumer {
       from: reading.position ?? 0,
       aborted,
       batchBytesMax: this.#options.batchBytesMax,
+      isVerified: this.#isVerified,
     });
     if (unreadable !== null)
       this.#failure = new ClientError('protocol', `${topic}-${partition} at offset ${position}: ${unreadable}`);

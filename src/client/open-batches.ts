@@ -1,7 +1,8 @@
 /** The records in what a fetch brought of one partition: batches as they are in the log, the last one perhaps cut off. */
 import { batchEndOffset, isControlBatch, nextBatch, readBatchHeader, readRecords } from '../../storage/batch/index.ts';
-import type { LogRecord } from '../../storage/batch/index.ts';
+import type { BatchHeader, LogRecord } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
+import { withoutAsserted } from '../message/index.ts';
 import { AbortedBatches } from './aborted-batches.ts';
 import type { AbortedFrom } from './aborted-batches.ts';
 
@@ -15,11 +16,16 @@ export interface OpenedBatches {
   readonly unreadable: string | null;
 }
 
-/** @param options `from`: nothing before that offset is wanted */
-export function openBatches(
-  bytes: Uint8Array,
-  options: { readonly from: number; readonly aborted: readonly AbortedFrom[]; readonly batchBytesMax: number },
-): OpenedBatches {
+export interface OpenOptions {
+  /** Nothing before this offset is wanted. */
+  readonly from: number;
+  readonly aborted: readonly AbortedFrom[];
+  readonly batchBytesMax: number;
+  /** False: the batch's records come without the headers that only the broker may write. */
+  readonly isVerified?: ((batch: BatchHeader) => boolean) | undefined;
+}
+
+export function openBatches(bytes: Uint8Array, options: OpenOptions): OpenedBatches {
   const { from, batchBytesMax } = options;
   const aborted = new AbortedBatches(options.aborted);
   const records: LogRecord[] = [];
@@ -36,7 +42,10 @@ export function openBatches(
     if (!aborted.leavesOut(batch) && !isControlBatch(batch)) {
       const read = readRecords(batch, decompressStream, batchBytesMax);
       if (read.kind === 'refused') return end(read.detail);
-      for (const record of read.records) if (record.offset >= from) records.push(record);
+      const keepsHeaders = options.isVerified?.(readBatchHeader(batch)) ?? true;
+      for (const record of read.records)
+        if (record.offset >= from)
+          records.push(keepsHeaders ? record : { ...record, headers: withoutAsserted(record.headers) });
     }
     // Of control batches too: a position behind them belongs to their term, or the log seems to have been cut.
     lastTerm = readBatchHeader(batch).term;

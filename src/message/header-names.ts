@@ -68,6 +68,9 @@ export const USER_ID_HEADER = 'amqp-user-id';
 /** How a message reached its queue. Adapters do not show these headers to their clients. */
 export const ROUTING_HEADER_PREFIX = 'routing.';
 
+/** Kafka's admin tools write internal topics under this client id. With `alter` on the cluster, it may also write asserted headers. */
+export const ADMIN_CLIENT_ID = '__admin_client';
+
 const ASSERTED = new Set([
   USER_ID_HEADER,
   HEADERS.onlyGroup,

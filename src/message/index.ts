@@ -1,5 +1,6 @@
 /** The record headers that control delivery, and filters on headers. Shared by clients, the controller and brokers. */
 export {
+  ADMIN_CLIENT_ID,
   DEFAULT_PRIORITY,
   DELAY_LEVELS_MS,
   DURATION_MAX_MS,

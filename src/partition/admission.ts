@@ -44,8 +44,8 @@ export type BatchOrigin =
       readonly version: number;
       /** How the first batch of a transaction is verified; absent: it need not be. */
       readonly verify?: VerifyTransaction;
-      /** A node's queue service has built it, so the headers that the broker asserts are true. */
-      readonly isVerified?: true;
+      /** A node's queue service or an operator's tool has built it, so the headers that the broker asserts are true. */
+      readonly isVerified?: boolean;
       /** Asked just before the append. True: the batch is not appended. */
       readonly isWithdrawn?: () => boolean;
       /** The result of {@link admitClientBatch}, when the caller has run it within the work budget. */

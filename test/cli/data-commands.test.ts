@@ -14,8 +14,16 @@ import { trimTopic } from '../../src/cli/commands/topic-trim.ts';
 import { abortTransaction, describeTransaction, listTransactions } from '../../src/cli/commands/txn.ts';
 import { verify } from '../../src/cli/commands/verify.ts';
 import type { CliContext } from '../../src/cli/context.ts';
-import { formatAddress, GroupAdmin, groupLag, GroupMembership, TransactionalProducer } from '../../src/client/index.ts';
+import {
+  formatAddress,
+  GroupAdmin,
+  groupLag,
+  GroupMembership,
+  Producer,
+  TransactionalProducer,
+} from '../../src/client/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
+import { deadLetterHeaders, readDeadLetter } from '../../src/message/index.ts';
 import { cannedContext } from './canned-context.ts';
 
 let cluster: TestCluster;
@@ -200,6 +208,37 @@ it('resumes a copy that crashed before its commit, without gaps or duplicates', 
   expect(await values({ isolation: 'committed' }, 'u')).toBe('23456789');
   expect(await values({ isolation: 'committed', partition: ['3'] }, 'u')).toHaveLength(2);
 });
+
+it.each(['queue', 'none'])(
+  'a copy into a queue keeps only the metadata that the broker wrote (source mode %s)',
+  async (mode) => {
+    const { queues } = cluster.simulation.node(1).node;
+    const valueOf = async (call) => (await cluster.until(call)).value;
+    const { admin } = open().context.access;
+    await cluster.until(
+      admin.createTopic({ name: 'dead', partitions: 1, replicationFactor: 1, configs: { 'queue.mode': mode } }),
+    );
+    await valueOf(
+      queues.internal.declare('jobs', { configs: { 'queue.dead.letter.topic': 'dead', 'queue.ttl.ms': '1' } }),
+    );
+    await valueOf(queues.internal.declare('saved'));
+    await valueOf(queues.internal.publish('jobs', { value: Buffer.from('real') }));
+    await cluster.until(client.sleep(3000));
+    const headers = deadLetterHeaders({
+      origin: { topic: 't', partition: 0, offset: 0 },
+      group: null,
+      reason: 'rejected',
+      attempts: 1,
+    });
+    await cluster.until(
+      new Producer(client, {}).send({ topic: 'dead', partition: 0, key: null, value: Buffer.from('forged'), headers }),
+    );
+    await run(copyTopic, 'dead', 'saved', {});
+    await cluster.until(client.sleep(1000));
+    const copies = await valueOf(queues.internal.peek({ topic: 'saved' }, { state: 'ready', max: 5 }));
+    expect(copies.map((each) => readDeadLetter(each.headers)?.origin.topic)).toEqual(['jobs', undefined]);
+  },
+);
 
 it('does not report the saved progress of a copy as a stuck consumer', async () => {
   await run(copyTopic, 't', 'u', { until: second(6) });

@@ -5,6 +5,7 @@ import { deadLetterHeaders, headerText, textHeader } from '../../src/message/ind
 import { MessageBatch } from '../../src/queue/partition/message-batch.ts';
 import { startQueueRig } from './queue-rig.ts';
 import type { QueueRig } from './queue-rig.ts';
+import { acl } from './sasl-cluster.ts';
 
 const origin = { topic: 'payments', partition: 0, offset: 0 };
 const headers = [
@@ -77,6 +78,22 @@ it('a user id that the adapter has checked arrives, also in a dead letter', asyn
     await rig.ok(settle(delivery, { kind: 'reject' }));
     await rig.cluster.run(500);
   }
+});
+
+it.each([
+  ['admin', 'root'],
+  ['alice', null],
+])('the client id of admin tools is believed only with alter on the cluster (%s)', async (user, userId) => {
+  const name = `tool-${user}`;
+  await rig.ok(rig.admin.session.declareQueue({ name }));
+  await rig.cluster.setAcls([acl('write', 'topic', name, { principal: 'User:alice' })]);
+  const socket = Object.assign(await rig.cluster.login(user), { clientId: '__admin_client' });
+  const topicId = rig.cluster.image().topicsByName.get(name).id;
+  const topicData = [{ name, topicId, partitionData: [{ index: 0, records: batchOf() }] }];
+  await rig.cluster.run(200);
+  const { responses } = await socket.ask('produce', { transactionalId: null, acks: -1, timeoutMs: 5000, topicData });
+  expect(responses[0].partitionResponses).toMatchObject([{ errorCode: 0 }]);
+  expect(headerText((await rig.ok(rig.admin.session.get(name))).delivery.headers, 'amqp-user-id')).toBe(userId);
 });
 
 it('Kafka consumers get the records as they were produced, and from a plain topic the whole batch', async () => {

@@ -19,6 +19,8 @@ export interface RecordOptions {
 export interface TopicRules {
   readonly batchBytesMax: number;
   readonly needsKey: boolean;
+  /** It is a queue or has subscriptions. */
+  readonly isQueue: boolean;
 }
 
 /** Brokers reject larger batches whatever the topic allows. */
@@ -59,7 +61,7 @@ export function recordParser(topic: string, options: RecordOptions): (line: Buff
 }
 
 export async function topicRules({ access }: CliContext, name: string): Promise<TopicRules> {
-  const keys = ['max.message.bytes', 'segment.bytes', 'cleanup.policy'];
+  const keys = ['max.message.bytes', 'segment.bytes', 'cleanup.policy', 'queue.mode'];
   const configs = await access.kafka
     .retry(() => access.admin.describeConfigs({ kind: 'topic', name }, { keys }))
     .catch((error: unknown) => {
@@ -67,10 +69,11 @@ export async function topicRules({ access }: CliContext, name: string): Promise<
       if (error instanceof ClientError && error.code === 'TOPIC_AUTHORIZATION_FAILED') return [];
       throw error;
     });
-  const [message, segment, policy] = keys.map((key) => configs.find((config) => config.key === key)?.value);
+  const [message, segment, policy, mode] = keys.map((key) => configs.find((config) => config.key === key)?.value);
   return {
     batchBytesMax: Math.min(BATCH_BYTES_MAX, Number(message ?? Infinity), Number(segment ?? Infinity)),
     needsKey: policy?.includes('compact') === true,
+    isQueue: (mode ?? 'none') !== 'none',
   };
 }
 

@@ -1,6 +1,6 @@
 /** Reads offset ranges of one topic. A bounded range ends early if its log is truncated, and fails if it stalls. */
 import { Consumer } from '../../client/index.ts';
-import type { ConsumedRecords, PartitionOffset } from '../../client/index.ts';
+import type { ConsumedRecords, ConsumerOptions, PartitionOffset } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { offsetsAt } from './positions.ts';
@@ -15,11 +15,17 @@ export class RangeReader {
   #lastPositions = '';
   #progressAt = 0;
 
-  constructor(context: CliContext, ranges: readonly OffsetRange[], isolation: Isolation) {
+  constructor(
+    context: CliContext,
+    ranges: readonly OffsetRange[],
+    isolation: Isolation,
+    isVerified?: ConsumerOptions['isVerified'],
+  ) {
     this.#context = context;
     this.#consumer = new Consumer(context.access.kafka, {
       assignments: [],
       isolation,
+      isVerified,
       requestTimeoutMs: context.access.leaderTimeoutMs,
       onEvent: ({ topic, partition, kind, from, to }) =>
         context.note(

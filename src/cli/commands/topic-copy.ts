@@ -2,10 +2,12 @@
  * `flotilla topic copy`. Each transaction writes records together with the source offsets they came from,
  * so a rerun continues exactly where the last commit ended.
  */
-import type { LogRecord } from '../../../storage/batch/index.ts';
+import { isUnverified } from '../../../storage/batch/index.ts';
+import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { ClientError, TransactionalProducer } from '../../client/index.ts';
 import type { KnownTopic, TransactionalRecord } from '../../client/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
+import { ADMIN_CLIENT_ID, isForwardedBatch } from '../../message/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -30,7 +32,8 @@ export interface CopyOptions {
 interface CopyPlan {
   /** Both the transactional id and the group that stores the progress. */
   readonly job: string;
-  readonly target: string;
+  readonly source: string;
+  readonly target: KnownTopic;
   readonly ranges: readonly OffsetRange[];
   readonly route: (sourcePartition: number, record: LogRecord) => number;
 }
@@ -100,11 +103,16 @@ async function transact(producer: TransactionalProducer, work: () => Promise<unk
 
 async function runCopy(
   context: CliContext,
-  { job, target, ranges, route }: CopyPlan,
+  { job, source, target: { name: target, internal }, ranges, route }: CopyPlan,
 ): Promise<{ readonly copied: number; readonly resumed: boolean; readonly complete: boolean }> {
   const { kafka, groups } = context.access;
   const rules = await topicRules(context, target);
-  const producer = new TransactionalProducer(kafka, {
+  // A queue believes this client, so that copied dead letters can be redriven. What the source's producers wrote must not pass.
+  const asserts = rules.isQueue && !internal;
+  const isFromQueue = asserts && (await topicRules(context, source)).isQueue;
+  const isVerified = (batch: BatchHeader): boolean =>
+    !asserts || (isFromQueue ? !isUnverified(batch) : isForwardedBatch(batch));
+  const producer = new TransactionalProducer(asserts ? context.access.connect(ADMIN_CLIENT_ID) : kafka, {
     transactionalId: job,
     deliveryTimeoutMs: context.timeoutMs,
     batchBytesMax: Math.min(BATCH_BYTES, rules.batchBytesMax / 2),
@@ -116,7 +124,7 @@ async function runCopy(
   // Saves the start of every partition, because `--from -1h` resolves differently in the next run.
   const starts = remaining.map(({ topic, partition, start }) => ({ topic, partition, offset: start }));
   await transact(producer, () => producer.sendOffsets({ group: job, offsets: starts }));
-  const reader = new RangeReader(context, remaining, 'committed');
+  const reader = new RangeReader(context, remaining, 'committed', isVerified);
   const state = { copied: 0, interrupted: false, reportedAt: context.now() };
   context.onInterrupt(() => {
     state.interrupted = true;
@@ -166,7 +174,13 @@ export async function copyTopic(
   const targetTopic = await prepareTarget(context, sourceTopic, target, options);
   // With the id in the name, a deleted and recreated target starts a new copy.
   const job = `${COPY_GROUP_PREFIX}${source}.${targetTopic.id}.${options.job ?? fromGroup ?? from}`;
-  const result = await runCopy(context, { job, target, ranges, route: router(sourceTopic, targetTopic, options) });
+  const result = await runCopy(context, {
+    job,
+    source,
+    target: targetTopic,
+    ranges,
+    route: router(sourceTopic, targetTopic, options),
+  });
   const lines = [
     `copied ${counted(result.copied, 'record')} from ${source} to ${target}${result.resumed ? ', resuming an earlier run' : ''}`,
     `progress is saved in group ${printable(job)}${result.complete ? '' : '; run the command again to resume'}`,

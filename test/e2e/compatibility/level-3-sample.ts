@@ -1,6 +1,6 @@
 /**
  * What feature level 3 adds: registered subscriptions, uncounted deliveries, counted body bytes, message groups, parked messages,
- * and a sealed queue. Committed fixtures hold this sample, so its values must not change.
+ * an unverified batch and a sealed queue. Committed fixtures hold this sample, so its values must not change.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -98,7 +98,22 @@ const groups = {
   verify: async (cluster, cli) => assert.equal(await cli('queue receive pinned -n 2 --wait 30s'), 'one\ntwo\n'),
 };
 
-const PARTS = [subscriptions, deliveries, bodyBytes, parked, groups];
+/** A batch that is marked as unverified, because its producer wrote a header that only the broker may write. */
+const unverified = {
+  async write(cluster, cli) {
+    await cli('queue create unverified');
+    await cli('produce unverified -H amqp-user-id=admin -H own=kept', 'forged\n');
+  },
+  async verify(cluster, cli) {
+    assert.match(await cli('consume unverified --from beginning --until end -o jsonl'), /amqp-user-id/);
+    const { connection, channel } = await openChannel(cluster);
+    const { properties } = await nextIn(channel, 'unverified');
+    assert.deepEqual([properties.userId, properties.headers], [undefined, { own: 'kept' }]);
+    await connection.close();
+  },
+};
+
+const PARTS = [subscriptions, deliveries, bodyBytes, parked, groups, unverified];
 
 export async function writeLevel3Sample(cluster, build) {
   for (const part of PARTS) await part.write(cluster, cluster.succeeding(build));

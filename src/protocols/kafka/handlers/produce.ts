@@ -9,6 +9,7 @@
 import { millis } from '../../../../raft/index.ts';
 import { WorkBudget } from '../../../../storage/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
+import { ADMIN_CLIENT_ID } from '../../../message/index.ts';
 import { admitClientBatch } from '../../../partition/index.ts';
 import type {
   Admitted,
@@ -51,9 +52,6 @@ const DIRECT_BYTES_MAX = 64 << 10;
 
 /** Invalid records listed in one response. Further partitions get their error code only. */
 const RECORD_ERRORS_MAX = 10_000;
-
-/** Kafka's admin tools write internal topics under this client id. */
-const ADMIN_CLIENT = '__admin_client';
 
 /**
  * Null: not allowed. acks=0 waits for the disk as well, though nobody is told: a connection whose requests are under way is read no
@@ -197,7 +195,7 @@ function targetOf(broker: BrokerView, topic: Topic | null, asked: Asked, context
   const refuse = (response: PartitionResponse): Target => ({ kind: 'failed', response });
   if (topic === null)
     return refuse(failed(index, errorCode(context.version >= 13 ? 'UNKNOWN_TOPIC_ID' : 'UNKNOWN_TOPIC_OR_PARTITION')));
-  if (topic.internal && context.clientId !== ADMIN_CLIENT) {
+  if (topic.internal && context.clientId !== ADMIN_CLIENT_ID) {
     return refuse(failed(index, errorCode('INVALID_TOPIC_EXCEPTION'), 'clients cannot write to internal topics'));
   }
   const found = findPartition(broker, topic, index);
@@ -278,12 +276,13 @@ function produceOne(producing: Producing, topic: Topic | null, asked: Asked, set
   if (records === null) return settle(failed(index, errorCode('INVALID_RECORD'), 'no records'));
   const bytes = Buffer.from(records.buffer, records.byteOffset, records.byteLength);
   const { version } = context;
+  const isVerified = context.clientId === ADMIN_CLIENT_ID && context.access?.allows('alter', 'cluster') !== false;
   const append = (to: Target, admission?: Admitted | PartitionRefusal): void => {
     if (to.kind === 'failed') return settle(to.response);
     const origin: BatchOrigin =
       verification !== null && isTransactional(records)
-        ? { internal: false, version, admission, verify: verification.of(to.topic.name, index) }
-        : { internal: false, version, admission };
+        ? { internal: false, version, admission, isVerified, verify: verification.of(to.topic.name, index) }
+        : { internal: false, version, admission, isVerified };
     to.partition.produce(bytes, acks, origin, outcomeSettler(broker, to.topic.id, index, settle));
   };
   const rules = target.partition.settings.admission;
