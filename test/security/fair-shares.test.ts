@@ -1,6 +1,7 @@
 /** One user cannot use up the routing table, the memory of temporary queues or the publish buffer. */
 import { beforeAll, expect, it, vi } from 'vitest';
 import { ROUTING_LIMITS } from '../../src/cluster/metadata/routing/index.ts';
+import { DelayQueues } from '../../src/queue/delay/index.ts';
 import { PublishBuffer } from '../../src/queue/service/publish-buffer.ts';
 import { EXCLUSIVE, startQueueRig } from './queue-rig.ts';
 import type { QueueRig } from './queue-rig.ts';
@@ -69,6 +70,20 @@ it('a user who is alone has the whole publish buffer, such as for the copies of 
   const taken = (user: string) =>
     Array.from({ length: 200 }).filter(() => buffer.take(share, user, MIB) === null).length;
   expect(['alice', 'bob', 'carol'].map(taken)).toEqual([128, 16, 8]);
+});
+
+it('delayed and half messages count for their sender, or it would never be paused', async () => {
+  const alice = rig.connect('alice');
+  const message = { key: null, value: Buffer.from('x'), headers: [] };
+  await rig.cluster.setAcls(
+    ['topic', 'transactional-id'].map((type) => acl('all', type, '*', { principal: 'User:*' })),
+  );
+  await rig.ok(alice.queues.declare('later'));
+  const take = vi.spyOn(PublishBuffer.prototype, 'take');
+  await rig.ok(alice.messages.prepare('shop', 'later', message));
+  await rig.ok(new DelayQueues(rig.node).publish('later', message, 60_000, 'User:alice'));
+  expect(take.mock.calls.map(([, user]) => user)).toEqual(['User:alice', 'User:alice']);
+  take.mockRestore();
 });
 
 it('the publish buffer', async () => {

@@ -77,11 +77,12 @@ export class RocketClient {
       return this.queuesFor(topic).publish(
         topic.name,
         partition === null ? record : { key, value, headers, partition },
+        this.access.user,
       );
     // Once the record is due, the producer could not be told.
     const refusal = this.refusalBy(topic, record);
     if (refusal !== null) return Promise.resolve(refusal);
-    const stored = this.server.delays.publish(topic.name, record, delayMs);
+    const stored = this.server.delays.publish(topic.name, record, delayMs, this.access.user);
     return delayTopicOf(this.node.image(), topic.name) === null ? this.#holding(record, stored) : stored;
   }
 

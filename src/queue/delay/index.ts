@@ -29,6 +29,7 @@ export class DelayQueues {
     topic: string,
     { key, value, headers }: Pick<StoredMessage, 'key' | 'value' | 'headers'>,
     delayMs: number,
+    user: string | null,
   ): Promise<Result<MessageId>> {
     const queue = DELAY_TOPIC_PREFIX + topic;
     const { internal } = this.#node.queues;
@@ -46,7 +47,11 @@ export class DelayQueues {
     }
     if (delayTopicOf(this.#node.image(), topic) === null)
       return queueError('conflict', `the name of topic ${queue} is needed for delayed messages: delete it`);
-    return await internal.publish(queue, { key, value, headers: [...headers, textHeader(HEADERS.delay, delayMs)] });
+    return await internal.publish(
+      queue,
+      { key, value, headers: [...headers, textHeader(HEADERS.delay, delayMs)] },
+      user,
+    );
   }
 
   /** Discards a message that is not due yet. Offsets can be guessed, so `isOwn` must recognise the caller's message. */

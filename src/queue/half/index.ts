@@ -126,7 +126,7 @@ export class HalfMessages {
       ...wrapHalf({ topic, partition: message.partition ?? null, headers: message.headers ?? [] }),
       ...optionHeaders({ delay: options.checkAfterMs ?? CHECK_AFTER_MS, lock: options.checkEveryMs }),
     ];
-    const stored = await queues.internal.publish(name.value, { ...message, headers, partition: 0 });
+    const stored = await queues.internal.publish(name.value, { ...message, headers, partition: 0 }, access.user);
     return stored.kind === 'error' ? stored : ok(`${half.value.id}:${stored.value.offset}`);
   }
 

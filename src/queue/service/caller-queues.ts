@@ -188,14 +188,14 @@ export class CallerQueues implements api.Queues {
     return found.kind === 'ok' && found.value.length === 0 ? (missing ?? found) : found;
   }
 
-  publish(name: string, message: messages.NewMessage): Promise<Result<MessageId>> {
+  publish(name: string, message: messages.NewMessage, user = this.#access?.user ?? null): Promise<Result<MessageId>> {
     const topic = this.#topic(name, 'write');
     if (topic.kind === 'error') return Promise.resolve(topic);
     if (topic.value.internal && this.#access !== null)
       return Promise.resolve(queueError('invalid', `topic ${name} is internal`));
     const headers = message.headers && withoutAsserted(message.headers);
     const own = headers === undefined || headers === message.headers ? message : { ...message, headers };
-    return this.#parts.publisher.publish(name, own, this.#access?.user ?? null);
+    return this.#parts.publisher.publish(name, own, user);
   }
 
   backpressure(): Promise<void> | null {

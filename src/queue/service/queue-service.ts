@@ -80,8 +80,9 @@ export interface Queues {
   /**
    * Appends to a queue or a plain topic and resolves once committed. Messages for one partition are appended in the order of the
    * calls, and those of one turn share a batch. Drops the headers that only the broker may write. Needs WRITE.
+   * @param user who is charged for the publish buffer, if the node publishes for a client; default: the caller
    */
-  publish(topic: string, message: NewMessage): Promise<Result<MessageId>>;
+  publish(topic: string, message: NewMessage, user?: string | null): Promise<Result<MessageId>>;
   /** Null while the node's publish buffer has room for this caller. Otherwise stop reading from the client until the promise resolves. */
   backpressure(): Promise<void> | null;
 
