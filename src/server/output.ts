@@ -10,6 +10,9 @@ export interface OutputOptions {
   readonly onCongestion: (isCongested: boolean, mayAdvance: boolean) => void;
 }
 
+/** So much of an unfinished write shows that the client reads. */
+const PROGRESS_BYTES = 256 << 10;
+
 export class Output {
   /** Since the connection was opened. */
   bytes = 0;
@@ -23,6 +26,8 @@ export class Output {
   #elsewhere = 0;
   /** When the client last took something, or when bytes began to wait. */
   #tookAt = 0;
+  /** The socket's `sentBytes` at that time. */
+  #sentBytes = 0;
   #wasCongested = false;
   /** Somebody was told to wait, possibly between two updates. */
   #isAwaited = false;
@@ -50,7 +55,9 @@ export class Output {
 
   /** Milliseconds since the client took something; 0 if nothing waits for it. */
   get stuckMs(): number {
-    return this.unsent === 0 ? 0 : this.#options.clock.now() - this.#tookAt;
+    if (this.unsent === 0) return 0;
+    if ((this.#socket.sentBytes ?? 0) >= this.#sentBytes + PROGRESS_BYTES) this.#noteProgress();
+    return this.#options.clock.now() - this.#tookAt;
   }
 
   write(buffers: readonly Uint8Array[], written?: (isGone: boolean) => void): boolean {
@@ -93,9 +100,14 @@ export class Output {
   #count(): void {
     const unsent = this.#isOver ? 0 : this.#socket.queuedBytes + this.#elsewhere;
     const change = unsent - this.unsent;
-    if (unsent > 0 && (change < 0 || this.unsent === 0)) this.#tookAt = this.#options.clock.now();
+    if (unsent > 0 && (change < 0 || this.unsent === 0)) this.#noteProgress();
     this.unsent = unsent;
     if (change !== 0) this.#options.responses.note(change);
+  }
+
+  #noteProgress(): void {
+    this.#tookAt = this.#options.clock.now();
+    this.#sentBytes = this.#socket.sentBytes ?? 0;
   }
 
   #notify(isCongested: boolean, isRelieved = false): void {

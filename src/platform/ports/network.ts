@@ -36,6 +36,8 @@ export interface Connection {
   readonly relayedFor?: `User:${string}`;
   /** Bytes accepted by `write` and not yet handed to the operating system. */
   readonly queuedBytes: number;
+  /** All bytes that the operating system has taken. Set if `queuedBytes` only falls when a whole write is done. */
+  readonly sentBytes?: number;
   /**
    * Queues `buffers` as one write; they must not change until written. Returns false when more than the high
    * mark is queued: stop until `onDrain`. After close: does nothing, returns true.

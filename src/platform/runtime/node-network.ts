@@ -52,6 +52,13 @@ function tlsFailureOf(error: Error): string | undefined {
   return 'syscall' in error || codeOf(error) === 'ECONNRESET' ? undefined : describeTlsError(error);
 }
 
+/** Node has no public measure of a partly done write. A TLS handle has the TCP handle as its parent. */
+interface SocketHandle {
+  readonly bytesWritten: number;
+  readonly writeQueueSize: number;
+  readonly _parent?: SocketHandle;
+}
+
 class NodeConnection implements Connection {
   readonly remote: string;
   readonly certificateSubject: CertificateSubject | null;
@@ -102,6 +109,12 @@ class NodeConnection implements Connection {
 
   get queuedBytes(): number {
     return this.#socket.writableLength;
+  }
+
+  get sentBytes(): number {
+    const { _handle: handle } = this.#socket as Socket & { readonly _handle?: SocketHandle | null };
+    const tcp = handle?._parent ?? handle;
+    return tcp == null ? 0 : tcp.bytesWritten - tcp.writeQueueSize;
   }
 
   write(buffers: readonly Uint8Array[]): boolean {

@@ -47,3 +47,24 @@ test('what comes in over all connections is counted once, from the wish on', asy
   expect(told).toBe(1);
   for (const each of open) each.destroy();
 });
+
+test('sentBytes shows the progress of a write that is still queued', async () => {
+  const quiet = { onData: () => undefined, onDrain: () => undefined, onClose: () => undefined };
+  const BYTES = 64 << 20;
+  let [writer, received]: [Connection | null, number] = [null, 0];
+  const listener = await network.listen('127.0.0.1', 0, (connection) => {
+    (writer = connection).write([Buffer.alloc(BYTES)]);
+    return quiet;
+  });
+  const reader = await new Promise<Connection>((resolve, reject) => {
+    const opened = (connection: Connection): ConnectionHandler => ({
+      ...quiet,
+      onData: (chunk) => void ((received += chunk.length) > 8 << 20 && resolve(connection)),
+    });
+    network.connect('127.0.0.1', listener.port, opened, reject);
+  });
+  expect(writer.queuedBytes).toBe(BYTES);
+  expect(writer.sentBytes).toSatisfy((bytes) => bytes >= received && bytes < BYTES);
+  for (const each of [reader, writer]) each.destroy();
+  await listener.close();
+});
