@@ -240,7 +240,6 @@ export class ClusterNode implements NodeServices {
       security: this.security,
       memory: memoryBudget(config, ports.host),
       limit: (key) => integerOf(setBrokerConfig(this.image(), config.node, key) ?? `${defaults[key]}`),
-      isBackedUp: () => this.queues.internal.backpressure() !== null,
     });
   }
 

@@ -19,7 +19,6 @@ export interface ClientServerOptions {
   readonly memory: { readonly requests: number; readonly responses: number; readonly sessions: number };
   /** The current value, which can change while the node runs. */
   readonly limit: (key: ConnectionLimitKey) => number;
-  readonly isBackedUp: () => boolean;
 }
 
 /** A missed deadline is noticed this late at most, and within a tenth of the idle time. */
@@ -40,7 +39,6 @@ export class ClientServer implements ListenerHost {
   readonly responses: ResponseMemory;
   readonly sessions: SessionMemory;
   readonly limit: ClientServerOptions['limit'];
-  readonly isBackedUp: () => boolean;
   /** Connections that were closed because they did not read while response memory was short. */
   stuckClosed = 0;
   /** With the relayed requests, which the registry leaves out. */
@@ -54,12 +52,11 @@ export class ClientServer implements ListenerHost {
   #isNewestFirst = true;
   #refusals = { unlogged: 0, loggedAt: -Infinity };
 
-  constructor({ ports, security, memory, limit, isBackedUp }: ClientServerOptions) {
+  constructor({ ports, security, memory, limit }: ClientServerOptions) {
     this.ports = ports;
     this.clock = ports.clock;
     this.security = security;
     this.limit = limit;
-    this.isBackedUp = isBackedUp;
     this.requests = new RequestMemory(memory.requests, ports.clock);
     this.responses = new ResponseMemory(memory.responses, () => this.#onResponseMemory());
     this.sessions = new SessionMemory(memory.sessions);

@@ -24,7 +24,7 @@ export interface ConnectionLimits {
   loginMs: number;
   /** The largest incomplete request before the login. */
   loginBytesMax: number;
-  /** A request must be complete this long after its first byte, plus a second for each 32 KB of it. */
+  /** A request must be complete this long after its first byte, plus a second for each 32 KB of it, or else gain 32 KB in this time. */
   requestMs: number;
   /** Without traffic and without work. */
   idleMs: number;
@@ -53,8 +53,6 @@ export interface SharedResources {
   readonly requests: RequestMemory;
   readonly responses: ResponseMemory;
   readonly sessions: SessionMemory;
-  /** True while the node takes no publishes. */
-  isBackedUp(): boolean;
   nextId(): number;
 }
 
@@ -70,8 +68,9 @@ export interface ConnectionOptions {
   readonly onEnded: (connection: ClientConnection) => void;
 }
 
-/** The slowest rate at which a large request may arrive. */
+/** What extends the deadline of a request: see `requestMs`. */
 const BYTES_PER_MS = 32;
+const PROGRESS_BYTES = 32_000;
 /** A connection may start so many requests at a time even if the node's work budget is used up. */
 const REQUESTS_PER_TURN = 32;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
@@ -92,7 +91,8 @@ export class ClientConnection implements ConnectionInfo {
   readonly account: RequestAccount;
   clientName = '';
   /** The connection's quotas, once it has any. The time of the read loop is charged to them. */
-  meter: { readonly isWaiting: boolean; timed?(work: () => void): void } | null = null;
+  meter: { readonly isWaiting: boolean; readonly waitsForBuffer?: boolean; timed?(work: () => void): void } | null =
+    null;
   bytesIn = 0;
   published = 0;
   delivered = 0;
@@ -111,6 +111,7 @@ export class ClientConnection implements ConnectionInfo {
   #nextBytes = 0;
   /** When the first byte of the incomplete request arrived. */
   #requestAt: number | null = null;
+  #progress = { bytesIn: 0, at: -Infinity };
   #heldRequests = 0;
   #retainedBytes = 0;
   /** The read loop has stopped for another reason than a lack of input. */
@@ -147,7 +148,7 @@ export class ClientConnection implements ConnectionInfo {
       resume: () => this.advance(),
       evict: (bytes) =>
         this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
-      waitsForNode: () => this.#isYielding || (this.#next !== null && options.shared.isBackedUp()),
+      waitsForNode: () => this.#isYielding || this.meter?.waitsForBuffer === true,
     });
   }
 
@@ -351,7 +352,8 @@ export class ClientConnection implements ConnectionInfo {
       return this.abort({ kind: 'login-timeout', message: `no login within ${loginMs} ms` });
     const elapsed = now - (this.#requestAt ?? now);
     const bytes = this.#bufferedBytes;
-    if (elapsed > requestMs + bytes / BYTES_PER_MS)
+    if (this.bytesIn >= this.#progress.bytesIn + PROGRESS_BYTES) this.#progress = { bytesIn: this.bytesIn, at: now };
+    if (elapsed > requestMs + bytes / BYTES_PER_MS && now - this.#progress.at >= requestMs)
       return this.abort(error(`request incomplete after ${Math.round(elapsed)} ms, ${bytes} bytes received`));
     const isWorking =
       this.meter?.isWaiting === true || (this.#session.isWorking?.() === true && !this.#output.isClogged);

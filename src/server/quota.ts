@@ -11,6 +11,9 @@ export interface PublishBuffer {
   backpressure(): Promise<void> | null;
 }
 
+/** A smaller publish is received before it waits for its quota. */
+const PREPAID_BYTES_MIN = 64 << 10;
+
 export function costsOf(traffic: Traffic): readonly Cost[] {
   const moved: Cost = typeof traffic === 'number' ? ['producer_byte_rate', traffic] : ['consumer_byte_rate', 0];
   return [['request_rate', 1], ['request_percentage', 0], ...(traffic === null ? [] : [moved])];
@@ -30,6 +33,9 @@ export class Admission {
   readonly #quotaWaits = new Set<{ cancel(): void }>();
   #deliveryWait: { cancel(): void } | null = null;
   #isPaid = false;
+  #prepaidBytes = 0;
+  /** The node is the slow one, not the client or its quota. */
+  waitsForBuffer = false;
 
   /**
    * @param clientId null if it is not known yet: call {@link identify} later
@@ -83,14 +89,28 @@ export class Admission {
   admit(traffic: Traffic): boolean {
     if (this.#waits > 0) return false;
     const room = typeof traffic === 'number' ? (this.#buffer?.backpressure() ?? null) : null;
+    this.waitsForBuffer = room !== null;
     if (room !== null) this.waitFor(room);
     else if (!this.#isPaid && this.#quotas.enabled) {
       this.#isPaid = true;
-      this.#pay(this.#account.claims(costsOf(traffic)));
+      this.#pay(this.#account.claims(costsOf(this.#unpaid(traffic))));
     }
     if (this.#waits > 0) return false;
     this.#isPaid = false;
     return true;
+  }
+
+  /**
+   * Pays for a large publish once its size is known. False: read no more of it until `onReady`.
+   * It then waits in the socket. In the request memory it would keep others out, and be closed as stalled.
+   */
+  prepay(bytes: number): boolean {
+    if (bytes < PREPAID_BYTES_MIN || !this.#quotas.enabled) return true;
+    if (this.#waits === 0 && bytes > this.#prepaidBytes) {
+      this.#pay(this.#account.claims([['producer_byte_rate', bytes - this.#prepaidBytes]]));
+      this.#prepaidBytes = bytes;
+    }
+    return this.#waits === 0;
   }
 
   /** Charges the time that `work` takes to `request_percentage`. */
@@ -118,7 +138,16 @@ export class Admission {
     this.#deliveryWait?.cancel();
   }
 
+  /** A prepaid publish does not wait again for the rest, such as its headers. */
+  #unpaid(traffic: Traffic): Traffic {
+    if (typeof traffic !== 'number' || this.#prepaidBytes === 0) return traffic;
+    if (traffic > this.#prepaidBytes) this.#account.charge('producer_byte_rate', traffic - this.#prepaidBytes);
+    this.#prepaidBytes = Math.max(0, this.#prepaidBytes - traffic);
+    return null;
+  }
+
   #onWaitOver(): void {
+    this.waitsForBuffer = false;
     this.#waits -= 1;
     this.#onReady();
   }

@@ -1,5 +1,6 @@
 /** What every protocol gets from the server layer, shown with a protocol of lines. */
 import { expect, it } from 'vitest';
+import { Admission } from '../../src/server/index.ts';
 import { WorkBudget } from '../../storage/index.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
 import { FakeConnection } from '../protocols/kafka/server/fake-connection.ts';
@@ -82,6 +83,32 @@ it('limits the time and the bytes before a login, and lets the session say why',
   expect(lines.join()).toMatch(/before the login exceeds 131072 bytes.*no login within 30000 ms/);
 });
 
+it('waits for a request on a slow link as long as it advances', async () => {
+  const { clock, connect } = node();
+  const client = connect();
+  for (let second = 0; second < 200; second += 1) {
+    client.send('x'.repeat(2 * KIB));
+    await clock.advance(1000);
+  }
+  expect(client.socket.closed).toBe('no');
+  await clock.advance(35_000);
+  expect(client.socket.closed).toBe('destroyed');
+});
+
+it('closes a client that does not read while response memory is short, but not one on a slow link', async () => {
+  const { clock, connect } = node({ memory: { responses: 6000 * KIB } });
+  const clients = [0, 1, 100].map((rate) => ({ ...connect(), rate }));
+  for (const { socket, connection } of clients) {
+    Object.assign(socket, { stalled: true, sentBytes: 0 });
+    connection.write([Buffer.alloc(connection === clients[2].connection ? 7000 * KIB : 1000 * KIB)]);
+  }
+  for (let second = 0; second < 30; second += 1) {
+    for (const { socket, rate } of clients) socket.sentBytes += rate * KIB;
+    await clock.advance(1000);
+  }
+  expect(clients.map(({ socket }) => socket.closed)).toEqual(['destroyed', 'destroyed', 'no']);
+});
+
 it('reads ahead while a request waits, and charges only the request', () => {
   const { clients, connect } = node();
   const client = connect();
@@ -124,14 +151,17 @@ it('bounds requests that do not announce their size', async () => {
 });
 
 it('tells a session that it is blocked, and does not close it while the node takes no publishes', async () => {
-  let isBackedUp = true;
-  const { clock, connect } = node({ memory: { requests: 200 * KIB }, isBackedUp: () => isBackedUp });
+  const { clock, connect } = node({ memory: { requests: 200 * KIB } });
   const client = connect();
+  let makeRoom;
+  const room = new Promise((resolve) => (makeRoom = resolve));
+  client.connection.meter = new Admission(client.connection.login, null, () => undefined, { backpressure: () => room });
+  client.connection.meter.admit(100 * KIB);
   client.mayStart = false;
   client.send(`${'x'.repeat(100 * KIB)}\n`);
   await clock.advance(20_000);
   expect(client.events).toEqual(['blocked true']);
-  isBackedUp = false;
+  makeRoom();
   await clock.advance(1000);
   expect(client.events).toEqual(['blocked true', 'error']);
 });

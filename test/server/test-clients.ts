@@ -1,14 +1,13 @@
 /** The server layer without a node around it. */
 import { ClientServer } from '../../src/server/index.ts';
 
-export function testClients(ports, { memory = {}, limits = {}, isBackedUp = () => false } = {}): ClientServer {
+export function testClients(ports, { memory = {}, limits = {} } = {}): ClientServer {
   const audit = { authenticationFailed: (_host, _mechanism, { reason }) => ports.log.log('warn', reason) };
   return new ClientServer({
     ports,
     security: { clock: ports.clock, quotas: { enabled: false }, audit, watchUsers: () => () => undefined },
     memory: { requests: Infinity, responses: Infinity, sessions: Infinity, ...memory },
     limit: (key) => limits[key] ?? 10_000,
-    isBackedUp,
   });
 }
 

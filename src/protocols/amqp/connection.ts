@@ -114,7 +114,9 @@ export class AmqpConnection implements Session<Command> {
   readonly sizeOf = memoryOfCommand;
 
   isBusy(): boolean {
-    return this.#isCheckingSecret || this.#state.name === 'finishing';
+    const state = this.#state;
+    if (this.#isCheckingSecret || state.name === 'finishing') return true;
+    return state.name === 'open' && !state.context.admission.prepay(this.expectedBytes());
   }
 
   partialBytes(): number {
@@ -140,7 +142,8 @@ export class AmqpConnection implements Session<Command> {
 
   /** What was received is still executed, unless that needs a wait in which a client that is gone would keep its deliveries. */
   onHangUp(): void {
-    if (this.#connection.isGone && (this.#isWaiting || this.#isCheckingSecret)) this.#connection.close();
+    const isWaiting = this.#isWaiting || this.#isCheckingSecret || this.#connection.meter?.isWaiting === true;
+    if (this.#connection.isGone && isWaiting) this.#connection.close();
   }
 
   onLoginEnded(message: string): void {

@@ -60,6 +60,10 @@ export class BeanstalkConnection implements ServerSession<Command> {
     return COMMAND_BYTES + (command.name === 'put' ? command.bytes : 0);
   }
 
+  isBusy(): boolean {
+    return !this.#admission.prepay(this.expectedBytes());
+  }
+
   expectedBytes(): number {
     return this.#reader.expectedBytes;
   }

@@ -95,7 +95,7 @@ export class StompConnection implements Session<Frame | Refusal> {
   }
 
   isBusy(): boolean {
-    return this.#isBusy || this.#state === 'finishing';
+    return this.#isBusy || this.#state === 'finishing' || this.#admission?.prepay(this.expectedBytes()) === false;
   }
 
   partialBytes(): number {
@@ -103,7 +103,7 @@ export class StompConnection implements Session<Frame | Refusal> {
   }
 
   expectedBytes(): number {
-    return this.#reader.expectedBytes;
+    return Math.max(this.#reader.expectedBytes, this.#transport.expectedBytes);
   }
 
   flush(): void {

@@ -31,6 +31,10 @@ export class Transport {
     return this.#mode instanceof WebSocketReader ? this.#mode.bufferedBytes : 0;
   }
 
+  get expectedBytes(): number {
+    return this.#mode instanceof WebSocketReader ? this.#mode.expectedBytes : 0;
+  }
+
   /** Adds the STOMP bytes of the chunk to the connection's input. */
   onData(chunk: Buffer): void {
     if (this.#mode === 'unknown') this.#mode = chunk.toString('latin1', 0, 1) === 'G' ? 'upgrading' : 'tcp';

@@ -18,6 +18,7 @@ const CLOSE_CODES: Readonly<Record<string, number>> = {
 const PARTS_MAX = 65_536;
 /** Heap memory of a buffer object. */
 const PART_BYTES = 256;
+const HEADER_BYTES_MAX = 14;
 
 export interface WebSocketFault {
   readonly code: number;
@@ -37,6 +38,11 @@ export class WebSocketReader extends Receiver {
   /** The memory of the unfinished message. */
   get bufferedBytes(): number {
     return this._bufferedBytes + this._messageLength + PART_BYTES * (this._buffers.length + this._fragments.length);
+  }
+
+  /** The announced size of the unfinished frame. */
+  get expectedBytes(): number {
+    return this._bufferedBytes > HEADER_BYTES_MAX ? this._payloadLength : 0;
   }
 
   /** Takes over the chunk, and emits its events before it returns. */

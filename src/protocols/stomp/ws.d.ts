@@ -6,6 +6,7 @@ declare module 'ws' {
     /** Of the unfinished frame. */
     protected readonly _buffers: readonly Buffer[];
     protected readonly _bufferedBytes: number;
+    protected readonly _payloadLength: number;
     /** The finished frames of the unfinished message. */
     protected readonly _fragments: readonly Buffer[];
     protected readonly _messageLength: number;

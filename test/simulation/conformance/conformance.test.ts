@@ -192,6 +192,23 @@ rule('producer_byte_rate slows down a publisher', [], async (driver) => {
   expect(cluster.world.now() - began).toSatisfy((elapsed) => elapsed > 3500 && elapsed < 6000);
 });
 
+rule(
+  'throttled publishers of large messages wait, and do not fill the request memory',
+  ['announced size'],
+  async (driver) => {
+    const clients = [];
+    while (clients.length < 4) clients.push(await rig.logIn(driver));
+    await rig.setQuota('user', 'alice', 'producer_byte_rate', 100 << 10);
+    const began = cluster.world.now();
+    const body = 'x'.repeat(600 << 10);
+    const results = clients.map((client) =>
+      orClosed(client.publish(rig.queue, body, { 'content-length': `${body.length}` })),
+    );
+  expect(await cluster.wait(Promise.all(results))).toEqual(clients.map(() => true));
+    expect(cluster.world.now() - began).toSatisfy((elapsed) => elapsed > 15_000 && elapsed < 25_000);
+  },
+);
+
 rule('consumer_byte_rate slows down a consumer', [], async (driver) => {
   await rig.setQuota('user', 'alice', 'consumer_byte_rate', 10_000);
   const bodies = await rig.consume(await rig.logIn(driver));

@@ -16,6 +16,8 @@ export interface Client {
 export type Feature =
   /** Messages have headers. */
   | 'headers'
+  /** The start of a publish tells what it will cost. */
+  | 'announced size'
   /** The node notices a client that has gone silent. */
   | 'idle deadline'
   /** The node enforces the deadlines of its sockets with the simulator's clock. */

@@ -173,12 +173,13 @@ export const DRIVERS: readonly Driver[] = [
     create: beanstalkClient,
     lacks: { headers: 'a job is only a body', 'idle deadline': 'there are no heartbeats, and workers wait for days' },
   },
-  { protocol: 'rocketmq', create: remotingClient },
-  { protocol: 'rocketmq.grpc', create: grpcClient },
+  { protocol: 'rocketmq', create: remotingClient, lacks: { 'announced size': 'a quota counts the stored bytes' } },
+  { protocol: 'rocketmq.grpc', create: grpcClient, lacks: { 'announced size': 'a quota counts the stored bytes' } },
   {
     protocol: 'http',
     create: httpClient,
     lacks: {
+      'announced size': 'a quota counts the records of the parsed body',
       sessions: 'each request has its own credentials',
       'simulated deadlines': 'node:http keeps them; see test/platform/runtime/node-http.test.ts',
     },
