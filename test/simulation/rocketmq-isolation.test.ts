@@ -274,3 +274,15 @@ it("Java's unused connection to a name server is no failed login", () =>
     await cluster.run(36_000);
     expect([unused.closed, stranger.closed, failures.mock.calls.length]).toEqual([true, true, 1]);
   }));
+
+it('a producer that may not write a topic does not use up the check-backs of its group', () =>
+  story(async ({ cluster, wait, acl, ann, eve }) => {
+    await acl('allow', 'eve', 'transactional-id', 'producers');
+    for (const body of ['a', 'b', 'c', 'd']) {
+      await wait(ann.send('hidden', body, { TRAN_MSG: true }));
+      await wait(eve.heartbeat('eve'));
+      await cluster.run(1700);
+    }
+    await cluster.run(7000);
+    expect([ann, eve].map(({ pushed }) => pushed.filter(({ code }) => code === 39).length)).toEqual([4, 0]);
+  }));

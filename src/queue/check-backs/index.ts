@@ -56,7 +56,8 @@ export class CheckBacks {
     };
     this.#producers.set(group, producers);
     for (let producer = next(); producer !== undefined; producer = next()) {
-      const checks = await producer.messages.checkBacks(group, POLL);
+      // Another producer may have the rights that this one lacks. `next` checks them.
+      const checks = await producer.messages.checkBacks(group, { ...POLL, mayCheck: () => true });
       if (checks.kind === 'ok') for (const check of checks.value) next(check.topic)?.onCheckBack(group, check);
       else if (checks.code === 'invalid') break;
       else await sleep(this.#clock, RETRY_MS);

@@ -52,6 +52,13 @@ const GROUPS_MAX = 1000;
 const METADATA_LAG_MS = 5000;
 const ABSENT_POLL_MS = 1000;
 
+export interface CheckOptions {
+  readonly max: number;
+  readonly waitMs: number;
+  /** For a poll on behalf of several producers. By default, the caller needs WRITE on the message's topic. */
+  readonly mayCheck?: (topic: string) => boolean;
+}
+
 interface DecideRequest {
   readonly offset: number;
   readonly decision: Decision;
@@ -154,11 +161,7 @@ export class HalfMessages {
     return this.#decide(target, { ...request, wasAbsent: peeked.value.length === 0 });
   }
 
-  async checkBacks(
-    access: RequestAccess,
-    group: string,
-    options: { readonly max: number; readonly waitMs: number },
-  ): Promise<Result<readonly CheckBack[]>> {
+  async checkBacks(access: RequestAccess, group: string, options: CheckOptions): Promise<Result<readonly CheckBack[]>> {
     const name = halfTopicOf(access, group);
     if (name.kind === 'error') return name;
     const half = this.#existing(name.value);
@@ -176,7 +179,8 @@ export class HalfMessages {
       received.value.flatMap(({ offset, attempts: check, timestamp, key, value, headers: stored }) => {
         const message = unwrapHalf(stored);
         const id = `${half.id}:${offset}`;
-        return message === null || !access.allows('write', 'topic', message.topic)
+        return message === null ||
+          !(options.mayCheck?.(message.topic) ?? access.allows('write', 'topic', message.topic))
           ? []
           : [{ id, topic: message.topic, check, timestamp, key, value, headers: message.headers }];
       }),

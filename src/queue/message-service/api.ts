@@ -1,7 +1,7 @@
 /** The operations on messages that span topics or outlive a message: redrive, half messages, lookup and trace. Any node serves them. */
 import type { Caller } from '../../security/index.ts';
 import type { RedriveOptions, RedriveProgress } from '../forwarding/index.ts';
-import type { CheckBack, Decision, PrepareOptions } from '../half/index.ts';
+import type { CheckBack, CheckOptions, Decision, PrepareOptions } from '../half/index.ts';
 import type { FoundMessage, TraceEvent } from '../lookup/index.ts';
 import type { MessageId, NewMessage, Result } from '../service/index.ts';
 
@@ -25,10 +25,7 @@ export interface Messages {
   /** The first decision wins, and is returned. Null: it was made too long ago to be known, or the id was never issued. */
   decide(group: string, id: string, decision: Decision): Promise<Result<Decision | null>>;
   /** Waits for undecided messages of the group. Respond with `decide`, or not at all if the outcome is still unknown. */
-  checkBacks(
-    group: string,
-    options: { readonly max: number; readonly waitMs: number },
-  ): Promise<Result<readonly CheckBack[]>>;
+  checkBacks(group: string, options: CheckOptions): Promise<Result<readonly CheckBack[]>>;
 
   /** The messages with this record key or lookup key, newest first. Needs `queue.trace=true` and READ. */
   find(topic: string, key: Uint8Array, max: number): Promise<Result<readonly FoundMessage[]>>;
