@@ -118,7 +118,7 @@ function autoCreates(image: MetadataImage, { node, autoCreateTopics }: NodeConfi
 
 /** @param responseBytesLeft what an answer should keep to, as memory is now */
 export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: () => number): readonly ApiHandler[] {
-  const { broker, commands, config } = by;
+  const { broker, commands, config, queues, routing, fencedError } = by;
   const { groups, transactions, verifier } = by.coordinators;
   const markers = writeTxnMarkersHandler(broker, {
     onOffsetsMarker: (partition, marker) => groups.transactionEnded(partition.id.index, marker),
@@ -135,7 +135,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     }),
     listOffsetsHandler(broker),
     metadataHandler(broker, {
-      isFenced: () => by.fencedError() !== null,
+      isFenced: () => fencedError() !== null,
       isStale: () => !by.isRegistered(broker.image()),
       autoCreateTopics: () => autoCreates(broker.image(), config),
       createTopics: autoCreate(commands),
@@ -166,10 +166,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...scramCredentialHandlers(admin, by.security.crypto),
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
-    ...queueHandlers(
-      { ...broker, queues: by.queues, routing: by.routing, fencedError: by.fencedError, responseBytesLeft },
-      by.messages,
-    ),
+    ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft }, by.messages),
     ...groupHandlers(groups, transactions),
     ...shareHandlers(broker, groups, by.shares, fetchLimits, by.security),
     ...transactionHandlers(transactions, groups.topic, groups.options.patterns),
