@@ -101,8 +101,9 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
   };
   return apiHandler(API_TABLE.metadata, (request, context) => {
     const image = broker.image();
+    const [controller, isFenced] = [options.controller(), options.isFenced?.() === true];
     const brokers = brokersOn(image, context.listener?.name)
-      .filter(({ node, fenced }) => !fenced && !(node === broker.self && options.isFenced?.() === true))
+      .filter(({ node, fenced }) => !fenced && !(node === broker.self && isFenced))
       .map(({ node, kafka, rack }) => ({ nodeId: node, host: kafka.host, port: kafka.port, rack }));
     const topics = topicsOf(
       request,
@@ -112,7 +113,7 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     return respond({
       brokers,
       clusterId: image.clusterId,
-      controllerId: options.controller() ?? -1,
+      controllerId: controller === broker.self && isFenced ? -1 : (controller ?? -1),
       topics: request.includeTopicAuthorizedOperations ? topics.map(withOperations) : topics,
       errorCode: 0,
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),

@@ -51,9 +51,10 @@ const VERSIONS = Array.from({ length: 14 }, (_, version) => version);
 describe('metadata', () => {
   it('a fenced node names itself neither as a broker nor as a leader, although its image does', async () => {
     const rig = new HandlerRig();
-    const options = { autoCreateTopics: () => false, createTopics() {}, controller: () => nodeId(2) };
+    const options = { autoCreateTopics: () => false, createTopics() {}, controller: () => nodeId(1) };
     const handler = metadataHandler(rig.broker, { ...options, isFenced: () => true });
-    const { brokers, topics } = await rig.ask<MetadataAnswer>(handler, 12, { topics: null });
+    const { brokers, topics, controllerId } = await rig.ask<MetadataAnswer>(handler, 12, { topics: null });
+    expect(controllerId).toBe(-1);
     expect(brokers.map((each) => each.nodeId)).not.toContain(1);
     expect(topics[0]?.partitions.map(({ leaderId }) => leaderId)).toEqual([-1, -1, 2]);
   });
