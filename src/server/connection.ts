@@ -148,6 +148,7 @@ export class ClientConnection implements ConnectionInfo {
       resume: () => this.advance(),
       evict: (bytes) =>
         this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
+      client: () => `${this.protocol} ${this.login.caller.host} ${this.principal}`,
       waitsForNode: () => this.#isYielding || this.meter?.waitsForBuffer === true,
     });
   }

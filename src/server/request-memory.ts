@@ -4,6 +4,7 @@
  * - Bytes count when they arrive, so announcing a large request reserves nothing.
  * - Large and ordinary requests have separate pools, and a connection that holds almost nothing is always read.
  * - A pool full of partial requests would never drain, so one connection at a time may overdraw it to finish its request.
+ *   Clients take turns at that, so one with many connections does not keep the others waiting.
  * - While others wait, connections that hold memory without making progress are closed.
  */
 import { millis } from '../../raft/index.ts';
@@ -26,6 +27,8 @@ export interface RequestOwner {
   evict(bytes: number): void;
   /** True while its requests wait for the node, so that the client is not the one who is slow. */
   waitsForNode?(): boolean;
+  /** Equal for the connections of one user, address and protocol. */
+  client?(): string;
 }
 
 class Pool {
@@ -37,6 +40,8 @@ class Pool {
   partialBytes = 0;
   completeBytes = 0;
   #wakeDue = false;
+  /** The waiting clients that have had the overdraft, least recent first. */
+  #served: string[] = [];
   /** Set from an eviction until nobody waits: those who have waited longest are then the likeliest to stall too. */
   #isNewestFirst = false;
 
@@ -63,14 +68,30 @@ class Pool {
 
   #wake(): void {
     this.#wakeDue = false;
-    for (const account of this.#isNewestFirst ? [...this.waiting].reverse() : [...this.waiting]) {
-      const needsOverdraft = !this.admits(account) && account.partialBytes > 0;
-      if (needsOverdraft && this.completeBytes <= this.max / 4) this.overdrawnBy ??= account;
-      if (!this.admits(account)) continue;
-      this.waiting.delete(account);
-      account.noteProgress();
-      account.owner.resume();
-    }
+    const waiting = this.#isNewestFirst ? [...this.waiting].reverse() : [...this.waiting];
+    for (const account of waiting) if (this.admits(account)) this.#resume(account);
+    if (this.overdrawnBy === null && this.completeBytes <= this.max / 4) this.#grantOverdraft(waiting);
+  }
+
+  #resume(account: RequestAccount): void {
+    this.waiting.delete(account);
+    account.noteProgress();
+    account.owner.resume();
+  }
+
+  #grantOverdraft(waiting: readonly RequestAccount[]): void {
+    const firsts = new Map<string, RequestAccount>();
+    for (const account of waiting)
+      if (!firsts.has(account.client) && account.partialBytes > 0 && this.waiting.has(account))
+        firsts.set(account.client, account);
+    const served = new Set(this.#served.filter((client) => firsts.has(client)));
+    const next = [...firsts.keys()].find((client) => !served.has(client)) ?? [...served][0];
+    const account = next === undefined ? undefined : firsts.get(next);
+    if (account === undefined) return;
+    served.delete(account.client);
+    this.#served = [...served, account.client];
+    this.overdrawnBy = account;
+    this.#resume(account);
   }
 
   evictStalled(): void {
@@ -110,6 +131,8 @@ export class RequestAccount {
   running = 0;
   /** The value of `RequestMemory.checks` at its last progress. Reading the clock for each message would cost too much. */
   progressAt = 0;
+  /** Its owner's, when it last had to wait. */
+  client = '';
 
   constructor(memory: RequestMemory, owner: RequestOwner) {
     this.#memory = memory;
@@ -145,6 +168,7 @@ export class RequestAccount {
       pool.waiting.delete(this);
       return true;
     }
+    this.client = this.owner.client?.() ?? '';
     pool.waiting.add(this);
     pool.changed();
     return false;

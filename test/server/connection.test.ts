@@ -138,6 +138,24 @@ it.each([100 * KIB, 3000 * KIB])(
   },
 );
 
+it.each([
+  ['user', ({ connect }) => connect('User:b')],
+  ['address', ({ connect }) => connect('User:a', '10.0.0.2:1')],
+  ['protocol', ({ listen }) => listen('other').connect()],
+])('does not keep a request of another %s behind all connections of one client', async (_, connectOther) => {
+  const rig = node({ memory: { requests: 200 * KIB } });
+  const senders = [...Array.from({ length: 20 }, () => rig.connect()), connectOther(rig)];
+  for (const { send } of senders) send('x'.repeat(110 * KIB));
+  const order = [];
+  while (order.length < senders.length) {
+    await rig.clock.advance(1);
+    const next = senders.findIndex(({ socket, started }) => !socket.paused && started.length === 0);
+    senders[next].send('\n');
+    order.push(next);
+  }
+  expect(order.slice(0, 3)).toEqual([0, 20, 1]);
+});
+
 it('bounds requests that do not announce their size', async () => {
   const { clock, clients, connect } = node({ memory: { requests: 2048 * KIB } });
   const senders = Array.from({ length: 10 }, () => connect());

@@ -135,6 +135,7 @@ export class HttpConnection implements ConnectionInfo {
     let [held, resume] = [0, (): void => undefined];
     const account = this.#clients.requests.open({
       resume: () => resume(),
+      client: () => `${this.protocol} ${this.login.caller.host} ${this.principal}`,
       evict: (bytes) => this.close({ kind: 'error', message: `stalled with ${bytes} request bytes buffered` }),
     });
     const onProgress = (bytes: number): Promise<void> | null =>
