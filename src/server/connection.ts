@@ -118,6 +118,8 @@ export class ClientConnection implements ConnectionInfo {
   #isWaiting = false;
   #isYielding = false;
   #busySince = 0;
+  /** Requests since the last look at the work budget. One turn can bring many chunks. */
+  #unchecked = 0;
   #isOutOfMemory = false;
   #isStreamPaused = false;
   #isPaused = false;
@@ -421,7 +423,8 @@ export class ClientConnection implements ConnectionInfo {
     const { account } = this;
     for (let count = 1; this.#cause === null; count += 1) {
       this.#isWaiting = true;
-      if (this.#isYielding || (count % REQUESTS_PER_TURN === 0 && this.#yields(count === REQUESTS_PER_TURN))) return;
+      if (this.#isYielding || (this.#unchecked >= REQUESTS_PER_TURN && this.#yields(count <= REQUESTS_PER_TURN + 1)))
+        return;
       if (this.#next === null) {
         if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
         this.#next = session.read();
@@ -432,12 +435,14 @@ export class ClientConnection implements ConnectionInfo {
       }
       if (!session.start(this.#next)) return this.#chargeNext();
       this.#dropNext();
+      this.#unchecked += 1;
     }
   };
 
   #yields(isFirstCheck: boolean): boolean {
     const { clock } = this.#options.shared;
     const budget = WorkBudget.of(clock);
+    this.#unchecked = 0;
     if (isFirstCheck) this.#busySince = clock.now();
     this.#isYielding = budget.exceedsShare(this.#busySince);
     if (this.#isYielding)

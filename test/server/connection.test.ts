@@ -1,5 +1,5 @@
 /** What every protocol gets from the server layer, shown with a protocol of lines. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Admission } from '../../src/server/index.ts';
 import { WorkBudget } from '../../storage/index.ts';
 import { TestClock } from '../coordinators/groups/test-clock.ts';
@@ -233,6 +233,18 @@ it('spreads a long pipeline over turns, and serves another client in between', a
   expect([busy.started.length < 200, other.started]).toEqual([true, ['b']]);
   await clock.advance(10_000);
   expect(busy.started).toHaveLength(1000);
+});
+
+it('also yields when each chunk holds only a few requests', async () => {
+  const { clock, connect } = node();
+  const client = connect();
+  const exhausted = vi.spyOn(WorkBudget.of(clock), 'exhausted');
+  exhausted.mockImplementation(() => WorkBudget.prototype.exhausted.call(WorkBudget.of(clock)) || true);
+  for (let chunk = 0; chunk < 30; chunk += 1) client.send('a\n'.repeat(10));
+  expect(client.started.length).toBeLessThanOrEqual(32);
+  exhausted.mockRestore();
+  await clock.advance(10);
+  expect(client.started).toHaveLength(300);
 });
 
 it('gives each of many long pipelines a short turn, so that other work does not wait a slice for each', async () => {
