@@ -1,5 +1,6 @@
 /** What the parts of a channel share, and the AMQP error for each routing error. */
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
+import type { Reader, ReadTurns } from '../../queue/pull/index.ts';
 import type { RoutingError, RoutingErrorCode, Session } from '../../queue/routing/index.ts';
 import type { Admission, ClientConnection, MemoryCharge } from '../../server/index.ts';
 import type { NodeServices } from '../index.ts';
@@ -26,12 +27,15 @@ export interface Server {
   readonly bodyBytesMax: number;
   readonly isGuestLocal: boolean;
   readonly newConsumerTag: () => string;
+  /** Of all `basic.get` calls. */
+  readonly turns: ReadTurns;
 }
 
 export interface ConnectionContext extends Server {
   readonly connection: ClientConnection;
   readonly output: Output;
   readonly admission: Admission;
+  readonly reader: Reader;
   readonly vhost: string;
   readonly user: string;
   readonly traits: ClientTraits;

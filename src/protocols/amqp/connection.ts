@@ -133,6 +133,7 @@ export class AmqpConnection implements Session<Command> {
 
   onCongestion(): void {
     for (const { consuming } of this.#channels.values()) consuming.updateCredit();
+    if (!this.#connection.isCongested) this.#server.turns.advance();
   }
 
   onBlocked(isBlocked: boolean): void {
@@ -162,6 +163,7 @@ export class AmqpConnection implements Session<Command> {
     if (isListening && kind !== 'done') this.#output.close(0, new AmqpError(reply, text), null);
     this.#release({ name: 'closed' });
     this.#output.flush();
+    this.#server.turns.advance();
   }
 
   consumers(): ConsumerInfo[] {
@@ -373,6 +375,12 @@ export class AmqpConnection implements Session<Command> {
       connection,
       output: this.#output,
       admission,
+      reader: {
+        get isClosed() {
+          return connection.isClosed;
+        },
+        mayRead: () => !connection.isCongested,
+      },
       vhost,
       user: client.loginName || userName(login.caller.principal),
       traits: client.traits,

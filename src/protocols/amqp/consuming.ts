@@ -34,6 +34,8 @@ const COLLECT_ABOVE = 32;
 const COLLECT_MS = millis(5);
 /** So many bytes of deliveries are written at once, so that congestion can stop the next ones. */
 const FLUSH_BYTES = 256 << 10;
+/** Reserved for a `basic.get` until its message has arrived: the largest one by default. */
+const GET_BYTES = 1 << 20;
 const EMPTY = Buffer.alloc(0);
 
 const keyOf = ({ source, partition, offset, token }: SourcedReceipt): string =>
@@ -131,10 +133,10 @@ export class Consuming {
   }
 
   async get(queue: string, noAck: boolean): Promise<Outcome> {
-    const { session, output, id, clock, isOpen, memory } = this.#channel;
+    const { session, output, id, clock, isOpen, memory, turns, reader } = this.#channel;
     if (!noAck && memory.isOverdrawn) return new AmqpError('PRECONDITION_FAILED', noSessionMemory('another delivery'));
     const traits = session.traitsOf(queue);
-    const result = await session.get(queue, lockOptions(traits));
+    const result = await turns.run(reader, GET_BYTES, () => session.get(queue, lockOptions(traits)));
     if (result.kind === 'error') return amqpErrorOf(result);
     if (!isOpen()) return undefined;
     const fetched = result.value;

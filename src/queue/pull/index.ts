@@ -1,6 +1,6 @@
 /**
  * The reads that any node asks of a partition's leader for consumers that keep their own offsets: pulls, offsets, single messages
- * and searches by key. Only RocketMQ's remoting protocol loads this module.
+ * and searches by key. RocketMQ's remoting protocol loads this module, and AMQP its `ReadTurns`.
  */
 import { offset as toOffset } from '../../../raft/index.ts';
 import type { LogRecord } from '../../../storage/batch/index.ts';

@@ -2,7 +2,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import { queueError } from '../service/index.ts';
-import type { Result } from '../service/index.ts';
+import type { QueueError } from '../service/index.ts';
 
 /** A read that takes longer waits for a leader. It holds no messages yet, and must not hold up the reads of other partitions. */
 const TURN = millis(1000);
@@ -28,7 +28,7 @@ export class ReadTurns {
   }
 
   /** `bytes` stay reserved until the end of the event-loop turn in which `read` finishes. Write the response before that. */
-  async run<Value>(reader: Reader, bytes: number, read: () => Promise<Result<Value>>): Promise<Result<Value>> {
+  async run<Result>(reader: Reader, bytes: number, read: () => Promise<Result>): Promise<Result | QueueError> {
     await new Promise<void>((start) => {
       const reads = this.#waiting.get(reader) ?? [];
       reads.push({ bytes, start });
