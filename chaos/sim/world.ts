@@ -17,6 +17,7 @@ import { Machine } from './machine.ts';
 import { SimNetwork } from './sim-network.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trace } from './trace.ts';
+import { captureRejections } from './rejections.ts';
 import { armTraps, disarmTraps, nextTick, nextTurn } from './traps.ts';
 
 export interface WorldOptions {
@@ -203,15 +204,8 @@ export class World {
     let instant = this.now();
     let inInstant = 0;
     let turnAt = this.trace.count;
-    const others = process.listeners('unhandledRejection');
-    const onRejection = (reason: unknown): void => this.#caught(reason);
     const onSprung = (error: unknown): void => this.fail(error);
-    process.removeAllListeners('unhandledRejection');
-    process.on('unhandledRejection', onRejection);
-    const restore = (): void => {
-      process.off('unhandledRejection', onRejection);
-      for (const other of others) process.on('unhandledRejection', other);
-    };
+    const restore = captureRejections((reason) => this.#caught(reason));
     return new Promise((resolve, reject) => {
       const finish = (outcome: Outcome): void => {
         // One more turn, for rejections of the last events.
