@@ -148,7 +148,7 @@ export class Consuming {
     const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, queue);
     const deliveryTag = noAck
       ? this.#unacked.nextTag()
-      : this.#unacked.add(delivery, fetched, true, clock.now(), traits.isQuorum);
+      : this.#unacked.add(delivery, { settle: fetched.settle }, true, clock.now(), traits.isQuorum);
     const redelivered = delivery.attempts > 1;
     output.method(id, 'basic.get-ok', { deliveryTag, redelivered, exchange, routingKey, messageCount });
     output.content(id, propertiesOf(delivery, deaths, traits), delivery.value ?? EMPTY);

@@ -258,7 +258,8 @@ export class OwnerSession extends SessionPublishes implements api.Session {
     const consumer = started.value;
     const isAnswered = consumer instanceof TemporaryConsumer || (await this.#drain(consumer, deliveries));
     void consumer.cancel();
-    const [delivery] = deliveries;
+    // The consumer lives until the settlement, and must not keep the body.
+    const [delivery] = deliveries.splice(0);
     if (delivery === undefined) return isAnswered ? OK : timedOut(REQUEST_TIMEOUT_MS, 'the leader did not respond');
     return ok({
       delivery,
