@@ -17,7 +17,7 @@ async function produceThrough(
   idempotent: boolean,
   hurt: (producer: NumberedProducer) => Promise<void>,
 ): Promise<void> {
-  const { brokers } = cluster;
+  const brokers = cluster.bootstrap;
   await createTopic(brokers, TOPIC, PARTITIONS);
   const producer = new NumberedProducer(brokers, TOPIC, PARTITIONS, idempotent);
   await producer.start();
