@@ -204,7 +204,7 @@ rule(
     const results = clients.map((client) =>
       orClosed(client.publish(rig.queue, body, { 'content-length': `${body.length}` })),
     );
-  expect(await cluster.wait(Promise.all(results))).toEqual(clients.map(() => true));
+    expect(await cluster.wait(Promise.all(results))).toEqual(clients.map(() => true));
     expect(cluster.world.now() - began).toSatisfy((elapsed) => elapsed > 15_000 && elapsed < 25_000);
   },
 );
