@@ -27,6 +27,12 @@ async function json(args: readonly string[], input = ''): Promise<Readonly<Recor
 }
 
 describe('the command line', () => {
+  it('passes the ids of `connection close` one by one, or none', async () => {
+    const { code, stderr } = await run(['connection', 'close', '1-0-a', '2-0-b']);
+    expect([code, stderr]).toEqual([65, expect.stringContaining('no such connection: 1-0-a, 2-0-b')]);
+    expect(await json(['connection', 'close', '--of-user', 'nobody'])).toEqual({ closed: [], missingNodes: [] });
+  });
+
   it('creates, fills, reads and describes a topic', async () => {
     const create = [
       'topic',

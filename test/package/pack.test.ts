@@ -67,7 +67,7 @@ beforeAll(() => {
   if (first === undefined) throw new Error('npm pack packed nothing');
   packed = first;
   npm(folder, 'install', join(scratch, packed.filename));
-});
+}, 240_000);
 
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
