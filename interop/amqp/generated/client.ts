@@ -79,7 +79,7 @@ export class Client {
   listedAfter(step: Step): string | null {
     const consumed = [...this.#channels.values()].flatMap(({ consumer }) => consumer?.queue ?? []);
     if (this.#listed.reorders(step, this.#requeued)) return 'listed: order of requeued messages';
-    if (this.#listed.regroups(step, this.#requeued, consumed)) return 'listed: order after a multiple nack';
+    if (this.#listed.regroups(step, this.#requeued, consumed)) return 'listed: order of a requeued batch';
     if (this.#listed.expiresDuringRetry(this.#requeued)) return 'listed: expiry during a delayed retry';
     if (this.#rejectedHolders > 1) return 'listed: order of the dead letters of a multiple nack';
     if (this.#isRoutedLate) return 'listed: a transaction is routed at its commit';

@@ -119,11 +119,11 @@ export class ListedDifferences {
     });
   }
 
-  /** RabbitMQ requeues a multiple nack one previous consumer at a time, and a waiting consumer gets the messages in that order. */
+  /** RabbitMQ requeues several messages one previous consumer at a time, and a waiting consumer gets them in that order. */
   regroups(step: Step, requeued: readonly Held[], consumed: readonly string[]): boolean {
     const holders = (queue: string): number =>
       new Set(requeued.filter((held) => held.queue === queue).map(({ holder }) => holder)).size;
-    return step.op === 'nack' && consumed.some((queue) => holders(queue) > 1);
+    return (step.op === 'nack' || step.op === 'recover') && consumed.some((queue) => holders(queue) > 1);
   }
 
   /** RabbitMQ does not expire a message while it waits for its retry. */
