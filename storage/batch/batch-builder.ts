@@ -64,9 +64,14 @@ interface PlacedRecord {
   readonly size: number;
 }
 
-function place(record: NewRecord, offsetDelta: number, baseTimestamp: number): PlacedRecord {
+function place(record: NewRecord, previous: PlacedRecord | undefined, baseTimestamp: number): PlacedRecord {
   const timestampDelta = record.timestamp - baseTimestamp;
-  const headers = (record.headers ?? []).map(({ key, value }) => ({ key: Buffer.from(key, 'utf8'), value }));
+  const offsetDelta = record.offsetDelta ?? (previous?.offsetDelta ?? -1) + 1;
+  // The records of a batch usually repeat their header keys, which are then encoded once.
+  const headers = (record.headers ?? []).map(({ key, value }, index) => {
+    const encoded = previous?.record.headers?.[index]?.key === key ? previous.headers[index]?.key : undefined;
+    return { key: encoded ?? Buffer.from(key, 'utf8'), value };
+  });
   const headersSize = headers.reduce(
     (sum, header) => sum + sizeOfBytes(header.key) + sizeOfBytes(header.value),
     varintSize(headers.length),
@@ -97,12 +102,9 @@ function writeRecord(target: Uint8Array, at: number, placed: PlacedRecord): numb
 }
 
 function placeAll(records: readonly NewRecord[], baseTimestamp: number): readonly PlacedRecord[] {
-  let next = 0;
-  return records.map((record) => {
-    const placed = place(record, record.offsetDelta ?? next, baseTimestamp);
-    next = placed.offsetDelta + 1;
-    return placed;
-  });
+  const placed: PlacedRecord[] = [];
+  for (const record of records) placed.push(place(record, placed.at(-1), baseTimestamp));
+  return placed;
 }
 
 /** Builds one batch; the buffer belongs to the caller. An empty one needs `lastOffsetDelta`. */

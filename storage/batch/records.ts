@@ -46,18 +46,36 @@ function readBytes(cursor: VarintCursor): Uint8Array | null {
   return cursor.bytes.subarray(at, cursor.position);
 }
 
-function readHeaders(cursor: VarintCursor): readonly RecordHeader[] {
+/** A header key, and where the cursor's bytes hold it. */
+interface DecodedKey {
+  readonly at: number;
+  readonly size: number;
+  readonly text: string;
+}
+
+/** The records of a batch usually repeat their header keys, and comparing a key is cheaper than decoding it. */
+function decodeKey(bytes: Uint8Array, at: number, size: number, previous: DecodedKey | undefined): DecodedKey {
+  if (previous?.size === size) {
+    let same = 0;
+    while (same < size && bytes[at + same] === bytes[previous.at + same]) same += 1;
+    if (same === size) return previous;
+  }
+  return { at, size, text: Buffer.from(bytes.buffer, bytes.byteOffset + at, size).toString('utf8') };
+}
+
+function readHeaders(cursor: VarintCursor, keys: DecodedKey[]): readonly RecordHeader[] {
   const count = cursor.varint();
   if (count < 0 || count > cursor.end - cursor.position) cursor.failed = true;
   const headers: RecordHeader[] = [];
   while (!cursor.failed && headers.length < count) {
-    const key = readBytes(cursor);
-    if (key === null) cursor.failed = true;
-    else
-      headers.push({
-        key: Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('utf8'),
-        value: readBytes(cursor),
-      });
+    const size = cursor.varint();
+    const at = cursor.position;
+    if (size < 0) cursor.failed = true;
+    else cursor.skip(size);
+    if (cursor.failed) break;
+    const key = decodeKey(cursor.bytes, at, size, keys[headers.length]);
+    keys[headers.length] = key;
+    headers.push({ key: key.text, value: readBytes(cursor) });
   }
   return headers;
 }
@@ -69,8 +87,8 @@ function sequenceAt(base: number, delta: number): number {
   return sum > 0x7fff_ffff ? sum - 0x8000_0000 : sum;
 }
 
-/** The record at the cursor, in a batch's decompressed records; null if it is damaged. */
-export function readRecord(cursor: VarintCursor, header: BatchHeader): LogRecord | null {
+/** The record at the cursor, in a batch's decompressed records; null if it is damaged. `keys` belongs to one cursor. */
+export function readRecord(cursor: VarintCursor, header: BatchHeader, keys: DecodedKey[] = []): LogRecord | null {
   const size = cursor.varint();
   const recordEnd = cursor.position + size;
   if (cursor.failed || size < 0 || recordEnd > cursor.end) return null;
@@ -79,7 +97,7 @@ export function readRecord(cursor: VarintCursor, header: BatchHeader): LogRecord
   const delta = cursor.varint();
   const key = readBytes(cursor);
   const value = readBytes(cursor);
-  const headers = readHeaders(cursor);
+  const headers = readHeaders(cursor, keys);
   if (cursor.failed || cursor.position !== recordEnd) return null;
   const timestamp = header.timestampType === 'append' ? header.maxTimestamp : storedTimestamp;
   return {
@@ -110,8 +128,9 @@ export function readRecords(batch: Uint8Array, decompress: Decompress, maxBytes:
   if (typeof bytes === 'string') return { kind: 'refused', detail: bytes };
   const cursor = new VarintCursor(bytes, 0, bytes.length);
   const records: LogRecord[] = [];
+  const keys: DecodedKey[] = [];
   while (records.length < header.recordCount) {
-    const record = readRecord(cursor, header);
+    const record = readRecord(cursor, header, keys);
     if (record === null)
       return { kind: 'refused', detail: `record ${records.length} of ${header.recordCount} is damaged` };
     records.push(record);

@@ -93,11 +93,13 @@ test('damaged compressed streams give bytes within the limit, or a reason', () =
 
 test('what is built reads back', () => {
   const bytes = fc.option(fc.uint8Array({ maxLength: 200 }));
+  // Neighbouring records often have equal keys, or keys that differ in one byte.
+  const headerKey = fc.oneof(fc.string({ unit: 'grapheme' }), fc.constantFrom('', 'ab', 'ac', 'bb', 'é'));
   const record = fc.record({
     key: bytes,
     value: bytes,
     timestamp: fc.integer({ min: 0, max: 2 ** 45 }),
-    headers: fc.array(fc.record({ key: fc.string({ unit: 'grapheme' }), value: bytes }), { maxLength: 3 }),
+    headers: fc.array(fc.record({ key: headerKey, value: bytes }), { maxLength: 3 }),
   });
   fc.assert(
     fc.property(fc.array(record, { minLength: 1, maxLength: 20 }), (records) => {
