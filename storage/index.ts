@@ -3,7 +3,7 @@ export { crc32c } from './batch/index.ts';
 export type { Clock, Timer } from './clock.ts';
 export { DiskError } from './disk.ts';
 export type { DirectoryEntry, Disk, DiskErrorKind, DiskFile, OpenMode, Pending } from './disk.ts';
-export { isJsonObject, readJson } from './json.ts';
+export { isJsonObject, isListOf, isName, isVoters, isWhole, readJson } from './json.ts';
 export { KeyValueError } from './key-value.ts';
 export type {
   KeyRange,
@@ -41,8 +41,9 @@ export type {
   StoreStatus,
 } from './store.ts';
 export { CompactionStopped, PLAIN_LIFE, PLAIN_LOG } from './replica-log.ts';
-export { isSystemEntry } from './system-entries.ts';
+export { isSystemEntry, listData } from './system-entries.ts';
 export { quarantineDirectory, QUEUE_INDEX_DIRECTORY, QUEUE_TRACE_DIRECTORY } from './data/data-directory.ts';
+export { SnapshotFiles } from './data/snapshot-files.ts';
 export { openStore } from './data/open.ts';
 export { describeFailure, lastingFailure } from './log-failure.ts';
 export { failureOf, LogFailed } from './log/log-failed.ts';

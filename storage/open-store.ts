@@ -21,8 +21,8 @@ export interface StoreOptions {
   readonly keyValues: KeyValueOpener;
   readonly clock: Clock;
   readonly limits: StoreLimits;
-  /** A journal write or fsync failed: nothing can be promised any more. Must end the process. */
-  readonly fatal: (reason: string) => never;
+  /** A journal write or fsync failed: nothing can be promised any more. Must end the process, or cut the store off its ports. */
+  readonly fatal: (reason: string) => void;
   /** Receives warnings for the operator. */
   readonly warn?: Warn;
 }

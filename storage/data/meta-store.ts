@@ -21,7 +21,7 @@ export interface MetaStoreOptions {
   readonly onDurable: (sequence: number) => void;
   /** A batch was refused for want of space, and waits; null: it has gone in. */
   readonly onFull: (error: KeyValueError | null) => void;
-  readonly fatal: (reason: string) => never;
+  readonly fatal: (reason: string) => void;
 }
 
 /** One writer at a time; `apply` never rejects once the store is open: it waits, or the process ends. */
@@ -149,7 +149,7 @@ export class MetaStore implements KeyValue {
 
   #refuse(error: unknown, what: string): void {
     const isFull = error instanceof KeyValueError && error.kind === 'full';
-    if (!isFull) this.#options.fatal(`key-value store ${what}: ${String(error)}`);
+    if (!isFull) return this.#options.fatal(`key-value store ${what}: ${String(error)}`);
     if (!this.#waits) this.#gaveUp = error;
     this.#isFull = true;
     this.#options.onFull(error);

@@ -1,5 +1,5 @@
 /**
- * Snapshots of the metadata state machine: files beside the metadata log, the newest wins.
+ * Snapshots of a state machine: files beside its log, the newest wins. No operation needs a whole one in memory.
  *
  * ```
  *  <end>-<term>.snapshot:  state bytes | footer JSON {version, end, term, bytes, voters, crc of state}
@@ -10,9 +10,8 @@
  */
 import { assert, byteCount, METADATA_GROUP, offset, term } from '../../raft/index.ts';
 import type { Offset, SnapshotMeta, Term } from '../../raft/index.ts';
-import type { Disk } from '../disk.ts';
+import type { Disk, DiskFile } from '../disk.ts';
 import { isJsonObject, isVoters, isWhole, readJson } from '../json.ts';
-import { readWhole } from '../read-whole.ts';
 import { checksum } from '../segment/batch-header.ts';
 import { DamageError } from '../segment/damage.ts';
 import { removeIfThere } from '../segment/segment-index.ts';
@@ -20,6 +19,10 @@ import type { SnapshotStore } from '../store.ts';
 
 const TRAILER_BYTES = 12;
 const SNAPSHOT_MAGIC = 0x464c5353;
+/** Also bounds the footer. */
+const READ_BYTES = 1 << 20;
+/** One sync of a whole large snapshot would hold up the journal's. */
+const SYNC_BYTES = 16 << 20;
 const UNFINISHED = /^\d{20}-\d{10}\.(part|tmp)$/;
 
 interface Found {
@@ -34,7 +37,15 @@ interface Receiving {
   crc: number;
 }
 
-/** One per store; call `load` first. */
+/** A snapshot that stays readable when a newer one replaces it. */
+export interface OpenSnapshot {
+  readonly meta: SnapshotMeta;
+  /** Throws after the last chunk if the checksum does not match. */
+  readonly chunks: AsyncGenerator<Buffer, void>;
+  close(): Promise<void>;
+}
+
+/** One per log; call `load` first. */
 export class SnapshotFiles implements SnapshotStore {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -57,8 +68,8 @@ export class SnapshotFiles implements SnapshotStore {
     const newest = names.filter((name) => /^\d{20}-\d{10}\.snapshot$/.test(name)).at(-1);
     if (newest === undefined) return null;
     const path = `${this.#directory}/${newest}`;
-    const bytes = await readWhole(this.#disk, path);
-    const meta = decodeSnapshot(bytes);
+    const file = await this.#disk.open(path, 'read');
+    const meta = await verify(file).finally(() => file.close());
     if (typeof meta === 'string') return new DamageError(path, null, meta);
     // A killed process may not have come to it; a log that is cut because of this snapshot must not outlive its name.
     await this.#disk.syncDirectory(this.#directory);
@@ -73,20 +84,38 @@ export class SnapshotFiles implements SnapshotStore {
   write(
     last: { readonly end: Offset; readonly term: Term },
     voters: SnapshotMeta['voters'],
-    state: Uint8Array,
+    state: Uint8Array | AsyncIterable<Uint8Array>,
   ): Promise<SnapshotMeta> {
-    const meta: SnapshotMeta = { last, voters, bytes: byteCount(state.length), crc: checksum(state) };
     return this.#serially(async () => {
       // One was received meanwhile, and the log begins there: this one would lead nobody to it.
       if (this.#newest !== null && this.#newest.meta.last.end > last.end) return this.#newest.meta;
       await this.#makeDirectory();
       try {
-        await this.#writeWhole(meta, state);
+        return await this.#writeWhole({ last, voters }, state instanceof Uint8Array ? [state] : state);
       } finally {
         await this.#removeUnfinished();
       }
-      return meta;
     });
+  }
+
+  async openNewest(): Promise<OpenSnapshot | null> {
+    const newest = this.#newest;
+    if (newest === null) return null;
+    const { meta, path } = newest;
+    const file = await this.#disk.open(path, 'read').then(undefined, (error: unknown) => {
+      if (this.#newest === newest) throw error;
+      return null;
+    });
+    if (file === null) return this.openNewest();
+    async function* chunks(from: DiskFile): AsyncGenerator<Buffer, void> {
+      let crc = 0;
+      for await (const chunk of chunksOf(from, meta.bytes)) {
+        crc = checksum(chunk, crc);
+        yield chunk;
+      }
+      if (crc !== meta.crc) throw new DamageError(path, null, 'the CRC of the snapshot does not match');
+    }
+    return { meta, chunks: chunks(file), close: () => file.close() };
   }
 
   async read(meta: SnapshotMeta, position: number, bytesMax: number): Promise<Uint8Array> {
@@ -139,17 +168,29 @@ export class SnapshotFiles implements SnapshotStore {
     }
   }
 
-  async #writeWhole(meta: SnapshotMeta, state: Uint8Array): Promise<void> {
-    const path = this.#path(meta, 'tmp');
+  async #writeWhole(
+    of: Pick<SnapshotMeta, 'last' | 'voters'>,
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  ): Promise<SnapshotMeta> {
+    const path = this.#path(of, 'tmp');
+    const meta = { ...of, bytes: byteCount(0), crc: 0 };
     const file = await this.#disk.open(path, 'create');
     try {
       await file.truncate(0);
-      await file.write([state, encodeFooter(meta)], 0);
+      for await (const chunk of chunks) {
+        if (chunk.length === 0) continue;
+        meta.crc = checksum(chunk, meta.crc);
+        await file.write([chunk], meta.bytes);
+        if (isSyncDue(meta.bytes, chunk)) await file.datasync();
+        meta.bytes = byteCount(meta.bytes + chunk.length);
+      }
+      await file.write([encodeFooter(meta)], meta.bytes);
       await file.datasync();
     } finally {
       await file.close();
     }
     await this.#adopt(meta, path);
+    return meta;
   }
 
   async #write(receiving: Receiving, chunk: Uint8Array): Promise<void> {
@@ -168,7 +209,7 @@ export class SnapshotFiles implements SnapshotStore {
           throw new DamageError(receiving.path, null, 'the received snapshot differs from the one sent');
         await file.write([encodeFooter(meta)], meta.bytes);
         await file.datasync();
-      }
+      } else if (isSyncDue(position, chunk)) await file.datasync();
       receiving.position += chunk.length;
       receiving.crc = crc;
     } finally {
@@ -195,7 +236,7 @@ export class SnapshotFiles implements SnapshotStore {
     return run;
   }
 
-  #path(meta: SnapshotMeta, kind: 'snapshot' | 'part' | 'tmp'): string {
+  #path(meta: Pick<SnapshotMeta, 'last'>, kind: 'snapshot' | 'part' | 'tmp'): string {
     return `${this.#directory}/${String(meta.last.end).padStart(20, '0')}-${String(meta.last.term).padStart(10, '0')}.${kind}`;
   }
 }
@@ -219,8 +260,29 @@ function encodeFooter({ last, bytes, voters, crc }: SnapshotMeta): Buffer {
   return Buffer.concat([text, trailer]);
 }
 
-/** What the snapshot file says of itself; a reason when it is not whole and sound. */
-export function decodeSnapshot(bytes: Buffer): SnapshotMeta | string {
+function isSyncDue(position: number, chunk: Uint8Array): boolean {
+  return (position % SYNC_BYTES) + chunk.length >= SYNC_BYTES;
+}
+
+async function* chunksOf(file: DiskFile, end: number): AsyncGenerator<Buffer, void> {
+  for (let position = 0; position < end; position += READ_BYTES) {
+    const chunk = Buffer.alloc(Math.min(READ_BYTES, end - position));
+    const got = await file.read(chunk, position);
+    if (got < chunk.length) throw new DamageError(file.path, position + got, 'the snapshot is truncated');
+    yield chunk;
+  }
+}
+
+async function verify(file: DiskFile): Promise<SnapshotMeta | string> {
+  const size = await file.size();
+  const tail = Buffer.alloc(Math.min(size, READ_BYTES));
+  const head = { bytes: size - tail.length, crc: 0 };
+  for await (const chunk of chunksOf(file, head.bytes)) head.crc = checksum(chunk, head.crc);
+  return decodeSnapshot(tail.subarray(0, await file.read(tail, head.bytes)), head);
+}
+
+/** What the file that ends in `bytes`, after `head`, says of itself; a reason when it is not whole and sound. */
+export function decodeSnapshot(bytes: Buffer, head = { bytes: 0, crc: 0 }): SnapshotMeta | string {
   const trailerAt = bytes.length - TRAILER_BYTES;
   if (trailerAt < 0 || bytes.readUInt32BE(trailerAt + 8) !== SNAPSHOT_MAGIC) return 'the snapshot has no footer';
   const footerAt = trailerAt - bytes.readUInt32BE(trailerAt);
@@ -230,9 +292,10 @@ export function decodeSnapshot(bytes: Buffer): SnapshotMeta | string {
   if (!isJsonObject(json)) return 'the snapshot footer is not valid JSON';
   const [version, end, lastTerm, voters] = [json['version'], json['end'], json['term'], json['voters']];
   if (version !== 1) return `the snapshot has version ${String(version)}, not 1`;
-  if (json['bytes'] !== footerAt) return `the snapshot has ${footerAt} bytes, not ${String(json['bytes'])}`;
-  const crc = checksum(bytes.subarray(0, footerAt));
+  const size = head.bytes + footerAt;
+  if (json['bytes'] !== size) return `the snapshot has ${size} bytes, not ${String(json['bytes'])}`;
+  const crc = checksum(bytes.subarray(0, footerAt), head.crc);
   if (crc !== json['crc']) return 'the CRC of the snapshot does not match';
   if (!isWhole(end) || !isWhole(lastTerm) || !isVoters(voters)) return 'the snapshot footer has invalid fields';
-  return { last: { end: offset(end), term: term(lastTerm) }, voters, bytes: byteCount(footerAt), crc };
+  return { last: { end: offset(end), term: term(lastTerm) }, voters, bytes: byteCount(size), crc };
 }

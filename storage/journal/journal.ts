@@ -43,7 +43,7 @@ export interface JournalOptions {
   readonly onPressure: () => void;
   /** The disk has refused a round for want of space, which is tried again from now on; null: it has been written since. */
   readonly onFull: (error: DiskError | null) => void;
-  readonly fatal: (reason: string) => never;
+  readonly fatal: (reason: string) => void;
 }
 
 /** A moment between two appends, for a checkpoint. */
@@ -314,7 +314,7 @@ export class Journal {
     const waits = error instanceof DiskError && (error.kind === 'full' || error.kind === 'handles');
     if (!waits) {
       this.#stopped = true;
-      this.#options.fatal(`journal write failed: ${String(error)}`);
+      return this.#options.fatal(`journal write failed: ${String(error)}`);
     }
     this.#isFull = true;
     this.#options.onFull(error);

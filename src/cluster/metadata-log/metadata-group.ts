@@ -26,7 +26,7 @@ import { decodeImage, emptyImage, encodeImage, encodeRecord } from '../metadata/
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import type { PeerTransport } from '../../replication/peer/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import { positionOf, Replica } from '../../replication/replica/index.ts';
+import { readSnapshotChunk, recoverLog, Replica, resetLog, scanLog } from '../../replication/replica/index.ts';
 import type { Notice, SnapshotSender, TurnQueue } from '../../replication/replica/index.ts';
 import type { MetadataHistory } from './metadata-history.ts';
 import { MetadataMachine } from './metadata-machine.ts';
@@ -72,60 +72,16 @@ interface WaitingRead {
   readonly settle: (settlement: 'confirmed' | 'lost') => void;
 }
 
-const SCAN_BYTES = byteCount(1 << 20);
-
-/** Voters entries that are in the log above its start, ascending. */
-async function scanVoters(log: ReplicaLog): Promise<RecoveredLog['voters']> {
-  const found: { base: Offset; voters: readonly Voter[] }[] = [];
-  let at = log.logStart;
-  while (at < log.logEnd) {
-    const run = await log.read(at, { end: log.logEnd, bytesMax: SCAN_BYTES, atLeastOne: true });
-    const bytes = Buffer.concat(run.buffers);
-    let position = 0;
-    for (const batch of run.positions) {
-      const { base, control } = positionOf(bytes.subarray(position, position + batch.bytes));
-      if (control?.kind === 'voters') found.push({ base, voters: control.voters });
-      position += batch.bytes;
-    }
-    run.release();
-    at = present(run.positions.at(-1), 'a batch below the log end').end;
-  }
-  return found;
-}
-
-/** Makes the log begin and end where the snapshot ends. */
-function resetLog(log: ReplicaLog, { last }: SnapshotMeta, durable: () => void): void {
-  log.persist({ hardState: null, truncateTo: null, reset: last, openTerms: [], append: [], logStart: null }, durable);
-}
-
-/** Term of the batch that ends at, or holds what precedes, `end`; null when the log does not reach there. */
-function termBefore({ logStart, logStartTerm, logEnd, terms }: RecoveredLog, end: Offset): Term | null {
-  if (end < logStart || end > logEnd) return null;
-  return terms.findLast(({ start }) => start < end)?.term ?? logStartTerm;
-}
-
-/**
- * The log as it goes with the newest snapshot. A crash between the installation of a received snapshot and the reset of
- * the log leaves a log that does not reach the snapshot's end, or reaches it by another history: it begins anew there.
- */
-async function recoverLog(log: ReplicaLog, meta: SnapshotMeta | null): Promise<RecoveredLog> {
-  const { recovered } = log;
-  if (meta === null) return recovered;
-  const { end, term } = meta.last;
-  if (end < recovered.logStart) return recovered;
-  if (termBefore(recovered, end) === term) {
-    return { ...recovered, highWatermark: end > recovered.highWatermark ? end : recovered.highWatermark };
-  }
-  await new Promise<void>((durable) => resetLog(log, meta, durable));
-  return { ...recovered, logStart: end, logStartTerm: term, logEnd: end, terms: [], highWatermark: end };
-}
-
 export async function readLog(
   log: ReplicaLog,
   meta: SnapshotMeta | null,
 ): Promise<{ readonly recovered: RecoveredLog; readonly entries: RecoveredLog['voters'] }> {
   const recovered = await recoverLog(log, meta);
-  return { recovered, entries: await scanVoters(log) };
+  const entries: RecoveredLog['voters'][number][] = [];
+  await scanLog(log, log.logStart, ({ position: { base, control } }) => {
+    if (control?.kind === 'voters') entries.push({ base, voters: control.voters });
+  });
+  return { recovered, entries };
 }
 
 /** Below `logs/`. */
@@ -267,18 +223,8 @@ export class MetadataGroup implements SnapshotSender {
     });
   }
 
-  async read(
-    meta: SnapshotMeta | null,
-    position: ByteCount,
-    bytesMax: ByteCount,
-  ): Promise<{ readonly meta: SnapshotMeta; readonly bytes: Uint8Array } | null> {
-    const { metadataSnapshots } = this.#options.store;
-    const newest = metadataSnapshots.newest();
-    if (newest === null) return null;
-    // A newer snapshot took the place of the one being sent: begin anew with it.
-    const same = meta === null || meta.last.end === newest.last.end;
-    const from = same ? position : byteCount(0);
-    return { meta: newest, bytes: await metadataSnapshots.read(newest, from, bytesMax) };
+  read(meta: SnapshotMeta | null, position: ByteCount, bytesMax: ByteCount): ReturnType<SnapshotSender['read']> {
+    return readSnapshotChunk(this.#options.store.metadataSnapshots, meta, position, bytesMax);
   }
 
   async receive(meta: SnapshotMeta, position: ByteCount, chunk: Uint8Array): Promise<ByteCount> {
