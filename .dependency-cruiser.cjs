@@ -26,7 +26,7 @@ const layers = [
   ['partition'],
   ['config'],
   ['security'],
-  ['cluster'],
+  ['cluster', 'log'],
   ['replication', 'client'],
   ['message'],
   ['kafka-wire'],
@@ -50,6 +50,12 @@ const forbidden = [
     comment: 'add the folder to `layers` in .dependency-cruiser.cjs.',
     from: { path: '^src/[^/]+/', pathNot: `^src/(${layers.flat().join('|')})/` },
     to: {},
+  },
+  {
+    name: 'log-imports-no-broker-code',
+    comment: 'flotilla/log is a library: it and the layer below it use only raft, storage, platform and replication.',
+    from: { path: '^src/(log|replication)/' },
+    to: { path: '^src/(client|message|kafka-wire)/' },
   },
   {
     name: 'protocols-are-independent',
@@ -118,11 +124,12 @@ const forbidden = [
   {
     name: 'real-ports-only-at-the-edge',
     comment:
-      'only src/node/real-ports.ts, src/node/node-main.ts, src/client/connect.ts and the CLI construct real ports; everybody else is handed ports.',
+      'only src/{node,log}/real-ports.ts, src/node/node-main.ts, src/client/connect.ts and the CLI construct real ports; everybody else is handed ports.',
     from: {
       path: rooms,
       pathNot: [
         '^src/(platform/runtime/|cli/|client/connect\\.ts$|node/(real-ports|node-main)\\.ts$)',
+        '^src/log/real-ports\\.ts$',
         '^storage/level-key-value\\.ts$',
       ],
     },

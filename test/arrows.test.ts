@@ -45,6 +45,7 @@ const plants: readonly (readonly [rule: string, path: string, code: string])[] =
   ['nobody-imports-the-cli', 'src/partition/bad-cli.ts', `import '../cli/index.ts';`],
   ['config-imports-only-lower-layers', 'src/config/bad-up.ts', `import '../partition/index.ts';`],
   ['kafka-wire-imports-only-lower-layers', 'src/kafka-wire/bad-up.ts', `import '../config/index.ts';`],
+  ['log-imports-no-broker-code', 'src/log/bad-wire.ts', `import '../kafka-wire/bad-up.ts';`],
   ['every-folder-has-a-layer', 'src/unlisted/index.ts', `import '../config/index.ts';`],
   ['protocols-are-independent', 'src/protocols/http/bad-kafka.ts', `import '../kafka/index.ts';`],
   ['through-the-face-of-a-folder', 'src/platform/runtime/bad-inner.ts', `import '../ports/inner.ts';`],

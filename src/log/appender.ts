@@ -1,0 +1,74 @@
+/** The leader's side of a write: it checks the condition, stamps the time, and appends each forwarded batch once. */
+import { intactHeader, stampTimestamp } from '../../storage/batch/index.ts';
+import type { Clock } from '../../storage/index.ts';
+import type { Replica } from '../replication/replica/index.ts';
+import type { ServerListener, ServerStream } from '../replication/rpc/index.ts';
+import { encodeBatch } from './batches.ts';
+import type { Ledger } from './ledger.ts';
+import { RETRY } from './protocol.ts';
+import type { ForwardRequest, Proposal } from './protocol.ts';
+
+export interface AppenderOptions {
+  readonly clock: Clock;
+  readonly replica: Replica;
+  readonly ledger: Ledger;
+  /** False when the group has stopped, or too much waits for the disk. */
+  readonly isReady: () => boolean;
+}
+
+export class Appender {
+  readonly #options: AppenderOptions;
+  /** The next sequence of each origin. Only this process appends in its term, so this need not outlive either. */
+  readonly #sequences = new Map<number, number>();
+  #term = 0;
+
+  constructor(options: AppenderOptions) {
+    this.#options = options;
+  }
+
+  /** False: nothing was appended. The log keeps the batch. */
+  append(term: number, origin: number, { sequence, batch, after }: Proposal, entries: number): boolean {
+    const { clock, replica, ledger, isReady } = this.#options;
+    if (!isReady() || !replica.leads || replica.term !== term) return false;
+    const timestamp = Math.max(Math.floor(clock.wallNow()), ledger.timestamp);
+    const lastOffset = after === undefined ? undefined : ledger.lastAppended;
+    // The verdict goes through the log too: it may rest on an entry that never commits, or come from a deposed leader.
+    const fails = lastOffset !== undefined && lastOffset !== after;
+    const bytes = fails
+      ? encodeBatch({ kind: 'conflict', lastOffset }, origin, sequence, timestamp)
+      : Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+    stampTimestamp(bytes, 'append', timestamp);
+    const result = replica.propose([{ bytes, offsets: fails ? 1 : entries }]);
+    if (result.kind === 'unwritable') this.resignIfReplaceable();
+    return result.kind === 'appended';
+  }
+
+  /** For a leader whose disk is full. */
+  resignIfReplaceable(): void {
+    const { replica } = this.#options;
+    if (replica.leads && (replica.status().voters?.length ?? 0) > 1) replica.input({ kind: 'resign' });
+  }
+
+  serve(
+    { term, origin }: ForwardRequest,
+    stream: ServerStream<never, typeof RETRY>,
+  ): ServerListener<Proposal> | typeof RETRY {
+    const { replica } = this.#options;
+    if (!replica.leads || replica.term !== term) return RETRY;
+    if (term !== this.#term) this.#sequences.clear();
+    this.#term = term;
+    return {
+      onAbort: () => undefined,
+      onMessage: (proposal) => {
+        const next = this.#sequences.get(origin) ?? 0;
+        if (proposal.sequence < next) return;
+        const header = intactHeader(proposal.batch);
+        if (typeof header === 'string' || header.control || header.producerId !== origin)
+          throw new Error('malformed proposal');
+        if (proposal.sequence > next || !this.append(term, origin, proposal, header.lastOffsetDelta + 1))
+          stream.end(RETRY);
+        else this.#sequences.set(origin, next + 1);
+      },
+    };
+  }
+}

@@ -1,0 +1,174 @@
+/** The options of `flotilla/log`, and the interface on which the log API, the state machine and the admin calls are built. */
+import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
+import type { Store } from '../../storage/index.ts';
+import type { Endpoint, LogFields, LogLevel, LogSink, Ports } from '../platform/ports/index.ts';
+import type { PeerTransport } from '../replication/peer/index.ts';
+import type { Notice, Replica } from '../replication/replica/index.ts';
+import type { Rpc } from '../replication/rpc/index.ts';
+import type { LogError } from './errors.ts';
+
+/** Logs that one process opens in the same `directory` share its port and journal, and need the same `id` and `listen`. */
+export interface LogOptions {
+  readonly id: number;
+  readonly directory: string;
+  /** `id@host:port` of each voter. They found the group at its first start. Later the list only supplies addresses. */
+  readonly voters: readonly string[];
+  /** Tells apart the logs in one directory. Default: `default`. */
+  readonly name?: string;
+  /** `host:port` to bind. Default: this node's address in `voters`. A node that is not listed needs it, and joins as a learner. */
+  readonly listen?: string;
+  /** Confirms that the directory is this group's although every address in `voters` has changed. */
+  readonly relocated?: boolean;
+  /** How long a call may wait. Default: 30,000. */
+  readonly timeoutMs?: number;
+  /** Default: 1 MiB. */
+  readonly maxEntryBytes?: number;
+  /** Further calls fail as `overloaded`. Default: 100,000. */
+  readonly maxPendingCalls?: number;
+  /** The same for the bytes of pending writes. Default: 64 MiB. */
+  readonly maxPendingBytes?: number;
+  /** Default: 200. */
+  readonly heartbeatMs?: number;
+  /** A follower campaigns after one to two times this much silence. Default: 600. */
+  readonly electionTimeoutMs?: number;
+  /** How long a restarted majority waits to compare logs with the absent voters. Default: 8,000. */
+  readonly compareWaitMs?: number;
+  /** Default: nothing is logged. */
+  readonly logger?: (level: LogLevel, message: string, fields: LogFields) => void;
+}
+
+export interface CallOptions {
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A broker's `Ports` fit. */
+export interface LogPorts extends Pick<Ports, 'clock' | 'random' | 'disk' | 'keyValues' | 'network' | 'log'> {
+  readonly host: Pick<Ports['host'], 'bootId'>;
+  /** Makes a path absolute and canonical. Absent: it is already. */
+  readonly resolvePath?: (path: string) => string;
+  /** The simulator sets small ones, to reach the code behind each threshold. */
+  readonly sizes?: Partial<Sizes>;
+}
+
+export interface Sizes {
+  readonly segmentBytes: number;
+  readonly journalFileBytes: number;
+  readonly checkpointBytes: number;
+  readonly tailBytes: number;
+  readonly batchBytes: number;
+  readonly snapshotChunkBytes: number;
+}
+
+/** Checked options, with their defaults. */
+export interface Settings extends Required<Omit<LogOptions, 'id' | 'voters' | 'listen' | 'logger'>> {
+  readonly id: NodeId;
+  readonly voters: ReadonlyMap<NodeId, Endpoint>;
+  readonly listen: Endpoint;
+  /** All replicas of a log must agree on it. */
+  readonly mode: 'log' | 'machine';
+}
+
+/** What the logs of one directory share. */
+export interface Host {
+  readonly ports: LogPorts;
+  readonly self: Voter;
+  readonly incarnation: Incarnation;
+  readonly store: Store;
+  readonly transport: PeerTransport;
+  /** Serve each method once per host, and name the log in its request. */
+  readonly rpc: Rpc;
+  /** The open logs, by name. */
+  readonly groups: ReadonlyMap<string, Group>;
+}
+
+/** Entry `i` has offset `base + i`. A batch of the group's own (an election, an attribute) has no entries. */
+export interface CommittedBatch {
+  readonly base: number;
+  readonly end: number;
+  readonly term: number;
+  /** The leader's wall clock, in milliseconds. It never decreases from one batch with entries to the next. */
+  readonly timestamp: number;
+  /** Views of the log's memory: they stay valid, and must not be changed. */
+  readonly entries: readonly Uint8Array[];
+}
+
+export interface StoredSnapshot {
+  /** It stands for all offsets below this. */
+  readonly end: number;
+  /** What `writeSnapshot` was given, in chunks of other sizes. Iterate once, or `close`. A disk error stops the group and throws. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+  close(): Promise<void>;
+}
+
+export interface ProposeOptions extends CallOptions {
+  /** Fail as `conflict` unless the last entry has this offset. Null: unless there has been no entry. */
+  readonly after?: number | null | undefined;
+  /** For a caller that batches and bounds its writes itself: sent at once, and exempt from the limits in the settings. */
+  readonly immediate?: boolean;
+}
+
+export type GroupEvent =
+  | Extract<Notice, { kind: 'role' | 'voters' | 'commit' }>
+  /** An attribute was committed, or a snapshot was installed. */
+  | { readonly kind: 'attributes' }
+  /** The last event. `error.code` is `closed` after `close`. */
+  | { readonly kind: 'stopped'; readonly error: LogError };
+
+/** This node's replica of one log. Every promise rejects with a {@link LogError}. */
+export interface Group {
+  readonly host: Host;
+  readonly settings: Settings;
+  readonly sink: LogSink;
+  /** For `status()`, `core` and the inputs `transfer` and `change-voters`. A peer with the same log open is at least an observer. */
+  readonly replica: Replica;
+  readonly leader: NodeId | null;
+  /** Why the group has stopped; null while it runs. */
+  readonly stopped: LogError | null;
+  readonly pendingCalls: number;
+
+  /**
+   * Appends the entries together, from any node, and resolves to the first one's offset once this replica knows them committed.
+   * The calls of one turn share a batch, and one node's calls commit in order, each at most once, across failovers too. A call
+   * rejects with `mayHaveCommitted` only at its timeout, on abort, on stop, or as `outcome-unknown`. The bytes must not change.
+   */
+  propose(entries: readonly Uint8Array[], options?: ProposeOptions): Promise<number>;
+  /** Resolves to an offset that is above all that was committed before the call, and at most this replica's high watermark. */
+  barrier(options?: CallOptions): Promise<number>;
+  /**
+   * The next committed batches, about 1 MiB at most, beginning with the one that holds `from`. Waits, without a timeout, until there
+   * is one. Null: the log starts above `from`, so continue from the snapshot.
+   */
+  read(from: number, options?: CallOptions): Promise<readonly CommittedBatch[] | null>;
+
+  /** The newest snapshot, written here or received. Null: there is none, and the log starts at 0. */
+  openSnapshot(): Promise<StoredSnapshot | null>;
+  /**
+   * Stores a snapshot durably. `end` is the end of a committed batch. Each chunk is written before the next is taken. Does nothing if
+   * a snapshot at or above `end` exists. On `disk-full` or `disk`, or if `chunks` throws (which is passed on), the group keeps running.
+   */
+  writeSnapshot(end: number, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void>;
+  /** Drops this replica's whole batches below `offset`, but none above the newest snapshot's end. */
+  discardBefore(offset: number): Promise<void>;
+  /** A follower is fetching the newest snapshot, and another one would make it start again. */
+  readonly isSendingSnapshot: boolean;
+
+  /** A small replicated map of JSON values, kept in snapshots by the group itself. Holds what this replica knows to be committed. */
+  readonly attributes: ReadonlyMap<string, unknown>;
+  /** Commits like `propose`. Null deletes the attribute. */
+  setAttribute(name: string, value: unknown, options?: CallOptions): Promise<void>;
+  /** Peers to dial besides those of the `voters` option, which wins for an id that both name. Replaces the previous map. */
+  setAddresses(addresses: ReadonlyMap<NodeId, Endpoint>): void;
+  /** The connected peers that have this log open, with their directories. */
+  peers(): readonly Voter[];
+  /** Why calls may not be getting through, for an error message. */
+  diagnosis(): string;
+
+  /** Listeners run synchronously and must not throw. Returns the function that unsubscribes. */
+  subscribe(listener: (event: GroupEvent) => void): () => void;
+  /** `task` is awaited after the `stopped` event and before the files are closed. */
+  onStop(task: () => Promise<void>): void;
+  /** Stops this replica: pending and later calls reject with `error`. */
+  fail(error: LogError): void;
+  /** Hands leadership over, rejects pending calls and releases the files. Also waits for that after `fail`. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,89 @@
+/** Opens the data directory of embedded logs: the broker's store, in a subdirectory that makes a broker refuse it. */
+import { listData, openStore } from '../../storage/index.ts';
+import type { Store, StoreRefusal } from '../../storage/index.ts';
+import { FeatureLevel } from '../platform/feature-level/index.ts';
+import type { LogPorts, Settings, Sizes } from './contract.ts';
+import { damagedError, LogError, storageError } from './errors.ts';
+
+const STORE_DIRECTORY = 'embedded-log';
+/** No broker's cluster has this id, so the handshake between a broker and a log fails. Each log checks its own group. */
+export const CLUSTER_ID = 'flotilla/log';
+
+export function logDirectoryName(name: string): string {
+  return `log-${name}`;
+}
+
+export function logPath({ directory, name }: Settings): string {
+  return `${directory}/${STORE_DIRECTORY}/logs/${logDirectoryName(name)}`;
+}
+
+export async function openDirectory(
+  ports: LogPorts,
+  { directory, id }: Settings,
+  sizes: Sizes,
+  fatal: (reason: string) => void,
+): Promise<Store> {
+  await refuseOtherContent(ports, directory).then(undefined, (error: unknown) =>
+    Promise.reject(storageError(error) as Error),
+  );
+  const store = await openStore({
+    directory: `${directory}/${STORE_DIRECTORY}`,
+    node: id,
+    clusterId: CLUSTER_ID,
+    random: ports.random.fork('store'),
+    bootId: ports.host.bootId(),
+    disk: ports.disk,
+    keyValues: ports.keyValues,
+    clock: ports.clock,
+    limits: {
+      journalFileBytes: sizes.journalFileBytes,
+      checkpointBytes: sizes.checkpointBytes,
+      openFilesMax: 256,
+      tailBytesMax: sizes.tailBytes,
+      tailBytesPerLogMax: sizes.tailBytes,
+      // A reserve would also refuse the trim that frees space.
+      freeBytesMin: 0,
+      flushIntervalMs: 1000,
+      segmentLagMs: 50,
+      referenceBytesMin: Math.ceil(sizes.batchBytes / 4),
+    },
+    warn: (message, fields) => ports.log.log('warn', message, fields),
+    fatal,
+  });
+  if ('kind' in store) throw refusalError(store, directory);
+  await store.setFeatureLevel(FeatureLevel.V3);
+  return store;
+}
+
+async function refuseOtherContent({ disk }: LogPorts, directory: string): Promise<void> {
+  if (!(await disk.exists(directory))) return;
+  const others = (await listData(disk, directory)).map(({ name }) => name).filter((name) => name !== STORE_DIRECTORY);
+  if (others.length === 0) return;
+  const isBroker = others.includes('meta') && others.includes('journal');
+  const what = isBroker ? 'is the data directory of a Flotilla broker' : `holds ${JSON.stringify(others[0])}`;
+  throw new LogError('wrong-directory', `${directory} ${what}: give the log a directory of its own`);
+}
+
+function refusalError(refusal: StoreRefusal, directory: string): LogError {
+  switch (refusal.kind) {
+    case 'locked':
+      return new LogError('directory-in-use', `${directory} is in use by another process or thread`);
+    case 'foreign': {
+      const { key, found, expected } = refusal;
+      return new LogError('wrong-directory', `${directory} belongs to ${key} ${found}, not to ${key} ${expected}`);
+    }
+    case 'format':
+      return new LogError(
+        'wrong-directory',
+        `${refusal.path} has format ${refusal.found}; this version reads format ${refusal.supported}`,
+      );
+    case 'not-a-data-directory':
+      return damagedError(`${refusal.path}: ${refusal.reason}`);
+    case 'damaged':
+      return damagedError(
+        `${refusal.path}${refusal.position === null ? '' : ` at byte ${refusal.position}`}: ${refusal.reason}`,
+      );
+    case 'disk':
+      return new LogError('disk', `cannot use ${refusal.path}: ${refusal.reason}`);
+  }
+}

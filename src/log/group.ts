@@ -1,0 +1,456 @@
+/** This node's replica of one embedded log: it connects the Raft replica to the ledger, the pending calls and the snapshots. */
+import { byteCount, millis, offset as toOffset, present, termBefore } from '../../raft/index.ts';
+import type { ByteCount, GroupConfig, NodeId, SnapshotMeta, Voter } from '../../raft/index.ts';
+import type { SnapshotFiles } from '../../storage/index.ts';
+import type { Endpoint, LogSink } from '../platform/ports/index.ts';
+import { readSnapshotChunk, Replica, resetLog } from '../replication/replica/index.ts';
+import type { Notice, Replicas, TurnQueue } from '../replication/replica/index.ts';
+import { Appender } from './appender.ts';
+import { decodeBatch } from './batches.ts';
+import type { Content } from './batches.ts';
+import type {
+  CallOptions,
+  CommittedBatch,
+  Group,
+  GroupEvent,
+  Host,
+  ProposeOptions,
+  Settings,
+  Sizes,
+  StoredSnapshot,
+} from './contract.ts';
+import { LogError, storageError } from './errors.ts';
+import type { Ledger } from './ledger.ts';
+import { Peers } from './peers.ts';
+import { abortError, PendingCalls } from './pending-calls.ts';
+import type { Call } from './pending-calls.ts';
+import { Proposer } from './proposer.ts';
+import { ReadBarrier } from './read-barrier.ts';
+import { saveLedger } from './recovery.ts';
+import type { RecoveredGroup } from './recovery.ts';
+import { encodeFacts, readFacts, withoutFacts } from './snapshots.ts';
+
+const READ_BYTES = 1 << 20;
+/** The ledger is saved this many times per segment. */
+const SAVES_PER_SEGMENT = 16;
+/** After its last chunk, a follower still needs the batches that follow the snapshot. */
+const SENDING_MS = 5000;
+
+export interface GroupHost extends Host {
+  readonly sizes: Sizes;
+  readonly replicas: Replicas;
+  readonly turns: TurnQueue;
+  readonly halted: Promise<LogError>;
+  dial(): void;
+  problemWith(node: NodeId): string | undefined;
+}
+
+function groupConfig({ self, incarnation, ports, sizes }: GroupHost, settings: Settings): GroupConfig {
+  return {
+    policy: 'quorum',
+    self,
+    incarnation,
+    random: ports.random.fork(`${settings.name} ${ports.random.below(2 ** 32)}`),
+    heartbeat: millis(settings.heartbeatMs),
+    electionTimeoutMin: millis(settings.electionTimeoutMs),
+    electionTimeoutMax: millis(2 * settings.electionTimeoutMs),
+    compareWait: millis(settings.compareWaitMs),
+    lagMax: millis(10_000),
+    diskStallTimeout: millis(20_000),
+    appendBytesMax: byteCount(sizes.batchBytes),
+    inflightBytesMax: byteCount(16 * sizes.batchBytes),
+    inflightAppendsMax: 64,
+    snapshotChunkBytesMax: byteCount(sizes.snapshotChunkBytes),
+  };
+}
+
+export class ReplicatedGroup implements Group {
+  readonly host: GroupHost;
+  readonly settings: Settings;
+  readonly sink: LogSink;
+  readonly replica: Replica;
+  readonly ledger: Ledger;
+  readonly members: Peers;
+  readonly appender: Appender;
+  readonly barriers: ReadBarrier;
+  /** Resolves when the group has stopped and released its files. */
+  readonly closed: Promise<LogError>;
+  leader: NodeId | null = null;
+  stopped: LogError | null = null;
+  addresses: ReadonlyMap<NodeId, Endpoint> = new Map();
+  readonly #files: SnapshotFiles;
+  readonly #proposer: Proposer;
+  /** Readers at the end of the log. */
+  readonly #readers: PendingCalls<Call<void>>;
+  /** Work that a stop must end, because a failed store never would. */
+  readonly #guarded: PendingCalls<Call<never>>;
+  /** Work on files, which has to end before they may be opened again. */
+  readonly #fileWork = new Set<Promise<unknown>>();
+  readonly #openSnapshots = new Set<StoredSnapshot>();
+  readonly #listeners = new Set<(event: GroupEvent) => void>();
+  readonly #stopTasks: (() => Promise<void>)[] = [];
+  #onStopped: (error: LogError) => void = () => undefined;
+  /** The high watermark as far as the ledger knows it. */
+  #committed: number;
+  #unsavedBytes = 0;
+  #chunkSentAt = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    host: GroupHost,
+    settings: Settings,
+    sink: LogSink,
+    { log, recovered, files, ledger, founders }: RecoveredGroup,
+    release: (group: ReplicatedGroup) => Promise<void>,
+  ) {
+    const { clock } = host.ports;
+    this.host = host;
+    this.settings = settings;
+    this.sink = sink;
+    this.ledger = ledger;
+    this.#files = files;
+    this.#readers = new PendingCalls({ clock, timeout: null });
+    this.#guarded = new PendingCalls({ clock, timeout: null });
+    this.replica = new Replica({
+      config: groupConfig(host, settings),
+      group: log.group,
+      log,
+      recovered,
+      clock,
+      transport: host.transport,
+      turns: host.turns,
+      sink,
+      snapshots: {
+        read: (meta, position, bytesMax) => {
+          this.#chunkSentAt = clock.now();
+          return readSnapshotChunk(files, meta, position, bytesMax);
+        },
+        receive: (meta, position, chunk) => this.#track(this.#receiveChunk(meta, position, chunk)),
+      },
+      notify: (notice) => this.#onNotice(notice),
+      onDue: (due, replica) => host.replicas.noteDue(due, replica),
+    });
+    const { replica } = this;
+    this.#committed = replica.highWatermark;
+    this.members = new Peers(this, founders);
+    this.appender = new Appender({
+      clock,
+      replica,
+      ledger,
+      isReady: () => this.stopped === null && !host.replicas.isBacklogged(),
+    });
+    this.barriers = new ReadBarrier(this);
+    const term = termBefore(replica.core, replica.highWatermark) ?? 0;
+    this.#proposer = new Proposer(this, this.appender, this.members, host.sizes.batchBytes, term);
+    this.closed = new Promise<LogError>((resolve) => (this.#onStopped = resolve)).then(async (error) => {
+      await this.#finishWork().finally(() => release(this));
+      return error;
+    });
+  }
+
+  get pendingCalls(): number {
+    return this.#proposer.pending + this.barriers.pending;
+  }
+
+  get attributes(): ReadonlyMap<string, unknown> {
+    return this.ledger.attributes;
+  }
+
+  get isSendingSnapshot(): boolean {
+    return this.host.ports.clock.now() - this.#chunkSentAt < SENDING_MS;
+  }
+
+  start(connected: Iterable<NodeId>): void {
+    this.barriers.onCommit(this.#committed);
+    this.members.start(connected);
+  }
+
+  resume(): void {
+    this.#proposer.resume();
+  }
+
+  /** Also takes the group's own notes. */
+  propose(content: Content, options: ProposeOptions = {}): Promise<number> {
+    try {
+      this.#admit(options, options.immediate !== true);
+      return this.#proposer.propose(content, options);
+    } catch (error) {
+      return Promise.reject(error as Error);
+    }
+  }
+
+  async setAttribute(name: string, value: unknown, options: CallOptions = {}): Promise<void> {
+    await this.propose({ kind: 'attribute', name, value }, { signal: options.signal });
+  }
+
+  async barrier(options: CallOptions = {}): Promise<number> {
+    this.#admit(options, true);
+    return await this.barriers.wait(options.signal);
+  }
+
+  async read(
+    from: number,
+    options: CallOptions = {},
+    bytesMax = READ_BYTES,
+  ): Promise<readonly CommittedBatch[] | null> {
+    const { log } = this.replica;
+    for (;;) {
+      this.#admit(options, false);
+      if (from < log.logStart) return null;
+      if (from >= this.#committed) {
+        await new Promise<void>((resolve, reject) =>
+          this.#readers.add({ resolve, reject, signal: options.signal, deadline: 0 }),
+        );
+        continue;
+      }
+      const limit = { end: toOffset(this.#committed), bytesMax: byteCount(bytesMax), atLeastOne: true };
+      const reading = log.read(toOffset(from), limit);
+      // The log may be trimmed or reset under a read from disk.
+      const run =
+        reading instanceof Promise
+          ? await this.#guard(reading).then(undefined, (error: unknown) =>
+              from < log.logStart ? null : this.#stopOn(error),
+            )
+          : reading;
+      if (run === null || from < log.logStart) continue;
+      const bytes = Buffer.concat(run.buffers);
+      run.release();
+      present(run.positions[0], 'a batch below the high watermark');
+      let at = 0;
+      return run.positions.map((position) => decodeBatch(bytes.subarray(at, (at += position.bytes))));
+    }
+  }
+
+  async openSnapshot(): Promise<StoredSnapshot | null> {
+    this.#admit({}, false);
+    return await this.#guard(this.#track(this.#openSnapshot())).then(undefined, (error: unknown) =>
+      this.#stopOn(error),
+    );
+  }
+
+  async writeSnapshot(end: number, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
+    this.#admit({}, false);
+    if (end <= (this.#files.newest()?.last.end ?? 0)) return;
+    const { core } = this.replica;
+    const last = { end: toOffset(end), term: present(termBefore(core, toOffset(end)), 'the term at a snapshot') };
+    const voters =
+      core.log.voters.findLast(({ base }) => base < end)?.voters ?? core.log.baseVoters ?? core.initialVoters;
+    const header = encodeFacts(this.ledger.facts());
+    const all = async function* (): AsyncGenerator<Uint8Array, void> {
+      yield header;
+      yield* chunks;
+    };
+    const written = this.#files.write(last, present(voters, 'the voters at a snapshot'), this.#guardEach(all()));
+    await this.#guard(this.#track(written)).then(undefined, (error: unknown) =>
+      Promise.reject(storageError(error) as Error),
+    );
+  }
+
+  async discardBefore(offset: number): Promise<void> {
+    const end = this.#files.newest()?.last.end ?? 0;
+    const to = offset >= end ? end : (await this.read(Math.max(0, offset), {}, 0))?.[0]?.base;
+    // A snapshot that is being installed may be ahead of the core.
+    if (to !== undefined && to <= this.#committed) this.replica.input({ kind: 'advance-log-start', to: toOffset(to) });
+  }
+
+  setAddresses(addresses: ReadonlyMap<NodeId, Endpoint>): void {
+    this.addresses = addresses;
+    if (this.stopped === null) this.host.dial();
+  }
+
+  peers(): readonly Voter[] {
+    return this.members.linked();
+  }
+
+  diagnosis(): string {
+    const { failure } = this.replica.log;
+    const leader = this.leader === null ? 'no leader is known' : `the leader is node ${this.leader}`;
+    return [leader, ...(failure?.kind === 'full' ? ['the disk is full'] : []), ...this.members.problems()].join('; ');
+  }
+
+  subscribe(listener: (event: GroupEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  onStop(task: () => Promise<void>): void {
+    this.#stopTasks.push(task);
+  }
+
+  fail(error: LogError): void {
+    if (this.stopped !== null) return;
+    this.stopped = error;
+    this.leader = null;
+    if (error.code !== 'closed') this.sink.log('error', 'replica stopped', { reason: error.message });
+    this.#proposer.stop(error);
+    this.barriers.stop(error);
+    this.#readers.rejectAll(error);
+    this.#guarded.rejectAll(error);
+    // The caller may be inside a step of the core.
+    this.host.ports.clock.defer(() => {
+      this.replica.input({ kind: 'resign' });
+      this.host.replicas.remove(this.replica.group);
+      this.members.stop();
+      if (error.code === 'closed' && this.#unsavedBytes > 0) saveLedger(this.replica, this.ledger, this.#committed);
+      this.#onStopped(error);
+    });
+    this.#emit({ kind: 'stopped', error });
+  }
+
+  async close(): Promise<void> {
+    this.fail(new LogError('closed', `log "${this.settings.name}" is closed`));
+    await this.closed;
+  }
+
+  #admit({ signal }: CallOptions, isCounted: boolean): void {
+    if (this.stopped !== null) throw this.stopped;
+    if (signal?.aborted === true) throw abortError(signal);
+    const { maxPendingCalls } = this.settings;
+    if (isCounted && this.pendingCalls >= maxPendingCalls)
+      throw new LogError('overloaded', `too many calls are pending: maxPendingCalls is ${maxPendingCalls}`);
+  }
+
+  #emit(event: GroupEvent): void {
+    for (const listener of [...this.#listeners]) listener(event);
+  }
+
+  #onNotice(notice: Notice): void {
+    if (this.stopped !== null) return;
+    switch (notice.kind) {
+      case 'log-grew':
+        try {
+          for (const batch of notice.batches) this.ledger.append(batch);
+        } catch (error) {
+          if (!(error instanceof LogError)) throw error;
+          this.fail(error);
+        }
+        return;
+      case 'log-cut':
+        return this.ledger.truncate(notice.end);
+      case 'commit':
+        return this.#onCommit(notice);
+      case 'role':
+        this.leader = notice.leader;
+        this.barriers.onRoleChange();
+        this.resume();
+        return this.#emit(notice);
+      case 'voters':
+        return this.#emit(notice);
+      case 'read-ready':
+        return this.barriers.onConfirmed(notice.id, notice.highWatermark);
+      case 'read-refused':
+        return this.barriers.onConfirmed(notice.id, null);
+      case 'violation':
+        return this.fail(
+          new LogError('failed', `this replica contradicts its group, so a disk has lost data: ${notice.reason}`),
+        );
+      case 'durable':
+      case 'propose-isr':
+        return;
+    }
+  }
+
+  #onCommit(notice: Extract<Notice, { kind: 'commit' }>): void {
+    const end = notice.highWatermark;
+    this.#committed = end;
+    let hasAttribute = false;
+    for (const batch of this.ledger.commit(end)) {
+      this.#proposer.onCommitted(batch);
+      this.#unsavedBytes += batch.bytes;
+      hasAttribute ||= batch.note?.kind === 'attribute';
+    }
+    if (this.#unsavedBytes >= this.host.sizes.segmentBytes / SAVES_PER_SEGMENT) {
+      this.#unsavedBytes = 0;
+      saveLedger(this.replica, this.ledger, end);
+    }
+    this.barriers.onCommit(end);
+    for (const reader of this.#readers) this.#readers.resolve(reader, undefined);
+    this.resume();
+    if (hasAttribute) this.#emit({ kind: 'attributes' });
+    if (this.stopped === null) this.#emit(notice);
+  }
+
+  async #receiveChunk(meta: SnapshotMeta, position: ByteCount, chunk: Uint8Array): Promise<ByteCount> {
+    const wanted = byteCount(await this.#files.receive(meta, position, chunk));
+    if (wanted < meta.bytes || meta.last.end <= this.replica.highWatermark) return wanted;
+    const facts = await readFacts(this.#files, meta).then(undefined, (error: unknown) => this.#stopOn(error));
+    if (this.stopped !== null) throw this.stopped;
+    if (meta.last.end <= this.replica.highWatermark) return wanted;
+    // The core hears of it in this turn. After a crash before the reset is durable, recovery repeats it.
+    resetLog(this.replica.log, meta, () => undefined);
+    this.ledger.truncate(0);
+    this.ledger.merge(facts);
+    this.#proposer.onSnapshot(meta.last.term);
+    this.sink.log('info', 'snapshot installed', { end: meta.last.end, bytes: meta.bytes });
+    this.host.ports.clock.defer(() => {
+      if (this.stopped === null) this.#emit({ kind: 'attributes' });
+    });
+    return wanted;
+  }
+
+  async #openSnapshot(): Promise<StoredSnapshot | null> {
+    const opened = await this.#files.openNewest();
+    if (opened === null) return null;
+    const close = async (): Promise<void> => {
+      if (this.#openSnapshots.delete(snapshot)) await Promise.race([this.#track(opened.close()), this.host.halted]);
+    };
+    const guarded = this.#guardEach(withoutFacts(opened.chunks));
+    const stopOn = (error: unknown): never => this.#stopOn(error);
+    const chunks = async function* (): AsyncGenerator<Uint8Array, void> {
+      try {
+        yield* guarded;
+      } catch (error) {
+        stopOn(error);
+      } finally {
+        await close();
+      }
+    };
+    const snapshot: StoredSnapshot = { end: opened.meta.last.end, chunks: chunks(), close };
+    this.#openSnapshots.add(snapshot);
+    return snapshot;
+  }
+
+  /** Stops the group if `error` is a disk fault or damage. */
+  #stopOn(error: unknown): never {
+    const known = storageError(error);
+    if (known instanceof LogError) this.fail(known);
+    throw known;
+  }
+
+  #guard<T>(work: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const call = { resolve, reject, signal: undefined, deadline: 0 };
+      if (this.stopped === null) this.#guarded.add(call);
+      else reject(this.stopped);
+      work.then(
+        (value) => this.#guarded.resolve(call, value as never),
+        (error: unknown) => this.#guarded.reject(call, error),
+      );
+    });
+  }
+
+  async *#guardEach(chunks: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
+    try {
+      for (let next = await this.#guard(chunks.next()); next.done !== true; next = await this.#guard(chunks.next()))
+        yield next.value;
+    } finally {
+      // Not awaited, since the source may be stuck. The caller already has the error that ended the iteration.
+      void Promise.allSettled([chunks.return()]);
+    }
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    const done = (): boolean => this.#fileWork.delete(work);
+    this.#fileWork.add(work);
+    work.then(done, done);
+    return work;
+  }
+
+  async #finishWork(): Promise<void> {
+    await Promise.all(this.#stopTasks.map((task) => task()));
+    const closeFiles = async (): Promise<void> => {
+      await Promise.allSettled([...this.#fileWork, this.members.joining]);
+      await Promise.allSettled([...this.#openSnapshots].map((snapshot) => snapshot.close()));
+    };
+    await Promise.race([closeFiles(), this.host.halted]);
+  }
+}

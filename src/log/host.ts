@@ -1,0 +1,239 @@
+/** What the logs of one directory share: the store with its journal, the peer transport, the calls between nodes and the tick timer. */
+import { incarnation as toIncarnation, millis, nodeId } from '../../raft/index.ts';
+import type { GroupId, Incarnation, NodeId, Voter } from '../../raft/index.ts';
+import type { Store } from '../../storage/index.ts';
+import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
+import { ListenError } from '../platform/ports/index.ts';
+import type { Endpoint, LogSink } from '../platform/ports/index.ts';
+import { createPeerTransport } from '../replication/peer/index.ts';
+import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
+import { Replicas, TurnQueue } from '../replication/replica/index.ts';
+import { Rpc } from '../replication/rpc/index.ts';
+import type { Host, LogPorts, Settings, Sizes } from './contract.ts';
+import { CLUSTER_ID, openDirectory } from './directory.ts';
+import { failureError, LogError, storageError } from './errors.ts';
+import { Fuse } from './fuse.ts';
+import { ReplicatedGroup } from './group.ts';
+import type { GroupHost } from './group.ts';
+import { DEFAULT_SIZES } from './options.ts';
+import { FORWARD, HELLO, READ_INDEX, RETRY } from './protocol.ts';
+import { groupIdOf, recoverGroup } from './recovery.ts';
+
+const LOGS_MAX = 1000;
+/** With more than this waiting for the disk, no log takes further batches. */
+const BACKLOG_BYTES_MAX = 128 << 20;
+
+interface OpenedStore {
+  readonly store: Store;
+  readonly fuse: Fuse;
+  readonly halted: Promise<LogError>;
+}
+
+export class LogHost implements Host, GroupHost {
+  readonly ports: LogPorts;
+  readonly sizes: Sizes;
+  readonly self: Voter;
+  readonly incarnation: Incarnation;
+  readonly store: Store;
+  readonly transport: PeerTransport;
+  readonly rpc: Rpc;
+  readonly replicas: Replicas;
+  readonly turns: TurnQueue;
+  readonly groups = new Map<string, ReplicatedGroup>();
+  /** Resolves when the store has failed and its files are closed. Nothing that waits for the disk settles after that. */
+  readonly halted: Promise<LogError>;
+  readonly #fuse: Fuse;
+  readonly #byId = new Map<GroupId, ReplicatedGroup>();
+  readonly #connected = new Set<NodeId>();
+  readonly #handshakeProblems = new Map<NodeId, string>();
+
+  static async open(given: LogPorts, settings: Settings): Promise<LogHost> {
+    const fuse = new Fuse();
+    const ports = {
+      ...given,
+      disk: fuse.disk(given.disk),
+      keyValues: fuse.keyValues(given.keyValues),
+      // A fork depends only on its label, and this directory may be opened again.
+      random: given.random.fork(Buffer.from(given.random.bytes(16)).toString('hex')),
+    };
+    const sizes = { ...DEFAULT_SIZES, ...given.sizes };
+    let host: LogHost | null = null;
+    let fatal: (reason: string) => void = () => undefined;
+    const halted = new Promise<LogError>((resolve) => {
+      fatal = (reason) => {
+        const error = new LogError('disk', `the disk failed: ${reason}`);
+        void fuse.blow().then(() => resolve(error));
+        for (const group of host?.groups.values() ?? []) group.fail(error);
+      };
+    });
+    try {
+      const store = await Promise.race([openDirectory(ports, settings, sizes, fatal), halted]);
+      if (store instanceof LogError) throw store;
+      host = new LogHost(ports, settings, sizes, { store, fuse, halted });
+      await host.transport.start();
+    } catch (error) {
+      await (host?.close() ?? fuse.blow());
+      if (!(error instanceof ListenError)) throw error;
+      const reason = error.kind === 'in-use' ? 'the port is in use' : error.message;
+      throw new LogError('cannot-listen', `cannot listen on ${error.address}: ${reason}`, { cause: error });
+    }
+    return host;
+  }
+
+  private constructor(ports: LogPorts, settings: Settings, sizes: Sizes, { store, fuse, halted }: OpenedStore) {
+    this.ports = ports;
+    this.sizes = sizes;
+    this.store = store;
+    this.halted = halted;
+    this.#fuse = fuse;
+    this.self = { node: settings.id, directory: store.identity.directory };
+    this.incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
+    this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send));
+    this.replicas = new Replicas(ports.clock, this.turns, () => store.status().waitingBytes > BACKLOG_BYTES_MAX);
+    const self = {
+      ...this.self,
+      incarnation: this.incarnation,
+      software: THIS_SOFTWARE,
+      clusterId: CLUSTER_ID,
+      empty: false,
+    };
+    const silence = millis(Math.max(2000, 2 * settings.electionTimeoutMs));
+    this.transport = createPeerTransport(
+      {
+        self,
+        listen: settings.listen,
+        advertised: settings.voters.get(settings.id) ?? settings.listen,
+        ports: { ...ports, log: this.#transportSink() },
+        timings: { silence, dataKeepAlive: silence, dataSilence: millis(4 * silence) },
+      },
+      this.#peerEvents(),
+    );
+    this.transport.onRoom(() => this.replicas.onRoom());
+    this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true });
+    this.#serve();
+    store.onLogFailure((group, failure) => {
+      if (failure.kind === 'full') ports.log.log('error', 'the disk is full', { path: failure.path });
+      else this.#byId.get(group)?.fail(failureError(failure));
+    });
+  }
+
+  /** One call at a time. `release` is called once the group has stopped, and has to call `remove`. */
+  async openGroup(
+    settings: Settings,
+    sink: LogSink,
+    release: (group: ReplicatedGroup) => Promise<void>,
+  ): Promise<ReplicatedGroup> {
+    const { name, directory } = settings;
+    if (this.groups.has(name))
+      throw new LogError('directory-in-use', `log "${name}" in ${directory} is already open in this process`);
+    if (this.groups.size >= LOGS_MAX)
+      throw new LogError('overloaded', `${directory} already has ${LOGS_MAX} open logs`);
+    const recovered = await Promise.race([recoverGroup(this, settings, this.sizes), this.halted]).then(
+      undefined,
+      (error: unknown) => {
+        this.#closeLog(name);
+        throw storageError(error);
+      },
+    );
+    if (recovered instanceof LogError) throw recovered;
+    const group = new ReplicatedGroup(this, settings, sink, recovered, release);
+    this.groups.set(name, group);
+    this.#byId.set(group.replica.group, group);
+    this.replicas.add(group.replica);
+    this.dial();
+    group.start(this.#connected);
+    return group;
+  }
+
+  remove({ settings, replica }: ReplicatedGroup): void {
+    this.groups.delete(settings.name);
+    this.#byId.delete(replica.group);
+    if (this.groups.size === 0) return;
+    this.#closeLog(settings.name);
+    this.dial();
+  }
+
+  dial(): void {
+    const groups = [...this.groups.values()];
+    const lists = [...groups.map(({ addresses }) => addresses), ...groups.map(({ settings }) => settings.voters)];
+    this.transport.setPeers(new Map<NodeId, Endpoint>(lists.flatMap((list) => [...list])));
+  }
+
+  problemWith(node: NodeId): string | undefined {
+    return this.#handshakeProblems.get(node);
+  }
+
+  async close(): Promise<void> {
+    this.rpc.close();
+    await this.transport.stop();
+    this.replicas.close();
+    await Promise.race([this.store.close(), this.halted])
+      .then(undefined, (error: unknown) => this.#onCloseFailed(error))
+      .finally(() => this.#fuse.blow());
+  }
+
+  /** Nothing is lost: the next open replays the journal. */
+  #onCloseFailed(error: unknown): void {
+    const known = storageError(error);
+    if (!(known instanceof LogError)) throw known;
+    this.ports.log.log('error', 'cannot close a log cleanly', { reason: known.message });
+  }
+
+  /** Not awaited, because it waits for space on a full disk. The store finishes it before it opens the log again, or closes. */
+  #closeLog(name: string): void {
+    this.store.closeLog(groupIdOf(name)).then(undefined, (error: unknown) => this.#onCloseFailed(error));
+  }
+
+  #serve(): void {
+    const { rpc } = this;
+    const running = (name: string): ReplicatedGroup | undefined => {
+      const group = this.groups.get(name);
+      return group?.stopped === null ? group : undefined;
+    };
+    rpc.serve(HELLO, (hello, from) => {
+      const group = running(hello.name);
+      if (group !== undefined) group.members.onHello(from, hello);
+      else if (hello.wantsReply) void rpc.call(from.node, HELLO, { name: hello.name, log: null, wantsReply: false });
+      return null;
+    });
+    rpc.serve(READ_INDEX, ({ name }) => running(name)?.barriers.readIndex() ?? null);
+    rpc.streams.serve(FORWARD, (request, stream) => running(request.name)?.appender.serve(request, stream) ?? RETRY);
+  }
+
+  #peerEvents(): PeerEvents {
+    return {
+      onMessage: (from, group, message, attachment) => {
+        if (this.#byId.get(group)?.members.isMember(from) === true)
+          this.replicas.onMessage(from.node, group, message, attachment);
+      },
+      onConnected: ({ node }) => {
+        this.#connected.add(node);
+        this.#handshakeProblems.delete(node);
+        this.rpc.streams.onConnected(node);
+        for (const group of this.groups.values()) if (group.stopped === null) group.members.onConnected(node);
+      },
+      onDisconnected: (node) => {
+        this.#connected.delete(node);
+        for (const group of this.groups.values()) group.members.onDisconnected(node);
+        this.rpc.onDisconnected(node);
+      },
+      onCall: (from, item) => this.rpc.onCall(from, item),
+      onPost: (from, body) => this.rpc.streams.onPost(from.node, body),
+      onSuspect: (node) => this.replicas.onSuspect(node),
+    };
+  }
+
+  /** Remembers why a handshake failed. Nothing is logged by default, so the errors of calls have to say it. */
+  #transportSink(): LogSink {
+    const { log: sink } = this.ports;
+    return {
+      child: (fields) => sink.child(fields),
+      log: (level, message, fields) => {
+        const { peer, reason } = fields ?? {};
+        if (message === 'handshake with a peer failed')
+          this.#handshakeProblems.set(nodeId(Number(peer)), String(reason));
+        sink.log(level, message, fields);
+      },
+    };
+  }
+}

@@ -1,0 +1,67 @@
+/** The file that says which group a log belongs to. It is written before the replica talks to any peer. */
+import type { Voter } from '../../raft/index.ts';
+import { crc32c, isJsonObject, isListOf, isName, isVoters, readJson } from '../../storage/index.ts';
+import type { Disk } from '../../storage/index.ts';
+import type { Settings } from './contract.ts';
+import { logPath } from './directory.ts';
+import { damagedError, LogError } from './errors.ts';
+import { formatVoters, invalid } from './options.ts';
+
+const VERSION = 1;
+const CRC_BYTES = 4;
+
+/** The first voters with their random directory ids. They identify the group for its whole life. */
+export type Founders = readonly Voter[];
+
+export function describeMode(mode: unknown): string {
+  return mode === 'machine' ? 'with a machine' : 'without a machine';
+}
+
+export async function writeIdentity(disk: Disk, settings: Settings, founders: Founders): Promise<void> {
+  const directory = logPath(settings);
+  const { mode, voters } = settings;
+  const json = Buffer.from(JSON.stringify({ version: VERSION, mode, founders, voters: formatVoters(voters) }));
+  const crc = Buffer.alloc(CRC_BYTES);
+  crc.writeUInt32BE(crc32c(json));
+  const file = await disk.open(`${directory}/identity.tmp`, 'create');
+  try {
+    await file.truncate(0);
+    await file.write([crc, json], 0);
+    await file.datasync();
+  } finally {
+    await file.close();
+  }
+  await disk.rename(`${directory}/identity.tmp`, `${directory}/identity`);
+  await disk.syncDirectory(directory);
+}
+
+/** Null: the log has joined no group yet. Refuses settings that do not fit the group, and records a changed voter list. */
+export async function loadFounders(disk: Disk, settings: Settings): Promise<Founders | null> {
+  const path = `${logPath(settings)}/identity`;
+  if (!(await disk.exists(path))) return null;
+  const bytes = Buffer.from(await disk.readFile(path));
+  const body = bytes.subarray(CRC_BYTES);
+  const json = body.length > 0 && bytes.readUInt32BE(0) === crc32c(body) ? readJson(body) : null;
+  if (!isJsonObject(json)) throw damagedError(`${path}: checksum mismatch`);
+  const { version, mode, founders, voters } = json;
+  if (version !== VERSION)
+    throw new LogError(
+      'wrong-directory',
+      `${path} has format ${String(version)}; this version reads format ${VERSION}`,
+    );
+  if (!isVoters(founders) || !isListOf(voters, isName)) throw damagedError(`${path}: invalid fields`);
+  const subject = `log "${settings.name}" in ${settings.directory}`;
+  const given = formatVoters(settings.voters);
+  if (!settings.relocated && !given.some((voter) => voters.includes(voter))) {
+    const next = 'if this is the same group at new addresses, set relocated: true';
+    throw new LogError(
+      'wrong-directory',
+      `${subject} belongs to the group ${voters.join(',')}, not to ${given.join(',')}; ${next}`,
+    );
+  }
+  if (mode !== settings.mode) throw invalid(`${subject} was created ${describeMode(mode)}, and must be opened so`);
+  if (given.join() !== voters.join()) await writeIdentity(disk, settings, founders);
+  // A killed process may not have synced the rename.
+  else await disk.syncDirectory(logPath(settings));
+  return founders;
+}

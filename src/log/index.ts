@@ -1,0 +1,16 @@
+/** `flotilla/log`: a replicated log and state machine inside your own process. */
+import type { LogOptions } from './contract.ts';
+import { openLogOn } from './open-log.ts';
+import type { Log } from './open-log.ts';
+import { realPorts } from './real-ports.ts';
+
+export type { CallOptions, LogOptions } from './contract.ts';
+export { LogError } from './errors.ts';
+export type { LogErrorCode } from './errors.ts';
+export type { AppendOptions, Entry, LogBounds, ReadOptions } from './log-api.ts';
+export type { Log } from './open-log.ts';
+
+/** Opens this node's replica. Resolves once the directory and the port are open; calls wait for a leader. */
+export function openLog(options: LogOptions): Promise<Log> {
+  return openLogOn(realPorts(), options);
+}

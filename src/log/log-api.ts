@@ -1,0 +1,189 @@
+/** The calls of a log without a state machine: append, get, read and trim. */
+import { millis } from '../../raft/index.ts';
+import type { CallOptions, CommittedBatch } from './contract.ts';
+import { LogError } from './errors.ts';
+import type { ReplicatedGroup } from './group.ts';
+import { checkInteger, checkNames, describeValue, invalid } from './options.ts';
+import { abortError } from './pending-calls.ts';
+
+export interface Entry {
+  readonly offset: number;
+  /** Of the leader that appended it. */
+  readonly term: number;
+  /** The leader's clock, in milliseconds since 1970. It never decreases along the log. */
+  readonly timestamp: number;
+  readonly data: Uint8Array;
+}
+
+export interface AppendOptions extends CallOptions {
+  /** Append only if the last entry has this offset, or (null) if there has been no entry. Otherwise fail as `conflict`. */
+  readonly after?: number | null | undefined;
+}
+
+export interface ReadOptions extends CallOptions {
+  /** Default: the first entry that is not trimmed. */
+  readonly from?: number | undefined;
+  /** False: end after the entries that were committed when the iteration began. Default: wait for more, until `close`. */
+  readonly follow?: boolean | undefined;
+}
+
+export interface LogBounds {
+  /** Offsets below this are trimmed. */
+  readonly start: number;
+  /** The offset of the last entry, trimmed or not. Null: there has been none. */
+  readonly last: number | null;
+}
+
+/** Every call works on any node. Offsets increase, with gaps where the group wrote records of its own. */
+export interface LogCalls {
+  /** Resolves to the entry's offset once a majority has synced it. One node's appends commit in the order of their calls. */
+  append(data: Uint8Array, options?: AppendOptions): Promise<number>;
+  /** Appends all entries or none. They get consecutive offsets, which it resolves to. */
+  appendBatch(entries: readonly Uint8Array[], options?: AppendOptions): Promise<number[]>;
+  /** Null: no entry has this offset. Sees every append that resolved before the call, on any node. */
+  get(offset: number, options?: CallOptions): Promise<Entry | null>;
+  /** Committed entries in order. Throws `trimmed` if the next one is gone. */
+  read(options?: ReadOptions): AsyncGenerator<Entry, void>;
+  /** Linearizable. */
+  bounds(options?: CallOptions): Promise<LogBounds>;
+  /** Deletes the entries below `before` on every replica. */
+  trim(before: number, options?: CallOptions): Promise<void>;
+}
+
+const CALL_OPTIONS = ['signal'];
+const APPEND_OPTIONS = ['after', 'signal'];
+const NO_OPTIONS = {};
+const RECLAIM_RETRY = millis(1000);
+
+/** The caller may reuse its buffer at once. */
+function copyOf(data: unknown): Uint8Array {
+  if (!ArrayBuffer.isView(data) || Reflect.get(data, Symbol.toStringTag) !== 'Uint8Array')
+    throw invalid(`an entry must be a Uint8Array or a Buffer, not ${describeValue(data)}`);
+  return Buffer.from(data as Uint8Array);
+}
+
+function entryAt({ base, term, timestamp }: CommittedBatch, offset: number, data: Uint8Array): Entry {
+  return { offset: base + offset, term, timestamp, data };
+}
+
+export function logApi(group: ReplicatedGroup): LogCalls {
+  const { ledger } = group;
+  const trimmed = (offset: number): LogError =>
+    new LogError('trimmed', `offset ${offset} is trimmed: the log starts at ${ledger.trimmedBefore}`);
+
+  function propose(subject: string, entries: readonly unknown[], options: AppendOptions): Promise<number> {
+    try {
+      if (options !== NO_OPTIONS) checkNames(subject, options, APPEND_OPTIONS);
+      if (options.after !== undefined && options.after !== null) checkInteger('after', options.after);
+      return group.propose(Array.from(entries, copyOf), options);
+    } catch (error) {
+      return Promise.reject(error as Error);
+    }
+  }
+
+  async function* entriesOf(
+    from: number | undefined,
+    end: number,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<Entry, void> {
+    // Until it has returned an entry, a reader without `from` moves along with the start.
+    let mayMove = from === undefined;
+    let next = from ?? 0;
+    for (;;) {
+      if (mayMove) next = Math.max(next, ledger.trimmedBefore);
+      if (next < ledger.trimmedBefore) throw trimmed(next);
+      if (next >= end) return;
+      for (const batch of (await group.read(next, { signal })) ?? []) {
+        if (next < ledger.trimmedBefore) break;
+        for (let index = next - batch.base; index < batch.entries.length && next < end; index += 1, next += 1) {
+          if (signal?.aborted === true) throw abortError(signal);
+          if (group.stopped !== null) throw group.stopped;
+          mayMove = false;
+          yield entryAt(batch, index, batch.entries[index] as Uint8Array);
+        }
+        if (next >= end) return;
+        next = batch.end;
+      }
+    }
+  }
+
+  reclaimTrimmed(group);
+  return {
+    append: (data, options = NO_OPTIONS) => propose('append', [data], options),
+
+    async appendBatch(entries, options = NO_OPTIONS) {
+      const count = Array.isArray(entries) ? entries.length : 0;
+      if (count === 0) throw invalid(`a batch must be an array of at least one entry, not ${describeValue(entries)}`);
+      const base = await propose('appendBatch', entries, options);
+      return Array.from({ length: count }, (_, index) => base + index);
+    },
+
+    async get(offset, options = NO_OPTIONS) {
+      checkInteger('offset', offset);
+      checkNames('get', options, CALL_OPTIONS);
+      if (offset >= group.replica.highWatermark && offset >= (await group.barrier(options))) return null;
+      const [batch] = (await group.read(offset, options, 0)) ?? [];
+      if (batch === undefined || offset < ledger.trimmedBefore) throw trimmed(offset);
+      const data = batch.entries[offset - batch.base];
+      return data === undefined ? null : entryAt(batch, offset - batch.base, Buffer.from(data));
+    },
+
+    async *read(options: ReadOptions = NO_OPTIONS) {
+      checkNames('read', options, ['from', 'follow', 'signal']);
+      const { from, follow = true, signal } = options;
+      if (from !== undefined) checkInteger('from', from);
+      if (typeof follow !== 'boolean') throw invalid(`follow must be a boolean, not ${describeValue(follow)}`);
+      if (group.stopped !== null) throw group.stopped;
+      try {
+        yield* entriesOf(from, follow ? Number.POSITIVE_INFINITY : await group.barrier({ signal }), signal);
+      } catch (error) {
+        if (!(follow && error instanceof LogError && error.code === 'closed')) throw error;
+      }
+    },
+
+    async bounds(options = NO_OPTIONS) {
+      checkNames('bounds', options, CALL_OPTIONS);
+      await group.barrier(options);
+      return { start: ledger.trimmedBefore, last: ledger.entriesEnd === 0 ? null : ledger.entriesEnd - 1 };
+    },
+
+    async trim(before, options = NO_OPTIONS) {
+      checkInteger('before', before);
+      checkNames('trim', options, CALL_OPTIONS);
+      if (before > ledger.entriesEnd) await group.barrier(options);
+      if (before > ledger.entriesEnd)
+        throw invalid(`cannot trim before offset ${before}: the entries end at ${ledger.entriesEnd}`);
+      await group.propose({ kind: 'trim', before }, options);
+    },
+  };
+}
+
+/** Frees the space of trimmed entries. An empty snapshot at the new start lets a follower that lacks them skip ahead. */
+function reclaimTrimmed(group: ReplicatedGroup): void {
+  let reclaimed = 0;
+  let isRunning = false;
+  const reclaim = async (before: number): Promise<void> => {
+    const [batch] = (await group.read(before, {}, 0)) ?? [];
+    if (batch !== undefined) {
+      await group.writeSnapshot(batch.base, []);
+      await group.discardBefore(batch.base);
+    }
+    reclaimed = before;
+  };
+  const again = (): void => {
+    isRunning = false;
+    check();
+  };
+  const check = (): void => {
+    if (isRunning || group.stopped !== null || group.ledger.trimmedBefore <= reclaimed) return;
+    isRunning = true;
+    reclaim(group.ledger.trimmedBefore).then(again, (error: unknown) => {
+      if (!(error instanceof LogError)) throw error;
+      if (group.stopped !== null) return;
+      group.sink.log('warn', 'cannot free trimmed entries yet', { reason: error.message });
+      group.host.ports.clock.setTimer(RECLAIM_RETRY, again);
+    });
+  };
+  group.subscribe(check);
+  check();
+}

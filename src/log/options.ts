@@ -1,0 +1,156 @@
+/** Checks the options of `openLog` and the arguments of its calls, and supplies the defaults. */
+import { nodeId } from '../../raft/index.ts';
+import type { NodeId } from '../../raft/index.ts';
+import { formatAddress } from '../platform/ports/index.ts';
+import type { Endpoint } from '../platform/ports/index.ts';
+import type { LogOptions, Settings, Sizes } from './contract.ts';
+import { LogError } from './errors.ts';
+
+const MIB = 1 << 20;
+const INT32_MAX = 2 ** 31 - 1;
+const VOTERS_MAX = 32;
+/** Lower case only, because the name becomes part of a path, and some file systems ignore case. */
+const NAME = /^[a-z0-9][a-z0-9._-]{0,63}$/;
+const ADDRESS = /^(?:\[([0-9a-fA-F:.%]+)\]|([\w.-]{1,253})):(\d{1,5})$/;
+
+/** Least, greatest and default value. */
+const NUMBERS = {
+  timeoutMs: [1, INT32_MAX, 30_000],
+  maxEntryBytes: [1, 16 * MIB, MIB],
+  maxPendingCalls: [1, 10_000_000, 100_000],
+  maxPendingBytes: [1, INT32_MAX, 64 * MIB],
+  heartbeatMs: [10, 10_000, 200],
+  electionTimeoutMs: [50, 60_000, 600],
+  compareWaitMs: [0, INT32_MAX, 8000],
+} as const;
+
+const OPTION_NAMES = ['id', 'directory', 'voters', 'name', 'listen', 'relocated', 'logger', ...Object.keys(NUMBERS)];
+
+export const DEFAULT_SIZES: Sizes = {
+  segmentBytes: 64 * MIB,
+  journalFileBytes: 4 * MIB,
+  checkpointBytes: 256 * MIB,
+  tailBytes: 32 * MIB,
+  batchBytes: MIB,
+  snapshotChunkBytes: MIB,
+};
+
+export function invalid(message: string): LogError {
+  return new LogError('invalid-argument', message);
+}
+
+export function describeValue(value: unknown): string {
+  if (typeof value === 'string') return JSON.stringify(value.slice(0, 300));
+  if (Array.isArray(value)) return `an array of ${value.length}`;
+  if (typeof value === 'function') return 'a function';
+  return typeof value === 'object' && value !== null ? 'an object' : String(value);
+}
+
+export function checkInteger(name: string, value: unknown, least = 0, most = Number.MAX_SAFE_INTEGER): number {
+  if (typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most) return value;
+  throw invalid(`${name} must be an integer from ${least} to ${most}, not ${describeValue(value)}`);
+}
+
+/** Refuses anything but an object with some of these properties. */
+export function checkNames(subject: string, options: unknown, names: readonly string[]): void {
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    throw invalid(`the options of ${subject} must be an object, not ${describeValue(options)}`);
+  for (const name in options)
+    if (!names.includes(name))
+      throw invalid(`${subject} has no option ${describeValue(name)}; it has ${names.join(', ')}`);
+  const { signal } = options as { readonly signal?: Partial<AbortSignal> | null };
+  if (signal !== undefined && typeof signal?.addEventListener !== 'function')
+    throw invalid(`signal must be an AbortSignal, not ${describeValue(signal)}`);
+}
+
+/** Reads `host:port` or `[IPv6]:port`. */
+export function parseEndpoint(text: unknown): Endpoint | null {
+  const [, address, name, digits] = (typeof text === 'string' ? ADDRESS.exec(text) : null) ?? [];
+  const host = address ?? name;
+  const port = Number(digits);
+  return host === undefined || port < 1 || port > 65_535 ? null : { host, port };
+}
+
+/** Reads `id@host:port`. */
+export function parseVoter(text: unknown): readonly [NodeId, Endpoint] {
+  const [, id, address] = (typeof text === 'string' ? /^(\d{1,10})@(.*)$/.exec(text) : null) ?? [];
+  const endpoint = parseEndpoint(address);
+  if (endpoint === null || Number(id) > INT32_MAX)
+    throw invalid(`voter ${describeValue(text)} is not <id>@<host>:<port>, such as 1@10.0.0.1:7001`);
+  return [nodeId(Number(id)), endpoint];
+}
+
+export function formatVoters(voters: Settings['voters']): string[] {
+  return [...voters].map(([node, endpoint]) => `${node}@${formatAddress(endpoint)}`);
+}
+
+function parseVoters(texts: unknown): Settings['voters'] {
+  if (!Array.isArray(texts) || texts.length === 0 || texts.length > VOTERS_MAX)
+    throw invalid(
+      `voters must be an array of 1 to ${VOTERS_MAX} strings such as 1@10.0.0.1:7001, not ${describeValue(texts)}`,
+    );
+  const voters = new Map<NodeId, Endpoint>();
+  for (const [node, endpoint] of Array.from(texts, parseVoter).sort(([left], [right]) => left - right)) {
+    if (voters.has(node)) throw invalid(`voters lists node ${node} twice`);
+    const address = formatAddress(endpoint);
+    if ([...voters.values()].some((other) => formatAddress(other) === address))
+      throw invalid(`voters lists the address ${address} twice`);
+    voters.set(node, endpoint);
+  }
+  return voters;
+}
+
+function listenAddress(id: NodeId, voters: Settings['voters'], listen: unknown): Endpoint {
+  const endpoint = listen === undefined ? voters.get(id) : parseEndpoint(listen);
+  if (endpoint === null) throw invalid(`listen must be <host>:<port>, not ${describeValue(listen)}`);
+  if (endpoint !== undefined) return endpoint;
+  const listed = [...voters.keys()].join(', ');
+  throw invalid(`id ${id} is not among the voters (${listed}): add it, or set listen to join as a learner`);
+}
+
+/** @param otherNames options that the caller checks itself */
+export function checkOptions(options: LogOptions, mode: Settings['mode'], otherNames: readonly string[]): Settings {
+  checkNames('openLog', options, [...OPTION_NAMES, ...otherNames]);
+  const {
+    directory,
+    name = 'default',
+    relocated = false,
+    logger,
+  }: Partial<Record<keyof LogOptions, unknown>> = options;
+  const id = nodeId(checkInteger('id', options.id, 0, INT32_MAX));
+  if (typeof directory !== 'string' || directory === '' || directory.includes('\0'))
+    throw invalid(`directory must be a path, not ${describeValue(directory)}`);
+  if (typeof name !== 'string' || !NAME.test(name))
+    throw invalid(
+      `name must be 1 to 64 of a-z, 0-9, ".", "_" and "-", and begin with a letter or digit, not ${describeValue(name)}`,
+    );
+  if (typeof relocated !== 'boolean') throw invalid(`relocated must be a boolean, not ${describeValue(relocated)}`);
+  if (logger !== undefined && typeof logger !== 'function')
+    throw invalid(`logger must be a function, not ${describeValue(logger)}`);
+  const voters = parseVoters(options.voters);
+  const numbers = Object.fromEntries(
+    Object.entries(NUMBERS).map(([key, [least, most, usual]]) => {
+      const given: unknown = Reflect.get(options, key);
+      return [key, given === undefined ? usual : checkInteger(key, given, least, most)];
+    }),
+  ) as Record<keyof typeof NUMBERS, number>;
+  if (numbers.electionTimeoutMs < 2 * numbers.heartbeatMs)
+    throw invalid(
+      `electionTimeoutMs (${numbers.electionTimeoutMs}) must be at least twice heartbeatMs (${numbers.heartbeatMs})`,
+    );
+  return {
+    ...numbers,
+    id,
+    directory,
+    name,
+    relocated,
+    mode,
+    voters,
+    listen: listenAddress(id, voters, options.listen),
+  };
+}
+
+/** The options that all logs in one directory must agree on. */
+export function sharedOptions({ id, listen }: Settings): Readonly<Record<string, string | number>> {
+  return { id, listen: formatAddress(listen) };
+}

@@ -1,0 +1,216 @@
+/**
+ * Which connected nodes are replicas of one log, and how its group is founded.
+ *
+ * Nodes tell each other the founders that they know. Once every listed voter has reported none, the one with the lowest id founds the
+ * group. Any node without founders adopts a peer's, so a replaced disk joins as an observer. The Raft core hears only of peers with
+ * the same founders.
+ */
+import { millis, sameVoters } from '../../raft/index.ts';
+import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
+import { formatAddress } from '../platform/ports/index.ts';
+import type { LogSink } from '../platform/ports/index.ts';
+import type { PeerIdentity } from '../replication/peer/index.ts';
+import type { Replica } from '../replication/replica/index.ts';
+import type { Sender } from '../replication/rpc/index.ts';
+import type { Host, Settings } from './contract.ts';
+import { LogError, storageError } from './errors.ts';
+import { describeMode, writeIdentity } from './identity.ts';
+import type { Founders } from './identity.ts';
+import { invalid } from './options.ts';
+import { HELLO } from './protocol.ts';
+import type { Hello, PeerLog } from './protocol.ts';
+
+const RETRY = millis(500);
+
+export interface PeersOwner {
+  readonly host: Host & { problemWith(node: NodeId): string | undefined };
+  readonly settings: Settings;
+  readonly sink: LogSink;
+  readonly replica: Replica;
+  readonly stopped: LogError | null;
+  /** A peer was linked. */
+  resume(): void;
+  fail(error: LogError): void;
+}
+
+export class Peers {
+  readonly #owner: PeersOwner;
+  readonly #hellos = new Map<NodeId, { readonly incarnation: Incarnation; readonly log: PeerLog }>();
+  /** Those that the core knows as connected. */
+  readonly #linked = new Map<NodeId, PeerIdentity>();
+  #founders: Founders | null;
+  /** The write of the identity file. Nobody hears of the founders before they are durable. */
+  joining: Promise<void> | null = null;
+
+  constructor(owner: PeersOwner, founders: Founders | null) {
+    this.#owner = owner;
+    this.#founders = founders;
+  }
+
+  start(connected: Iterable<NodeId>): void {
+    for (const node of connected) this.#greet(node, true);
+    this.#found();
+  }
+
+  /** Called once the owner has stopped. */
+  stop(): void {
+    for (const node of this.#hellos.keys()) this.#greet(node, false);
+  }
+
+  linked(): readonly Voter[] {
+    return [...this.#linked.values()].map(({ node, directory }) => ({ node, directory }));
+  }
+
+  isLinked(node: NodeId): boolean {
+    return this.#linked.has(node);
+  }
+
+  isMember({ node, incarnation }: Sender): boolean {
+    const hello = this.#hellos.get(node);
+    return hello?.incarnation === incarnation && this.#isOurs(hello.log);
+  }
+
+  onConnected(node: NodeId): void {
+    this.#greet(node, true);
+    this.#review(node);
+  }
+
+  onDisconnected(node: NodeId): void {
+    if (this.#linked.delete(node)) this.#owner.replica.input({ kind: 'peer-disconnected', peer: node });
+  }
+
+  onHello({ node, incarnation }: Sender, { log, wantsReply }: Hello): void {
+    if (log === null) this.#hellos.delete(node);
+    else this.#hellos.set(node, { incarnation, log });
+    if (wantsReply) this.#greet(node, false);
+    if (log !== null && log.founders !== null) this.#compare(node, log, log.founders);
+    this.#review(node);
+    const conflict = log === null ? null : this.#conflict(log);
+    if (conflict !== null) this.#owner.sink.log('warn', 'peer does not fit this log', { peer: node, reason: conflict });
+  }
+
+  /** What is wrong with the listed and the current voters. */
+  problems(): string[] {
+    const { settings, host, replica } = this.#owner;
+    const voters = replica.status().voters ?? [];
+    const problems = [...new Set([...settings.voters.keys(), ...voters.map(({ node }) => node)])].flatMap((node) => {
+      const address = settings.voters.get(node);
+      const directory = voters.find((voter) => voter.node === node)?.directory;
+      const present = node === host.self.node ? host.self : this.#linked.get(node);
+      const replaced = directory !== undefined && directory !== present?.directory;
+      const problem =
+        present === undefined ? this.#whyUnlinked(node) : replaced ? 'has a new directory and does not vote' : null;
+      return problem === null
+        ? []
+        : `node ${node}${address === undefined ? '' : ` at ${formatAddress(address)}`} ${problem}`;
+    });
+    return this.#founders === null ? ['the first start of a group needs all its voters', ...problems] : problems;
+  }
+
+  #whyUnlinked(node: NodeId): string | null {
+    if (this.#identityOf(node) === null) {
+      const problem = this.#owner.host.problemWith(node);
+      return problem === undefined ? 'is not reachable' : `failed the handshake (${problem})`;
+    }
+    const log = this.#logOf(node);
+    return log === null ? `has no log "${this.#owner.settings.name}" open` : this.#conflict(log);
+  }
+
+  #conflict(log: PeerLog): string | null {
+    const { mode, voters } = this.#owner.settings;
+    if (log.mode !== mode) return `has opened the log ${describeMode(log.mode)}`;
+    if (log.founders !== null) return this.#founders === null || this.#isOurs(log) ? null : 'belongs to another group';
+    const ours = [...voters.keys()].join();
+    return this.#founders !== null || log.voters.join() === ours
+      ? null
+      : `lists the voters ${log.voters.join()}, not ${ours}`;
+  }
+
+  #isOurs({ founders }: PeerLog): boolean {
+    return founders !== null && this.#founders !== null && sameVoters(founders, this.#founders);
+  }
+
+  #identityOf(node: NodeId): PeerIdentity | null {
+    const status = this.#owner.host.transport.status(node);
+    return status?.connected === true ? status.identity : null;
+  }
+
+  #logOf(node: NodeId): PeerLog | null {
+    const hello = this.#hellos.get(node);
+    return hello !== undefined && hello.incarnation === this.#identityOf(node)?.incarnation ? hello.log : null;
+  }
+
+  #compare(from: NodeId, log: PeerLog, founders: Founders): void {
+    const { name, mode, voters, directory } = this.#owner.settings;
+    if (this.#founders === null) {
+      if (log.mode === mode) return this.#join(founders);
+      return this.#owner.fail(
+        invalid(`node ${from} runs log "${name}" ${describeMode(log.mode)}, so this node must too`),
+      );
+    }
+    if (this.#isOurs(log)) return;
+    const agreeing = [...voters.keys()].filter((node) =>
+      sameVoters(this.#hellos.get(node)?.log.founders ?? [], founders),
+    );
+    if (2 * agreeing.length <= voters.size) return;
+    const message = `log "${name}" in ${directory} belongs to another group than that of nodes ${agreeing.join(', ')}`;
+    this.#owner.fail(new LogError('wrong-directory', message));
+  }
+
+  #review(node: NodeId): void {
+    const identity = this.#identityOf(node);
+    if (identity === null || !this.isMember(identity)) this.onDisconnected(node);
+    else if (this.#linked.get(node)?.incarnation !== identity.incarnation) {
+      this.#linked.set(node, identity);
+      const { directory, incarnation } = identity;
+      this.#owner.replica.input({ kind: 'peer-connected', peer: node, directory, incarnation });
+      this.#owner.resume();
+    }
+    this.#found();
+  }
+
+  #found(): void {
+    const { settings, host } = this.#owner;
+    const [first, ...others] = settings.voters.keys();
+    if (this.#founders !== null || first !== host.self.node) return;
+    const founders = [host.self];
+    for (const node of others) {
+      const log = this.#logOf(node);
+      const identity = this.#identityOf(node);
+      if (identity === null || log?.founders !== null || this.#conflict(log) !== null) return;
+      founders.push({ node, directory: identity.directory });
+    }
+    this.#join(founders);
+  }
+
+  #join(founders: Founders): void {
+    const owner = this.#owner;
+    if (owner.stopped !== null) return;
+    this.joining ??= writeIdentity(owner.host.ports.disk, owner.settings, founders).then(
+      () => {
+        if (owner.stopped !== null) return;
+        this.#founders = founders;
+        owner.replica.input({ kind: 'bootstrap', voters: founders });
+        for (const node of [...this.#hellos.keys()]) this.onConnected(node);
+      },
+      (error: unknown) => {
+        const known = storageError(error);
+        if (!(known instanceof LogError)) throw known;
+        owner.fail(known);
+      },
+    );
+  }
+
+  #greet(node: NodeId, wantsReply: boolean): void {
+    const { host, settings, stopped } = this.#owner;
+    const { name, mode, voters } = settings;
+    const log = stopped === null ? { mode, voters: [...voters.keys()], founders: this.#founders } : null;
+    void host.rpc.call(node, HELLO, { name, log, wantsReply }).then((result) => {
+      // A new connection begins with a hello anyway.
+      if (result.kind === 'ok' || (result.code !== 'failed' && result.code !== 'timeout')) return;
+      host.ports.clock.setTimer(RETRY, () => {
+        if (this.#owner.stopped === null) this.#greet(node, wantsReply);
+      });
+    });
+  }
+}

@@ -1,0 +1,59 @@
+/** The calls between the replicas of an embedded log, besides Raft's own messages. Each request names its log. */
+import { isListOf, isName, isVoters, isWhole } from '../../storage/index.ts';
+import { defineMethod, hasFields } from '../replication/rpc/index.ts';
+import type { RpcResult, StreamMethod } from '../replication/rpc/index.ts';
+import type { Founders } from './identity.ts';
+
+export interface PeerLog {
+  readonly mode: string;
+  /** The ids in its `voters` option. */
+  readonly voters: readonly number[];
+  readonly founders: Founders | null;
+}
+
+/** The reply is another hello, so that the hellos of one sender are handled in the order in which they were sent. */
+export interface Hello {
+  readonly name: string;
+  /** Null: the sender does not have the log open. */
+  readonly log: PeerLog | null;
+  readonly wantsReply: boolean;
+}
+
+const isPeerLog = hasFields({
+  mode: isName,
+  voters: (voters) => isListOf(voters, isWhole),
+  founders: (founders) => founders === null || (isVoters(founders) && founders.length > 0),
+});
+
+export const HELLO = defineMethod<Hello, null>('log.hello', {
+  timeoutMs: 5000,
+  requestBytesMax: 64 << 10,
+  isRequest: hasFields({ name: isName, log: (log) => log === null || isPeerLog(log) }),
+});
+
+/** The response is null unless the node leads. */
+export const READ_INDEX = defineMethod<{ readonly name: string }, number | null>('log.read-index', {
+  timeoutMs: 5000,
+  isRequest: hasFields({ name: isName }),
+});
+
+export interface Proposal {
+  /** Counts the proposals of one origin, from 0. */
+  readonly sequence: number;
+  readonly batch: Uint8Array;
+  readonly after?: number | null | undefined;
+}
+
+export interface ForwardRequest {
+  readonly name: string;
+  readonly term: number;
+  readonly origin: number;
+}
+
+/** The leader never answers a proposal. It ends the stream at the first one that it cannot append. */
+export const FORWARD: StreamMethod<ForwardRequest, RpcResult<never, 'retry'>, Proposal> = {
+  name: 'log.forward',
+  isRequest: hasFields({ name: isName, term: isWhole, origin: isWhole }),
+};
+
+export const RETRY = { kind: 'error', code: 'retry', message: 'the proposal was not appended' } as const;
