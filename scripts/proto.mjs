@@ -16,6 +16,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import protobuf from 'protobufjs';
 
 const root = resolve(import.meta.dirname, '..');
 const target = join(root, 'src/generated');
@@ -66,6 +67,23 @@ function adaptTypes(name, text) {
   return `${note(name)}${text.replace(/^import Long = require\("long"\);\n/m, '').trimEnd()}\n`;
 }
 
+/**
+ * The input for pbjs. Of a file that defines `ServedMethods`, only the types that these methods use, as a JSON descriptor.
+ * pbjs cannot do this itself: `--sparse` drops the types of fields, and `--filter` does not support nested packages.
+ */
+function inputOf(file, scratch) {
+  const schema = new protobuf.Root();
+  schema.resolvePath = (_origin, path) => join(root, 'proto', path);
+  const served = schema.loadSync(file).resolveAll().lookup('ServedMethods');
+  if (served === null) return join('proto', file);
+  const used = new Set(served.methodsArray.flatMap((each) => [each.resolvedRequestType, each.resolvedResponseType]));
+  for (const type of used) for (const field of type?.fieldsArray ?? []) used.add(field.resolvedType);
+  for (const type of served.parent.nestedArray.filter((each) => !used.has(each))) type.parent.remove(type);
+  const descriptor = join(scratch, 'descriptor.json');
+  writeFileSync(descriptor, JSON.stringify(schema.toJSON()));
+  return descriptor;
+}
+
 /** File name → content, for all sources. */
 function generate() {
   const scratch = mkdtempSync(join(tmpdir(), 'flotilla-proto-'));
@@ -77,7 +95,7 @@ function generate() {
       const name = file.slice(0, -'.proto'.length);
       const out = join(scratch, `${name}.js`);
       const pbjs = join(root, 'node_modules/protobufjs-cli/bin/pbjs');
-      execFileSync(process.execPath, [pbjs, ...options, ...leanness, '-o', out, join('proto', file)], { cwd: root });
+      execFileSync(process.execPath, [pbjs, ...options, ...leanness, '-o', out, inputOf(file, scratch)], { cwd: root });
       outputs.set(`${name}.js`, adaptCode(name, readFileSync(out, 'utf8')));
       outputs.set(`${name}.d.ts`, adaptTypes(name, readFileSync(join(scratch, `${name}.d.ts`), 'utf8')));
     }

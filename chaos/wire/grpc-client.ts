@@ -44,7 +44,9 @@ export class GrpcClient extends StreamClient {
   /** With `onResponse`, the call does not keep its responses. */
   open(method: string, request: object, onResponse?: (response: GrpcResponse) => void): GrpcCall {
     const staysOpen = method === 'Telemetry';
-    const codec = (kind: string): Codec => Reflect.get(v2, method + (staysOpen ? 'Command' : kind)) as Codec;
+    // A method that is not served has no generated code. Its response has only a status, like that of a heartbeat.
+    const codec = (kind: string): Codec =>
+      (Reflect.get(v2, method + (staysOpen ? 'Command' : kind)) ?? v2.HeartbeatResponse) as Codec;
     const path = `/apache.rocketmq.v2.MessagingService/${method}`;
     const responses: GrpcResponse[] = [];
     const take = onResponse ?? ((response) => responses.push(response));
