@@ -14,7 +14,7 @@
 import { assert, millis } from '../../../raft/index.ts';
 import type { Millis, Random } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes } from '../log/index.ts';
+import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { LogMarker, PartitionLog, RecordRun, Settled } from '../log/index.ts';
 import type { LogSink, TopicPatterns } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
@@ -260,7 +260,7 @@ export class CoordinatorPartition {
         const { reason } = effect;
         const record = groupRecord(codec, group.id, snapshotGroup(group, effect.assignments, clock.wallNow()));
         const refused = this.writer.append([record], (error) => this.#run(group, { kind: 'persisted', reason, error }));
-        if (refused !== 0) this.#run(group, { kind: 'persisted', reason, error: groupWriteError(refused) });
+        if (refused !== 0) this.#run(group, { kind: 'persisted', reason, error: writeError(refused) });
         return;
       }
       case 'rename': {
@@ -269,7 +269,7 @@ export class CoordinatorPartition {
         if (value === null || waiting === undefined) return;
         const written = new Promise<number>((settled) => {
           const refused = this.writer.append([groupRecord(this.options.codec, group.id, value)], settled);
-          if (refused !== 0) settled(groupWriteError(refused));
+          if (refused !== 0) settled(writeError(refused));
         });
         this.#waiting.set(
           effect.request,
@@ -400,9 +400,4 @@ export class CoordinatorPartition {
     if (batches.length === 0) settled(0);
     return 0;
   }
-}
-
-/** A group whose record is too large cannot be helped by its client. */
-function groupWriteError(error: number): number {
-  return error === ERROR_CODES.INVALID_COMMIT_OFFSET_SIZE.code ? ERROR_CODES.UNKNOWN_SERVER_ERROR.code : error;
 }

@@ -7,7 +7,7 @@
  * Written as Kafka 4.3 writes them: offset commits in version 4, groups in version 3. Every version is read. Types
  * that this coordinator does not know are kept as they are, so that a rewrite of the log does not lose them.
  */
-import { Buffer } from 'node:buffer';
+import { encode, int16 } from '../log/index.ts';
 import type { KeyValueRecord } from '../log/index.ts';
 import {
   groupMetadataKey,
@@ -17,7 +17,7 @@ import {
   WireError,
   ZERO_UUID,
 } from '../../kafka-wire/index.ts';
-import type { DataSchema, Encodable, GroupMetadataValue, WireCodec } from '../../kafka-wire/index.ts';
+import type { Encodable, GroupMetadataValue, WireCodec } from '../../kafka-wire/index.ts';
 
 const OFFSET_KEY_TYPE = 1;
 const GROUP_KEY_TYPE = 2;
@@ -50,18 +50,6 @@ export type CoordinatorRecord =
   | { readonly kind: 'group'; readonly group: string; readonly value: GroupMetadataValue | null }
   /** Of a type unknown here, or not readable; `reason` is null for the former. */
   | { readonly kind: 'other'; readonly reason: string | null };
-
-export function encode<Data extends DataSchema>(
-  codec: WireCodec,
-  prefix: number,
-  schema: Data,
-  version: number,
-  body: Encodable<Data['fields']>,
-): Uint8Array {
-  const head = Buffer.alloc(2);
-  head.writeInt16BE(prefix);
-  return Buffer.concat([head, ...codec.encodeData(schema, version, body).finish()]);
-}
 
 export function offsetKey(codec: WireCodec, group: string, topic: string, partition: number): Uint8Array {
   return encode(codec, OFFSET_KEY_TYPE, offsetCommitKey, 0, { group, topic, partition });
@@ -112,11 +100,6 @@ export function decodeRecord(codec: WireCodec, record: KeyValueRecord): Coordina
     if (error instanceof WireError) return { kind: 'other', reason: error.message };
     throw error;
   }
-}
-
-export function int16(bytes: Uint8Array): number {
-  if (bytes.length < 2) throw new WireError('truncated', 'no room for the version');
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getInt16(0);
 }
 
 function decodeOffset(codec: WireCodec, record: KeyValueRecord): CoordinatorRecord {

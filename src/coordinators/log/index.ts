@@ -18,8 +18,9 @@ export type {
   Settlement,
 } from './partition-log.ts';
 export { PartitionTerm } from './partition-term.ts';
-export { PartitionWriter } from './partition-writer.ts';
+export { PartitionWriter, writeError } from './partition-writer.ts';
 export type { Settled } from './pending-appends.ts';
+export { encode, int16 } from './record-codec.ts';
 export { DEFAULT_COORDINATOR_LOG_SETTINGS } from './settings.ts';
 export type { CoordinatorLogSettings } from './settings.ts';
 export { coordinatorLog } from './coordinator-log.ts';

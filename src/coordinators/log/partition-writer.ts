@@ -43,6 +43,11 @@ function refusalError(reason: AppendRefusal): number {
   }
 }
 
+/** For a record of a group or a transaction. Unlike an offset commit, its client can do nothing if it is too large. */
+export function writeError(error: number): number {
+  return error === ERROR_CODES.INVALID_COMMIT_OFFSET_SIZE.code ? ERROR_CODES.UNKNOWN_SERVER_ERROR.code : error;
+}
+
 export class PartitionWriter<Name> {
   readonly rewrite: LogRewrite<Name>;
   readonly #options: PartitionWriterOptions<Name>;

@@ -13,7 +13,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { Millis } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes } from '../log/index.ts';
+import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { PartitionLog } from '../log/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
@@ -329,9 +329,4 @@ export class TransactionPartition {
 function mayPass(known: Known, error: number): boolean {
   if (error !== ERROR_CODES.CONCURRENT_TRANSACTIONS.code) return false;
   return known.pending || (known.transaction !== null && isEnding(known.transaction));
-}
-
-/** A transaction whose record is too large cannot be helped by its client. */
-function writeError(error: number): number {
-  return error === ERROR_CODES.INVALID_COMMIT_OFFSET_SIZE.code ? ERROR_CODES.UNKNOWN_SERVER_ERROR.code : error;
 }

@@ -7,7 +7,7 @@
  * Written as Kafka 4.3 writes them, in version 1; both versions are read. The epoch before the current one is not among the
  * fields: a repeated InitProducerId is recognised by the coordinator that answered the first, and by no later one.
  */
-import { Buffer } from 'node:buffer';
+import { encode, int16 } from '../log/index.ts';
 import type { KeyValueRecord } from '../log/index.ts';
 import { transactionLogKey, transactionLogValue, WireError } from '../../kafka-wire/index.ts';
 import type { TransactionLogValue, WireCodec } from '../../kafka-wire/index.ts';
@@ -22,24 +22,13 @@ export type TransactionRecord =
   /** Of a type unknown here, or not readable; `reason` is null for the former. */
   | { readonly kind: 'other'; readonly reason: string | null };
 
-function prefixed(prefix: number, body: readonly Uint8Array[]): Uint8Array {
-  const head = Buffer.alloc(2);
-  head.writeInt16BE(prefix);
-  return Buffer.concat([head, ...body]);
-}
-
-function int16(bytes: Uint8Array): number {
-  if (bytes.length < 2) throw new WireError('truncated', 'no room for the version');
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getInt16(0);
-}
-
 /** The record that stores `value`, or with null the one that deletes what is stored. */
 export function transactionRecord(
   codec: WireCodec,
   transactionalId: string,
   value: Transaction | null,
 ): KeyValueRecord {
-  const key = prefixed(KEY_TYPE, codec.encodeData(transactionLogKey, 0, { transactionalId }).finish());
+  const key = encode(codec, KEY_TYPE, transactionLogKey, 0, { transactionalId });
   if (value === null) return { key, value: null };
   // As Kafka: null where there can be no partitions, and the empty list where there are none left.
   const partitions =
@@ -58,7 +47,7 @@ export function transactionRecord(
     transactionStartTimestampMs: value.startedAt ?? -1,
     clientTransactionVersion: value.clientVersion,
   };
-  return { key, value: prefixed(VALUE_VERSION, codec.encodeData(transactionLogValue, VALUE_VERSION, body).finish()) };
+  return { key, value: encode(codec, VALUE_VERSION, transactionLogValue, VALUE_VERSION, body) };
 }
 
 /** What a record says. Never throws: what cannot be read is `other` with the reason. */

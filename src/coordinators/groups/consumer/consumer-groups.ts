@@ -10,6 +10,7 @@
  * never both. Regular expressions are compiled before a step begins, because loading their engine takes a while once.
  */
 import type { Millis } from '../../../../raft/index.ts';
+import { writeError } from '../../log/index.ts';
 import type { KeyValueRecord, PartitionWriter, Settled } from '../../log/index.ts';
 import type { LogSink, TopicPatterns } from '../../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../../kafka-wire/index.ts';
@@ -244,9 +245,4 @@ function noteEmpty(group: ConsumerGroup, { wallNow }: ConsumerContext): void {
 /** In Kafka's words. */
 function notFound(groupId: string, memberEpoch: number): string {
   return memberEpoch < 0 ? `Group ${groupId} not found.` : `Consumer group ${groupId} not found.`;
-}
-
-/** Records that are too large cannot be helped by the client. */
-function writeError(error: number): number {
-  return error === ERROR_CODES.INVALID_COMMIT_OFFSET_SIZE.code ? ERROR_CODES.UNKNOWN_SERVER_ERROR.code : error;
 }

@@ -7,7 +7,6 @@
  * A null value is a tombstone. Everything is in version 0. Order within one batch follows Kafka: a member before its
  * target, its target before its progress; the group is the same in whatever order the newest records are read.
  */
-import { Buffer } from 'node:buffer';
 import {
   consumerGroupCurrentMemberAssignmentKey,
   consumerGroupCurrentMemberAssignmentValue,
@@ -27,10 +26,9 @@ import {
 import type {
   ConsumerGroupCurrentMemberAssignmentValue,
   ConsumerGroupMemberMetadataValue,
-  DataSchema,
-  Encodable,
   WireCodec,
 } from '../../../kafka-wire/index.ts';
+import { encode, int16 } from '../../log/index.ts';
 import { assignmentOf, listOf } from './assignment.ts';
 import type { Assignment, OwnedPartitions } from './assignment.ts';
 import type { MemberProgress, MemberState, MemberSubscription, ResolvedRegex } from './consumer-group-state.ts';
@@ -63,34 +61,23 @@ const KINDS = new Map<number, Kind>(Object.entries(TYPES).map(([kind, type]) => 
 const STATES: readonly MemberState[] = ['stable', 'unrevoked', 'unreleased'];
 const UNKNOWN_STATE = 127;
 
-function encode<Data extends DataSchema>(
-  codec: WireCodec,
-  prefix: number,
-  schema: Data,
-  body: Encodable<Data['fields']>,
-): Uint8Array {
-  const head = Buffer.alloc(2);
-  head.writeInt16BE(prefix);
-  return Buffer.concat([head, ...codec.encodeData(schema, 0, body).finish()]);
-}
-
 function keyOf(codec: WireCodec, groupId: string, record: ConsumerRecord): Uint8Array {
   const type = TYPES[record.kind];
   switch (record.kind) {
     case 'epoch':
-      return encode(codec, type, consumerGroupMetadataKey, { groupId });
+      return encode(codec, type, consumerGroupMetadataKey, 0, { groupId });
     case 'old-metadata':
-      return encode(codec, type, consumerGroupPartitionMetadataKey, { groupId });
+      return encode(codec, type, consumerGroupPartitionMetadataKey, 0, { groupId });
     case 'member':
-      return encode(codec, type, consumerGroupMemberMetadataKey, { groupId, memberId: record.memberId });
+      return encode(codec, type, consumerGroupMemberMetadataKey, 0, { groupId, memberId: record.memberId });
     case 'target-epoch':
-      return encode(codec, type, consumerGroupTargetAssignmentMetadataKey, { groupId });
+      return encode(codec, type, consumerGroupTargetAssignmentMetadataKey, 0, { groupId });
     case 'target':
-      return encode(codec, type, consumerGroupTargetAssignmentMemberKey, { groupId, memberId: record.memberId });
+      return encode(codec, type, consumerGroupTargetAssignmentMemberKey, 0, { groupId, memberId: record.memberId });
     case 'progress':
-      return encode(codec, type, consumerGroupCurrentMemberAssignmentKey, { groupId, memberId: record.memberId });
+      return encode(codec, type, consumerGroupCurrentMemberAssignmentKey, 0, { groupId, memberId: record.memberId });
     case 'regex':
-      return encode(codec, type, consumerGroupRegularExpressionKey, { groupId, regularExpression: record.regex });
+      return encode(codec, type, consumerGroupRegularExpressionKey, 0, { groupId, regularExpression: record.regex });
   }
 }
 
@@ -131,21 +118,21 @@ function valueOf(codec: WireCodec, record: ConsumerRecord): Uint8Array | null {
   if (record.value === null) return null;
   switch (record.kind) {
     case 'epoch':
-      return encode(codec, 0, consumerGroupMetadataValue, record.value);
+      return encode(codec, 0, consumerGroupMetadataValue, 0, record.value);
     case 'old-metadata':
       throw new Error('the metadata of a group is not written in its old form');
     case 'member':
-      return encode(codec, 0, consumerGroupMemberMetadataValue, memberBody(record.value));
+      return encode(codec, 0, consumerGroupMemberMetadataValue, 0, memberBody(record.value));
     case 'target-epoch': {
       const { epoch, timestamp } = record.value;
       const body = { assignmentEpoch: epoch, assignmentTimestamp: timestamp };
-      return encode(codec, 0, consumerGroupTargetAssignmentMetadataValue, body);
+      return encode(codec, 0, consumerGroupTargetAssignmentMetadataValue, 0, body);
     }
     case 'target':
-      return encode(codec, 0, consumerGroupTargetAssignmentMemberValue, { topicPartitions: listOf(record.value) });
+      return encode(codec, 0, consumerGroupTargetAssignmentMemberValue, 0, { topicPartitions: listOf(record.value) });
     case 'progress': {
       const { epoch, previousEpoch, state, assigned, revoking } = record.value;
-      return encode(codec, 0, consumerGroupCurrentMemberAssignmentValue, {
+      return encode(codec, 0, consumerGroupCurrentMemberAssignmentValue, 0, {
         memberEpoch: epoch,
         previousMemberEpoch: previousEpoch,
         state: stateNumber(state),
@@ -154,7 +141,7 @@ function valueOf(codec: WireCodec, record: ConsumerRecord): Uint8Array | null {
       });
     }
     case 'regex':
-      return encode(codec, 0, consumerGroupRegularExpressionValue, record.value);
+      return encode(codec, 0, consumerGroupRegularExpressionValue, 0, record.value);
   }
 }
 
@@ -179,11 +166,6 @@ export function decodeConsumerRecord(codec: WireCodec, record: KeyValueRecord): 
     if (error instanceof WireError) return { kind: 'unreadable', reason: error.message };
     throw error;
   }
-}
-
-function int16(bytes: Uint8Array): number {
-  if (bytes.length < 2) throw new WireError('truncated', 'no room for the version');
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getInt16(0);
 }
 
 function decodeOf(

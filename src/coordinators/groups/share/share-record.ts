@@ -16,8 +16,8 @@ import type {
   ShareStateValue,
   WireCodec,
 } from '../../../kafka-wire/index.ts';
+import { encode, int16 } from '../../log/index.ts';
 import type { KeyValueRecord } from '../../log/index.ts';
-import { encode, int16 } from '../coordinator-record.ts';
 
 const MEMBER_TYPE = 10;
 const GROUP_TYPE = 11;
