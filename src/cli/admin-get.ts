@@ -1,5 +1,5 @@
 /** Asks admin servers with node:http, loaded when it is first needed. */
-import type { AdminApi, AdminGet, AdminPost } from './admin-servers.ts';
+import type { AdminRequest, AskAdmin } from './admin-servers.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import { describeTlsError } from '../platform/runtime/index.ts';
 import type { AdminSecurity } from './connection-security.ts';
@@ -12,26 +12,9 @@ const EXIT_BY_STATUS: Readonly<Record<number, number>> = {
   409: EXIT.data,
 };
 
-interface AdminRequest {
-  readonly method: 'GET' | 'POST' | 'DELETE';
-  readonly json?: string | undefined;
-  /** What an operator confirms by it; null: nothing need be confirmed. */
-  readonly confirm: string | null;
-}
-
-/** @param timeoutMs for one answer */
-export function adminGet(timeoutMs: number, security: AdminSecurity = {}): AdminGet {
-  return (address, path) => ask(address, path, { method: 'GET', confirm: null }, timeoutMs, security);
-}
-
-/** @param timeoutMs for one answer */
-export function adminPost(timeoutMs: number, security: AdminSecurity = {}): AdminPost {
-  return (address, path, confirm) => ask(address, path, { method: 'POST', confirm }, timeoutMs, security);
-}
-
 /** @param timeoutMs for one response */
-export function adminApi(timeoutMs: number, security: AdminSecurity = {}): AdminApi {
-  return (address, method, path, json) => ask(address, path, { method, json, confirm: null }, timeoutMs, security);
+export function adminClient(timeoutMs: number, security: AdminSecurity = {}): AskAdmin {
+  return (address, path, request = { method: 'GET' }) => ask(address, path, request, timeoutMs, security);
 }
 
 async function ask(
@@ -57,7 +40,7 @@ async function ask(
       );
     };
     const headers = {
-      ...(confirm !== null && { 'flotilla-confirm': confirm }),
+      ...(confirm !== undefined && { 'flotilla-confirm': confirm }),
       ...(json !== undefined && { 'content-type': 'application/json' }),
       ...(authorization !== undefined && { authorization }),
     };

@@ -2,7 +2,6 @@
  * Asking the admin servers of nodes, some of which may be silent: stopped, frozen, or behind a firewall.
  *
  * ```
- *  get          that one; waits as long as the command may take
  *  getOrNull    that one, when it answers in a moment; at once null when it was silent lately
  *  first        several that could all answer: the next when one is silent for a while
  * ```
@@ -12,19 +11,15 @@ import type { Clock } from '../platform/ports/index.ts';
 import { millis } from '../../raft/index.ts';
 import { CliError } from './exit-code.ts';
 
-/** Asks an admin server: JSON of a path. Rejects with {@link CliError} when it does not answer with 200. */
-export type AdminGet = (address: string, path: string) => Promise<unknown>;
+export interface AdminRequest {
+  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly json?: string | undefined;
+  /** What an operator confirms by it. */
+  readonly confirm?: string | undefined;
+}
 
-/** As {@link AdminGet}, for what changes something: `confirm` says what is meant. */
-export type AdminPost = (address: string, path: string, confirm: string) => Promise<unknown>;
-
-/** A request to the HTTP API. A refusal is a {@link CliError} whose cause is the response. */
-export type AdminApi = (
-  address: string,
-  method: 'GET' | 'POST' | 'DELETE',
-  path: string,
-  json?: string,
-) => Promise<unknown>;
+/** Asks an admin server, by default with GET. Any status but 200 is a {@link CliError} whose cause is the response. */
+export type AskAdmin = (address: string, path: string, request?: AdminRequest) => Promise<unknown>;
 
 export type ApiQuery = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -39,12 +34,12 @@ export function apiPath(segments: readonly string[], query: ApiQuery = {}): stri
 const ANSWER_MS = millis(700);
 
 export class AdminServers {
-  readonly get: AdminGet;
+  readonly #get: AskAdmin;
   readonly #clock: Clock;
   readonly #silences: Silences;
 
-  constructor(get: AdminGet, clock: Clock) {
-    this.get = get;
+  constructor(get: AskAdmin, clock: Clock) {
+    this.#get = get;
     this.#clock = clock;
     this.#silences = new Silences(clock);
   }
@@ -94,7 +89,7 @@ export class AdminServers {
   }
 
   async #ask(address: string, path: string): Promise<unknown> {
-    const answer = await this.get(address, path);
+    const answer = await this.#get(address, path);
     this.#silences.end(address);
     return answer;
   }

@@ -11,7 +11,7 @@ import type { Address, ClientPorts, SaslLogin } from '../client/index.ts';
 import type { ClusterStatusView, QuorumView } from '../protocols/http/index.ts';
 import { nearest } from '../config/index.ts';
 import { AdminServers } from './admin-servers.ts';
-import type { AdminApi, AdminGet, AdminPost } from './admin-servers.ts';
+import type { AdminRequest, AskAdmin } from './admin-servers.ts';
 import { CliError, cliErrorOf, EXIT } from './exit-code.ts';
 import { invalidTopicName } from '../cluster/metadata/index.ts';
 
@@ -35,9 +35,7 @@ export interface AccessOptions {
   readonly bootstrap: readonly string[];
   /** Admin addresses that are known already. */
   readonly adminAddresses: readonly string[];
-  readonly get: AdminGet;
-  readonly post: AdminPost;
-  readonly api: AdminApi;
+  readonly ask: AskAdmin;
   readonly timeoutMs: number;
 }
 
@@ -78,7 +76,7 @@ export class ClusterAccess {
     this.kafka = this.connect('flotilla-cli');
     this.admin = new AdminClient(this.kafka);
     this.groups = new GroupAdmin(this.kafka);
-    this.#servers = new AdminServers(options.get, options.ports.clock);
+    this.#servers = new AdminServers(options.ask, options.ports.clock);
   }
 
   /** A client that closes with this object. */
@@ -122,18 +120,18 @@ export class ClusterAccess {
 
   /** The answer of one node's admin server. */
   get(address: string, path: string): Promise<unknown> {
-    return this.#servers.get(address, path);
+    return this.#options.ask(address, path);
   }
 
   /** Has the admin server of a node do something. */
   post(address: string, path: string, confirm: string): Promise<unknown> {
-    return this.#options.post(address, path, confirm);
+    return this.#options.ask(address, path, { method: 'POST', confirm });
   }
 
   /** Sends a request to the HTTP API of the first node that responds. */
-  async api(method: Parameters<AdminApi>[1], path: string, json?: string): Promise<unknown> {
+  async api(method: AdminRequest['method'], path: string, json?: string): Promise<unknown> {
     this.#apiAddress ??= await this.#liveAdminAddress();
-    return this.#options.api(this.#apiAddress, method, path, json);
+    return this.#options.ask(this.#apiAddress, path, { method, json });
   }
 
   /** As {@link get}; null when the node cannot be asked or is silent, which is waited for less than a second, once. */

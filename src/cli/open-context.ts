@@ -1,7 +1,7 @@
 /** Opens the real context of a command: ports, the cluster that is meant, standard output. */
 import { seededRandom } from '../../raft/index.ts';
 import { NodeClock, NodeNetwork } from '../platform/runtime/index.ts';
-import { adminApi, adminGet, adminPost } from './admin-get.ts';
+import { adminClient } from './admin-get.ts';
 import { ClusterAccess, parseBootstrap } from './cluster-access.ts';
 import type { CliContext } from './context.ts';
 import { EXIT } from './exit-code.ts';
@@ -58,9 +58,7 @@ export async function openContext(options: CommonOptions): Promise<CliContext> {
     ports,
     ...addresses,
     sasl,
-    get: adminGet(options.timeout, admin),
-    post: adminPost(options.timeout, admin),
-    api: adminApi(options.timeout, admin),
+    ask: adminClient(options.timeout, admin),
     timeoutMs: options.timeout,
   });
   let isOutputOpen = true;

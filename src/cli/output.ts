@@ -65,6 +65,16 @@ export function table(headers: readonly string[], rows: readonly (readonly Cell[
   return [line(headers.map((header) => header.toUpperCase())), ...texts.map(line)].join('\n');
 }
 
+/** A list whose table has one row for each item. `empty` is printed if there are none. */
+export function listing(
+  items: readonly unknown[],
+  empty: string,
+  headers: readonly string[],
+  rows: readonly (readonly Cell[])[],
+): Shown {
+  return { value: items, items, table: () => (rows.length === 0 ? empty : table(headers, rows)) };
+}
+
 /** `name  value` lines. */
 export function facts(pairs: readonly (readonly [string, Cell])[]): string {
   const width = Math.max(...pairs.map(([name]) => name.length));

@@ -2,7 +2,7 @@
 import { World } from '../../chaos/sim/index.ts';
 import { openPort } from '../protocols/http/open-port.ts';
 import type { AdminView } from '../../src/protocols/http/index.ts';
-import type { AdminApi } from '../../src/cli/admin-servers.ts';
+import type { AskAdmin } from '../../src/cli/admin-servers.ts';
 import { ClusterAccess } from '../../src/cli/cluster-access.ts';
 import type { CliContext } from '../../src/cli/context.ts';
 import { CliError, EXIT } from '../../src/cli/exit-code.ts';
@@ -24,7 +24,7 @@ export interface CannedOptions {
   readonly views: Readonly<Record<string, AdminView>>;
   /** Addresses that never answer. */
   readonly silent?: readonly string[];
-  readonly api?: AdminApi;
+  readonly api?: AskAdmin;
   readonly ports?: ClientPorts;
   readonly bootstrap?: readonly string[];
   /** Default: the addresses of the views. */
@@ -44,9 +44,11 @@ export function cannedContext(options: CannedOptions): Canned {
     bootstrap: options.bootstrap ?? ['nobody:9092'],
     adminAddresses: options.adminAddresses ?? Object.keys(options.views),
     timeoutMs: options.timeoutMs ?? 1000,
-    post: () => Promise.reject(new CliError(EXIT.unreachable, 'nobody is there')),
-    api: options.api ?? (() => Promise.reject(new CliError(EXIT.unreachable, 'nobody is there'))),
-    get: async (address, path) => {
+    ask: async (address, path, request) => {
+      if (request !== undefined)
+        return (
+          options.api?.(address, path, request) ?? Promise.reject(new CliError(EXIT.unreachable, 'nobody is there'))
+        );
       asked.push(address);
       if (options.silent?.includes(address) === true) return new Promise(() => undefined);
       const view = options.views[address];

@@ -31,7 +31,7 @@ function operator(cluster) {
     ports,
     bootstrap: cluster.bootstrap(),
     adminAddresses: [],
-    get,
+    ask: get,
     timeoutMs: 30_000,
   });
   const now = () => ports.clock.wallNow();

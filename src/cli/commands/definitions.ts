@@ -1,5 +1,7 @@
 /** `flotilla definitions export` and `import`, through the HTTP API. */
+import type { Static } from '@sinclair/typebox';
 import { readTextFile } from '../../platform/runtime/index.ts';
+import type * as Schemas from '../../protocols/http/api/schemas/index.ts';
 import { apiPath } from '../admin-servers.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
@@ -9,16 +11,7 @@ import { asTyped, table } from '../output.ts';
 /** The largest body that the API takes. */
 const FILE_BYTES_MAX = 4 << 20;
 
-interface Imported {
-  readonly dryRun: boolean;
-  readonly results: readonly {
-    readonly kind: string;
-    readonly name: string;
-    readonly action: 'create' | 'update' | 'unchanged' | 'skip';
-    readonly changes: readonly string[];
-    readonly error: string | null;
-  }[];
-}
+type Imported = Static<typeof Schemas.Imported>;
 
 export async function exportDefinitions(context: CliContext): Promise<void> {
   const value = await context.access.api('GET', apiPath(['definitions']));

@@ -6,7 +6,7 @@ import { deadLetterQueuesAmong } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, table } from '../output.ts';
+import { counted, listing, table } from '../output.ts';
 import { peekStates } from './queue-messages.ts';
 import { durationText, messageIdOption, messageJson, preview } from './queue-output.ts';
 import { requireSource } from './queue.ts';
@@ -30,11 +30,7 @@ export async function listDeadLetterQueues(context: CliContext): Promise<void> {
     oldestAgeMs: counts?.oldestAgeMs ?? null,
   }));
   const rows = items.map(({ name, messages, oldestAgeMs }) => [name, messages, durationText(oldestAgeMs)]);
-  await show(context, {
-    value: items,
-    items,
-    table: () => (rows.length === 0 ? 'no dead-letter queues' : table(['queue', 'messages', 'oldest'], rows)),
-  });
+  await show(context, listing(items, 'no dead-letter queues', ['queue', 'messages', 'oldest'], rows));
 }
 
 export async function showDeadLetters(
@@ -58,7 +54,7 @@ export async function showDeadLetters(
     preview(messages[at]?.value ?? null),
   ]);
   const headers = ['id', 'origin', 'group', 'reason', 'attempts', 'value'];
-  await show(context, { value: items, items, table: () => (rows.length === 0 ? 'no messages' : table(headers, rows)) });
+  await show(context, listing(items, 'no messages', headers, rows));
 }
 
 /** Resolves to an exit code if Ctrl-C stopped it. Running it again continues with what is left. */

@@ -4,16 +4,12 @@ import type { GroupDescription } from '../../client/index.ts';
 import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
-import { counted, facts, printable, table } from '../output.ts';
+import { counted, facts, listing, printable, table } from '../output.ts';
 
 export async function listGroups(context: CliContext): Promise<void> {
   const items = await context.access.groups.list();
   const rows = items.map(({ group, state, protocolType, coordinator }) => [group, state, protocolType, coordinator]);
-  await show(context, {
-    value: items,
-    items,
-    table: () => (rows.length === 0 ? 'no groups' : table(['group', 'state', 'type', 'coordinator'], rows)),
-  });
+  await show(context, listing(items, 'no groups', ['group', 'state', 'type', 'coordinator'], rows));
 }
 
 export async function requireGroup(context: CliContext, group: string): Promise<GroupDescription> {

@@ -6,7 +6,7 @@ import type { ClusterStatusView } from '../../protocols/http/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, facts, table } from '../output.ts';
+import { counted, facts, listing, table } from '../output.ts';
 
 const POLL_MS = 250;
 
@@ -48,11 +48,7 @@ export async function electAll(context: CliContext, { unclean }: { readonly uncl
     })),
   );
   const rows = items.map(({ topic, partition, error }) => [`${topic}-${partition}`, error ?? 'elected']);
-  await show(context, {
-    value: items,
-    items,
-    table: () => (rows.length === 0 ? 'no partition needs an election' : table(['partition', 'result'], rows)),
-  });
+  await show(context, listing(items, 'no partition needs an election', ['partition', 'result'], rows));
   return items.some(({ error }) => error !== null) ? EXIT.unhealthy : EXIT.ok;
 }
 

@@ -2,7 +2,7 @@
 import { MessageAdmin, messageId } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
-import { table } from '../output.ts';
+import { listing } from '../output.ts';
 import { messageIdOption, messageJson, preview } from './queue-output.ts';
 import { requireQueue } from './queue.ts';
 
@@ -23,11 +23,7 @@ export async function findMessages(
     preview(message.key),
     message.hasContent ? preview(message.value) : '(not available)',
   ]);
-  await show(context, {
-    value: items,
-    items,
-    table: () => (rows.length === 0 ? 'no messages' : table(['id', 'time', 'key', 'value'], rows)),
-  });
+  await show(context, listing(items, 'no messages', ['id', 'time', 'key', 'value'], rows));
 }
 
 export async function traceMessage(context: CliContext, id: string): Promise<void> {
@@ -43,5 +39,5 @@ export async function traceMessage(context: CliContext, id: string): Promise<voi
     timeText(dueAt),
   ]);
   const headers = ['time', 'group', 'event', 'state', 'consumer', 'due'];
-  await show(context, { value: items, items, table: () => (rows.length === 0 ? 'no events' : table(headers, rows)) });
+  await show(context, listing(items, 'no events', headers, rows));
 }

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { expandHome } from '../../platform/runtime/index.ts';
 import { parseBootstrap } from '../cluster-access.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { table } from '../output.ts';
+import { listing, table } from '../output.ts';
 import type { Shown } from '../output.ts';
 import { readProfiles, requireProfile, writeProfiles } from '../profiles.ts';
 import { connectionOptions } from '../program-shared.ts';
@@ -66,11 +66,7 @@ export function listProfiles(): Shown {
       .map(([key, value]) => `${key}=${value}`)
       .join(' '),
   ]);
-  return {
-    value: items,
-    items,
-    table: () => (rows.length === 0 ? 'no profiles' : table(['profile', 'current', 'options'], rows)),
-  };
+  return listing(items, 'no profiles', ['profile', 'current', 'options'], rows);
 }
 
 export function deleteProfile(name: string): Shown {

@@ -20,7 +20,7 @@ import { invalidHeaders, optionHeaders } from '../../message/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, table } from '../output.ts';
+import { counted, listing, table } from '../output.ts';
 import { recordParser } from './produce-records.ts';
 import { produceInput } from './produce.ts';
 import { durationOption, durationText, messageJson, preview } from './queue-output.ts';
@@ -157,5 +157,5 @@ export async function peekQueue(context: CliContext, name: string, options: Peek
     preview(value),
   ]);
   const headers = ['id', 'state', 'attempts', 'priority', 'time left', 'key', 'value'];
-  await show(context, { value: items, items, table: () => (rows.length === 0 ? 'no messages' : table(headers, rows)) });
+  await show(context, listing(items, 'no messages', headers, rows));
 }

@@ -15,7 +15,7 @@ import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { bytesText, counted, facts, printable, table } from '../output.ts';
+import { bytesText, counted, facts, listing, printable, table } from '../output.ts';
 import type { Cell } from '../output.ts';
 import { configValues } from '../units.ts';
 import { requireConfigKeys } from './config-change.ts';
@@ -144,11 +144,7 @@ export async function listQueues(context: CliContext): Promise<void> {
       ? [[name, null, partitions, ...COUNT_HEADERS.map(() => null)]]
       : subscriptions.map((each) => [name, each.group, partitions, ...countCells(each)]),
   );
-  await show(context, {
-    value: items,
-    items,
-    table: () => (rows.length === 0 ? 'no queues' : table(['queue', 'group', 'partitions', ...COUNT_HEADERS], rows)),
-  });
+  await show(context, listing(items, 'no queues', ['queue', 'group', 'partitions', ...COUNT_HEADERS], rows));
 }
 
 function accountingOf(counts: SubscriptionCounts): QueueAccounting {

@@ -3,7 +3,7 @@ import { partitionName, TransactionAdmin } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { facts, printable, table } from '../output.ts';
+import { facts, listing, printable, table } from '../output.ts';
 
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
 
@@ -15,12 +15,10 @@ export async function listTransactions(context: CliContext, options: { readonly 
     producerId,
     coordinator,
   ]);
-  await show(context, {
-    value: items,
-    items,
-    table: () =>
-      rows.length === 0 ? 'no transactions' : table(['transactional id', 'state', 'producer id', 'coordinator'], rows),
-  });
+  await show(
+    context,
+    listing(items, 'no transactions', ['transactional id', 'state', 'producer id', 'coordinator'], rows),
+  );
 }
 
 export async function describeTransaction(context: CliContext, id: string): Promise<void> {

@@ -10,7 +10,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { wholeNumber } from '../option-values.ts';
-import { printable, table } from '../output.ts';
+import { listing, printable, table } from '../output.ts';
 
 export interface PasswordOptions {
   readonly passwordFile?: string;
@@ -73,11 +73,7 @@ export async function userList(context: CliContext): Promise<void> {
     }))
     .sort((left, right) => (left.name < right.name ? -1 : 1));
   const rows = users.map(({ name, credentials }) => [name, credentials.map(({ mechanism }) => mechanism).join(', ')]);
-  await show(context, {
-    value: users,
-    items: users,
-    table: () => (rows.length === 0 ? 'no users' : table(['user', 'credentials'], rows)),
-  });
+  await show(context, listing(users, 'no users', ['user', 'credentials'], rows));
 }
 
 async function passwordFrom(file: string): Promise<string> {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { adminGet } from '../../../src/cli/admin-get.ts';
+import { adminClient } from '../../../src/cli/admin-get.ts';
 import { EXIT } from '../../../src/cli/exit-code.ts';
 
 it('a node that dies while it answers cannot be reached', async () => {
@@ -13,7 +13,7 @@ it('a node that dies while it answers cannot be reached', async () => {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  await expect(adminGet(2000)(`127.0.0.1:${port}`, '/v1/status')).rejects.toMatchObject({
+  await expect(adminClient(2000)(`127.0.0.1:${port}`, '/v1/status')).rejects.toMatchObject({
     exitCode: EXIT.unreachable,
     message: `cannot reach the admin server at 127.0.0.1:${port}: aborted`,
   });
