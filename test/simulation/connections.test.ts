@@ -10,7 +10,7 @@ import { serveApi } from './http-api-rig.ts';
 const as = (user) => ({ headers: { authorization: `Basic ${btoa(`${user}:${passwordOf(user)}`)}` } });
 
 function cli(cluster, begin, format = 'table') {
-  const api = (_address, method, path, json) =>
+  const api = (_address, path, { method, json }) =>
     begin(`${method} ${path.slice('/api/v1'.length)}`, json && JSON.parse(json));
   const ports = cluster.world.machine('operator').ports();
   return async (command, ...args) => {

@@ -9,7 +9,7 @@ import type { Clock } from '../../platform/ports/index.ts';
 import { LEADER_CHANGED } from '../forwarding/index.ts';
 import { storedMessage } from '../service/leader-read.ts';
 import { ok, payloadBytes, queueError } from '../service/index.ts';
-import type { LeaderCalls, LeaderHandler, PartitionRef, QueueError, Result, StoredMessage } from '../service/index.ts';
+import type { LeaderCall, LeaderCalls, LeaderHandler, QueueError, Result, StoredMessage } from '../service/index.ts';
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
 import { readPage } from './pages.ts';
@@ -45,21 +45,15 @@ export interface KeySearch {
   readonly foundBytesMax: number;
 }
 
-type Call<Request, Response> = (
-  target: PartitionRef,
-  request: Request,
-  timeoutMs?: number,
-) => Promise<Result<Response>>;
-
 export interface LogCalls<Pull = PullRequest> {
-  readonly pull: Call<Pull, Pulled>;
-  readonly extent: Call<null, Extent>;
+  readonly pull: LeaderCall<Pull, Pulled>;
+  readonly extent: LeaderCall<null, Extent>;
   /** The first message stored at or after the time. If there is none: the end, and the timestamp -1. */
-  readonly atTime: Call<number, { readonly offset: number; readonly timestamp: number }>;
+  readonly atTime: LeaderCall<number, { readonly offset: number; readonly timestamp: number }>;
   /** By {@link LogFormat.offsetOf}. */
-  readonly message: Call<number, StoredMessage | null>;
+  readonly message: LeaderCall<number, StoredMessage | null>;
   /** The newest matches, oldest first. */
-  readonly search: Call<KeySearch, readonly StoredMessage[]>;
+  readonly search: LeaderCall<KeySearch, readonly StoredMessage[]>;
   stop(): void;
 }
 
@@ -127,7 +121,7 @@ export function defineLogCalls<Pull extends PullRequest>(
   const define = <Request, Response>(
     name: string,
     handler: LeaderHandler<Request, Response>,
-  ): Call<Request, Response> =>
+  ): LeaderCall<Request, Response> =>
     leaders.define(`rocketmq-${name}`, (partition, request: Request) =>
       // The log reports its own failure, and another replica takes over.
       handler(partition, request).catch((error: unknown) =>

@@ -5,6 +5,7 @@ import { userName } from '../../../security/index.ts';
 import type { Principal } from '../../../security/index.ts';
 import type { ConnectionInfo } from '../../../server/index.ts';
 import type { NodeServices } from '../../index.ts';
+import { RateSampler } from './rate-sampler.ts';
 import type { Connection, ConnectionTraffic } from './schemas/index.ts';
 
 type Traffic = Static<typeof ConnectionTraffic>;
@@ -44,21 +45,10 @@ function trafficOf({ bytesIn, bytesOut, published, delivered }: Traffic): Traffi
   return { bytesIn, bytesOut, published, delivered };
 }
 
-function perSecond(now: Traffic, before: Traffic, elapsedMs: number): Traffic {
-  const rate = (name: keyof Traffic): number => Math.round(((now[name] - before[name]) * 1e5) / elapsedMs) / 100;
-  return {
-    bytesIn: rate('bytesIn'),
-    bytesOut: rate('bytesOut'),
-    published: rate('published'),
-    delivered: rate('delivered'),
-  };
-}
-
 /** It samples the counters only when asked, so an unwatched node does no work. */
 export class NodeConnections {
   readonly #node: NodeServices;
-  #sampledAt = -Infinity;
-  #samples = new Map<number, { readonly totals: Traffic; readonly rates: Traffic }>();
+  readonly #sampler = new RateSampler<number, Traffic>();
   #firstWindow: Promise<void> | null = null;
 
   constructor(node: NodeServices) {
@@ -113,7 +103,7 @@ export class NodeConnections {
       clientName,
       connectedAt,
       totals: trafficOf(connection),
-      rates: this.#samples.get(connection.id)?.rates ?? NO_TRAFFIC,
+      rates: this.#sampler.rates.get(connection.id) ?? NO_TRAFFIC,
       consumerCount: consumers.length,
       consumers: consumers.slice(0, CONSUMERS_MAX),
     };
@@ -122,7 +112,7 @@ export class NodeConnections {
   /** Without a recent sample, it waits for a second one. */
   async #updateRates(): Promise<void> {
     const { clock } = this.#node.options.ports;
-    if (this.#firstWindow === null && clock.now() - this.#sampledAt > WINDOW_MAX_MS) {
+    if (this.#firstWindow === null && clock.now() - this.#sampler.sampledAt > WINDOW_MAX_MS) {
       this.#sample();
       this.#firstWindow = new Promise((resolve) => {
         clock.setTimer(millis(WINDOW_MIN_MS), () => {
@@ -133,15 +123,11 @@ export class NodeConnections {
       });
     }
     await this.#firstWindow;
-    if (clock.now() - this.#sampledAt >= WINDOW_MIN_MS) this.#sample();
+    if (clock.now() - this.#sampler.sampledAt >= WINDOW_MIN_MS) this.#sample();
   }
 
   #sample(): void {
-    const now = this.#node.options.ports.clock.now();
-    const samples = this.#node.clients.connections.list().map((each) => {
-      const before = this.#samples.get(each.id)?.totals ?? NO_TRAFFIC;
-      return [each.id, { totals: trafficOf(each), rates: perSecond(each, before, now - this.#sampledAt) }] as const;
-    });
-    [this.#samples, this.#sampledAt] = [new Map(samples), now];
+    const totals = new Map(this.#node.clients.connections.list().map((each) => [each.id, trafficOf(each)]));
+    this.#sampler.sample(this.#node.options.ports.clock.now(), totals);
   }
 }

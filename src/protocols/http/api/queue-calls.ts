@@ -1,26 +1,29 @@
 /** Calls the node's queue service as the HTTP caller: within its quotas, and with errors as HTTP statuses. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
+import type { RoutingErrorCode, RoutingResult } from '../../../queue/routing/index.ts';
 import { ok } from '../../../queue/service/index.ts';
-import type { QueueErrorCode, Queues, Result, Source } from '../../../queue/service/index.ts';
+import type { Queues, Source } from '../../../queue/service/index.ts';
 import { acquireAll, QuotaAccount, userName } from '../../../security/index.ts';
 import type { Cost } from '../../../security/index.ts';
 import { ApiError } from './api-error.ts';
 import { CLIENT_ID } from './caller-clients.ts';
 import type { ApiCall } from './endpoint.ts';
 
-export const QUEUE_STATUS: Readonly<Record<QueueErrorCode, number>> = {
+export const QUEUE_STATUS: Readonly<Record<RoutingErrorCode, number>> = {
   invalid: 400,
   denied: 403,
   'not-found': 404,
   conflict: 409,
   stale: 409,
+  locked: 409,
+  exclusive: 409,
   unsupported: 409,
   'too-large': 413,
   full: 429,
   unavailable: 503,
 };
 
-export function valueOf<Value>(result: Result<Value>): Value {
+export function valueOf<Value>(result: RoutingResult<Value>): Value {
   if (result.kind === 'ok') return result.value;
   throw new ApiError(QUEUE_STATUS[result.code], result.message);
 }

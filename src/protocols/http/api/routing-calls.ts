@@ -1,19 +1,13 @@
-/** Calls the node's routing service as the HTTP caller, with errors as HTTP statuses. */
-import type { Arguments, Routing, RoutingErrorCode, RoutingResult, Session } from '../../../queue/routing/index.ts';
+/** Calls the node's routing service as the HTTP caller. */
+import type { Arguments, Routing, RoutingResult, Session } from '../../../queue/routing/index.ts';
 import { ApiError } from './api-error.ts';
 import type { ApiCall } from './endpoint.ts';
-import { QUEUE_STATUS, requestName } from './queue-calls.ts';
+import { requestName } from './queue-calls.ts';
 
-const STATUS: Readonly<Record<RoutingErrorCode, number>> = { ...QUEUE_STATUS, locked: 409, exclusive: 409 };
 const DEPTH_MAX = 16;
 
 export function routingOf(call: ApiCall): Routing {
   return call.node.routing.as(call.caller, requestName(call), 'http');
-}
-
-export function routed<Value>(result: RoutingResult<Value>): Value {
-  if (result.kind === 'ok') return result.value;
-  throw new ApiError(STATUS[result.code], result.message);
 }
 
 export async function inSession<Value>(

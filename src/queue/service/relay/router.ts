@@ -17,7 +17,7 @@ import type {
   StreamMethod,
   Streams,
 } from '../../../replication/rpc/index.ts';
-import type { LeaderCalls, LeaderHandler, PartitionRef } from '../queue-service.ts';
+import type { LeaderCall, LeaderCalls, LeaderHandler, PartitionRef } from '../queue-service.ts';
 import { queueError } from '../result.ts';
 import type { QueueError, Result } from '../result.ts';
 
@@ -203,7 +203,7 @@ export class Router implements LeaderCalls {
     name: string,
     handler: LeaderHandler<Request, Response>,
     isRequest?: RequestCheck,
-  ): (target: PartitionRef, request: Request, timeoutMs?: number) => Promise<Result<Response>> {
+  ): LeaderCall<Request, Response> {
     const method: LeaderMethod<Request> = { name, isRequest };
     this.serve(method, (partition, request) => handler(partition, request));
     return (target, request, timeoutMs = REQUEST_TIMEOUT_MS) =>

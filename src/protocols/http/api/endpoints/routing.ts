@@ -6,7 +6,8 @@ import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { argumentsOf, inSession, routed, routingOf } from '../routing-calls.ts';
+import { valueOf } from '../queue-calls.ts';
+import { argumentsOf, inSession, routingOf } from '../routing-calls.ts';
 import * as schemas from '../schemas/index.ts';
 import { Done, input, Name, Page, Search } from '../schemas/index.ts';
 
@@ -22,7 +23,7 @@ const ADMINISTERS = { requires: onCluster('alter'), returns: Done } as const;
 const AS_IN_AMQP = 'describe on the cluster, and what an AMQP client needs for it';
 
 async function done(change: Promise<RoutingResult<unknown>>): Promise<{ readonly ok: true }> {
-  routed(await change);
+  valueOf(await change);
   return { ok: true };
 }
 
