@@ -6,7 +6,7 @@ import { deadLetterQueuesAmong } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, listing, table } from '../output.ts';
+import { counted, listing } from '../output.ts';
 import { peekStates } from './queue-messages.ts';
 import { durationText, messageIdOption, messageJson, preview } from './queue-output.ts';
 import { requireSource } from './queue.ts';

@@ -6,7 +6,7 @@ import type { ClusterStatusView } from '../../protocols/http/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, facts, listing, table } from '../output.ts';
+import { counted, facts, listing } from '../output.ts';
 
 const POLL_MS = 250;
 

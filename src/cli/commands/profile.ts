@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { expandHome } from '../../platform/runtime/index.ts';
 import { parseBootstrap } from '../cluster-access.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { listing, table } from '../output.ts';
+import { listing } from '../output.ts';
 import type { Shown } from '../output.ts';
 import { readProfiles, requireProfile, writeProfiles } from '../profiles.ts';
 import { connectionOptions } from '../program-shared.ts';

@@ -20,7 +20,7 @@ import { invalidHeaders, optionHeaders } from '../../message/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, listing, table } from '../output.ts';
+import { counted, listing } from '../output.ts';
 import { recordParser } from './produce-records.ts';
 import { produceInput } from './produce.ts';
 import { durationOption, durationText, messageJson, preview } from './queue-output.ts';

@@ -15,7 +15,7 @@ import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { bytesText, counted, facts, listing, printable, table } from '../output.ts';
+import { bytesText, counted, facts, listing, printable } from '../output.ts';
 import type { Cell } from '../output.ts';
 import { configValues } from '../units.ts';
 import { requireConfigKeys } from './config-change.ts';

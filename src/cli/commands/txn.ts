@@ -3,7 +3,7 @@ import { partitionName, TransactionAdmin } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { facts, listing, printable, table } from '../output.ts';
+import { facts, listing, printable } from '../output.ts';
 
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
 

@@ -10,7 +10,7 @@ import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { wholeNumber } from '../option-values.ts';
-import { listing, printable, table } from '../output.ts';
+import { listing, printable } from '../output.ts';
 
 export interface PasswordOptions {
   readonly passwordFile?: string;

@@ -1,4 +1,4 @@
-/** Calls the node's routing service as the HTTP caller. */
+/** Calls the node's routing service as the HTTP caller, and checks the argument tables of requests. */
 import type { Arguments, Routing, RoutingResult, Session } from '../../../queue/routing/index.ts';
 import { ApiError } from './api-error.ts';
 import type { ApiCall } from './endpoint.ts';
