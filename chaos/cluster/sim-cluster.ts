@@ -21,9 +21,10 @@ import type { NodeEnd, RunningNode, StartRefused } from '../../src/node/index.ts
 import { preloadProtocols } from '../../src/node/protocol-servers.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { Ports } from '../../src/platform/ports/index.ts';
-import { LifeEnded, World } from '../sim/index.ts';
-import type { CrashMode, Machine } from '../sim/index.ts';
+import { LifeEnded } from '../sim/index.ts';
+import type { Machine } from '../sim/index.ts';
 import { framedHttp2 } from '../wire/framed-streams.ts';
+import { SimNodes } from './sim-nodes.ts';
 import { withSizes } from './small-sizes.ts';
 import type { Sizes } from './small-sizes.ts';
 
@@ -61,24 +62,8 @@ const SMALL = [
 /** How patient clients in the simulation are: less than in the field, so that short runs see retries. */
 const CLIENT = { requestTimeoutMs: 3000, connectTimeoutMs: 1000, callTimeoutMs: 30_000 };
 
-export class SimCluster {
-  readonly world: World;
-  /** Nodes that ended by themselves, refused to start or exited, oldest first. */
-  readonly ends: {
-    readonly node: number;
-    readonly at: number;
-    readonly reason: string;
-    /** It cannot live with what is on its disk. */
-    readonly isData: boolean;
-  }[] = [];
-  /** Called when a node has ended by itself; a supervisor may start it from a later event. */
-  onEnd: ((node: number) => void) | null = null;
-  /** Called when a node has stopped because it was told to. */
-  onStopped: ((node: number) => void) | null = null;
+export class SimCluster extends SimNodes {
   readonly #options: SimClusterOptions;
-  readonly #numbers: readonly number[];
-  /** By number. */
-  readonly #machines: Machine[] = [];
   readonly #running = new Map<number, RunningNode>();
   readonly #ready = new Set<RunningNode>();
   /** Told to stop, and still at it, or dead before they were done. */
@@ -88,28 +73,8 @@ export class SimCluster {
   readonly #changed = new Map<number, readonly string[]>();
 
   constructor(options: SimClusterOptions) {
+    super(options);
     this.#options = options;
-    this.#numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
-    this.world = new World({ seed: options.seed, record: options.record ?? false });
-    for (const number of this.numbers()) {
-      const machine = this.machine(number);
-      machine.onExit = ({ code, reason }) => this.#ended(number, `exit ${code}: ${reason}`);
-    }
-  }
-
-  /** 1, 2, … */
-  numbers(): readonly number[] {
-    return this.#numbers;
-  }
-
-  machine(number: number): Machine {
-    const known = this.#machines[number];
-    if (known !== undefined) return known;
-    // A fault on a machine that no node runs on would pass for one that was survived.
-    assert(this.#numbers.includes(number), () => `there is no node ${number}: they are 1 to ${this.#numbers.length}`);
-    const machine = this.world.machine(`node${number}`);
-    this.#machines[number] = machine;
-    return machine;
   }
 
   /** The node that runs as `number`, or null. */
@@ -122,7 +87,6 @@ export class SimCluster {
     return [...this.#running.values()];
   }
 
-  /** Numbers of those that do not run. */
   dead(): readonly number[] {
     return this.numbers().filter((number) => !this.#running.has(number));
   }
@@ -201,7 +165,7 @@ export class SimCluster {
     const machine = this.machine(number);
     const result = await startNode(this.config(number), { ...machine.ports(), http2: framedHttp2 });
     if (result.kind === 'refused') {
-      this.#ended(number, result.message, true);
+      this.ended(number, result.message, true);
       machine.kill();
       return result;
     }
@@ -231,7 +195,6 @@ export class SimCluster {
       if (!this.machine(number).running && !except.includes(number)) this.launch(number);
   }
 
-  /** Starts a node without waiting; it may be refused or die while it starts. */
   launch(number: number): void {
     void this.tryStart(number).catch((error: unknown) => {
       if (!(error instanceof LifeEnded)) this.world.fail(error);
@@ -301,18 +264,19 @@ export class SimCluster {
     return this.world.now() - since;
   }
 
-  /** kill -9. */
-  kill(number: number): void {
-    this.machine(number).kill();
-    this.#running.delete(number);
+  override heal(): void {
+    super.heal();
+    this.endTwins();
   }
 
-  powerLoss(number: number, mode?: CrashMode): void {
-    this.machine(number).powerLoss(mode);
-    this.#running.delete(number);
+  isWhole(): boolean {
+    const topics = [...(this.image()?.topicsById.values() ?? [])];
+    return (
+      this.numbers().every((node) => this.isReady(node)) &&
+      topics.every(({ partitions }) => partitions.every(({ isr, replicas }) => isr.length === replicas.length))
+    );
   }
 
-  /** SIGTERM: controlled shutdown, then the process ends. */
   async stop(number: number): Promise<void> {
     const running = this.#running.get(number);
     if (running === undefined) return;
@@ -359,13 +323,11 @@ export class SimCluster {
 
   #onEnd(number: number, running: RunningNode, end: NodeEnd): void {
     if (this.#running.get(number) !== running) return;
-    this.#ended(number, end.kind === 'damaged' ? `damaged data: ${end.reason}` : end.kind, end.kind === 'damaged');
+    this.ended(number, end.kind === 'damaged' ? `damaged data: ${end.reason}` : end.kind, end.kind === 'damaged');
     this.machine(number).kill();
   }
 
-  #ended(number: number, reason: string, isData = false): void {
-    this.ends.push({ node: number, at: this.world.now(), reason, isData });
+  protected forget(number: number): void {
     this.#running.delete(number);
-    this.onEnd?.(number);
   }
 }

@@ -9,10 +9,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inWords } from '../checkers/index.ts';
-import { campaign } from '../nemesis/index.ts';
-import type { CampaignShape } from '../nemesis/index.ts';
 import { packageRoot } from '../mutants/index.ts';
 import { readReplay } from '../schedule/index.ts';
+import { playSeed } from '../seed.ts';
+import type { AnyShape } from '../seed.ts';
 import { buildId } from './build-id.ts';
 import { parsed, readRunOptions, UsageError } from './options.ts';
 import { canaryTrouble, EXIT, run } from './run.ts';
@@ -52,7 +52,7 @@ async function replayAll(folder: string): Promise<number> {
     const file = readReplay(readFileSync(join(folder, name), 'utf8'));
     if (typeof file === 'string') throw new UsageError(`${join(folder, name)}: ${file}`);
     const { seed, shape, decisions } = file;
-    const { failure, misfits } = await campaign({ seed, shape: shape as CampaignShape, decisions });
+    const { failure, misfits } = await playSeed({ seed, shape: shape as AnyShape, decisions });
     if (misfits.length > 0)
       process.stderr.write(`regression ${name}: ${misfits.length} of ${decisions.length} decisions no longer apply\n`);
     if (failure === null) continue;

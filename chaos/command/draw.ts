@@ -1,9 +1,10 @@
 /** `--html` of `chaos run` and `chaos replay`: runs one campaign with a recorder and writes its timeline. */
 import { appendFileSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { inWords } from '../checkers/index.ts';
-import { campaign } from '../nemesis/index.ts';
-import type { CampaignResult } from '../nemesis/index.ts';
-import { pageOf, Recorder } from '../report/index.ts';
+import { pageOf } from '../report/index.ts';
+import type { NodeRecorder } from '../report/index.ts';
+import { playSeed } from '../seed.ts';
+import type { SeedOptions, SeedResult } from '../seed.ts';
 import { buildId } from './build-id.ts';
 import { UsageError } from './options.ts';
 
@@ -20,9 +21,9 @@ export function needsWritable(path: string): void {
   }
 }
 
-export async function drawCampaign(path: string, options: Parameters<typeof campaign>[0]): Promise<CampaignResult> {
-  const recorders: Recorder[] = [];
-  const result = await campaign({ ...options, onStage: (stage) => void recorders.push(new Recorder(stage)) });
+export async function drawCampaign(path: string, options: SeedOptions): Promise<SeedResult> {
+  const recorders: NodeRecorder[] = [];
+  const result = await playSeed({ ...options, onRecorder: (recorder) => void recorders.push(recorder) });
   const notes = [
     `build ${buildId()}, profile ${result.shape.profile}, trace ${result.hash}; times are virtual`,
     result.failure === null ? 'nothing failed' : inWords(result.failure.invariant),

@@ -1,11 +1,11 @@
 /** What the process that counts and the processes that run seeds say to each other. */
-import type { ShapeOptions } from '../nemesis/index.ts';
+import type { SeedShape } from '../seed.ts';
 import type { SeedOutcome } from './seed-run.ts';
 
 /** Run this seed. */
 export interface Task {
   readonly seed: string;
-  readonly shape: ShapeOptions;
+  readonly shape: SeedShape;
   readonly shrinks: boolean;
   readonly commit: string;
 }

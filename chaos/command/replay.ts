@@ -5,10 +5,10 @@
  */
 import { readFileSync } from 'node:fs';
 import { inWords } from '../checkers/index.ts';
-import { campaign } from '../nemesis/index.ts';
-import type { CampaignResult, CampaignShape } from '../nemesis/index.ts';
 import { describeDecision, readReplay } from '../schedule/index.ts';
 import type { ReplayFile } from '../schedule/index.ts';
+import { playSeed } from '../seed.ts';
+import type { AnyShape, SeedResult } from '../seed.ts';
 import { buildId } from './build-id.ts';
 import { drawCampaign, needsWritable } from './draw.ts';
 import { parsed, readOutput, UsageError } from './options.ts';
@@ -27,8 +27,8 @@ export async function replay(args: readonly string[]): Promise<number> {
     say(`${path} was recorded on build ${file.commit}, but this is ${commit}; some decisions may no longer apply`);
   const html = values['html'] as string | undefined;
   if (html !== undefined) needsWritable(html);
-  const options = { seed: file.seed, shape: file.shape as CampaignShape, decisions: file.decisions };
-  const result = await (html === undefined ? campaign(options) : drawCampaign(html, options));
+  const options = { seed: file.seed, shape: file.shape as AnyShape, decisions: file.decisions };
+  const result = await (html === undefined ? playSeed(options) : drawCampaign(html, options));
   for (const { index, decision, event, reason } of result.misfits)
     say(`decision ${index} (${describeDecision(decision)}) no longer applies at event ${event}: ${reason}`);
   const { failure, hash, decisions, misfits } = result;
@@ -55,7 +55,7 @@ function readFile(path: string): ReplayFile {
   return file;
 }
 
-function tell(file: ReplayFile, { failure, hash, virtualMs }: CampaignResult): string {
+function tell(file: ReplayFile, { failure, hash, virtualMs }: SeedResult): string {
   const trace = `trace ${hash}${hash === file.hash ? ', as recorded' : `, recorded trace ${file.hash}`}`;
   if (failure === null) return `replay passed: ${(virtualMs / 1000).toFixed(1)} virtual seconds, ${trace}`;
   return [

@@ -5,9 +5,10 @@
  *  seed ─▶ campaign ─ fails ─▶ decisions done again: the same hash? ─▶ shrink decisions ─▶ shrink shape ─▶ replay file
  * ```
  */
-import { campaign, shrinkRun } from '../nemesis/index.ts';
-import type { CampaignResult, ShapeOptions, ShrinkOptions } from '../nemesis/index.ts';
+import type { ShrinkOptions } from '../nemesis/index.ts';
 import type { ReplayFile } from '../schedule/index.ts';
+import { playSeed, shrinkSeed } from '../seed.ts';
+import type { SeedResult, SeedShape } from '../seed.ts';
 
 export interface FoundViolation {
   readonly replay: ReplayFile;
@@ -23,7 +24,7 @@ export interface SeedOutcome {
   readonly hash: string;
   readonly virtualMs: number;
   readonly acked: number;
-  /** See `CampaignResult.tolerated`. */
+  /** See `RunResult.tolerated`. */
   readonly tolerated: Readonly<Record<string, number>>;
   readonly faults: Readonly<Record<string, number>>;
   readonly markers: readonly string[];
@@ -34,7 +35,7 @@ export interface SeedOutcome {
 
 export interface SeedRunOptions extends ShrinkOptions {
   readonly seed: string;
-  readonly shape: ShapeOptions;
+  readonly shape: SeedShape;
   readonly shrinks: boolean;
   readonly commit: string;
   /** Told at once that the seed has failed, with its schedule as it came. */
@@ -43,22 +44,22 @@ export interface SeedRunOptions extends ShrinkOptions {
 
 export async function runSeed(options: SeedRunOptions): Promise<SeedOutcome> {
   const { seed, shape } = options;
-  const first = await campaign({ seed, ...shape });
+  const first = await playSeed({ seed, ...shape });
   const { hash, virtualMs, acked, tolerated, faults, failure, markers } = first;
   const known = { seed, hash, virtualMs, acked, tolerated, faults, markers };
   if (failure === null) return { ...known, violation: null, isUnrepeatable: false };
   const { details } = failure;
   const asItCame = { replay: replayOf(first, options.commit), before: first.decisions.length, runs: 0, details };
   options.onFound({ ...known, violation: asItCame, isUnrepeatable: false });
-  const again = await campaign({ seed, shape: first.shape, decisions: first.decisions });
+  const again = await playSeed({ seed, shape: first.shape, decisions: first.decisions });
   const isUnrepeatable = again.hash !== hash;
-  const shrunk = options.shrinks && !isUnrepeatable ? await shrinkRun(first, options) : { result: first, runs: 0 };
+  const shrunk = options.shrinks && !isUnrepeatable ? await shrinkSeed(first, options) : { result: first, runs: 0 };
   const violation = { ...asItCame, replay: replayOf(shrunk.result, options.commit), runs: shrunk.runs };
   return { ...known, violation, isUnrepeatable };
 }
 
 /** `result` failed. */
-function replayOf({ seed, shape, hash, decisions, failure }: CampaignResult, commit: string): ReplayFile {
+function replayOf({ seed, shape, hash, decisions, failure }: SeedResult, commit: string): ReplayFile {
   const { invariant = '', text = '' } = failure ?? {};
   return { kind: 'flotilla-replay', commit, seed, profile: shape.profile, invariant, text, hash, shape, decisions };
 }

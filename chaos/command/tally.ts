@@ -41,6 +41,7 @@ const LINES_MAX = 20;
 export class Tally {
   readonly #faults = new Map<string, number>();
   readonly #tolerated = new Map<string, number>();
+  readonly #known: readonly string[];
   readonly #markers = new Set<string>();
   readonly violations: { readonly found: TalliedViolation; readonly replay: string | null }[] = [];
   #virtualMs = 0;
@@ -48,6 +49,11 @@ export class Tally {
   acked = 0;
   /** Seeds that were run a second time, and gave the same trace. */
   repeated = 0;
+
+  /** @param markers the states that the profile can reach */
+  constructor(markers: object = MARKERS) {
+    this.#known = Object.keys(markers);
+  }
 
   add({ virtualMs, acked, tolerated, faults, markers }: SeedOutcome): void {
     this.seeds += 1;
@@ -65,7 +71,7 @@ export class Tally {
 
   /** Names of states that no run has reached. */
   neverReached(): readonly string[] {
-    return Object.keys(MARKERS).filter((name) => !this.#markers.has(name));
+    return this.#known.filter((name) => !this.#markers.has(name));
   }
 
   report(coreSeconds: number, hash?: string): RunReport {
@@ -75,7 +81,7 @@ export class Tally {
       coreSeconds: rounded(coreSeconds, 1),
       faults: Object.fromEntries([...this.#faults].sort(([left], [right]) => (left < right ? -1 : 1))),
       markersReached: this.#markers.size,
-      markersTotal: Object.keys(MARKERS).length,
+      markersTotal: this.#known.length,
       markersMissed: this.neverReached(),
       violations: this.violations.map(({ found, replay }) => reported(found, replay)),
       ...(hash === undefined ? {} : { hash }),
@@ -87,7 +93,7 @@ export class Tally {
     const seconds = Math.floor(elapsedMs / 1000);
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
     const faults = [...this.#faults.values()].reduce((sum, each) => sum + each, 0);
-    const states = `${this.#markers.size}/${Object.keys(MARKERS).length} states`;
+    const states = `${this.#markers.size}/${this.#known.length} states`;
     const bad = this.violations.length === 0 ? 'no violation' : `${this.violations.length} VIOLATIONS`;
     return `${clock}  ${this.seeds} seeds  ${this.simulatedHours.toFixed(2)} simulated h  ${faults} faults  ${states}  ${bad}`;
   }
@@ -102,7 +108,7 @@ export class Tally {
       `${this.seeds} seed${this.seeds === 1 ? '' : 's'}, ${this.simulatedHours.toFixed(2)} simulated hours in ${coreSeconds.toFixed(0)} core seconds` +
         ` (${perMinute(this.seeds)} seeds and ${perMinute(this.simulatedHours)} h per core minute), ${this.acked} records acknowledged`,
       `faults: ${counts.length === 0 ? 'none' : counts.join(', ')}`,
-      `states reached: ${this.#markers.size} of ${Object.keys(MARKERS).length}` +
+      `states reached: ${this.#markers.size} of ${this.#known.length}` +
         (never.length === 0 || this.seeds < 100 ? '' : `; not reached: ${never.join(', ')}`),
       `tolerated anomalies: ${tolerated.length === 0 ? 'none' : tolerated.join(', ')}`,
       `run twice with the same trace: ${this.repeated}`,

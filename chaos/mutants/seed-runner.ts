@@ -8,17 +8,17 @@
  * With `"shrinks":true` a last one follows: `{"seed":2,"schedule":["485.2 kill node3"]}`.
  */
 import { writeSync } from 'node:fs';
-import { campaign, shrinkRun } from '../nemesis/index.ts';
-import type { FaultName, FixedShape } from '../nemesis/index.ts';
 import { describeDecision } from '../schedule/index.ts';
+import { playSeed, shrinkSeed } from '../seed.ts';
+import type { SeedShape } from '../seed.ts';
 import type { SeedLine } from './seed-hunt.ts';
 
 interface Order {
   readonly from: number;
   readonly seeds: number;
   /** Null: as the seed draws. */
-  readonly faults: readonly FaultName[] | null;
-  readonly shape: FixedShape | null;
+  readonly faults: readonly string[] | null;
+  readonly shape: NonNullable<SeedShape['shape']> | null;
   readonly shrinks?: boolean;
 }
 
@@ -39,12 +39,12 @@ process.on('unhandledRejection', escaped);
 for (; seed < from + seeds; seed += 1) {
   const chosen = { ...(faults === null ? {} : { faults }), ...(shape === null ? {} : { shape }) };
   // As `flotilla chaos run` names it.
-  const run = await campaign({ seed: seed.toString(16), ...chosen });
+  const run = await playSeed({ seed: seed.toString(16), ...chosen });
   const { failure } = run;
   if (failure !== null) {
     say({ seed, invariant: failure.invariant, text: failure.text });
     if (shrinks) {
-      const { result } = await shrinkRun(run, { now: () => performance.now(), onShrinking: () => undefined });
+      const { result } = await shrinkSeed(run, { now: () => performance.now(), onShrinking: () => undefined });
       say({ seed, schedule: result.decisions.map(describeDecision) });
     }
     process.exit(1);

@@ -22,6 +22,7 @@ import { Budget } from './budget.ts';
 import { comesBackWithout, drawDead, SLOW_SYNC_MS } from './comeback.ts';
 import { failureOf } from './failure.ts';
 import type { Failure } from './failure.ts';
+import { FAULTS } from './faults.ts';
 import { leaveOut } from './left-out.ts';
 import { Nemesis } from './nemesis.ts';
 import { isBeyond } from './profiles.ts';
@@ -39,14 +40,13 @@ export interface CampaignOptions extends ShapeOptions {
   readonly onStage?: (stage: Stage) => void;
 }
 
-export interface CampaignResult {
+/** The result of a seed, whatever runs on the nodes. */
+export interface RunResult<Shape> {
   readonly seed: string;
-  readonly shape: CampaignShape;
+  readonly shape: Shape;
   readonly hash: string;
   readonly virtualMs: number;
   readonly acked: number;
-  readonly failed: number;
-  readonly elections: number;
   /** What was seen and is no violation: anomalies that Kafka's model of writing allows, histories too long to judge (R11). */
   readonly tolerated: Readonly<Record<string, number>>;
   /** Faults that did something, by name; empty in a replay. */
@@ -57,11 +57,16 @@ export interface CampaignResult {
   readonly misfits: readonly Misfit[];
   /** When the faults ended; null: it failed before. */
   readonly healedAt: number | null;
+  readonly failure: Failure | null;
+}
+
+export interface CampaignResult extends RunResult<CampaignShape> {
+  readonly failed: number;
+  readonly elections: number;
   /** Null when it failed, and beyond the budget, where nothing need recover. */
   readonly recovery: Recovery | null;
   /** What became of the partitions beyond the budget; null otherwise. */
   readonly loud: LoudOutcome | null;
-  readonly failure: Failure | null;
 }
 
 /** A campaign that failed, for who expects none. */
@@ -85,7 +90,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const schedule = new Schedule(cluster);
   const beyond = isBeyond(shape.profile);
   const budget = new Budget(cluster, { ...shape, fragile: history.fragile, beyond });
-  const nemesis = new Nemesis({ cluster, shape, random: draw.fork('faults'), budget, schedule });
+  const nemesis = new Nemesis({ cluster, shape, faults: FAULTS, random: draw.fork('faults'), budget, schedule });
   let recovery: Recovery | null = null;
   let loud: LoudOutcome | null = null;
   let healedAt: number | null = null;

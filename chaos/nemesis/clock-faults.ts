@@ -3,12 +3,12 @@
  * may depend on them; how long things take may.
  */
 import { duration, pick } from './harm.ts';
-import type { FaultContext } from './harm.ts';
+import type { NodeFaultContext } from './harm.ts';
 
 const SECOND = 1000;
 const DAY = 86_400 * SECOND;
 
-function rateAndSkew({ cluster, random, act }: FaultContext): void {
+function rateAndSkew({ cluster, random, act }: NodeFaultContext): void {
   const node = pick(random, cluster.numbers());
   if (node === null) return;
   act({ kind: 'rate', node, rate: 0.95 + 0.1 * random.fraction() });
@@ -16,7 +16,7 @@ function rateAndSkew({ cluster, random, act }: FaultContext): void {
 }
 
 /** From one second to one day, either way, as when somebody sets the clock or a time server lies; some jump back later. */
-function jump({ cluster, random, act, later }: FaultContext): void {
+function jump({ cluster, random, act, later }: NodeFaultContext): void {
   const node = pick(random, cluster.numbers());
   if (node === null) return;
   const size = Math.round(SECOND * (DAY / SECOND) ** random.fraction());
@@ -27,14 +27,14 @@ function jump({ cluster, random, act, later }: FaultContext): void {
 }
 
 /** As in a virtual machine that was stopped, except that packets still arrive. */
-function freezeThenLeap({ cluster, random, act, later }: FaultContext): void {
+function freezeThenLeap({ cluster, random, act, later }: NodeFaultContext): void {
   const node = pick(random, cluster.numbers());
   if (node === null || !act({ kind: 'freeze', node })) return;
   later(duration(random, 20, 8000), () => act({ kind: 'thaw', node }));
 }
 
 /** Node's own timers may be early by a millisecond; a busy machine's are late. */
-function wrongTimers({ cluster, random, act, later }: FaultContext): void {
+function wrongTimers({ cluster, random, act, later }: NodeFaultContext): void {
   const node = pick(random, cluster.numbers());
   const late = random.below(2) === 0 ? 1 : duration(random, 10, 1000);
   if (node === null || !act({ kind: 'timers', node, early: 1, late })) return;

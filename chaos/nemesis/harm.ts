@@ -4,21 +4,28 @@
  */
 import type { Random } from '../../raft/index.ts';
 import type { Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
-import type { SimCluster } from '../cluster/index.ts';
+import type { SimCluster, SimNodes } from '../cluster/index.ts';
 import type { Deed } from '../schedule/index.ts';
 import type { CrashMode } from '../sim/index.ts';
 import type { Budget } from './budget.ts';
 
-export interface FaultContext {
-  readonly cluster: SimCluster;
+/** For faults that apply to any program on the nodes. */
+export interface NodeFaultContext {
+  readonly cluster: SimNodes;
   readonly random: Random;
-  readonly budget: Budget;
+  readonly budget: Pick<Budget, 'mayLosePower' | 'maySpoil' | 'mayFailLog' | 'mayWipe' | 'mayReplace'>;
   /** Does it now; false when it does not fit. */
   readonly act: (deed: Deed) => boolean;
   /** Calls back so many milliseconds later, unless the faults are over by then: the heal undoes what is left. */
   readonly later: (delay: number, then: () => void) => void;
   /** Starts the node after a while, or at the heal, unless it runs then. */
   readonly restart: (node: number, after: number) => void;
+}
+
+/** For faults that look into brokers. */
+export interface FaultContext extends NodeFaultContext {
+  readonly cluster: SimCluster;
+  readonly budget: Budget;
 }
 
 const MODES: readonly CrashMode[] = ['lose-all', 'mixed', 'keep-all'];
@@ -40,12 +47,12 @@ export function absence(random: Random, least: number, most: number): number {
   return random.below(8) === 0 ? duration(random, most, ABSENT_MS) : duration(random, least, most);
 }
 
-export function running(cluster: SimCluster): readonly number[] {
+export function running(cluster: SimNodes): readonly number[] {
   return cluster.numbers().filter((number) => cluster.machine(number).running);
 }
 
 /** Two different nodes; null when there is only one. */
-export function pickPair({ cluster, random }: FaultContext): readonly [from: number, to: number] | null {
+export function pickPair({ cluster, random }: NodeFaultContext): readonly [from: number, to: number] | null {
   const from = pick(random, cluster.numbers());
   const to = pick(
     random,
@@ -58,12 +65,12 @@ export function nameOf(node: number): string {
   return `node${node}`;
 }
 
-export function kill({ act, random, restart }: FaultContext, node: number | null): void {
+export function kill({ act, random, restart }: NodeFaultContext, node: number | null): void {
   if (node !== null && act({ kind: 'kill', node })) restart(node, absence(random, 20, 4000));
 }
 
 /** Power loss where the budget allows it, else a kill. `wanted` is drawn when absent. */
-export function losePower(context: FaultContext, node: number, wanted?: CrashMode): void {
+export function losePower(context: NodeFaultContext, node: number, wanted?: CrashMode): void {
   const { act, random, restart, budget } = context;
   if (!budget.mayLosePower(node)) return kill(context, node);
   const mode = wanted ?? pick(random, MODES) ?? 'mixed';
@@ -71,14 +78,14 @@ export function losePower(context: FaultContext, node: number, wanted?: CrashMod
 }
 
 /** Nothing from `from` arrives at `to` for so many milliseconds. */
-export function block({ act, later }: FaultContext, from: string, to: string, milliseconds: number): void {
+export function block({ act, later }: NodeFaultContext, from: string, to: string, milliseconds: number): void {
   if (from === to || !act({ kind: 'block', from, to })) return;
   later(milliseconds, () => act({ kind: 'unblock', from, to }));
 }
 
 /** What `from` sends to `to` is slow for a while. */
 export function slowLink(
-  { act, later }: FaultContext,
+  { act, later }: NodeFaultContext,
   [from, to]: readonly [from: number, to: number],
   latency: { readonly least: number; readonly tail: number },
   milliseconds: number,
@@ -89,7 +96,7 @@ export function slowLink(
 }
 
 /** Cut off from all other machines or, half the time, from the other nodes only; both ways. */
-export function isolate(context: FaultContext, node: number | null): void {
+export function isolate(context: NodeFaultContext, node: number | null): void {
   const { cluster, random } = context;
   if (node === null) return;
   const self = nameOf(node);
@@ -102,12 +109,8 @@ export function isolate(context: FaultContext, node: number | null): void {
 }
 
 /** Every replica of every partition is in sync, and every node serves. */
-export function allWhole(cluster: SimCluster): boolean {
-  const topics = [...(cluster.image()?.topicsById.values() ?? [])];
-  return (
-    cluster.numbers().every((node) => cluster.isReady(node)) &&
-    topics.every(({ partitions }) => partitions.every(({ isr, replicas }) => isr.length === replicas.length))
-  );
+export function allWhole(cluster: SimNodes): boolean {
+  return cluster.isWhole();
 }
 
 export function partitionOfSomething({ cluster, random }: FaultContext): PartitionRecord | null {
@@ -122,7 +125,7 @@ export function leaderOfSomething(context: FaultContext): number | null {
   return partitionOfSomething(context)?.leader ?? null;
 }
 
-export function shuffled<T>({ random }: Pick<FaultContext, 'random'>, items: readonly T[]): readonly T[] {
+export function shuffled<T>({ random }: Pick<NodeFaultContext, 'random'>, items: readonly T[]): readonly T[] {
   const left = [...items];
   const drawn: T[] = [];
   while (left.length > 0) drawn.push(...left.splice(random.below(left.length), 1));
@@ -130,7 +133,7 @@ export function shuffled<T>({ random }: Pick<FaultContext, 'random'>, items: rea
 }
 
 /** At least two nodes, and not all; nobody where there are two or fewer. */
-export function drawRack(context: FaultContext): readonly number[] {
+export function drawRack(context: NodeFaultContext): readonly number[] {
   const nodes = shuffled(context, context.cluster.numbers());
   return nodes.length < 3 ? [] : nodes.slice(0, 2 + context.random.below(nodes.length - 2));
 }

@@ -1,11 +1,11 @@
 /** The face of the nemesis: faults, and campaigns of them. */
 export { campaign, CampaignFailure, passingCampaign } from './campaign.ts';
-export type { CampaignOptions, CampaignResult } from './campaign.ts';
-export { isSameFailure } from './failure.ts';
+export type { CampaignOptions, CampaignResult, RunResult } from './campaign.ts';
+export { failureOf, isSameFailure } from './failure.ts';
 export type { Failure } from './failure.ts';
 export { FAULT_NAMES, FAULTS } from './faults.ts';
 export type { FaultName } from './faults.ts';
-export type { FaultContext } from './harm.ts';
+export type { FaultContext, NodeFaultContext } from './harm.ts';
 export { isBeyond, PROFILE_NAMES, PROFILES } from './profiles.ts';
 export type { ProfileName } from './profiles.ts';
 export { LEFT_OUT } from './left-out.ts';

@@ -19,7 +19,7 @@
 import type { Random } from '../../raft/index.ts';
 import type { DiskOperation } from '../sim/index.ts';
 import { allWhole, duration, pick, running } from './harm.ts';
-import type { FaultContext } from './harm.ts';
+import type { FaultContext, NodeFaultContext } from './harm.ts';
 
 interface Moment {
   readonly operation: number;
@@ -37,7 +37,7 @@ function drawPhase(random: Random): 'start' | 'done' {
   return random.below(2) === 0 ? 'start' : 'done';
 }
 
-function killAtEvent({ cluster, random, act, restart }: FaultContext): void {
+function killAtEvent({ cluster, random, act, restart }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   if (node === null) return;
   const of = pick(random, ['event', 'timer', 'write'] as const) ?? 'event';
@@ -46,7 +46,7 @@ function killAtEvent({ cluster, random, act, restart }: FaultContext): void {
     restart(node, duration(random, 500, 4000));
 }
 
-function killInRename({ cluster, random, act, restart }: FaultContext): void {
+function killInRename({ cluster, random, act, restart }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   const name = pick<DiskOperation>(random, ['rename', 'rename', 'syncDirectory', 'removeFile', 'truncate']);
   if (node === null || name === null) return;
@@ -54,7 +54,7 @@ function killInRename({ cluster, random, act, restart }: FaultContext): void {
     restart(node, duration(random, 500, 4000));
 }
 
-function powerAtDisk({ cluster, random, budget, act, restart }: FaultContext): void {
+function powerAtDisk({ cluster, random, budget, act, restart }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   if (node === null || !budget.mayLosePower(node)) return;
   const operation = 1 + Math.floor(duration(random, 0, 200));
@@ -63,14 +63,14 @@ function powerAtDisk({ cluster, random, budget, act, restart }: FaultContext): v
     restart(node, duration(random, 500, 4000));
 }
 
-function killInShutdown({ cluster, random, act, restart }: FaultContext): void {
+function killInShutdown({ cluster, random, act, restart }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   if (node === null || !act({ kind: 'stop', node })) return;
   act({ kind: 'kill-at', node, ...drawMoment(random, 100) });
   restart(node, duration(random, 500, 4000));
 }
 
-function crashLoop({ cluster, random, act, later, restart }: FaultContext): void {
+function crashLoop({ cluster, random, act, later, restart }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   if (node === null || !act({ kind: 'kill', node })) return;
   let at = 0;
@@ -85,20 +85,20 @@ function crashLoop({ cluster, random, act, later, restart }: FaultContext): void
   restart(node, at + duration(random, 100, 2000));
 }
 
-function outOfMemory({ cluster, random, act }: FaultContext): void {
+function outOfMemory({ cluster, random, act }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   // Whoever supervises it starts it again.
   if (node !== null) act({ kind: 'exit', node });
 }
 
 /** Costs nothing: what needs a file waits, or is refused for now. */
-function noHandles({ cluster, random, act, later }: FaultContext): void {
+function noHandles({ cluster, random, act, later }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   if (node === null || !act({ kind: 'handles', node, on: true })) return;
   later(duration(random, 100, 5000), () => act({ kind: 'handles', node, on: false }));
 }
 
-function hammer({ cluster, random, act, later }: FaultContext): void {
+function hammer({ cluster, random, act, later }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   if (node === null) return;
   const [stands, goes] = [duration(random, 10, 1500), duration(random, 10, 500)];
@@ -127,14 +127,14 @@ function drawSettings(random: Random): readonly string[] {
   return all.filter(() => random.below(2) === 0);
 }
 
-function reconfigure({ cluster, random, act, restart }: FaultContext): void {
+function reconfigure({ cluster, random, act, restart }: NodeFaultContext): void {
   const node = pick(random, running(cluster));
   if (node === null || !act({ kind: 'configure', node, settings: drawSettings(random) })) return;
   if (random.below(2) === 0) act({ kind: 'stop', node });
   else if (act({ kind: 'kill', node })) restart(node, duration(random, 20, 2000));
 }
 
-function replaceDisk({ cluster, random, budget, act, restart }: FaultContext): void {
+function replaceDisk({ cluster, random, budget, act, restart }: NodeFaultContext): void {
   const node = allWhole(cluster) ? pick(random, running(cluster)) : null;
   if (node === null || !budget.mayWipe(node) || !act({ kind: 'kill', node })) return;
   act({ kind: 'wipe', node });

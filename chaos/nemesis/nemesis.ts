@@ -3,18 +3,18 @@
  * it does is in its schedule.
  */
 import type { Random } from '../../raft/index.ts';
-import type { SimCluster } from '../cluster/index.ts';
 import type { Schedule } from '../schedule/index.ts';
-import type { Budget } from './budget.ts';
-import { FAULTS } from './faults.ts';
-import type { FaultName } from './faults.ts';
 import { duration } from './harm.ts';
-import type { FaultContext } from './harm.ts';
+import type { NodeFaultContext } from './harm.ts';
 import type { CampaignShape } from './shape.ts';
 
-export interface NemesisParts {
-  readonly cluster: SimCluster;
-  readonly shape: CampaignShape;
+/** What a fault is given, for these nodes and this budget. */
+type ContextOf<Cluster, Budget> = NodeFaultContext & { readonly cluster: Cluster; readonly budget: Budget };
+
+export interface NemesisParts<Cluster, Budget, Name extends string> {
+  readonly cluster: Cluster;
+  readonly shape: Pick<CampaignShape, 'pace' | 'storms'> & { readonly faults: readonly Name[] };
+  readonly faults: Readonly<Record<Name, (context: ContextOf<Cluster, Budget>) => void>>;
   readonly random: Random;
   readonly budget: Budget;
   readonly schedule: Schedule;
@@ -30,18 +30,22 @@ const CALM_LOOK_MS = 10_000;
 /** The cluster works undisturbed for so long first. */
 const FIRST_MS = 300;
 
-export class Nemesis {
-  readonly #parts: NemesisParts;
-  readonly #context: Omit<FaultContext, 'act'>;
+export class Nemesis<
+  Cluster extends NodeFaultContext['cluster'],
+  Budget extends NodeFaultContext['budget'],
+  Name extends string,
+> {
+  readonly #parts: NemesisParts<Cluster, Budget, Name>;
+  readonly #context: Omit<ContextOf<Cluster, Budget>, 'act'>;
   #isOver = false;
   /** When a node that has died is to come back. */
   readonly #backAt = new Map<number, number>();
   /** Who is dead and stays so, whatever was planned. */
   dead: readonly number[] = [];
   /** Faults that did something, at once or later. */
-  readonly counts = new Map<FaultName, number>();
+  readonly counts = new Map<Name, number>();
 
-  constructor(parts: NemesisParts) {
+  constructor(parts: NemesisParts<Cluster, Budget, Name>) {
     this.#parts = parts;
     const { cluster, random, budget } = parts;
     this.#context = {
@@ -99,12 +103,12 @@ export class Nemesis {
     const { cluster, shape, random } = this.#parts;
     if (this.#isOver || cluster.world.now() >= until) return;
     const name = shape.faults[random.below(shape.faults.length)];
-    if (name !== undefined) FAULTS[name]({ ...this.#context, act: this.#actOf(name) });
+    if (name !== undefined) this.#parts.faults[name]({ ...this.#context, act: this.#actOf(name) });
     this.#after(-shape.pace * Math.log(1 - random.fraction()), () => this.#next(until));
   }
 
   /** The first thing that is done counts the fault. */
-  #actOf(name: FaultName): FaultContext['act'] {
+  #actOf(name: Name): NodeFaultContext['act'] {
     let isCounted = false;
     return (deed) => {
       const isDone = this.#parts.schedule.act(deed);

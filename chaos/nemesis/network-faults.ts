@@ -5,7 +5,7 @@
 import type { Deed } from '../schedule/index.ts';
 import type { LinkTroubles } from '../sim/index.ts';
 import { duration, nameOf, pick, pickPair, shuffled, slowLink } from './harm.ts';
-import type { FaultContext } from './harm.ts';
+import type { NodeFaultContext } from './harm.ts';
 import { PARTITION_FAULTS } from './partition-faults.ts';
 
 interface Way {
@@ -14,7 +14,7 @@ interface Way {
 }
 
 /** Between two nodes or, one time in four, between a node and a client; either direction. */
-function pickWay(context: FaultContext): Way | null {
+function pickWay(context: NodeFaultContext): Way | null {
   const { cluster, random } = context;
   const pair = pickPair(context);
   const nodes = new Set(cluster.numbers().map(nameOf));
@@ -30,7 +30,7 @@ function pickWay(context: FaultContext): Way | null {
 
 /** Something about one way for a while; half the time about the way back, too. */
 function forAWhile(
-  context: FaultContext,
+  context: NodeFaultContext,
   milliseconds: number,
   begin: (way: Way) => Deed,
   end: (way: Way) => Deed,
@@ -43,14 +43,14 @@ function forAWhile(
     if (act(begin(each))) later(milliseconds, () => act(end(each)));
 }
 
-function slowNetwork(context: FaultContext): void {
+function slowNetwork(context: NodeFaultContext): void {
   const { random } = context;
   const pair = pickPair(context);
   if (pair === null) return;
   slowLink(context, pair, { least: 20, tail: 10 ** (1 + 1.5 * random.fraction()) }, duration(random, 200, 5000));
 }
 
-function flipBits(context: FaultContext): void {
+function flipBits(context: NodeFaultContext): void {
   const { random, act, later } = context;
   const pair = pickPair(context);
   if (pair === null) return;
@@ -60,7 +60,7 @@ function flipBits(context: FaultContext): void {
 }
 
 /** In the middle of whatever comes next: a reset or an end of the stream, of one connection or of all. */
-function cutConnections(context: FaultContext): void {
+function cutConnections(context: NodeFaultContext): void {
   const { random, act } = context;
   const way = pickWay(context);
   if (way === null) return;
@@ -70,7 +70,7 @@ function cutConnections(context: FaultContext): void {
 }
 
 /** One side has lost its connections, and for a while nothing that it sends arrives, not even that it knows of none. */
-function halfOpen(context: FaultContext): void {
+function halfOpen(context: NodeFaultContext): void {
   const { random, act, later } = context;
   const way = pickWay(context);
   if (way === null) return;
@@ -84,7 +84,7 @@ function halfOpen(context: FaultContext): void {
  * Of connections between nodes only: a client gives its own up after its request's timeout, and nobody else can tell it from a
  * node that does not answer.
  */
-function swallowed(context: FaultContext): void {
+function swallowed(context: NodeFaultContext): void {
   const { random, act } = context;
   const pair = pickPair(context);
   if (pair === null) return;
@@ -92,7 +92,7 @@ function swallowed(context: FaultContext): void {
   act({ kind: 'swallow', ...way, which: random.below(3) === 0 ? null : random.below(4) });
 }
 
-function connects(context: FaultContext, how: LinkTroubles['connects']): void {
+function connects(context: NodeFaultContext, how: LinkTroubles['connects']): void {
   const { random, act } = context;
   const way = pickWay(context);
   const breaks = random.below(2) === 0;
@@ -108,7 +108,7 @@ function connects(context: FaultContext, how: LinkTroubles['connects']): void {
  * 2010): an order of all nodes is drawn, and the lower one stands in it the later it gets everything; now and then the order is
  * drawn anew. Bugs that need one node to be far behind another, again and again, are rare under equal delays.
  */
-function priorities(context: FaultContext): void {
+function priorities(context: NodeFaultContext): void {
   const { cluster, random, later } = context;
   const changes = 1 + random.below(3);
   const milliseconds = duration(random, 200, 2000);
@@ -132,9 +132,9 @@ export const NETWORK_FAULTS = {
   'cut-connections': cutConnections,
   'half-open': halfOpen,
   'swallowed-connections': swallowed,
-  'refused-connects': (context: FaultContext): void => connects(context, 'refused'),
-  'lost-connects': (context: FaultContext): void => connects(context, 'lost'),
-  'slow-drip': (context: FaultContext): void => {
+  'refused-connects': (context: NodeFaultContext): void => connects(context, 'refused'),
+  'lost-connects': (context: NodeFaultContext): void => connects(context, 'lost'),
+  'slow-drip': (context: NodeFaultContext): void => {
     const { random } = context;
     const bytesPerSecond = Math.round(10 ** (2 + 3 * random.fraction()));
     forAWhile(
@@ -144,14 +144,14 @@ export const NETWORK_FAULTS = {
       (way) => ({ kind: 'drip', ...way, bytesPerSecond: 0 }),
     );
   },
-  'closed-window': (context: FaultContext): void =>
+  'closed-window': (context: NodeFaultContext): void =>
     forAWhile(
       context,
       duration(context.random, 100, 6000),
       (way) => ({ kind: 'window', ...way, isClosed: true }),
       (way) => ({ kind: 'window', ...way, isClosed: false }),
     ),
-  'black-hole': (context: FaultContext): void => {
+  'black-hole': (context: NodeFaultContext): void => {
     const bytes = 60 + context.random.below(1400);
     forAWhile(
       context,
@@ -160,7 +160,7 @@ export const NETWORK_FAULTS = {
       (way) => ({ kind: 'mtu', ...way, bytes: 0 }),
     );
   },
-  reorder: (context: FaultContext): void => {
+  reorder: (context: NodeFaultContext): void => {
     const milliseconds = Math.round(10 ** (0.5 + 2 * context.random.fraction()));
     forAWhile(
       context,

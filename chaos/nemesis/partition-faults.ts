@@ -10,14 +10,14 @@
  * Nodes stand in these pictures in an order that is drawn. Clients reach everybody unless it is said otherwise.
  */
 import { block, drawRack, duration, isolate, nameOf, pick, pickPair, shuffled } from './harm.ts';
-import type { FaultContext } from './harm.ts';
+import type { FaultContext, NodeFaultContext } from './harm.ts';
 
-function cut(context: FaultContext, one: string, other: string, milliseconds: number): void {
+function cut(context: NodeFaultContext, one: string, other: string, milliseconds: number): void {
   block(context, one, other, milliseconds);
   block(context, other, one, milliseconds);
 }
 
-function cutPair(context: FaultContext, both: boolean): void {
+function cutPair(context: NodeFaultContext, both: boolean): void {
   const pair = pickPair(context);
   if (pair === null) return;
   const [from, to] = [nameOf(pair[0]), nameOf(pair[1])];
@@ -41,7 +41,7 @@ export const GRAPHS = {
   star: (one) => one === 0,
 } as const satisfies Readonly<Record<string, Reaches>>;
 
-function partial(context: FaultContext, reaches: Reaches): void {
+function partial(context: NodeFaultContext, reaches: Reaches): void {
   const nodes = shuffled(context, context.cluster.numbers().map(nameOf));
   const milliseconds = duration(context.random, 200, 12_000);
   for (const [other, name] of nodes.entries())
@@ -54,7 +54,7 @@ function half(place: number, count: number): number {
 }
 
 /** The link between two nodes comes and goes, about as often as elections time out. */
-function flap(context: FaultContext): void {
+function flap(context: NodeFaultContext): void {
   const { random, later } = context;
   const pair = pickPair(context);
   if (pair === null) return;
@@ -70,7 +70,7 @@ function flap(context: FaultContext): void {
   }
 }
 
-function swizzleClog(context: FaultContext): void {
+function swizzleClog(context: NodeFaultContext): void {
   const { random, later, act, cluster } = context;
   const all = cluster.numbers().map(nameOf);
   const clogged = shuffled(context, all).slice(0, 1 + random.below(all.length));
@@ -95,7 +95,7 @@ function swizzleClog(context: FaultContext): void {
 }
 
 /** All clients reach one and the same node only. */
-function clientsReachOne(context: FaultContext): void {
+function clientsReachOne(context: NodeFaultContext): void {
   const { cluster, random } = context;
   const nodes = cluster.numbers().map(nameOf);
   const reached = pick(random, nodes);
@@ -123,7 +123,7 @@ function controllerOnly(context: FaultContext): void {
 }
 
 /** Some nodes hear each other and no other node. */
-function isolateRack(context: FaultContext): void {
+function isolateRack(context: NodeFaultContext): void {
   const rack = drawRack(context);
   const milliseconds = duration(context.random, 200, 12_000);
   for (const node of context.cluster.numbers())
@@ -131,17 +131,17 @@ function isolateRack(context: FaultContext): void {
 }
 
 export const PARTITION_FAULTS = {
-  isolate: (context: FaultContext): void => isolate(context, pick(context.random, context.cluster.numbers())),
+  isolate: (context: NodeFaultContext): void => isolate(context, pick(context.random, context.cluster.numbers())),
   'isolate-controller': (context: FaultContext): void => isolate(context, context.cluster.controller()),
   'isolate-rack': isolateRack,
-  'one-way': (context: FaultContext): void => cutPair(context, false),
-  'cut-pair': (context: FaultContext): void => cutPair(context, true),
-  halves: (context: FaultContext): void =>
+  'one-way': (context: NodeFaultContext): void => cutPair(context, false),
+  'cut-pair': (context: NodeFaultContext): void => cutPair(context, true),
+  halves: (context: NodeFaultContext): void =>
     partial(context, (one, other, count) => half(one, count) === half(other, count)),
-  'majority-ring': (context: FaultContext): void => partial(context, GRAPHS['majority-ring']),
-  bridge: (context: FaultContext): void => partial(context, GRAPHS.bridge),
-  chain: (context: FaultContext): void => partial(context, GRAPHS.chain),
-  star: (context: FaultContext): void => partial(context, GRAPHS.star),
+  'majority-ring': (context: NodeFaultContext): void => partial(context, GRAPHS['majority-ring']),
+  bridge: (context: NodeFaultContext): void => partial(context, GRAPHS.bridge),
+  chain: (context: NodeFaultContext): void => partial(context, GRAPHS.chain),
+  star: (context: NodeFaultContext): void => partial(context, GRAPHS.star),
   'clients-reach-one': clientsReachOne,
   'controller-only': controllerOnly,
   flapping: flap,

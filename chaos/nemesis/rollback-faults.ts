@@ -8,9 +8,9 @@
  * A rollback costs as much of the budget as a lost disk.
  */
 import { allWhole, duration, running, shuffled } from './harm.ts';
-import type { FaultContext } from './harm.ts';
+import type { NodeFaultContext } from './harm.ts';
 
-function rollBack(context: FaultContext, scope: 'node' | 'outage' | 'lagging'): void {
+function rollBack(context: NodeFaultContext, scope: 'node' | 'outage' | 'lagging'): void {
   const { cluster, random, budget, act, later, restart } = context;
   const [node, lagging] = shuffled(context, running(cluster));
   if (node === undefined || lagging === undefined || !allWhole(cluster)) return;
@@ -28,7 +28,7 @@ function rollBack(context: FaultContext, scope: 'node' | 'outage' | 'lagging'): 
 }
 
 export const ROLLBACK_FAULTS = {
-  'rollback-node': (context: FaultContext): void => rollBack(context, 'node'),
-  'rollback-outage': (context: FaultContext): void => rollBack(context, 'outage'),
-  'rollback-lagging': (context: FaultContext): void => rollBack(context, 'lagging'),
+  'rollback-node': (context: NodeFaultContext): void => rollBack(context, 'node'),
+  'rollback-outage': (context: NodeFaultContext): void => rollBack(context, 'outage'),
+  'rollback-lagging': (context: NodeFaultContext): void => rollBack(context, 'lagging'),
 } as const;

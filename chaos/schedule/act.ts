@@ -4,11 +4,11 @@
  * An act does one thing to the cluster, at once and without chance of its own; where what it is for is not there any more (the
  * node that it kills does not run) it does nothing and says so: that happens in schedules that were shrunk or are of another build.
  */
-import type { SimCluster } from '../cluster/index.ts';
+import type { SimNodes } from '../cluster/index.ts';
 import type { Machine } from '../sim/index.ts';
 
 /** Answers null, or why it does not fit. */
-export type Act<Arguments> = (cluster: SimCluster, what: Arguments) => string | null;
+export type Act<Arguments> = (cluster: SimNodes, what: Arguments) => string | null;
 
 export interface OnNode {
   /** 1, 2, … */
@@ -28,7 +28,7 @@ export type DecisionOf<Family> = {
     : never;
 }[keyof Family];
 
-export function onRunning(act: (cluster: SimCluster, node: number) => void): Act<OnNode> {
+export function onRunning(act: (cluster: SimNodes, node: number) => void): Act<OnNode> {
   return (cluster, { node }) => {
     if (!isNode(cluster, node)) return `there is no node ${node}`;
     if (!cluster.machine(node).running) return `node ${node} is not running`;
@@ -48,7 +48,7 @@ export function onMachine<Arguments extends OnNode>(
 }
 
 export function onLink<Arguments extends OnLink>(
-  act: (cluster: SimCluster, from: Machine, to: Machine, what: Arguments) => string | void,
+  act: (cluster: SimNodes, from: Machine, to: Machine, what: Arguments) => string | void,
 ): Act<Arguments> {
   return (cluster, what) => {
     const machines = cluster.world.machines();
@@ -59,6 +59,6 @@ export function onLink<Arguments extends OnLink>(
   };
 }
 
-function isNode(cluster: SimCluster, node: number): boolean {
+function isNode(cluster: SimNodes, node: number): boolean {
   return cluster.numbers().includes(node);
 }

@@ -7,7 +7,7 @@
  * ```
  * To add one: an act in the file of its family, and somebody in `nemesis/` who decides it.
  */
-import type { SimCluster } from '../cluster/index.ts';
+import type { SimNodes } from '../cluster/index.ts';
 import type { Act, DecisionOf } from './act.ts';
 import { CLOCK_DECISIONS } from './clock-decisions.ts';
 import { DAMAGE_DECISIONS } from './damage-decisions.ts';
@@ -43,7 +43,7 @@ export function familyOf(kind: DecisionKind): Family {
 export const DECISION_KINDS = Object.keys(ACTS) as readonly DecisionKind[];
 
 /** Does it. Null, or why it does not fit the cluster as it is: then nothing was done. */
-export function apply(cluster: SimCluster, deed: Deed): string | null {
+export function apply(cluster: SimNodes, deed: Deed): string | null {
   const act = ACTS[deed.kind] as Act<Deed>;
   return act(cluster, deed);
 }

@@ -14,7 +14,7 @@
  *   swallow   connections stand for ever, and nothing more of what `from` sends arrives: a firewall has forgotten them
  *   forget    `from` finds its connections with `to` reset, `to` hears nothing until it sends
  */
-import type { SimCluster } from '../cluster/index.ts';
+import type { SimNodes } from '../cluster/index.ts';
 import type { CutKind, LinkTroubles, Machine } from '../sim/index.ts';
 import { onLink } from './act.ts';
 import type { Act, OnLink } from './act.ts';
@@ -64,7 +64,7 @@ function trouble<Arguments extends OnLink>(troubles: (what: Arguments) => Partia
 
 /** `act` answers how many connections there were. */
 function onConnections<Arguments extends OnLink>(
-  act: (cluster: SimCluster, from: Machine, to: Machine, what: Arguments) => number,
+  act: (cluster: SimNodes, from: Machine, to: Machine, what: Arguments) => number,
 ): Act<Arguments> {
   return onLink<Arguments>((cluster, from, to, what) =>
     act(cluster, from, to, what) === 0 ? `${from.name} has no connection with ${to.name}` : undefined,

@@ -10,18 +10,20 @@
  *   configure   other settings from the next start on
  *   twin        a second process with the node's id, on an empty disk of its own; `end-twin` kills it
  *   voter       an operator asks to add the node to the metadata voters (`on`) or to remove it
+ *   request     an operator changes the members or the leader of an embedded log
  */
 import { AdminClient, ClientError } from '../../src/client/index.ts';
 import { onMachine, onRunning } from './act.ts';
 import type { Act, OnNode } from './act.ts';
 import type { OnOrOff } from './disk-decisions.ts';
-import type { SimCluster } from '../cluster/index.ts';
+import { SimCluster } from '../cluster/index.ts';
+import type { GroupRequest, SimNodes } from '../cluster/index.ts';
 import type { CrashMode, DiskOperation } from '../sim/index.ts';
 
 export const PROCESS_DECISIONS = {
   kill: onRunning((cluster, node) => cluster.kill(node)),
   'kill-at': killAt,
-  voter: changeVoter,
+  voter: onBroker<OnOrOff>((cluster, { node, on }) => void requestVoterChange(cluster, node, on)),
   start: (cluster, { node }) => {
     if (!cluster.numbers().includes(node)) return `there is no node ${node}`;
     if (cluster.machine(node).running) return `node ${node} is already running`;
@@ -50,34 +52,28 @@ export const PROCESS_DECISIONS = {
   handles: onMachine<OnOrOff>((machine, { on }) => {
     machine.outOfHandles = on;
   }),
-  configure: (cluster, { node, settings }) => {
-    if (!cluster.numbers().includes(node)) return `there is no node ${node}`;
-    return cluster.configure(node, settings);
-  },
-  twin: (cluster, { node }) => {
-    if (!cluster.numbers().includes(node)) return `there is no node ${node}`;
-    if (cluster.twin(node).running) return `node ${node} already has a twin`;
-    cluster.launchTwin(node);
-    return null;
-  },
-  'end-twin': (cluster, { node }) => {
-    if (!cluster.numbers().includes(node)) return `there is no node ${node}`;
-    cluster.twin(node).kill();
-    return null;
-  },
+  configure: onBroker<OnNode & { readonly settings: readonly string[] }>((cluster, { node, settings }) =>
+    cluster.configure(node, settings),
+  ),
+  twin: onBroker<OnNode>((cluster, { node }) =>
+    cluster.twin(node).running ? `node ${node} already has a twin` : cluster.launchTwin(node),
+  ),
+  'end-twin': onBroker<OnNode>((cluster, { node }) => cluster.twin(node).kill()),
+  request: (cluster: SimNodes, request: GroupRequest) => cluster.request(request),
 } as const satisfies Readonly<Record<string, Act<never>>> & {
   readonly start: Act<OnNode>;
   readonly exit: Act<OnNode>;
-  readonly configure: Act<OnNode & { readonly settings: readonly string[] }>;
-  readonly twin: Act<OnNode>;
-  readonly 'end-twin': Act<OnNode>;
   readonly 'power-loss': Act<OnNode & { readonly mode: CrashMode }>;
 };
 
-function changeVoter(cluster: SimCluster, { node, on }: OnOrOff): string | null {
-  if (!cluster.numbers().includes(node)) return `there is no node ${node}`;
-  void requestVoterChange(cluster, node, on);
-  return null;
+function onBroker<Arguments extends OnNode>(
+  act: (cluster: SimCluster, what: Arguments) => string | null | void,
+): Act<Arguments> {
+  return (cluster, what) => {
+    if (!(cluster instanceof SimCluster)) return 'the nodes are no brokers';
+    if (!cluster.numbers().includes(what.node)) return `there is no node ${what.node}`;
+    return act(cluster, what) ?? null;
+  };
 }
 
 /** Resolves when the request has ended. Under faults it may be refused or time out. */
@@ -105,7 +101,7 @@ export interface KillAt extends OnNode {
   readonly mode?: CrashMode;
 }
 
-function killAt(cluster: SimCluster, what: KillAt): string | null {
+function killAt(cluster: SimNodes, what: KillAt): string | null {
   const { node, operation, phase, of = 'disk', name, path, mode } = what;
   if (!cluster.numbers().includes(node)) return `there is no node ${node}`;
   const machine = cluster.machine(node);

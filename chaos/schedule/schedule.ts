@@ -7,7 +7,7 @@
  * Who decides leaves no trace in the world (`World.decide`), so that the whole list, done again under the same seed, is the same
  * run to the last event. What does not fit is left out of the list, and counted when it comes from one.
  */
-import type { SimCluster } from '../cluster/index.ts';
+import type { SimNodes } from '../cluster/index.ts';
 import { apply, describeDeed } from './decision.ts';
 import type { Decision, Deed } from './decision.ts';
 
@@ -22,12 +22,12 @@ export interface Misfit {
 }
 
 export class Schedule {
-  readonly #cluster: SimCluster;
+  readonly #cluster: SimNodes;
   /** What was done, in order. */
   readonly decisions: Decision[] = [];
   readonly misfits: Misfit[] = [];
 
-  constructor(cluster: SimCluster) {
+  constructor(cluster: SimNodes) {
     this.#cluster = cluster;
   }
 

@@ -6,13 +6,14 @@
  *  event ─▶ armed ─▶ callback, promise jobs ─▶ disarmed ─▶ (the test runner may do what it likes) ─▶ event …
  * ```
  * The linter keeps the product from all this by name; this keeps libraries and dynamic code from it, too. The traps are put in
- * place with the first world and stay: not armed they pass everything on. What a world itself needs it took before.
+ * place with the first world and stay until `removeTraps`: not armed they pass everything on. What a world itself needs it took before.
  */
 // oxlint-disable no-restricted-globals, no-restricted-imports -- what is trapped must be named
 import crypto from 'node:crypto';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
+import timers from 'node:timers';
 import { preloadZstd } from '../../storage/compression/index.ts';
 import { crc32c } from '../../storage/index.ts';
 
@@ -31,6 +32,8 @@ interface Traps {
   hunter: ((error: TrapError) => void) | null;
   /** What stands in the place of `process.nextTick`; null: no traps are set yet. */
   guard: unknown;
+  /** Each puts one original back. */
+  readonly removers: (() => void)[];
   /** The real ones, for who delivers the events. */
   readonly nextTick: (callback: () => void) => void;
   readonly nextTurn: (callback: () => void) => void;
@@ -41,7 +44,10 @@ const PLACE = Symbol.for('flotilla.traps');
 function trapsOfProcess(): Traps {
   const found = Reflect.get(globalThis, PLACE) as Traps | undefined;
   if (found !== undefined) return found;
-  const made = { hunter: null, guard: null, nextTick: process.nextTick.bind(process), nextTurn: setImmediate };
+  // A test runner's fake timers may be installed already. They have a `clock`, and would never call back.
+  const nextTurn = timers.setImmediate;
+  const nextTick = 'clock' in process.nextTick ? nextTurn : process.nextTick.bind(process);
+  const made = { hunter: null, guard: null, removers: [], nextTick, nextTurn };
   Reflect.set(globalThis, PLACE, made);
   return made;
 }
@@ -65,6 +71,24 @@ export function disarmTraps(): void {
   traps.hunter = null;
 }
 
+/** Runs `work` with the real clock and files, also inside an event. It must not affect the world. */
+export function untrapped<T>(work: () => T): T {
+  const { hunter } = traps;
+  traps.hunter = null;
+  try {
+    return work();
+  } finally {
+    traps.hunter = hunter;
+  }
+}
+
+/** Puts the original globals back. A world that is still running sets the traps again before its next event. */
+export function removeTraps(): void {
+  for (const remove of traps.removers.splice(0).reverse()) remove();
+  traps.guard = null;
+  syncBuiltinESMExports();
+}
+
 function setTraps(): void {
   setTick();
   // What is loaded by its first use is loaded now: loading reads files.
@@ -79,7 +103,7 @@ function setTraps(): void {
   trap(fs.promises, 'node:fs/promises ', functionsOf(fs.promises));
   trap(net, 'node:net ', SOCKETS);
   trap(Date, 'Date.', ['now']);
-  globalThis.Date = new Proxy(Date, {
+  const guardedDate = new Proxy(Date, {
     // Of a given instant it is arithmetic; without one it is the present.
     construct: (target, parameters: unknown[], self) => {
       if (parameters.length === 0) spring('new Date()');
@@ -90,6 +114,7 @@ function setTraps(): void {
       return Reflect.apply(target as never, self, parameters);
     },
   });
+  replace(globalThis, 'Date', guardedDate);
   syncBuiltinESMExports();
 }
 
@@ -115,8 +140,20 @@ function trap(owner: object, prefix: string, names: readonly string[]): void {
         return Reflect.apply(target as never, self, parameters);
       },
     });
-    Object.defineProperty(owner, name, { value: guarded, configurable: true, enumerable: true, writable: true });
+    replace(owner, name, guarded);
   }
+}
+
+function replace(owner: object, name: string, value: unknown): void {
+  const original = Object.getOwnPropertyDescriptor(owner, name);
+  const enumerable = original?.enumerable ?? false;
+  Object.defineProperty(owner, name, { value, configurable: true, enumerable, writable: true });
+  traps.removers.push(() => {
+    // Someone else has replaced it since.
+    if (Reflect.get(owner, name) !== value) return;
+    if (original === undefined) Reflect.deleteProperty(owner, name);
+    else Object.defineProperty(owner, name, original);
+  });
 }
 
 const STACK_LINES = 20;

@@ -110,28 +110,7 @@ export class Stage extends BareStage<SimCluster> {
 
   /** Undoes every fault of network, disks and machines; what is dead stays dead. */
   heal(): void {
-    const { cluster } = this;
-    cluster.world.network.heal();
-    cluster.endTwins();
-    for (const number of cluster.numbers()) {
-      const machine = cluster.machine(number);
-      const { disk } = machine;
-      machine.resume();
-      machine.watch = null;
-      machine.outOfHandles = false;
-      machine.clock.thaw();
-      // A record from far in the future is refused, as in Kafka: where clocks differ by hours new writes need not succeed.
-      machine.clock.setWallSkew(0);
-      machine.clock.timers = { early: 0, late: 0 };
-      disk.unstall();
-      disk.slowness = 1;
-      disk.syncDelay = 0;
-      disk.readOnly = false;
-      disk.syncLies = false;
-      disk.faults.clear();
-      disk.watch = null;
-      disk.capacityBytes = Number.POSITIVE_INFINITY;
-    }
+    this.cluster.heal();
   }
 
   get groupsBusy(): boolean {

@@ -5,6 +5,7 @@ import { SimCluster } from '../../../chaos/cluster/index.ts';
 import { Budget } from '../../../chaos/nemesis/budget.ts';
 import { Nemesis } from '../../../chaos/nemesis/nemesis.ts';
 import { drawShape } from '../../../chaos/nemesis/shape.ts';
+import { FAULTS } from '../../../chaos/nemesis/index.ts';
 import type { FaultName } from '../../../chaos/nemesis/index.ts';
 import { Schedule } from '../../../chaos/schedule/index.ts';
 
@@ -12,7 +13,14 @@ async function countsOf(fault: FaultName): Promise<ReadonlyMap<string, number>> 
   const cluster = new SimCluster({ seed: 1, nodes: 3 });
   const shape = { ...drawShape(seededRandom('1'), { faults: [fault], nodes: 3, milliseconds: 1000 }), pace: 200 };
   const budget = new Budget(cluster, { flush: 'always', voters: 3, fragile: new Set() });
-  const nemesis = new Nemesis({ cluster, shape, random: seededRandom('2'), budget, schedule: new Schedule(cluster) });
+  const nemesis = new Nemesis({
+    cluster,
+    shape,
+    faults: FAULTS,
+    random: seededRandom('2'),
+    budget,
+    schedule: new Schedule(cluster),
+  });
   nemesis.begin();
   await cluster.run(3000);
   return nemesis.counts;
@@ -35,7 +43,7 @@ test('who is away for long is not started before its time', async () => {
     const shape = { ...drawn, pace: 300 };
     const budget = new Budget(cluster, { flush: 'always', voters: 3, fragile: new Set() });
     const random = seededRandom(String(seed));
-    new Nemesis({ cluster, shape, random, budget, schedule: new Schedule(cluster) }).begin();
+    new Nemesis({ cluster, shape, faults: FAULTS, random, budget, schedule: new Schedule(cluster) }).begin();
     await cluster.run(25_000);
     away = cluster.dead().length;
   }

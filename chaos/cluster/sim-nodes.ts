@@ -1,0 +1,119 @@
+/**
+ * Numbered machines with one process each: what faults act on. `SimCluster` runs brokers on them, and `chaos/machine` runs
+ * applications that embed `flotilla/log`.
+ */
+import { assert } from '../../raft/index.ts';
+import { World } from '../sim/index.ts';
+import type { CrashMode, Machine } from '../sim/index.ts';
+
+/** An operator's request to the group of an embedded log. */
+export interface GroupRequest {
+  readonly request: 'add-voter' | 'add-learner' | 'remove' | 'transfer';
+  readonly log: string;
+  /** The node that the request is about. */
+  readonly node: number;
+  /** The node whose process makes the call. */
+  readonly via: number;
+}
+
+export abstract class SimNodes {
+  readonly world: World;
+  /** Nodes that ended by themselves, refused to start or exited, oldest first. */
+  readonly ends: {
+    readonly node: number;
+    readonly at: number;
+    readonly reason: string;
+    /** It cannot live with what is on its disk. */
+    readonly isData: boolean;
+  }[] = [];
+  /** Called when a node has ended by itself; a supervisor may start it from a later event. */
+  onEnd: ((node: number) => void) | null = null;
+  /** Called when a node has stopped because it was told to. */
+  onStopped: ((node: number) => void) | null = null;
+  readonly #numbers: readonly number[];
+  /** By number. */
+  readonly #machines: Machine[] = [];
+
+  constructor(options: { readonly seed: string | number; readonly nodes: number; readonly record?: boolean }) {
+    this.#numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
+    this.world = new World({ seed: options.seed, record: options.record ?? false });
+    for (const number of this.#numbers)
+      this.machine(number).onExit = ({ code, reason }) => this.ended(number, `exit ${code}: ${reason}`);
+  }
+
+  /** Starts a node without waiting; it may be refused or die while it starts. */
+  abstract launch(number: number): void;
+
+  /** SIGTERM: controlled shutdown, then the process ends. */
+  abstract stop(number: number): Promise<void>;
+
+  /** Numbers of those that do not run. */
+  abstract dead(): readonly number[];
+
+  /** Every node serves, and every replica has caught up. */
+  abstract isWhole(): boolean;
+
+  /** The node's process is gone. */
+  protected abstract forget(number: number): void;
+
+  /** Makes the call without waiting for its result. Returns null, or why it cannot be made. */
+  request(_request: GroupRequest): string | null {
+    return 'the nodes run no embedded log';
+  }
+
+  /** 1, 2, … */
+  numbers(): readonly number[] {
+    return this.#numbers;
+  }
+
+  machine(number: number): Machine {
+    const known = this.#machines[number];
+    if (known !== undefined) return known;
+    // A fault on a machine that no node runs on would pass for one that was survived.
+    assert(this.#numbers.includes(number), () => `there is no node ${number}: they are 1 to ${this.#numbers.length}`);
+    const machine = this.world.machine(`node${number}`);
+    this.#machines[number] = machine;
+    return machine;
+  }
+
+  /** kill -9. */
+  kill(number: number): void {
+    this.machine(number).kill();
+    this.forget(number);
+  }
+
+  powerLoss(number: number, mode?: CrashMode): void {
+    this.machine(number).powerLoss(mode);
+    this.forget(number);
+  }
+
+  /** Undoes every fault of network, disks and clocks. Dead nodes stay dead. */
+  heal(): void {
+    this.world.network.heal();
+    for (const number of this.#numbers) {
+      const machine = this.machine(number);
+      const { disk } = machine;
+      machine.resume();
+      machine.watch = null;
+      machine.outOfHandles = false;
+      machine.clock.thaw();
+      // A record from far in the future is refused, as in Kafka: where clocks differ by hours new writes need not succeed.
+      machine.clock.setWallSkew(0);
+      machine.clock.timers = { early: 0, late: 0 };
+      disk.unstall();
+      disk.slowness = 1;
+      disk.syncDelay = 0;
+      disk.readOnly = false;
+      disk.syncLies = false;
+      disk.faults.clear();
+      disk.watch = null;
+      disk.capacityBytes = Number.POSITIVE_INFINITY;
+    }
+  }
+
+  protected ended(number: number, reason: string, isData = false): void {
+    this.ends.push({ node: number, at: this.world.now(), reason, isData });
+    this.forget(number);
+    this.onEnd?.(number);
+  }
+}
