@@ -1,16 +1,30 @@
 /** `flotilla/log`: a replicated log and state machine inside your own process. */
 import type { LogOptions } from './contract.ts';
+import type { MachineOptions } from './machine/index.ts';
 import { openLogOn } from './open-log.ts';
-import type { Log } from './open-log.ts';
+import type { Log, StateMachine } from './open-log.ts';
 import { realPorts } from './real-ports.ts';
 
 export type { CallOptions, LogOptions } from './contract.ts';
 export { LogError } from './errors.ts';
 export type { LogErrorCode } from './errors.ts';
 export type { AppendOptions, Entry, LogBounds, ReadOptions } from './log-api.ts';
-export type { Log } from './open-log.ts';
+export type {
+  ApplyContext,
+  Divergence,
+  Machine,
+  MachineOptions,
+  MachineStatus,
+  QueryOptions,
+  SnapshotInfo,
+} from './machine/index.ts';
+export type { Log, StateMachine } from './open-log.ts';
 
 /** Opens this node's replica. Resolves once the directory and the port are open; calls wait for a leader. */
-export function openLog(options: LogOptions): Promise<Log> {
+export function openLog<State, Command, Result>(
+  options: LogOptions & MachineOptions<State, Command, Result>,
+): Promise<StateMachine<State, Command, Result>>;
+export function openLog(options: LogOptions): Promise<Log>;
+export function openLog(options: LogOptions): Promise<unknown> {
   return openLogOn(realPorts(), options);
 }

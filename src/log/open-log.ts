@@ -3,6 +3,8 @@ import type { LogOptions, LogPorts } from './contract.ts';
 import type { LogError } from './errors.ts';
 import { logApi } from './log-api.ts';
 import type { LogCalls } from './log-api.ts';
+import { checkMachineOptions, MACHINE_SETTINGS, startMachine } from './machine/index.ts';
+import type { MachineCalls, MachineOptions } from './machine/index.ts';
 import { openGroup } from './open-group.ts';
 import { checkOptions } from './options.ts';
 
@@ -14,15 +16,27 @@ export interface Lifetime {
 }
 
 export type Log = LogCalls & Lifetime;
+export type StateMachine<State, Command, Result> = MachineCalls<State, Command, Result> & Lifetime;
 
 /** Resolves once the directory and the port are open. Calls wait for a leader. */
-export async function openLogOn(ports: LogPorts, options: LogOptions): Promise<Log> {
-  const checked = checkOptions(options, 'log', []);
+export function openLogOn<State, Command, Result>(
+  ports: LogPorts,
+  options: LogOptions & MachineOptions<State, Command, Result>,
+): Promise<StateMachine<State, Command, Result>>;
+export function openLogOn(ports: LogPorts, options: LogOptions): Promise<Log>;
+export async function openLogOn(
+  ports: LogPorts,
+  options: LogOptions & Partial<MachineOptions<unknown, unknown, unknown>>,
+): Promise<Log | StateMachine<unknown, unknown, unknown>> {
+  const machine = (options as typeof options | undefined)?.machine;
+  const checked = checkOptions(options, machine === undefined ? 'log' : 'machine', ['machine', ...MACHINE_SETTINGS]);
+  checkMachineOptions(options);
   const settings = { ...checked, directory: ports.resolvePath?.(checked.directory) ?? checked.directory };
   const group = await openGroup(ports, settings, options.logger);
   const lifetime: Lifetime = {
     close: () => group.close(),
     closed: group.closed.then((error) => (error.code === 'closed' ? null : error)),
   };
-  return { ...logApi(group), ...lifetime };
+  const calls = machine === undefined ? logApi(group) : await startMachine(group, { ...options, machine });
+  return { ...calls, ...lifetime };
 }

@@ -1,0 +1,78 @@
+/**
+ * What a command came to, as a session keeps it. It is plain data, and it is fixed when `apply` returns: a result that is part of
+ * the state would otherwise show later commands.
+ */
+import { LogError } from '../errors.ts';
+import { isPrimitive } from './plain-data.ts';
+import { NotPlainError } from './plain-format.ts';
+import { PlainReader } from './plain-reader.ts';
+import { PlainWriter } from './plain-writer.ts';
+
+export interface Failure {
+  readonly kind: 'rejected' | 'bad-result';
+  readonly message: string;
+  readonly name?: string;
+  readonly code?: string | number;
+}
+
+/** A primitive result, any other result encoded, or a failure. */
+export type Outcome = undefined | null | boolean | number | bigint | string | Buffer | Failure;
+
+export class Outcomes {
+  readonly #writer = new PlainWriter(false);
+  readonly #reader = new PlainReader();
+  readonly #bytesMax: number;
+  /** What `apply` threw on this replica. A snapshot has only the description. */
+  readonly #thrown = new WeakMap<Failure, unknown>();
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  ofResult(result: unknown): Outcome {
+    if (isPrimitive(result)) return result as Outcome;
+    try {
+      const bytes = this.#writer.encode(result, 'its result', this.#bytesMax);
+      return bytes ?? { kind: 'bad-result', message: `its result is larger than maxEntryBytes (${this.#bytesMax})` };
+    } catch (error) {
+      const message = error instanceof NotPlainError ? error.message : `its result cannot be read: ${messageOf(error)}`;
+      return { kind: 'bad-result', message };
+    }
+  }
+
+  ofRejection(error: unknown): Failure {
+    const { name, code } = Object(error) as { readonly name?: unknown; readonly code?: unknown };
+    const failure: Failure = {
+      kind: 'rejected',
+      message: messageOf(error),
+      ...(typeof name === 'string' && { name }),
+      ...((typeof code === 'string' || typeof code === 'number') && { code }),
+    };
+    this.#thrown.set(failure, error);
+    return failure;
+  }
+
+  resultOf(outcome: Exclude<Outcome, Failure>): unknown {
+    return typeof outcome === 'object' && outcome !== null ? this.#reader.decode(outcome) : outcome;
+  }
+
+  errorOf(failure: Failure): LogError {
+    const { kind, message, ...fields } = failure;
+    // It has certainly committed, so the message must not say "may or may not".
+    if (kind === 'bad-result')
+      return Object.assign(new LogError(kind, `the command was applied, but ${message}`), { mayHaveCommitted: true });
+    const cause = this.#thrown.has(failure) ? this.#thrown.get(failure) : Object.assign(new Error(message), fields);
+    return new LogError(kind, `the command was rejected: ${message}`, { cause });
+  }
+}
+
+export function isFailure(outcome: Outcome): outcome is Failure {
+  return typeof outcome === 'object' && outcome !== null && !Buffer.isBuffer(outcome);
+}
+
+/** Accepts anything that can be thrown. */
+export function messageOf(error: unknown): string {
+  if (isPrimitive(error)) return String(error);
+  const { message } = error as { readonly message?: unknown };
+  return typeof message === 'string' ? message : 'a value without a message was thrown';
+}

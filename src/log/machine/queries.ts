@@ -1,0 +1,131 @@
+/**
+ * Runs queries between commands. A linearizable one first waits until this replica has applied all that was committed when it was
+ * called (Raft's read index). The queries of one turn share that round trip.
+ */
+import { millis } from '../../../raft/index.ts';
+import type { Group } from '../contract.ts';
+import { LogError } from '../errors.ts';
+import { checkNames } from '../options.ts';
+import type { QueryOptions } from './machine.ts';
+import { messageOf } from './outcome.ts';
+import { isPrimitive } from './plain-data.ts';
+import { PlainReader } from './plain-reader.ts';
+import { PlainWriter } from './plain-writer.ts';
+import { isThenable } from './replicated-state.ts';
+import { UserCall } from './user-calls.ts';
+import type { UserCalls } from './user-calls.ts';
+
+class Query<State> extends UserCall {
+  read: (state: State) => unknown = () => undefined;
+  /** The offset that must be applied first. */
+  barrier = 0;
+}
+
+const OPTIONS = ['signal', 'stale'] as const;
+const RETRY_DELAY = millis(25);
+
+export class Queries<State> {
+  readonly #group: Group;
+  readonly #pending: UserCalls;
+  readonly #writer = new PlainWriter(false);
+  readonly #reader = new PlainReader();
+  /** Null while the state is changing. */
+  #view: { readonly state: State; readonly applied: number } | null = null;
+  /** Those for which no barrier has been requested yet. */
+  #unconfirmed = new Set<Query<State>>();
+  readonly #waiting = new Set<Query<State>>();
+  /** Asynchronous queries that are reading the state. */
+  readonly #running = new Set<Promise<void>>();
+
+  constructor(group: Group, pending: UserCalls) {
+    this.#group = group;
+    this.#pending = pending;
+  }
+
+  query(read: (state: State) => unknown, options: QueryOptions | undefined): Promise<never> {
+    return new Promise((resolve, reject) => {
+      if (typeof read !== 'function')
+        throw new LogError('invalid-argument', 'query needs a function that reads the state');
+      if (options !== undefined) checkNames('query', options, OPTIONS);
+      const { stale = false } = options ?? {};
+      if (typeof stale !== 'boolean') throw new LogError('invalid-argument', 'stale must be true or false');
+      const query = new Query<State>(resolve, reject, options, this.#drop);
+      query.read = read;
+      this.#pending.add(query);
+      if (stale) this.#runOrWait(query);
+      else this.#confirmSoon(query);
+    });
+  }
+
+  /** Holds new queries back. The state may change once the running ones have ended. */
+  lock(): Promise<unknown> | null {
+    this.#view = null;
+    return this.#running.size === 0 ? null : Promise.all(this.#running);
+  }
+
+  unlock(state: State, applied: number): void {
+    this.#view = { state, applied };
+    for (const query of this.#waiting)
+      if (query.barrier <= applied && this.#waiting.delete(query)) this.#run(query, state);
+  }
+
+  readonly #drop = (query: Query<State>): void => {
+    this.#unconfirmed.delete(query);
+    this.#waiting.delete(query);
+  };
+
+  #confirmSoon(query: Query<State>): void {
+    if (query.settled) return;
+    if (this.#unconfirmed.size === 0) this.#group.host.ports.clock.defer(() => this.#confirm());
+    this.#unconfirmed.add(query);
+  }
+
+  #confirm(): void {
+    const queries = this.#unconfirmed;
+    if (queries.size === 0) return;
+    this.#unconfirmed = new Set();
+    this.#group.barrier().then(
+      (barrier) => {
+        for (const query of queries) {
+          query.barrier = barrier;
+          this.#runOrWait(query);
+        }
+      },
+      // Each query ends by its own deadline, or when the group stops.
+      () => {
+        if (this.#group.stopped !== null) return;
+        this.#group.host.ports.clock.setTimer(RETRY_DELAY, () => queries.forEach((query) => this.#confirmSoon(query)));
+      },
+    );
+  }
+
+  #runOrWait(query: Query<State>): void {
+    if (query.settled) return;
+    if (this.#view !== null && query.barrier <= this.#view.applied) this.#run(query, this.#view.state);
+    else this.#waiting.add(query);
+  }
+
+  /** What `read` throws is the caller's own error, and is passed on as it is. */
+  #run(query: Query<State>, state: State): void {
+    try {
+      const value = query.read(state);
+      if (!isThenable(value)) return this.#pending.resolve(query, this.#copy(value));
+      const running: Promise<void> = Promise.resolve(value)
+        .then((result) => this.#pending.resolve(query, this.#copy(result)))
+        .then(undefined, (error: unknown) => this.#pending.reject(query, error))
+        .finally(() => this.#running.delete(running));
+      this.#running.add(running);
+    } catch (error) {
+      this.#pending.reject(query, error);
+    }
+  }
+
+  /** A part of the live state would show later commands, and let the caller change one replica. */
+  #copy(value: unknown): unknown {
+    try {
+      return isPrimitive(value) ? value : this.#reader.decode(this.#writer.encode(value, "the query's result"));
+    } catch (cause) {
+      throw new LogError('bad-result', messageOf(cause), { cause });
+    }
+  }
+}

@@ -1,0 +1,56 @@
+/** Converts the application's state to chunks and back, with its own hooks or with the default encoding. */
+import type { Chunks, Machine } from './machine.ts';
+import { PlainReader } from './plain-reader.ts';
+import { PlainWriter } from './plain-writer.ts';
+
+export type StateHooks<State> = Omit<Machine<State, never, unknown>, 'apply'>;
+
+const CHUNK_BYTES = 64 << 10;
+
+export function versionOf(machine: { readonly version?: number }): number {
+  return machine.version ?? 1;
+}
+
+/** A chunk is valid until the next is requested. */
+export function saveState<State>(machine: StateHooks<State>, state: State): Chunks {
+  return machine.save === undefined ? new PlainWriter(true).chunks(state, 'state', CHUNK_BYTES) : machine.save(state);
+}
+
+export function encodingOf(machine: { readonly save?: unknown }): 'plain' | 'custom' {
+  return machine.save === undefined ? 'plain' : 'custom';
+}
+
+/** `version` and `encoding` are those of the machine that saved the chunks, which may have had no hooks yet. */
+export async function restoreState<State>(
+  machine: StateHooks<State>,
+  chunks: AsyncIterable<Buffer>,
+  version: number,
+  encoding = encodingOf(machine),
+): Promise<State> {
+  const own = versionOf(machine);
+  const restore = encoding === 'custom' ? machine.restore?.bind(machine) : undefined;
+  if (encoding === 'custom' && restore === undefined)
+    throw new Error('the snapshot was written by machine.save: define machine.restore');
+  if (version > own)
+    throw new Error(`the snapshot has version ${version}, but machine.version is ${own}: upgrade this node`);
+  if (version < own && machine.migrate === undefined && restore === undefined)
+    throw new Error(`the snapshot has version ${version}, but machine.version is ${own}: define machine.migrate`);
+  const state = restore === undefined ? await readPlain(chunks) : await restore(chunks, { version });
+  if (version < own && machine.migrate !== undefined)
+    return checkState(await machine.migrate(state, version), 'migrate');
+  return checkState(state as State, 'restore');
+}
+
+export function checkState<State>(state: State, hook: string): State {
+  if (typeof state === 'object' && state !== null) return state;
+  const found = state === null ? 'null' : typeof state;
+  throw new TypeError(
+    `machine.${hook} returned ${found}: the state must be an object, because apply changes it in place`,
+  );
+}
+
+async function readPlain(chunks: AsyncIterable<Buffer>): Promise<unknown> {
+  const reader = new PlainReader();
+  for await (const chunk of chunks) reader.push(chunk);
+  return reader.finish();
+}

@@ -1,0 +1,234 @@
+/**
+ * This node's side of a session: batches its commands, sends them again until they are applied, and settles the calls.
+ *
+ * Results come from this replica's own `apply`, or from the session in a snapshot that it installs. When a proposal fails or
+ * leaves a gap, every unsettled batch is sent again in order, and the session table drops the duplicates.
+ */
+import { millis, present } from '../../../raft/index.ts';
+import type { Timer } from '../../platform/ports/index.ts';
+import type { CallOptions, Group } from '../contract.ts';
+import { LogError } from '../errors.ts';
+import { checkNames } from '../options.ts';
+import { COMMAND_HEADER_BYTES, encodeBatch, encodeControl } from './entries.ts';
+import type { BatchHeader } from './entries.ts';
+import { isFailure, messageOf } from './outcome.ts';
+import type { Outcome, Outcomes } from './outcome.ts';
+import { PlainWriter } from './plain-writer.ts';
+import type { SessionListener } from './replicated-state.ts';
+import type { Admission, Sessions } from './sessions.ts';
+import { UserCall } from './user-calls.ts';
+import type { UserCalls } from './user-calls.ts';
+
+class Submission extends UserCall {
+  bytes: Buffer = NO_BYTES;
+}
+
+interface Batch {
+  readonly sequence: number;
+  calls: readonly Submission[];
+}
+
+const NO_BYTES: Buffer = Buffer.alloc(0);
+const OPTIONS = ['signal'] as const;
+const BATCH_BYTES = 256 << 10;
+const BATCHES_IN_FLIGHT = 256;
+const RESEND_DELAY = millis(25);
+
+export class Submitter implements SessionListener {
+  readonly #group: Group;
+  readonly #pending: UserCalls;
+  readonly #outcomes: Outcomes;
+  readonly #timeoutMs: number;
+  readonly #writer = new PlainWriter(false);
+  /** Not yet in a batch. */
+  #queue = new Set<Submission>();
+  /** Consecutive sequences. */
+  #batches: Batch[] = [];
+  #bytes = 0;
+  #session: number | null = null;
+  /** Of the entry that is to open the session. */
+  #token: string | null = null;
+  #nextSequence = 1;
+  #attempt = 0;
+  #flushing = false;
+  #resend: Timer | null = null;
+
+  constructor(group: Group, pending: UserCalls, outcomes: Outcomes, sessionTimeoutMs: number) {
+    this.#group = group;
+    this.#pending = pending;
+    this.#outcomes = outcomes;
+    this.#timeoutMs = sessionTimeoutMs;
+  }
+
+  submit(command: unknown, options: CallOptions | undefined): Promise<never> {
+    return new Promise((resolve, reject) => {
+      if (options !== undefined) checkNames('submit', options, OPTIONS);
+      const call = new Submission(resolve, reject, options, this.#dequeue);
+      call.bytes = this.#encode(command);
+      const { maxPendingBytes } = this.#group.settings;
+      if (this.#bytes > 0 && this.#bytes + call.bytes.length > maxPendingBytes)
+        throw new LogError(
+          'overloaded',
+          `${this.#bytes} bytes of commands are pending (maxPendingBytes is ${maxPendingBytes})`,
+        );
+      this.#pending.add(call);
+      this.#bytes += call.bytes.length;
+      this.#queue.add(call);
+      this.flushSoon();
+    });
+  }
+
+  flushSoon(): void {
+    if (this.#flushing || this.#queue.size === 0) return;
+    this.#flushing = true;
+    this.#group.host.ports.clock.defer(() => this.#flush());
+  }
+
+  stop(): void {
+    this.#resend?.cancel();
+    this.#batches = [];
+  }
+
+  opened(token: string, session: number): void {
+    if (token !== this.#token) return;
+    this.#token = null;
+    this.#session = session;
+    this.#nextSequence = 1;
+    this.flushSoon();
+  }
+
+  applied({ session, sequence }: BatchHeader, outcomes: readonly Outcome[]): void {
+    if (session === this.#session && sequence === this.#batches[0]?.sequence) this.#settleFirst(outcomes);
+  }
+
+  skipped({ session, attempt }: BatchHeader, admission: Admission): void {
+    if (session !== this.#session) return;
+    if (admission === 'gap' && attempt === this.#attempt) this.#resendSoon();
+    // This replica has seen the fate of every earlier entry, so the unsettled batches were not applied and now never will be.
+    if (admission === 'expired') this.#leaveSession();
+  }
+
+  /** A snapshot has replaced entries that this replica never saw. */
+  restored(sessions: Sessions): void {
+    const session = this.#session === null ? null : sessions.table.get(this.#session);
+    if (session === undefined) {
+      const message = 'the session expired while this replica was behind (sessionTimeoutMs)';
+      const error = new LogError('outcome-unknown', message, { mayHaveCommitted: true });
+      for (const call of this.#batches.flatMap(({ calls }) => calls)) this.#pending.reject(call, error);
+      return this.#leaveSession();
+    }
+    for (
+      let first = this.#batches[0];
+      first !== undefined && first.sequence < (session?.nextSequence ?? 0);
+      first = this.#batches[0]
+    )
+      this.#settleFirst(present(session?.outcomes.get(first.sequence), 'the results of an unsettled batch'));
+    if (this.#batches.length > 0 || this.#token !== null) this.#resendSoon();
+  }
+
+  readonly #dequeue = (call: Submission): void => {
+    if (!call.isSent && this.#queue.delete(call)) this.#bytes -= call.bytes.length;
+  };
+
+  #encode(command: unknown): Buffer {
+    const { maxEntryBytes } = this.#group.settings;
+    let bytes: Buffer | null;
+    try {
+      bytes = this.#writer.encode(command, 'command', maxEntryBytes);
+    } catch (cause) {
+      throw new LogError('invalid-argument', messageOf(cause), { cause });
+    }
+    if (bytes !== null) return bytes;
+    throw new LogError('too-large', `the encoded command is larger than maxEntryBytes (${maxEntryBytes})`);
+  }
+
+  /** Without a leader the calls stay in the queue, where a timeout or an abort leaves no doubt. */
+  #flush(): void {
+    this.#flushing = false;
+    if (this.#group.stopped !== null || this.#group.leader === null || this.#resend !== null || this.#queue.size === 0)
+      return;
+    if (this.#session === null) return this.#token === null ? this.#open() : undefined;
+    while (this.#queue.size > 0 && this.#batches.length < BATCHES_IN_FLIGHT) {
+      const batch = { sequence: this.#nextSequence++, calls: this.#takeCalls() };
+      this.#batches.push(batch);
+      this.#send(this.#session, batch);
+    }
+  }
+
+  #takeCalls(): Submission[] {
+    const calls: Submission[] = [];
+    let room = BATCH_BYTES;
+    for (const call of this.#queue) {
+      room -= COMMAND_HEADER_BYTES + call.bytes.length;
+      if (room < 0 && calls.length > 0) break;
+      call.isSent = true;
+      calls.push(call);
+    }
+    if (calls.length === this.#queue.size) this.#queue = new Set();
+    else for (const call of calls) this.#queue.delete(call);
+    return calls;
+  }
+
+  #open(): void {
+    const { host, settings } = this.#group;
+    this.#token = `${settings.id}-${Buffer.from(host.ports.random.bytes(12)).toString('base64')}`;
+    this.#propose(encodeControl({ kind: 'open-session', token: this.#token, timeoutMs: this.#timeoutMs }));
+  }
+
+  #send(session: number, { sequence, calls }: Batch): void {
+    const settled = this.#batches[0]?.sequence ?? sequence;
+    this.#propose(encodeBatch({ session, sequence, settled, attempt: this.#attempt }, calls));
+  }
+
+  #propose(entry: Buffer): void {
+    const attempt = this.#attempt;
+    this.#group.propose([entry], { immediate: true }).then(undefined, () => {
+      // The calls wait on until their own deadline.
+      if (attempt === this.#attempt) this.#resendSoon();
+    });
+  }
+
+  #resendSoon(): void {
+    if (this.#group.stopped !== null) return;
+    this.#resend ??= this.#group.host.ports.clock.setTimer(RESEND_DELAY, () => {
+      this.#resend = null;
+      this.#attempt = (this.#attempt + 1) >>> 0;
+      this.#token = null;
+      for (const batch of this.#batches) {
+        // Nobody waits for these commands any more, but the later batches need the sequence number to be used.
+        if (batch.calls.every((call) => call.settled)) this.#release(batch);
+        this.#send(present(this.#session, 'the session of a batch'), batch);
+      }
+      this.#flush();
+    });
+  }
+
+  #settleFirst(outcomes: readonly Outcome[]): void {
+    const batch = present(this.#batches.shift(), 'an unsettled batch');
+    batch.calls.forEach((call, index) => {
+      const outcome = outcomes[index];
+      if (isFailure(outcome)) this.#pending.reject(call, this.#outcomes.errorOf(outcome));
+      else this.#pending.resolve(call, this.#outcomes.resultOf(outcome));
+    });
+    this.#release(batch);
+    this.flushSoon();
+  }
+
+  #release(batch: Batch): void {
+    for (const { bytes } of batch.calls) this.#bytes -= bytes.length;
+    batch.calls = [];
+  }
+
+  /** The calls that still wait go to a new session. */
+  #leaveSession(): void {
+    const calls = this.#batches.flatMap((batch) => batch.calls);
+    this.#queue = new Set([...calls, ...this.#queue]);
+    for (const call of calls) {
+      call.isSent = false;
+      if (call.settled) this.#dequeue(call);
+    }
+    this.#batches = [];
+    this.#session = null;
+    this.flushSoon();
+  }
+}
