@@ -142,7 +142,11 @@ export class ReplicatedGroup implements Group {
     const term = termBefore(replica.core, replica.highWatermark) ?? 0;
     this.#proposer = new Proposer(this, this.appender, this.members, host.sizes.batchBytes, term);
     this.closed = new Promise<LogError>((resolve) => (this.#onStopped = resolve)).then(async (error) => {
-      await this.#finishWork().finally(() => release(this));
+      try {
+        await this.#finishWork();
+      } finally {
+        await release(this);
+      }
       return error;
     });
   }

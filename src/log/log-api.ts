@@ -1,6 +1,7 @@
 /** The calls of a log without a state machine: append, get, read and trim. */
 import { millis } from '../../raft/index.ts';
 import type { CallOptions, CommittedBatch } from './contract.ts';
+import { EntryLookups } from './entry-lookups.ts';
 import { LogError } from './errors.ts';
 import type { ReplicatedGroup } from './group.ts';
 import { checkInteger, checkNames, describeValue, invalid } from './options.ts';
@@ -66,10 +67,41 @@ function entryAt({ base, term, timestamp }: CommittedBatch, offset: number, data
   return { offset: base + offset, term, timestamp, data };
 }
 
+function trimmedError({ ledger }: ReplicatedGroup, offset: number): LogError {
+  return new LogError('trimmed', `offset ${offset} is trimmed: the log starts at ${ledger.trimmedBefore}`);
+}
+
+async function* entriesOf(
+  group: ReplicatedGroup,
+  from: number | undefined,
+  end: number,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Entry, void> {
+  const { ledger } = group;
+  // Until it has returned an entry, a reader without `from` moves along with the start.
+  let mayMove = from === undefined;
+  let next = from ?? 0;
+  for (;;) {
+    if (mayMove) next = Math.max(next, ledger.trimmedBefore);
+    if (next < ledger.trimmedBefore) throw trimmedError(group, next);
+    if (next >= end) return;
+    for (const batch of (await group.read(next, { signal })) ?? []) {
+      if (next < ledger.trimmedBefore) break;
+      for (let index = next - batch.base; index < batch.entries.length && next < end; index += 1, next += 1) {
+        if (signal?.aborted === true) throw abortError(signal);
+        if (group.stopped !== null) throw group.stopped;
+        mayMove = false;
+        yield entryAt(batch, index, batch.entries[index] as Uint8Array);
+      }
+      if (next >= end) return;
+      next = batch.end;
+    }
+  }
+}
+
 export function logApi(group: ReplicatedGroup): LogCalls {
   const { ledger } = group;
-  const trimmed = (offset: number): LogError =>
-    new LogError('trimmed', `offset ${offset} is trimmed: the log starts at ${ledger.trimmedBefore}`);
+  const lookups = new EntryLookups(group);
 
   function propose(subject: string, entries: readonly unknown[], options: AppendOptions): Promise<number> {
     try {
@@ -78,32 +110,6 @@ export function logApi(group: ReplicatedGroup): LogCalls {
       return group.propose(Array.from(entries, copyOf), options);
     } catch (error) {
       return Promise.reject(error as Error);
-    }
-  }
-
-  async function* entriesOf(
-    from: number | undefined,
-    end: number,
-    signal: AbortSignal | undefined,
-  ): AsyncGenerator<Entry, void> {
-    // Until it has returned an entry, a reader without `from` moves along with the start.
-    let mayMove = from === undefined;
-    let next = from ?? 0;
-    for (;;) {
-      if (mayMove) next = Math.max(next, ledger.trimmedBefore);
-      if (next < ledger.trimmedBefore) throw trimmed(next);
-      if (next >= end) return;
-      for (const batch of (await group.read(next, { signal })) ?? []) {
-        if (next < ledger.trimmedBefore) break;
-        for (let index = next - batch.base; index < batch.entries.length && next < end; index += 1, next += 1) {
-          if (signal?.aborted === true) throw abortError(signal);
-          if (group.stopped !== null) throw group.stopped;
-          mayMove = false;
-          yield entryAt(batch, index, batch.entries[index] as Uint8Array);
-        }
-        if (next >= end) return;
-        next = batch.end;
-      }
     }
   }
 
@@ -122,8 +128,8 @@ export function logApi(group: ReplicatedGroup): LogCalls {
       checkInteger('offset', offset);
       checkNames('get', options, CALL_OPTIONS);
       if (offset >= group.replica.highWatermark && offset >= (await group.barrier(options))) return null;
-      const [batch] = (await group.read(offset, options, 0)) ?? [];
-      if (batch === undefined || offset < ledger.trimmedBefore) throw trimmed(offset);
+      const batch = await lookups.find(offset, options.signal);
+      if (batch === null || offset < ledger.trimmedBefore) throw trimmedError(group, offset);
       const data = batch.entries[offset - batch.base];
       return data === undefined ? null : entryAt(batch, offset - batch.base, Buffer.from(data));
     },
@@ -135,7 +141,7 @@ export function logApi(group: ReplicatedGroup): LogCalls {
       if (typeof follow !== 'boolean') throw invalid(`follow must be a boolean, not ${describeValue(follow)}`);
       if (group.stopped !== null) throw group.stopped;
       try {
-        yield* entriesOf(from, follow ? Number.POSITIVE_INFINITY : await group.barrier({ signal }), signal);
+        yield* entriesOf(group, from, follow ? Number.POSITIVE_INFINITY : await group.barrier({ signal }), signal);
       } catch (error) {
         if (!(follow && error instanceof LogError && error.code === 'closed')) throw error;
       }

@@ -68,8 +68,7 @@ export class SnapshotFiles implements SnapshotStore {
     const newest = names.filter((name) => /^\d{20}-\d{10}\.snapshot$/.test(name)).at(-1);
     if (newest === undefined) return null;
     const path = `${this.#directory}/${newest}`;
-    const file = await this.#disk.open(path, 'read');
-    const meta = await verify(file).finally(() => file.close());
+    const meta = await verify(this.#disk, path);
     if (typeof meta === 'string') return new DamageError(path, null, meta);
     // A killed process may not have come to it; a log that is cut because of this snapshot must not outlive its name.
     await this.#disk.syncDirectory(this.#directory);
@@ -113,7 +112,7 @@ export class SnapshotFiles implements SnapshotStore {
         crc = checksum(chunk, crc);
         yield chunk;
       }
-      if (crc !== meta.crc) throw new DamageError(path, null, 'the CRC of the snapshot does not match');
+      if (meta.crc !== crc) throw new DamageError(path, null, 'the CRC of the snapshot does not match');
     }
     return { meta, chunks: chunks(file), close: () => file.close() };
   }
@@ -273,12 +272,17 @@ async function* chunksOf(file: DiskFile, end: number): AsyncGenerator<Buffer, vo
   }
 }
 
-async function verify(file: DiskFile): Promise<SnapshotMeta | string> {
-  const size = await file.size();
-  const tail = Buffer.alloc(Math.min(size, READ_BYTES));
-  const head = { bytes: size - tail.length, crc: 0 };
-  for await (const chunk of chunksOf(file, head.bytes)) head.crc = checksum(chunk, head.crc);
-  return decodeSnapshot(tail.subarray(0, await file.read(tail, head.bytes)), head);
+async function verify(disk: Disk, path: string): Promise<SnapshotMeta | string> {
+  const file = await disk.open(path, 'read');
+  try {
+    const size = await file.size();
+    const tail = Buffer.alloc(Math.min(size, READ_BYTES));
+    const head = { bytes: size - tail.length, crc: 0 };
+    for await (const chunk of chunksOf(file, head.bytes)) head.crc = checksum(chunk, head.crc);
+    return decodeSnapshot(tail.subarray(0, await file.read(tail, head.bytes)), head);
+  } finally {
+    await file.close();
+  }
 }
 
 /** What the file that ends in `bytes`, after `head`, says of itself; a reason when it is not whole and sound. */

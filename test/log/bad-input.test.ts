@@ -106,6 +106,8 @@ describe('calls', () => {
   it('refuse wrong arguments and oversized entries, and append nothing of them', async () => {
     const nodes = new SimNodes('arguments', 1);
     const log = await nodes.open(1, { maxEntryBytes: 10 });
+    const abort = new AbortController();
+    abort.abort();
     const errors = await nodes.run(
       Promise.all(
         [
@@ -116,7 +118,7 @@ describe('calls', () => {
           log.appendBatch([]),
           log.get(1.5),
           log.read({ from: Number.NaN }).next(),
-          log.append(bytes('a'), { signal: AbortSignal.abort() }),
+          log.append(bytes('a'), { signal: abort.signal }),
           log.appendBatch([bytes('a'), Buffer.alloc(11)]),
         ].map(rejection),
       ),
@@ -150,5 +152,7 @@ describe('calls', () => {
     ]);
     await nodes.run(log.append(Buffer.alloc(2000)));
     expect(await nodes.run(contents(log))).toHaveLength(3);
+    const gets = await nodes.run(Promise.allSettled([0, 1, 2, 3].map((offset) => log.get(offset))));
+    expect(gets.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'rejected']);
   });
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { LogError } from '../../src/log/errors.ts';
 import type { Log } from '../../src/log/open-log.ts';
-import { bytes, contents, rejection, SimNodes } from './harness.ts';
+import { at, bytes, contents, rejection, SimNodes } from './harness.ts';
 
 async function started(seed: string, options: Parameters<SimNodes['openAll']>[0] = {}) {
   const nodes = new SimNodes(seed);
@@ -11,7 +11,7 @@ async function started(seed: string, options: Parameters<SimNodes['openAll']>[0]
   await nodes.world.runFor(1000);
   const leader = nodes.leader();
   const follower = (leader % 3) + 1;
-  return { nodes, leader, follower, other: (follower % 3) + 1, log: (id: number): Log => logs[id - 1]! };
+  return { nodes, leader, follower, other: (follower % 3) + 1, log: (id: number): Log => at(logs, id) };
 }
 
 describe('appends', () => {
@@ -97,11 +97,13 @@ describe('appends', () => {
     for (let step = 0; step < 240; step += 1) {
       const id = random.below(3) + 1;
       const value = `${id} ${step} ${'.'.repeat(random.below(1500))}`;
-      logs[id - 1]!.append(bytes(value)).then(
-        (offset) => acknowledged.set(value, offset),
-        (error: unknown) =>
-          error instanceof LogError ? error.mayHaveCommitted || refused.push(value) : world.fail(error),
-      );
+      at(logs, id)
+        .append(bytes(value))
+        .then(
+          (offset) => acknowledged.set(value, offset),
+          (error: unknown) =>
+            error instanceof LogError ? error.mayHaveCommitted || refused.push(value) : world.fail(error),
+        );
       await world.runFor(random.below(2) === 0 ? random.fraction() * 2 : random.below(300));
       const victim = random.below(2) === 0 ? nodes.leader() : random.below(3) + 1;
       const fault = random.below(40);
@@ -111,7 +113,7 @@ describe('appends', () => {
       else if (fault < 11) {
         if (fault === 8) nodes.machine(victim).powerLoss();
         else if (fault === 9) nodes.machine(victim).kill();
-        else await nodes.run(logs[victim - 1]!.close());
+        else await nodes.run(at(logs, victim).close());
         logs[victim - 1] = await nodes.open(victim, { timeoutMs: 3000 });
       }
     }
@@ -237,10 +239,11 @@ describe('a disk', () => {
       await nodes.run(log.trim(await nodes.run(log.append(Buffer.alloc(500)))));
       await nodes.world.runFor(500);
       await nodes.run(log.close());
-      const path = nodes
-        .machine(1)
-        .disk.paths()
-        .findLast((each) => each.includes('log-default') && each.endsWith(suffix))!;
+      const path =
+        nodes
+          .machine(1)
+          .disk.paths()
+          .findLast((each) => each.includes('log-default') && each.endsWith(suffix)) ?? suffix;
       if (damage === 'flip') nodes.machine(1).disk.flipBit(path, suffix === '.log' ? 8 * 400 : 80);
       else await nodes.run(nodes.ports(1).disk.removeFile(path));
       const error = await rejection(nodes.open(1).then((opened) => nodes.run(contents(opened))));

@@ -12,9 +12,9 @@ async function stateOf(snapshot: StoredSnapshot | null): Promise<string> {
 describe('a group', () => {
   it('sends its snapshot and attributes to a follower behind the log start, which keeps them through a power loss', async () => {
     const nodes = new SimNodes('transfer');
-    const groups = [await nodes.openGroup(1), await nodes.openGroup(2)];
+    const groups = [await nodes.openGroup(1), await nodes.openGroup(2)] as const;
     await nodes.openGroup(3);
-    const one = groups[0]!;
+    const [one] = groups;
     await nodes.run(one.setAttribute('gone', 1));
     nodes.machine(3).kill();
     await nodes.run(Promise.all([one.setAttribute('gone', null), one.setAttribute('kept', { a: 1 })]));

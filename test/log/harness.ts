@@ -1,6 +1,7 @@
 /** Embedded logs on the simulator: one machine per node, named `node<id>`, with its directory at `/data`. */
 import { World } from '../../chaos/sim/index.ts';
 import type { Machine } from '../../chaos/sim/index.ts';
+import { present } from '../../raft/index.ts';
 import type { LogOptions, LogPorts, Sizes } from '../../src/log/contract.ts';
 import { LogError } from '../../src/log/errors.ts';
 import type { ReplicatedGroup } from '../../src/log/group.ts';
@@ -20,6 +21,9 @@ export const SMALL_SIZES: Sizes = {
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text);
 export const text = (data: Uint8Array): string => Buffer.from(data).toString();
+
+/** The handle of node `id`. */
+export const at = <T>(handles: readonly T[], id: number): T => present(handles[id - 1], `node ${id}`);
 
 export class SimNodes {
   readonly world: World;

@@ -1,7 +1,7 @@
 /** Append, get, read and trim on three simulated nodes. */
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../src/log/log-api.ts';
-import { bytes, contents, rejection, SimNodes, text } from './harness.ts';
+import { at, bytes, contents, rejection, SimNodes, text } from './harness.ts';
 
 const numbered = (count: number, width = 1): string[] =>
   Array.from({ length: count }, (_, index) => String(index).padEnd(width, '.'));
@@ -25,13 +25,13 @@ describe('an embedded log', () => {
   it('keeps the order of pipelined appends and batches, and copies their bytes', async () => {
     const nodes = new SimNodes('order');
     const logs = await nodes.openAll();
-    const follower = logs[nodes.leader() % 3]!;
+    const follower = at(logs, (nodes.leader() % 3) + 1);
     const buffer = Buffer.alloc(40);
     const texts = numbered(300, 40);
     const singles = texts.map((each) => follower.append(buffer.fill(each)));
     const batch = follower.appendBatch([bytes('x'), bytes(''), bytes('z')]);
     const offsets = [...(await nodes.run(Promise.all(singles))), ...(await nodes.run(batch))];
-    expect(offsets).toEqual(offsets.map((_, index) => offsets[0]! + index));
+    expect(offsets).toEqual(offsets.map((_, index) => Number(offsets[0]) + index));
     expect(await nodes.run(contents(logs[0]))).toEqual([...texts, 'x', '', 'z']);
     const middle = await nodes.run(logs[2].read({ from: offsets[7] }).next());
     expect(text((middle.value as Entry).data)).toBe(texts[7]);
@@ -60,12 +60,12 @@ describe('an embedded log', () => {
     const nodes = new SimNodes('conditional');
     let logs = await nodes.openAll();
     const results = await nodes.run(Promise.allSettled(logs.map((log) => log.append(bytes('first'), { after: null }))));
-    const [winner, ...others] = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    const [winner = -1, ...others] = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
     expect(others).toEqual([]);
     for (const result of results)
       if (result.status === 'rejected')
         expect(result.reason).toMatchObject({ code: 'conflict', lastOffset: winner, mayHaveCommitted: false });
-    await nodes.run(logs[0].trim(winner! + 1));
+    await nodes.run(logs[0].trim(winner + 1));
     await nodes.world.runFor(500);
     for (const id of nodes.ids) nodes.machine(id).powerLoss();
     logs = await nodes.openAll();
@@ -82,7 +82,7 @@ describe('an embedded log', () => {
     const first = await nodes.run(one.append(bytes('old')));
     nodes.machine(3).kill();
     for (let round = 0; round < 10; round += 1) await nodes.run(one.appendBatch(numbered(10, 300).map(bytes)));
-    const [, kept] = await nodes.run(two.appendBatch(['gone', 'kept', 'last'].map(bytes)));
+    const [, kept = -1] = await nodes.run(two.appendBatch(['gone', 'kept', 'last'].map(bytes)));
     const segments = (): number =>
       nodes
         .machine(1)
@@ -90,18 +90,18 @@ describe('an embedded log', () => {
         .filter((path) => path.endsWith('0.log') || /[1-9]\.log$/.test(path)).length;
     await nodes.world.runFor(200);
     expect(segments()).toBeGreaterThan(5);
-    await nodes.run(two.trim(kept!));
+    await nodes.run(two.trim(kept));
     await nodes.world.runFor(40_000);
     expect(segments()).toBeLessThan(3);
     const three = await nodes.open(3);
     const behind = rejection(three.read({ from: first + 1 }).next());
     for (const log of [one, two, three]) {
       expect(await nodes.run(contents(log))).toEqual(['kept', 'last']);
-      expect(await nodes.run(log.bounds())).toEqual({ start: kept, last: kept! + 1 });
-      expect((await nodes.failure(log.get(kept! - 1))).code).toBe('trimmed');
+      expect(await nodes.run(log.bounds())).toEqual({ start: kept, last: kept + 1 });
+      expect((await nodes.failure(log.get(kept - 1))).code).toBe('trimmed');
     }
     expect((await nodes.run(behind)).message).toBe(`offset ${first + 1} is trimmed: the log starts at ${kept}`);
-    expect((await nodes.failure(one.trim(kept! + 3))).code).toBe('invalid-argument');
+    expect((await nodes.failure(one.trim(kept + 3))).code).toBe('invalid-argument');
     await nodes.run(three.close());
     expect(await nodes.run(contents(await nodes.open(3)))).toEqual(['kept', 'last']);
   });
@@ -114,9 +114,9 @@ describe('an embedded log', () => {
     await nodes.run(users[1].append(bytes('user')));
     expect(nodes.machine(1).disk.stores()).toHaveLength(1);
     for (const id of nodes.ids) {
-      await nodes.run(orders[id - 1]!.close());
-      await nodes.run(users[id - 1]!.append(bytes('more')));
-      await nodes.run(orders[id % 3]!.append(bytes(`without ${id}`)));
+      await nodes.run(at(orders, id).close());
+      await nodes.run(at(users, id).append(bytes('more')));
+      await nodes.run(at(orders, (id % 3) + 1).append(bytes(`without ${id}`)));
       orders[id - 1] = await nodes.open(id, { name: 'orders' });
     }
     expect(await nodes.run(contents(orders[2]))).toEqual(['order', 'without 1', 'without 2', 'without 3']);
@@ -132,11 +132,11 @@ describe('an embedded log', () => {
     await nodes.run(logs[0].bounds());
     const leader = nodes.leader();
     nodes.machine(leader).clock.setWallSkew(3_600_000);
-    const log = logs[leader % 3]!;
+    const log = at(logs, (leader % 3) + 1);
     const before = await nodes.run(log.get(await nodes.run(log.append(bytes('a')))));
     nodes.machine(leader).kill();
     const after = await nodes.run(log.get(await nodes.run(log.append(bytes('b')))));
-    expect(after?.term).toBeGreaterThan(before!.term);
+    expect(after?.term).toBeGreaterThan(before?.term ?? Infinity);
     expect(after?.timestamp).toBe(before?.timestamp);
   });
 });

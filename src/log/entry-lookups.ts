@@ -1,0 +1,50 @@
+/** Finds the batches that `get` asks for. One is read at a time and the last is kept, so many concurrent calls cost little memory. */
+import type { CommittedBatch } from './contract.ts';
+import { LogError } from './errors.ts';
+import type { ReplicatedGroup } from './group.ts';
+import { abortError, PendingCalls } from './pending-calls.ts';
+import type { Call } from './pending-calls.ts';
+
+interface Lookup extends Call<CommittedBatch | null> {
+  readonly offset: number;
+}
+
+export class EntryLookups {
+  readonly #group: ReplicatedGroup;
+  readonly #calls: PendingCalls<Lookup>;
+  #last: CommittedBatch | null = null;
+  #isRunning = false;
+
+  constructor(group: ReplicatedGroup) {
+    const timeout = { ms: group.settings.timeoutMs, diagnosis: () => 'the disk is slow to read' };
+    this.#group = group;
+    this.#calls = new PendingCalls({ clock: group.host.ports.clock, timeout });
+  }
+
+  /** `offset` is committed. Null: the log starts above it. */
+  find(offset: number, signal: AbortSignal | undefined): Promise<CommittedBatch | null> {
+    const { stopped, pendingCalls, settings } = this.#group;
+    return new Promise((resolve, reject) => {
+      if (stopped !== null) throw stopped;
+      if (signal?.aborted === true) throw abortError(signal);
+      if (pendingCalls + this.#calls.size >= settings.maxPendingCalls)
+        throw new LogError('overloaded', `too many calls are pending: maxPendingCalls is ${settings.maxPendingCalls}`);
+      this.#calls.add({ resolve, reject, signal, deadline: 0, offset });
+      if (!this.#isRunning) void this.#run();
+    });
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    for (const call of this.#calls) {
+      const last = this.#last;
+      if (last !== null && last.base <= call.offset && call.offset < last.end) this.#calls.resolve(call, last);
+      else
+        await this.#group.read(call.offset, {}, 0).then(
+          (batches) => this.#calls.resolve(call, (this.#last = batches?.[0] ?? null)),
+          (error: unknown) => this.#calls.reject(call, error),
+        );
+    }
+    this.#isRunning = false;
+  }
+}

@@ -1,0 +1,90 @@
+/** `flotilla/log` on real files, sockets and processes, and beside a real broker. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, it, onTestFinished } from 'vitest';
+import { openLog } from '../../src/log/index.ts';
+import { bytes, contents, rejection } from '../log/harness.ts';
+import { CURRENT_BUILD, programOf } from './compatibility/builds.ts';
+import { freeBasePort } from './free-ports.ts';
+
+const run = promisify(execFile);
+
+function scratch(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'flotilla-log-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+function program(options: object, body: string): string[] {
+  const entry = JSON.stringify(join(process.cwd(), 'dist/lib/src/log/index.js'));
+  const source = `const { openLog } = await import(${entry}); const log = await openLog(${JSON.stringify(options)}); ${body}`;
+  return ['--input-type=module', '-e', source];
+}
+
+it('locks its directory, recovers from kill -9, and lets the process exit after close', async () => {
+  const root = scratch();
+  const port = await freeBasePort(3);
+  const voters = [1, 2, 3].map((id) => `${id}@127.0.0.1:${port + id - 1}`);
+  const options = (id: number) => ({ id, directory: join(root, `${id}`), voters });
+  const [one, two] = await Promise.all([openLog(options(1)), openLog(options(2))]);
+  onTestFinished(async () => void (await Promise.all([one.close(), two.close()])));
+  const child = spawn(
+    process.execPath,
+    program(options(3), `await log.append(Buffer.from('first')); console.log('appended');`),
+  );
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
+  expect((await rejection(openLog(options(3)))).code).toBe('directory-in-use');
+  symlinkSync(join(root, '1'), join(root, 'alias'));
+  expect((await rejection(openLog({ ...options(1), directory: join(root, 'alias') }))).code).toBe('directory-in-use');
+  child.kill('SIGKILL');
+  await once(child, 'exit');
+  await two.append(bytes('second'));
+  const body = `
+    await log.append(Buffer.from('third'));
+    const entries = log.read();
+    for (let count = 0; count < 3; count += 1) console.log(String((await entries.next()).value.data));
+    const follower = entries.next();
+    const pending = log.append(Buffer.from('fourth')).catch((error) => error.code);
+    await Promise.all([log.close(), follower]);
+    console.log(await pending);`;
+  expect(await run(process.execPath, program(options(3), body))).toEqual({
+    stdout: 'first\nsecond\nthird\nclosed\n',
+    stderr: '',
+  });
+  expect(await contents(one)).toEqual(['first', 'second', 'third']);
+});
+
+it("keeps its directory and its port apart from a broker's", async () => {
+  const root = scratch();
+  const port = await freeBasePort(4);
+  const node = (directory: string): string[] => {
+    const ports = ['kafka', 'peer', 'admin'].map((name, index) => `${name}.port=${port + index}`);
+    const settings = ['node.id=1', 'host=127.0.0.1', `data.dir=${join(root, directory)}`, ...ports];
+    return [programOf(CURRENT_BUILD), 'node', ...settings.flatMap((setting) => ['-X', setting])];
+  };
+  const broker = spawn(process.execPath, node('broker'));
+  onTestFinished(() => void broker.kill('SIGKILL'));
+  await new Promise<void>((resolve) => {
+    for (const stream of [broker.stdout, broker.stderr])
+      stream.on('data', (line) => String(line).includes('serving') && resolve());
+  });
+  const voters = [`1@127.0.0.1:${port + 1}`, `2@127.0.0.1:${port + 3}`];
+  expect((await rejection(openLog({ id: 2, directory: join(root, 'broker'), voters }))).message).toContain(
+    'of a Flotilla broker',
+  );
+  const log = await openLog({ id: 2, directory: join(root, 'log'), voters, timeoutMs: 200 });
+  const refusal = async (): Promise<string> => (await rejection(log.bounds())).message;
+  await expect.poll(refusal, { timeout: 30_000 }).toMatch(/node 1 at \S+ failed the handshake .*cluster id/);
+  await log.close();
+  broker.kill('SIGKILL');
+  await once(broker, 'exit');
+  await expect(run(process.execPath, node('log'))).rejects.toMatchObject({
+    code: 78,
+    stderr: expect.stringContaining('embedded-log'),
+  });
+});
