@@ -66,7 +66,7 @@ export function failureError(failure: LogFailure): LogError {
 }
 
 export function damagedError(what: string): LogError {
-  const next = 'move the directory away and open an empty one, which is filled from the other voters';
+  const next = 'if this persists, move the directory away and open an empty one, which is filled from the other voters';
   return new LogError('damaged', `stored data is damaged: ${what}; ${next}`);
 }
 
