@@ -26,8 +26,6 @@ export const EXIT = {
   interrupted: 130,
 } as const;
 
-export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
-
 /** What a user is told when a command fails: what is wrong, and what to do. Never a stack trace. */
 export class CliError extends Error {
   override readonly name = 'CliError';

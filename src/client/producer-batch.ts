@@ -51,7 +51,6 @@ export interface ProducerBatch {
   identity: ProducerIdentity | null;
   /** The node that it was sent to last; null: not yet. */
   leader: number | null;
-  attempts: number;
   lastError: ClientError | null;
   /** An attempt ended without a definite refusal, so it may be in the log. */
   inDoubt: boolean;
@@ -135,7 +134,6 @@ export class PartitionQueue {
     batch.bytes ??= this.#build(batch, identity);
     batch.identity = numberedBy;
     batch.leader = leader;
-    batch.attempts += 1;
     batch.wasPipelined = this.#inflight.length > 0;
     this.#inflight.push(batch);
     return batch;
@@ -257,7 +255,6 @@ export class PartitionQueue {
       bytes: null,
       identity: null,
       leader: null,
-      attempts: 0,
       lastError: null,
       inDoubt: false,
     });

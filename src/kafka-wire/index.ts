@@ -2,13 +2,11 @@
 export { CLUSTER_OPERATIONS, GROUP_OPERATIONS, OPERATIONS_NOT_ASKED, TOPIC_OPERATIONS } from './allowed-operations.ts';
 export { accepts, API_TABLE, SERVED_APIS } from './api-table.ts';
 export type { ApiName, ServedApi, VersionRange } from './api-table.ts';
-export { BATCH_FAULT_ERRORS } from './batch-fault.ts';
 export { isFlexible, WireCodec } from './codec.ts';
 export { ERROR_CODES, errorCode, errorName } from './error-code.ts';
-export type { ErrorCode, ErrorName } from './error-code.ts';
+export type { ErrorName } from './error-code.ts';
 export { isFar } from './reader.ts';
 export { FrameReader } from './frame-reader.ts';
-export type { FrameResult } from './frame-reader.ts';
 export {
   readRequestHeader,
   readRequestStart,
@@ -17,10 +15,9 @@ export {
   responseFrame,
   responseHeaderVersion,
 } from './frame.ts';
-export type { RequestHeader, RequestStart } from './frame.ts';
 export { coordinatorPartition, javaStringHash, murmur2, partitionOfKey } from './hash.ts';
 export { ZERO_UUID } from './plan.ts';
-export type { ApiSchema, DataSchema, Decoded, Encodable, RecordsInput } from './schema/field.ts';
+export type { ApiSchema, DataSchema, Decoded, Encodable } from './schema/field.ts';
 export * from './schema/consumer-protocol.ts';
 export * from './schema/group-record.ts';
 export { MESSAGE_BATCH_MAX } from './schema/message-requests.ts';
@@ -31,4 +28,3 @@ export type { ShareFetchResponse } from './schema/share-fetch.ts';
 export * from './schema/share-record.ts';
 export * from './schema/transaction-record.ts';
 export { WireError } from './wire-error.ts';
-export type { WireFault } from './wire-error.ts';

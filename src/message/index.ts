@@ -14,9 +14,9 @@ export {
   withoutAsserted,
 } from './header-names.ts';
 export { dueTime, headerText, invalidHeaders, optionHeaders, readOptions, textHeader } from './message-options.ts';
-export type { Duration, MessageOptions } from './message-options.ts';
+export type { MessageOptions } from './message-options.ts';
 export { deadLetterHeaders, originHeaders, readDeadLetter, readOrigin } from './origin.ts';
-export type { DeadLetter, Origin } from './origin.ts';
+export type { Origin } from './origin.ts';
 export { FILTER_LIMITS } from './filter/filter.ts';
 export type { Filter, InvalidFilter } from './filter/filter.ts';
 export { compileSqlFilter } from './filter/sql-filter.ts';

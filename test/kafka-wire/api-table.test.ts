@@ -1,14 +1,6 @@
 /** The versions that are shown to clients, and the error codes. */
 import { expect, test } from 'vitest';
-import {
-  accepts,
-  API_TABLE,
-  BATCH_FAULT_ERRORS,
-  ERROR_CODES,
-  errorCode,
-  errorName,
-  SERVED_APIS,
-} from '../../src/kafka-wire/index.ts';
+import { accepts, API_TABLE, ERROR_CODES, errorCode, errorName, SERVED_APIS } from '../../src/kafka-wire/index.ts';
 import { fixtureText } from './fixture.ts';
 
 test('Produce shows version 0 for old librdkafka but is served from 3; unstable and broker-only versions are not shown', () => {
@@ -54,5 +46,4 @@ test('error codes, names and whether to retry are those of Kafka', () => {
   expect(table).toEqual(JSON.parse(fixtureText('errors.json')));
   expect(errorCode('NOT_LEADER_OR_FOLLOWER')).toBe(6);
   expect([errorName(6), errorName(9999)]).toEqual(['NOT_LEADER_OR_FOLLOWER', null]);
-  expect(Object.values(BATCH_FAULT_ERRORS).map((name) => errorCode(name))).toEqual([2, 87, 32, 10, 76]);
 });

@@ -28,7 +28,7 @@ describe('attributes', () => {
     [{ priority: '4294967295' }, { priority: 2 ** 32 - 1 }],
     [
       { ttl: '1m', lock: '5s', tag: 'größe' },
-      { expiresAt: NOW + 60_000, lockMs: 5000, tag: 'größe' },
+      { expiresAt: NOW + 60_000, lockMs: 5000 },
     ],
     [{ 'only-group': 'billing' }, { onlyGroup: 'billing' }],
   ])('%j', (values, expected) => {

@@ -2,5 +2,3 @@
 export { dumpFiles } from './dump-files.ts';
 export type { DumpOptions } from './dump-files.ts';
 export type { DumpDisk } from './byte-source.ts';
-export type { DumpOutput } from './fact.ts';
-export type { RecordDecoder } from './file-kind.ts';

@@ -44,11 +44,6 @@ interface Draft {
   routing: MetadataImage['routing'];
 }
 
-/** Applies one record at `at`; for many at once use {@link applyRecords}. */
-export function applyRecord(image: MetadataImage, record: MetadataRecord, at: Offset, inTerm: Term): MetadataImage {
-  return applyRecords(image, [record], at, inTerm);
-}
-
 /** Applies records at consecutive offsets from `base`, all of `inTerm`. `base` ≥ image.end (control batches lie between). */
 export function applyRecords(
   image: MetadataImage,

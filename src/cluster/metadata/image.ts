@@ -1,6 +1,6 @@
 /**
  * The metadata image: what the committed metadata log says, as one immutable value. The same on every node that
- * applied the same records; only `applyRecord` (apply.ts) makes a new one from an old one.
+ * applied the same records; only `applyRecords` (apply.ts) makes a new one from an old one.
  *
  * Invariants of isr partitions: isr ∩ elr = ∅; |isr| ≥ min.insync.replicas ⇒ elr = ∅; a fenced broker is
  * in no isr; `leader` ∈ isr; every change of a partition raises its `version`, every change of its leader (or of the

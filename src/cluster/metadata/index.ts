@@ -4,7 +4,7 @@ export type { Broker, LossyReplica, MetadataImage, Partition, Replication, Topic
 export type { ConfigScope, Leadership, MetadataRecord, PartitionChanged } from './record.ts';
 export { decodeRecord, encodeRecord } from './record-codec.ts';
 export { isAllowedAtLevel } from './record-level.ts';
-export { applyRecord, applyRecords, withPosition } from './apply.ts';
+export { applyRecords, withPosition } from './apply.ts';
 export { decodeImage, encodeImage } from './snapshot.ts';
 export { describeConfigType, integerOf, invalidConfigValue, listOf, tidyConfigValue } from './config-definition.ts';
 export type { ConfigDefinition } from './config-definition.ts';

@@ -2,14 +2,11 @@
 export { Alarm } from './alarm.ts';
 export { inBatches } from './in-batches.ts';
 export { InternalTopic } from './internal-topic.ts';
-export type { CoordinatorEndpoint } from './internal-topic.ts';
 export { LedPartitions } from './led-partitions.ts';
-export type { FoundLed, LedPartition } from './led-partitions.ts';
 export { recordBytes } from './log-image.ts';
 export type { LogImage, RecordPlace } from './log-image.ts';
 export type {
   AppendRefusal,
-  AppendResult,
   BatchTransaction,
   KeyValueRecord,
   LogMarker,

@@ -50,11 +50,6 @@ export class LogRewrite<Name> {
     this.#options = options;
   }
 
-  /** Bytes of the log from its start, as far as this coordinator knows. */
-  get logBytes(): number {
-    return this.#logBytes;
-  }
-
   get underWay(): boolean {
     return this.#rewriting !== null;
   }

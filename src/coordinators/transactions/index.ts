@@ -7,5 +7,4 @@ export { MarkerSender } from './marker-sender.ts';
 export { RemoteVerifier } from './remote-verifier.ts';
 export { addOffsetsToTxn, addPartitionsForLeaders, addPartitionsToTxn, endTxn, initTransactions } from './requests.ts';
 export { DEFAULT_TRANSACTION_SETTINGS } from './settings.ts';
-export type { TransactionSettings } from './settings.ts';
 export { TransactionCoordinator, TRANSACTIONS_TOPIC } from './transaction-coordinator.ts';

@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema, Decoded } from './field.ts';
 
 export const alterUserScramCredentials = {
   key: 51,
@@ -35,4 +35,3 @@ export const alterUserScramCredentials = {
 } as const satisfies ApiSchema;
 
 export type AlterUserScramCredentialsRequest = Decoded<typeof alterUserScramCredentials.request>;
-export type AlterUserScramCredentialsResponse = Encodable<typeof alterUserScramCredentials.response>;

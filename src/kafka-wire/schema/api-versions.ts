@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema } from './field.ts';
 
 export const apiVersions = {
   key: 18,
@@ -37,6 +37,3 @@ export const apiVersions = {
     zkMigrationReady: 'bool 3+ tag 3 = false',
   },
 } as const satisfies ApiSchema;
-
-export type ApiVersionsRequest = Decoded<typeof apiVersions.request>;
-export type ApiVersionsResponse = Encodable<typeof apiVersions.response>;

@@ -4,7 +4,7 @@
  * On the wire each is preceded by its version as an int16. The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { DataSchema, Decoded } from './field.ts';
+import type { DataSchema } from './field.ts';
 
 export const consumerProtocolSubscription = {
   name: 'ConsumerProtocolSubscription',
@@ -21,7 +21,6 @@ export const consumerProtocolSubscription = {
     rackId: 'string? 3+ = null',
   },
 } as const satisfies DataSchema;
-export type ConsumerProtocolSubscription = Decoded<typeof consumerProtocolSubscription.fields>;
 
 export const consumerProtocolAssignment = {
   name: 'ConsumerProtocolAssignment',
@@ -35,4 +34,3 @@ export const consumerProtocolAssignment = {
     userData: 'bytes? = null',
   },
 } as const satisfies DataSchema;
-export type ConsumerProtocolAssignment = Decoded<typeof consumerProtocolAssignment.fields>;

@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { DataSchema, Decoded } from './field.ts';
+import type { DataSchema } from './field.ts';
 
 const voter = {
   voterId: 'int32',
@@ -21,7 +21,6 @@ export const defaultPrincipalData = {
     tokenAuthenticated: 'bool',
   },
 } as const satisfies DataSchema;
-export type DefaultPrincipalData = Decoded<typeof defaultPrincipalData.fields>;
 
 export const endTxnMarker = {
   name: 'EndTxnMarker',
@@ -31,7 +30,6 @@ export const endTxnMarker = {
     coordinatorEpoch: 'int32',
   },
 } as const satisfies DataSchema;
-export type EndTxnMarker = Decoded<typeof endTxnMarker.fields>;
 
 export const kRaftVersionRecord = {
   name: 'KRaftVersionRecord',
@@ -42,7 +40,6 @@ export const kRaftVersionRecord = {
     kRaftVersion: 'int16',
   },
 } as const satisfies DataSchema;
-export type KRaftVersionRecord = Decoded<typeof kRaftVersionRecord.fields>;
 
 export const leaderChangeMessage = {
   name: 'LeaderChangeMessage',
@@ -55,7 +52,6 @@ export const leaderChangeMessage = {
     grantingVoters: struct('[]', voter),
   },
 } as const satisfies DataSchema;
-export type LeaderChangeMessage = Decoded<typeof leaderChangeMessage.fields>;
 
 export const snapshotFooterRecord = {
   name: 'SnapshotFooterRecord',
@@ -65,7 +61,6 @@ export const snapshotFooterRecord = {
     version: 'int16',
   },
 } as const satisfies DataSchema;
-export type SnapshotFooterRecord = Decoded<typeof snapshotFooterRecord.fields>;
 
 export const snapshotHeaderRecord = {
   name: 'SnapshotHeaderRecord',
@@ -76,7 +71,6 @@ export const snapshotHeaderRecord = {
     lastContainedLogTimestamp: 'int64',
   },
 } as const satisfies DataSchema;
-export type SnapshotHeaderRecord = Decoded<typeof snapshotHeaderRecord.fields>;
 
 export const votersRecord = {
   name: 'VotersRecord',
@@ -99,7 +93,6 @@ export const votersRecord = {
     }),
   },
 } as const satisfies DataSchema;
-export type VotersRecord = Decoded<typeof votersRecord.fields>;
 
 export const controlRecordTypeSchema = {
   name: 'ControlRecordTypeSchema',
@@ -109,4 +102,3 @@ export const controlRecordTypeSchema = {
     type: 'int16',
   },
 } as const satisfies DataSchema;
-export type ControlRecordTypeSchema = Decoded<typeof controlRecordTypeSchema.fields>;

@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema } from './field.ts';
 
 export const createPartitions = {
   key: 37,
@@ -31,6 +31,3 @@ export const createPartitions = {
     }),
   },
 } as const satisfies ApiSchema;
-
-export type CreatePartitionsRequest = Decoded<typeof createPartitions.request>;
-export type CreatePartitionsResponse = Encodable<typeof createPartitions.response>;

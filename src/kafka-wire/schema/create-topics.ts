@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema, Decoded } from './field.ts';
 
 export const createTopics = {
   key: 19,
@@ -50,4 +50,3 @@ export const createTopics = {
 } as const satisfies ApiSchema;
 
 export type CreateTopicsRequest = Decoded<typeof createTopics.request>;
-export type CreateTopicsResponse = Encodable<typeof createTopics.response>;

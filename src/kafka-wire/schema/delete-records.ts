@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema } from './field.ts';
 
 export const deleteRecords = {
   key: 21,
@@ -33,6 +33,3 @@ export const deleteRecords = {
     }),
   },
 } as const satisfies ApiSchema;
-
-export type DeleteRecordsRequest = Decoded<typeof deleteRecords.request>;
-export type DeleteRecordsResponse = Encodable<typeof deleteRecords.response>;

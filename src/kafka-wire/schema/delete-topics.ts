@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema } from './field.ts';
 
 export const deleteTopics = {
   key: 20,
@@ -29,6 +29,3 @@ export const deleteTopics = {
     }),
   },
 } as const satisfies ApiSchema;
-
-export type DeleteTopicsRequest = Decoded<typeof deleteTopics.request>;
-export type DeleteTopicsResponse = Encodable<typeof deleteTopics.response>;

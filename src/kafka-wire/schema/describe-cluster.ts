@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema } from './field.ts';
 
 export const describeCluster = {
   key: 60,
@@ -33,6 +33,3 @@ export const describeCluster = {
     clusterAuthorizedOperations: 'int32 = -2147483648',
   },
 } as const satisfies ApiSchema;
-
-export type DescribeClusterRequest = Decoded<typeof describeCluster.request>;
-export type DescribeClusterResponse = Encodable<typeof describeCluster.response>;

@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema, Encodable } from './field.ts';
 
 export const describeProducers = {
   key: 61,
@@ -38,5 +38,4 @@ export const describeProducers = {
   },
 } as const satisfies ApiSchema;
 
-export type DescribeProducersRequest = Decoded<typeof describeProducers.request>;
 export type DescribeProducersResponse = Encodable<typeof describeProducers.response>;

@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema } from './field.ts';
 
 export const describeTopicPartitions = {
   key: 75,
@@ -47,6 +47,3 @@ export const describeTopicPartitions = {
     }),
   },
 } as const satisfies ApiSchema;
-
-export type DescribeTopicPartitionsRequest = Decoded<typeof describeTopicPartitions.request>;
-export type DescribeTopicPartitionsResponse = Encodable<typeof describeTopicPartitions.response>;

@@ -28,7 +28,6 @@ export const offsetCommitKey = {
     partition: 'int32',
   },
 } as const satisfies DataSchema;
-export type OffsetCommitKey = Decoded<typeof offsetCommitKey.fields>;
 
 export const offsetCommitValue = {
   name: 'OffsetCommitValue',
@@ -43,7 +42,6 @@ export const offsetCommitValue = {
     topicId: 'uuid 4+ tag 0',
   },
 } as const satisfies DataSchema;
-export type OffsetCommitValue = Decoded<typeof offsetCommitValue.fields>;
 
 export const groupMetadataKey = {
   name: 'GroupMetadataKey',
@@ -53,7 +51,6 @@ export const groupMetadataKey = {
     group: 'string',
   },
 } as const satisfies DataSchema;
-export type GroupMetadataKey = Decoded<typeof groupMetadataKey.fields>;
 
 export const groupMetadataValue = {
   name: 'GroupMetadataValue',
@@ -89,7 +86,6 @@ export const consumerGroupMetadataValue = {
     metadataHash: 'int64 tag 0 = 0',
   },
 } as const satisfies DataSchema;
-export type ConsumerGroupMetadataValue = Decoded<typeof consumerGroupMetadataValue.fields>;
 
 export const consumerGroupPartitionMetadataKey = {
   name: 'ConsumerGroupPartitionMetadataKey',
@@ -164,9 +160,6 @@ export const consumerGroupTargetAssignmentMetadataValue = {
     assignmentTimestamp: 'int64 tag 0 = 0',
   },
 } as const satisfies DataSchema;
-export type ConsumerGroupTargetAssignmentMetadataValue = Decoded<
-  typeof consumerGroupTargetAssignmentMetadataValue.fields
->;
 
 export const consumerGroupTargetAssignmentMemberKey = {
   name: 'ConsumerGroupTargetAssignmentMemberKey',
@@ -186,7 +179,6 @@ export const consumerGroupTargetAssignmentMemberValue = {
     }),
   },
 } as const satisfies DataSchema;
-export type ConsumerGroupTargetAssignmentMemberValue = Decoded<typeof consumerGroupTargetAssignmentMemberValue.fields>;
 
 export const consumerGroupCurrentMemberAssignmentKey = {
   name: 'ConsumerGroupCurrentMemberAssignmentKey',
@@ -237,4 +229,3 @@ export const consumerGroupRegularExpressionValue = {
     timestamp: 'int64',
   },
 } as const satisfies DataSchema;
-export type ConsumerGroupRegularExpressionValue = Decoded<typeof consumerGroupRegularExpressionValue.fields>;

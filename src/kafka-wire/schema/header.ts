@@ -3,7 +3,7 @@
  *
  * The notation is explained in `field.ts`.
  */
-import type { DataSchema, Decoded } from './field.ts';
+import type { DataSchema } from './field.ts';
 
 export const requestHeader = {
   name: 'RequestHeader',
@@ -16,7 +16,6 @@ export const requestHeader = {
     clientId: 'string? classic',
   },
 } as const satisfies DataSchema;
-export type RequestHeader = Decoded<typeof requestHeader.fields>;
 
 export const responseHeader = {
   name: 'ResponseHeader',
@@ -26,4 +25,3 @@ export const responseHeader = {
     correlationId: 'int32',
   },
 } as const satisfies DataSchema;
-export type ResponseHeader = Decoded<typeof responseHeader.fields>;

@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema } from './field.ts';
 
 export const offsetForLeaderEpoch = {
   key: 23,
@@ -35,6 +35,3 @@ export const offsetForLeaderEpoch = {
     }),
   },
 } as const satisfies ApiSchema;
-
-export type OffsetForLeaderEpochRequest = Decoded<typeof offsetForLeaderEpoch.request>;
-export type OffsetForLeaderEpochResponse = Encodable<typeof offsetForLeaderEpoch.response>;

@@ -3,7 +3,7 @@
  *
  * The notation is explained in `field.ts`.
  */
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema, Decoded } from './field.ts';
 
 export const removeRaftVoter = {
   key: 81,
@@ -23,4 +23,3 @@ export const removeRaftVoter = {
 } as const satisfies ApiSchema;
 
 export type RemoveRaftVoterRequest = Decoded<typeof removeRaftVoter.request>;
-export type RemoveRaftVoterResponse = Encodable<typeof removeRaftVoter.response>;

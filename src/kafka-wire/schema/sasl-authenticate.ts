@@ -3,7 +3,7 @@
  *
  * The notation is explained in `field.ts`.
  */
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema, Encodable } from './field.ts';
 
 export const saslAuthenticate = {
   key: 36,
@@ -21,5 +21,4 @@ export const saslAuthenticate = {
   },
 } as const satisfies ApiSchema;
 
-export type SaslAuthenticateRequest = Decoded<typeof saslAuthenticate.request>;
 export type SaslAuthenticateResponse = Encodable<typeof saslAuthenticate.response>;

@@ -3,7 +3,7 @@
  *
  * The notation is explained in `field.ts`.
  */
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema, Encodable } from './field.ts';
 
 export const saslHandshake = {
   key: 17,
@@ -19,5 +19,4 @@ export const saslHandshake = {
   },
 } as const satisfies ApiSchema;
 
-export type SaslHandshakeRequest = Decoded<typeof saslHandshake.request>;
 export type SaslHandshakeResponse = Encodable<typeof saslHandshake.response>;

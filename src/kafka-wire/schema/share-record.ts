@@ -119,5 +119,4 @@ export const manageSharePartitions = {
   },
 } as const satisfies ApiSchema;
 
-export type ManageSharePartitionsRequest = Decoded<typeof manageSharePartitions.request>;
 export type ManagedSharePartition = Decoded<typeof manageSharePartitions.response>['partitions'][number];

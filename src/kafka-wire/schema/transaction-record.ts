@@ -14,7 +14,6 @@ export const transactionLogKey = {
     transactionalId: 'string',
   },
 } as const satisfies DataSchema;
-export type TransactionLogKey = Decoded<typeof transactionLogKey.fields>;
 
 export const transactionLogValue = {
   name: 'TransactionLogValue',

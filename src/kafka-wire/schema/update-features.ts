@@ -4,7 +4,7 @@
  * The notation is explained in `field.ts`.
  */
 import { struct } from './field.ts';
-import type { ApiSchema, Decoded, Encodable } from './field.ts';
+import type { ApiSchema, Decoded } from './field.ts';
 
 export const updateFeatures = {
   key: 57,
@@ -34,4 +34,3 @@ export const updateFeatures = {
 } as const satisfies ApiSchema;
 
 export type UpdateFeaturesRequest = Decoded<typeof updateFeatures.request>;
-export type UpdateFeaturesResponse = Encodable<typeof updateFeatures.response>;

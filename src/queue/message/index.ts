@@ -10,7 +10,6 @@ export interface MessageAttributes {
   readonly priority: number;
   readonly expiresAt: number | null;
   readonly lockMs: number | null;
-  readonly tag: string | null;
   /** A redriven message: every other group skips it. */
   readonly onlyGroup: string | null;
 }
@@ -21,7 +20,6 @@ export const PLAIN_ATTRIBUTES: MessageAttributes = {
   priority: DEFAULT_PRIORITY,
   expiresAt: null,
   lockMs: null,
-  tag: null,
   onlyGroup: null,
 };
 
@@ -34,7 +32,6 @@ export function readAttributes(headers: LogRecord['headers'], appendTime: number
     priority: options.priority ?? DEFAULT_PRIORITY,
     expiresAt: options.ttl === undefined ? null : appendTime + options.ttl,
     lockMs: options.lock ?? null,
-    tag: options.tag ?? null,
     onlyGroup: headerText(headers, HEADERS.onlyGroup),
   };
 }

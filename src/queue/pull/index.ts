@@ -14,7 +14,7 @@ import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
 import { readPage } from './pages.ts';
 
-export type { Pulled, PullRequest, Selector } from './leader-pull.ts';
+export type { Pulled, PullRequest } from './leader-pull.ts';
 export { ReadTurns } from './read-turns.ts';
 export type { Reader } from './read-turns.ts';
 export { SharedWaits } from './shared-waits.ts';

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import { AssertionError, directoryId, incarnation, nodeId, offset, present, term } from '../../../raft/index.ts';
 import {
-  applyRecord,
   applyRecords,
   decodeImage,
   emptyImage,
@@ -13,6 +12,8 @@ import type { MetadataRecord } from '../../../src/cluster/metadata/index.ts';
 import { EVERY_RECORD, UNDOING_RECORDS } from './records.ts';
 
 const whole = applyRecords(emptyImage(), EVERY_RECORD, offset(1), term(3));
+
+const applyRecord = (image, record: MetadataRecord, at, inTerm) => applyRecords(image, [record], at, inTerm);
 
 function apply(record: MetadataRecord): void {
   applyRecord(whole, record, whole.end, whole.term);

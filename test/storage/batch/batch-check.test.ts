@@ -1,9 +1,9 @@
 /** The gate for produce requests gives Kafka's verdicts, and stamps what Kafka stamps. */
 import { expect, test } from 'vitest';
 import { offset, term } from '../../../raft/index.ts';
+import { refusalCode } from '../../../src/protocols/kafka/handlers/refusal-code.ts';
 import { checkProduce, intactHeader, stampBatch, stampTimestamp } from '../../../storage/batch/index.ts';
 import type { AcceptedBatch, ProduceRules, RefusedBatch } from '../../../storage/batch/index.ts';
-import { BATCH_FAULT_ERRORS, errorCode } from '../../../src/kafka-wire/index.ts';
 import { fixtureLines } from '../../kafka-wire/fixture.ts';
 import { codesOf, corrupt } from './corrupt.ts';
 
@@ -17,7 +17,9 @@ const RULES: ProduceRules = {
 };
 
 function codeOf(check: AcceptedBatch | RefusedBatch): number {
-  return check.kind === 'accepted' ? 0 : errorCode(BATCH_FAULT_ERRORS[check.reason]);
+  return check.kind === 'accepted'
+    ? 0
+    : refusalCode({ kind: check.reason, reason: check.detail, records: check.records });
 }
 
 test.each(corrupt.map((line) => [line.name, line] as const))('%s gets the code that Kafka gives', (_name, batch) => {

@@ -4,7 +4,7 @@ export { DEFAULT_LOCK_MS, isQuorum } from './settings.ts';
 export { exchangeSettings, policyOfExchange, policyOfQueue, queueConfigs, queueSettings } from './settings.ts';
 export type { QueueSettings } from './settings.ts';
 export { argumentsConfigs, COMPARED_QUEUE_ARGUMENTS, SQL_FILTER_ARGUMENT, ZERO_TTL_MS } from './settings.ts';
-export { applyRouting, bindingKey, builtInExchanges, canonical, DEFAULT_VHOST, emptyRouting } from './table.ts';
+export { applyRouting, bindingKey, builtInExchanges, canonical, DEFAULT_VHOST } from './table.ts';
 export { exchangeKey, findExchange, sizeOf } from './table.ts';
 export type { RoutingTable } from './table.ts';
 export * from './types.ts';

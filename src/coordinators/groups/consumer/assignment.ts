@@ -55,12 +55,6 @@ export function owns(owned: OwnedPartitions, topicId: string, partition: number)
   return owned.get(topicId)?.has(partition) ?? false;
 }
 
-export function partitionCount(assignment: Assignment): number {
-  let count = 0;
-  for (const partitions of assignment.values()) count += partitions.length;
-  return count;
-}
-
 export function sameAssignment(one: Assignment, other: Assignment): boolean {
   if (one === other) return true;
   if (one.size !== other.size) return false;

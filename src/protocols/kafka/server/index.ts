@@ -1,5 +1,4 @@
 /** The Kafka server's face: connections and the form of handlers. */
 export { apiHandler, respond } from './api-handler.ts';
-export type { ApiHandler, Handle, HandlerResult, RequestContext } from './api-handler.ts';
+export type { ApiHandler, HandlerResult, RequestContext } from './api-handler.ts';
 export { KafkaServer } from './kafka-server.ts';
-export type { KafkaServerOptions } from './kafka-server.ts';

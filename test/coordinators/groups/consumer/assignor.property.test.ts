@@ -1,7 +1,6 @@
 /** What both server-side assignors promise, for random groups and topics. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { partitionCount } from '../../../../src/coordinators/groups/consumer/assignment.ts';
 import type { Assignment } from '../../../../src/coordinators/groups/consumer/assignment.ts';
 import { ASSIGNORS } from '../../../../src/coordinators/groups/consumer/assignors.ts';
 import type {
@@ -9,6 +8,8 @@ import type {
   AssignorSpecification,
   GroupAssignment,
 } from '../../../../src/coordinators/groups/consumer/assignor.ts';
+
+const partitionCount = (assignment: Assignment): number => [...assignment.values()].flat().length;
 
 const TOPICS = ['a', 'b', 'c', 'd'];
 const RUNS = { numRuns: 100, seed: 8_480 };
