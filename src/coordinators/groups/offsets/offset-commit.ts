@@ -3,7 +3,7 @@
  *
  * One request is one batch in the log: all of its partitions that are well-formed, or none.
  */
-import type { KeyValueRecord } from '../../log/index.ts';
+import type { BatchTransaction, KeyValueRecord } from '../../log/index.ts';
 import { ERROR_CODES, isFar } from '../../../kafka-wire/index.ts';
 import type { OffsetCommitRequest, OffsetCommitResponse } from '../../../kafka-wire/index.ts';
 import { admitOffsets } from './commit-admission.ts';
@@ -18,16 +18,6 @@ const TOPIC_ID_VERSION = 10;
 
 type CommitTopic = OffsetCommitRequest['topics'][number];
 type CommitPartition = CommitTopic['partitions'][number];
-
-/** May this request commit at all? Makes a group that only stores offsets. */
-function commitAdmission(
-  partition: CoordinatorPartition,
-  request: OffsetCommitRequest,
-  version: number,
-): CommitAdmission {
-  const { groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId: instanceId } = request;
-  return admitOffsets(partition, { groupId, generation, memberId, instanceId, version, transactional: false });
-}
 
 /** Error of one partition by itself, or 0. */
 export function partitionError(
@@ -46,7 +36,7 @@ export function partitionError(
   return length > coordinator.options.settings.offsetMetadataLengthMax ? ERROR_CODES.OFFSET_METADATA_TOO_LARGE.code : 0;
 }
 
-export function commitRecords(
+function commitRecords(
   coordinator: GroupCoordinator,
   partition: CoordinatorPartition,
   request: OffsetCommitRequest,
@@ -78,7 +68,7 @@ export function commitRecords(
 }
 
 /** Of those partitions that can be committed at all: may this member? 0, or the error for the whole request, as in Kafka. */
-export function memberError(
+function memberError(
   coordinator: GroupCoordinator,
   admission: CommitAdmission,
   request: OffsetCommitRequest,
@@ -96,22 +86,25 @@ export function memberError(
   return 0;
 }
 
-async function commitHere(
+/** Appends the offsets that the member may commit. Makes a group that only stores offsets. */
+export function appendOffsets(
   coordinator: GroupCoordinator,
   partition: CoordinatorPartition,
   request: OffsetCommitRequest,
   version: number,
+  transaction: BatchTransaction | null,
 ): Promise<number> {
-  const byId = version >= TOPIC_ID_VERSION;
-  const error = memberError(coordinator, commitAdmission(partition, request, version), request, byId);
-  const group = partition.group(request.groupId);
+  const { groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId: instanceId } = request;
+  const transactional = transaction !== null;
+  const byId = !transactional && version >= TOPIC_ID_VERSION;
+  const admission = admitOffsets(partition, { groupId, generation, memberId, instanceId, version, transactional });
+  const error = memberError(coordinator, admission, request, byId);
+  const group = partition.group(groupId);
   const records = error === 0 ? commitRecords(coordinator, partition, request, byId) : [];
   const settled = new Promise<number>((resolve) => {
-    if (records.length === 0) resolve(error);
-    else {
-      const refused = partition.writer.append(records, resolve);
-      if (refused !== 0) resolve(refused);
-    }
+    if (records.length === 0) return resolve(error);
+    const refused = partition.writer.append(records, resolve, transaction);
+    if (refused !== 0) resolve(refused);
   });
   // A group that was made for this commit does not outlive its refusal.
   if (group !== null) partition.forgetUnused(group);
@@ -131,7 +124,9 @@ export async function offsetCommit(
     topic.partitions.map((asked) => partitionError(coordinator, topic, asked, byId)),
   );
   const groupError =
-    found.kind === 'refused' ? found.error : await commitHere(coordinator, found.partition, request, context.version);
+    found.kind === 'refused'
+      ? found.error
+      : await appendOffsets(coordinator, found.partition, request, context.version, null);
   return {
     topics: request.topics.map((topic, at) => ({
       name: topic.name,

@@ -15,11 +15,10 @@ import type {
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponse,
 } from '../../../kafka-wire/index.ts';
-import { admitOffsets } from './commit-admission.ts';
 import type { CoordinatorPartition } from '../coordinator-partition.ts';
 import type { GroupCoordinator, GroupRequestContext } from '../group-coordinator.ts';
 import { OFFSETS_TOPIC } from '../group-coordinator.ts';
-import { commitRecords, memberError, partitionError } from './offset-commit.ts';
+import { appendOffsets, partitionError } from './offset-commit.ts';
 
 /** First version that knows TRANSACTION_ABORTABLE, and first whose clients leave adding the partition to us (TV2). */
 const ABORTABLE_SINCE = 4;
@@ -54,30 +53,6 @@ function plain(request: TxnOffsetCommitRequest): OffsetCommitRequest {
   };
 }
 
-/** Writes the offsets; in the same turn in which the transaction was known to cover this partition. */
-function append(
-  coordinator: GroupCoordinator,
-  partition: CoordinatorPartition,
-  request: TxnOffsetCommitRequest,
-  version: number,
-): Promise<number> {
-  const { groupId, generationId: generation, memberId, groupInstanceId: instanceId } = request;
-  const credentials = { groupId, generation, memberId, instanceId, version, transactional: true };
-  const asPlain = plain(request);
-  const error = memberError(coordinator, admitOffsets(partition, credentials), asPlain, false);
-  const group = partition.group(groupId);
-  const records = error === 0 ? commitRecords(coordinator, partition, asPlain, false) : [];
-  const { producerId, producerEpoch } = request;
-  const settled = new Promise<number>((resolve) => {
-    if (records.length === 0) return resolve(error);
-    const refused = partition.writer.append(records, resolve, { producerId, producerEpoch });
-    if (refused !== 0) resolve(refused);
-  });
-  // A group that was made for this commit does not outlive its refusal.
-  if (group !== null) partition.forgetUnused(group);
-  return settled;
-}
-
 async function commitHere(
   coordinator: GroupCoordinator,
   partition: CoordinatorPartition,
@@ -98,7 +73,8 @@ async function commitHere(
     if (error !== 0) return spoken(error, version);
     if (log.producerMark(producerId) === before) break;
   }
-  return append(coordinator, partition, request, version);
+  // In the same turn in which the transaction was known to cover this partition.
+  return appendOffsets(coordinator, partition, plain(request), version, { producerId, producerEpoch });
 }
 
 export async function txnOffsetCommit(
