@@ -112,7 +112,7 @@ export async function closeConnections(
   { ofUser: user, reason }: CloseOptions,
 ): Promise<void> {
   if (ids.length > 0 === (user !== undefined))
-    throw new CliError(EXIT.usage, 'give either connection ids or --of-user', 'see `flotilla connection list`');
+    throw new CliError(EXIT.usage, 'specify either connection ids or --of-user', 'see `flotilla connection list`');
   const body = JSON.stringify({ ...(user === undefined ? { ids } : { user }), reason });
   const result = (await context.access.api('POST', apiPath(['connections', 'close']), body)) as Static<
     typeof Schemas.ClosedConnections

@@ -22,7 +22,7 @@ function Close({ id, address }: Connection): VNode {
       method: 'POST',
       body,
     });
-    if (closed.length === 0) throw new Error('The connection has ended already, or its node did not respond.');
+    if (closed.length === 0) throw new Error('The connection is already closed, or its node did not respond.');
     return `Closed the connection from ${address}`;
   };
   return (

@@ -3,7 +3,7 @@ import { queueError } from '../../queue/service/index.ts';
 
 export const NO_MEMORY = queueError(
   'full',
-  'the node has no memory for more group members, queue locks or awaited replies of this user',
+  "group members, queue locks and awaited replies fill this user's share of memory.budget.bytes; close unused clients",
 );
 
 interface SessionMemory {

@@ -22,7 +22,8 @@ export function readConnect({ command, headers }: Frame): ConnectRequest | Refus
   if (command !== 'CONNECT' && command !== 'STOMP') return refusal(`expected CONNECT, but got ${command}`);
   const versions = headers.get('accept-version') ?? '1.0';
   const version = VERSIONS.findLast((each) => versions.split(',').some((item) => item.trim() === each));
-  if (version === undefined) return refusal(`accept-version: ${quoted(versions)} has none of ${VERSIONS.join(', ')}`);
+  if (version === undefined)
+    return refusal(`accept-version: ${quoted(versions)} names no supported version; use one of ${VERSIONS.join(', ')}`);
   const beats = headers.get('heart-beat') ?? '0,0';
   const [offered, wanted, ...rest] = beats.split(',').map((part) => wholeNumber(part, INTERVAL_MAX_MS));
   if (offered == null || wanted == null || rest.length > 0)

@@ -33,7 +33,7 @@ const PARTITION_BYTES = 2048;
 const HELD_BYTES = 256;
 const NO_MEMORY = queueError(
   'full',
-  'the node has no memory for more consumers or unacknowledged messages of this user',
+  "consumers and unacknowledged messages fill this user's share of memory.budget.bytes; acknowledge messages or close consumers",
 );
 const UNSEEN: Settlement = { kind: 'release', uncounted: true };
 

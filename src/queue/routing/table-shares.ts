@@ -21,7 +21,7 @@ type Entry = DeclaredQueue | Exchange | Binding;
 
 const FULL = queueError(
   'full',
-  'a user may take as much of the routing table as stays free: delete unused bindings, queues or exchanges',
+  'this user has reached its share of the routing table: delete unused bindings, queues or exchanges',
 );
 
 /** The entry that a change adds, and how to find it in a table. */

@@ -69,7 +69,7 @@ const close = endpoint({
   body: CloseConnections,
   returns: ClosedConnections,
   async handle({ node, request, body: { ids, user, reason } }) {
-    if ((ids === undefined) === (user === undefined)) throw new ApiError(400, 'give either ids or user');
+    if ((ids === undefined) === (user === undefined)) throw new ApiError(400, 'specify either ids or user');
     const message = reason === undefined ? 'closed by an operator' : `closed by an operator: ${reason}`;
     const wanted = { ids: ids ?? [], user: user ?? null, message, except: request.remote };
     const { reports, missingNodes } = await gather(node, REPORTS.closeConnections, wanted);

@@ -42,7 +42,9 @@ export const CloseConnections = input({
   user: Type.Optional(
     Type.String({ minLength: 1, maxLength: 1024, description: 'Instead of ids: every connection of this user.' }),
   ),
-  reason: Type.Optional(Type.String({ maxLength: 200, description: 'Sent to clients whose protocol can carry it.' })),
+  reason: Type.Optional(
+    Type.String({ maxLength: 200, description: 'Close reason, sent to the client if its protocol has one.' }),
+  ),
 });
 
 export const ClosedConnections = Type.Object({ closed: Type.Array(Type.String()), missingNodes: MissingNodes });

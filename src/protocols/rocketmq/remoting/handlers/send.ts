@@ -107,7 +107,12 @@ function messagesOf(broker: Broker, client: Client, send: Send, given: Buffer): 
   const { bornTimestamp } = send;
   const reconsumeTimes = groupOfTopic(send.topic) === null ? 0 : send.reconsumeTimes;
   if (reconsumeTimes !== send.reconsumeTimes)
-    reportIgnored(broker.node, 'reconsumeTimes', `topic ${send.topic}`, 'only a retry or dead-letter topic keeps it');
+    reportIgnored(
+      broker.node,
+      'reconsumeTimes',
+      `topic ${send.topic}`,
+      'it is reset to 0, except in a retry or dead-letter topic',
+    );
   const bornHost = client.connection.remote;
   return ok(
     entries.map(({ body, flag, properties }) => ({ body, flag, properties, bornTimestamp, bornHost, reconsumeTimes })),
