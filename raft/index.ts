@@ -25,7 +25,8 @@ export type {
   VoteReply,
 } from './message.ts';
 export { hearsMajority } from './election.ts';
-export { type CatchUpRound, committedVoters, isCaughtUp, nextVoters } from './voter-plan.ts';
+export { changeInProgress } from './membership.ts';
+export { type CatchUpRound, committedVoters, currentRound, isCaughtUp, nextVoters } from './voter-plan.ts';
 export { includesVoter, sameVoters } from './voters.ts';
 export { createCore, step } from './step.ts';
 export type { CoreState } from './state.ts';

@@ -20,6 +20,12 @@ export interface CatchUpRound {
   readonly end: Offset;
 }
 
+/** A round lasts one election timeout: a replica that needs longer is still too far behind to vote. */
+export function currentRound(state: CoreState, previous: CatchUpRound | undefined, now: Millis): CatchUpRound {
+  if (previous !== undefined && now < previous.startedAt + state.config.electionTimeoutMax) return previous;
+  return { startedAt: now, end: state.highWatermark };
+}
+
 /** The voters, if this replica leads and knows that they are committed. */
 export function committedVoters(state: CoreState): readonly Voter[] | null {
   const { role } = state;

@@ -9,7 +9,6 @@ export { describeAllowed } from './setting.ts';
 export type { Setting } from './setting.ts';
 export { SETTINGS } from './settings.ts';
 export { memoryBudget } from './memory-budget.ts';
-export { NODE_CERTIFICATE_NAME } from './listener-settings.ts';
 export type { ProtocolConfig } from './listeners.ts';
 export { enabledProtocols, parentProtocol, PROTOCOL_NAMES, PROTOCOLS } from './protocols.ts';
 export type { ProtocolName } from './protocols.ts';

@@ -1,10 +1,8 @@
 /** The rows of the settings table for listeners and TLS. `listeners.ts` checks them against each other. */
-import { SECURITY_PROTOCOLS } from '../platform/ports/index.ts';
+import { NODE_CERTIFICATE_NAME, SECURITY_PROTOCOLS } from '../platform/ports/index.ts';
 import type { Setting, SettingKind } from './setting.ts';
 
 export const CLIENT_AUTH_MODES = ['none', 'requested', 'required'] as const;
-/** The DNS name that `flotilla cert` puts into node certificates, and into no others. */
-export const NODE_CERTIFICATE_NAME = 'flotilla-node';
 
 const list = (allowed: string): SettingKind => ({ kind: 'list', allowed });
 const choice = (choices: readonly string[]): SettingKind => ({ kind: 'choice', choices });

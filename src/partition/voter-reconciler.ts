@@ -3,7 +3,7 @@
  * metadata group, the replica set for a partition. It keeps no durable state, so a new leader resumes where the last one
  * stopped. See docs/internals/membership.md.
  */
-import { committedVoters, isCaughtUp, millis, nextVoters, sameVoters } from '../../raft/index.ts';
+import { committedVoters, currentRound, isCaughtUp, millis, nextVoters, sameVoters } from '../../raft/index.ts';
 import type { CatchUpRound, NodeId, Voter } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportQuorumVoters } from '../cluster/controller/index.ts';
@@ -117,7 +117,7 @@ export class VoterReconciler {
     const rounds = new Map<Replica, CatchUpRound>();
     for (const group of groups) {
       this.#probeNewReplicas(group);
-      const round = this.#roundOf(group.replica);
+      const round = currentRound(group.replica.core, this.#rounds.get(group.replica), this.#ports.clock.now());
       rounds.set(group.replica, round);
       if (group.replica.log.failure === null) this.#step(group, round);
     }
@@ -133,14 +133,6 @@ export class VoterReconciler {
       if (connected && record.replicas.includes(node) && !replica.hasVoter(node))
         replica.input({ kind: 'peer-connected', peer: node, directory, incarnation });
     }
-  }
-
-  /** A round lasts one election timeout: a replica that needs longer is still too far behind to vote. */
-  #roundOf(replica: Replica): CatchUpRound {
-    const now = this.#ports.clock.now();
-    const round = this.#rounds.get(replica);
-    if (round !== undefined && now < round.startedAt + replica.core.config.electionTimeoutMax) return round;
-    return { startedAt: now, end: replica.highWatermark };
   }
 
   #step({ name, replica, target, record }: LedGroup, round: CatchUpRound): void {

@@ -7,7 +7,7 @@ import { table } from '../../src/cli/output.ts';
 import { errorCode } from '../../src/kafka-wire/index.ts';
 import { formatLogLine } from '../../src/platform/runtime/log-line.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
-import { prometheusText } from '../../src/protocols/http/prometheus.ts';
+import { prometheusText } from '../../src/platform/metrics/index.ts';
 import { NodeDisk } from '../../storage/node-disk.ts';
 import { batch, commitBody, startNode } from './raw-clients.ts';
 

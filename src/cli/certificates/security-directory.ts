@@ -2,7 +2,7 @@
 import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { NODE_CERTIFICATE_NAME } from '../../config/index.ts';
+import { NODE_CERTIFICATE_NAME } from '../../platform/ports/index.ts';
 import { loadIssuer } from '../../platform/runtime/index.ts';
 import type { CertificateRequest, KeyedCertificate } from '../../platform/runtime/index.ts';
 import { readSecret, withTlsFiles } from '../connection-security.ts';

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { NODE_CERTIFICATE_NAME } from '../../config/index.ts';
+import { NODE_CERTIFICATE_NAME } from '../../platform/ports/index.ts';
 import { absolutePath } from '../../platform/runtime/index.ts';
 import { clientAccess, describeClientAccess, secureNodeSettings } from '../certificates/secure-settings.ts';
 import {

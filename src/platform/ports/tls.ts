@@ -5,6 +5,8 @@ import type { Network } from './network.ts';
 export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
 export type ClientAuth = 'none' | 'requested' | 'required';
+/** The DNS name that `flotilla cert` puts into node certificates, and into no others. */
+export const NODE_CERTIFICATE_NAME = 'flotilla-node';
 
 /** Paths. */
 export interface TlsFiles {

@@ -12,7 +12,7 @@ export { NodeNetwork } from './node-network.ts';
 export { NodePatterns } from './node-patterns.ts';
 export { nodeRandom } from './node-random.ts';
 export { openFileLimit } from './open-file-limit.ts';
-export { absolutePath, expandHome } from './user-path.ts';
+export { absolutePath, expandHome, realPath } from './user-path.ts';
 export { readYamlFile } from './yaml-file.ts';
 export { readPropertiesFile } from './properties-file.ts';
 export { describeTlsError } from './socket-security.ts';

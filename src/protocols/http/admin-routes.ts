@@ -1,7 +1,7 @@
 /** The health, metrics and status routes, and the one that accepts data loss. */
 import type { HttpAnswer } from '../../platform/ports/index.ts';
 import type { AdminActions, AdminView } from './admin-view.ts';
-import { PROMETHEUS_TYPE, prometheusText } from './prometheus.ts';
+import { PROMETHEUS_TYPE, prometheusText } from '../../platform/metrics/index.ts';
 import { failure, get, json, onCluster, onTopic } from './route.ts';
 import type { Route, RouteCall } from './route.ts';
 

@@ -13,6 +13,7 @@
 import type { QuarantineEntry } from '../../../storage/index.ts';
 import type { LossOutcome } from '../../partition/index.ts';
 import type { Software } from '../../platform/feature-level/index.ts';
+import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { Route } from './route.ts';
 
 /** Items of a bounded list. */
@@ -230,17 +231,6 @@ export interface SettingView {
   readonly value: string | null;
   /** Where it was written: a file, a variable, `--config`; `default`. */
   readonly place: string;
-}
-
-/** One line of /metrics. `help` and `type` of a name are those of its first sample. */
-export interface MetricSample {
-  readonly name: string;
-  readonly help: string;
-  readonly type: 'counter' | 'gauge' | 'histogram';
-  /** The series of a histogram. */
-  readonly suffix?: '_bucket' | '_sum' | '_count';
-  readonly labels: Readonly<Record<string, string>>;
-  readonly value: number;
 }
 
 /** What operators can have done through the admin server. */

@@ -5,16 +5,10 @@ import { LATENCY_BOUNDS_MS } from '../../../storage/index.ts';
 import type { LatencyHistogram } from '../../../storage/index.ts';
 import type { LagReport } from '../../coordinators/index.ts';
 import type { SubscriptionStats } from '../../queue/index.ts';
-import type { ClusterStatusView, MetricSample } from './admin-view.ts';
+import { counter, gauge } from '../../platform/metrics/index.ts';
+import type { MetricSample } from '../../platform/metrics/index.ts';
+import type { ClusterStatusView } from './admin-view.ts';
 import type { ObservedNode } from './observed-node.ts';
-
-function gauge(name: string, help: string, value: number, labels: Readonly<Record<string, string>> = {}): MetricSample {
-  return { name: `flotilla_${name}`, help, type: 'gauge', labels, value };
-}
-
-function counter(name: string, help: string, value: number, labels: MetricSample['labels'] = {}): MetricSample {
-  return { name: `flotilla_${name}`, help, type: 'counter', labels, value };
-}
 
 function histogram(
   name: string,

@@ -13,6 +13,7 @@ import {
 } from '../../cluster/metadata/index.ts';
 import type { Broker, MetadataImage, Partition as PartitionRecord, Topic } from '../../cluster/metadata/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import type { MetricSample } from '../../platform/metrics/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
 import type { Replica } from '../../replication/replica/index.ts';
 import { boundedList, LIST_MAX } from './admin-view.ts';
@@ -22,7 +23,6 @@ import type {
   ClusterStatusView,
   HostedReplica,
   LocalReplica,
-  MetricSample,
   PartitionName,
   PartitionView,
   QuorumMember,

@@ -1,7 +1,25 @@
 /**
  * Metrics in Prometheus' text format 0.0.4: one HELP and one TYPE line for each name, then its samples.
  */
-import type { MetricSample } from './admin-view.ts';
+
+/** One line of /metrics. `help` and `type` of a name are those of its first sample. */
+export interface MetricSample {
+  readonly name: string;
+  readonly help: string;
+  readonly type: 'counter' | 'gauge' | 'histogram';
+  /** The series of a histogram. */
+  readonly suffix?: '_bucket' | '_sum' | '_count';
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+export function gauge(name: string, help: string, value: number, labels: MetricSample['labels'] = {}): MetricSample {
+  return { name: `flotilla_${name}`, help, type: 'gauge', labels, value };
+}
+
+export function counter(name: string, help: string, value: number, labels: MetricSample['labels'] = {}): MetricSample {
+  return { name: `flotilla_${name}`, help, type: 'counter', labels, value };
+}
 
 /** Content type of the text. */
 export const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
