@@ -1,13 +1,13 @@
 /** The options of `flotilla/log`, and the interface on which the log API, the state machine and the admin calls are built. */
 import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
-import type { Endpoint, LogFields, LogLevel, LogSink, Ports } from '../platform/ports/index.ts';
+import type { Endpoint, LogFields, LogLevel, LogSink, Network, Ports, TlsPolicy } from '../platform/ports/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { LogError } from './errors.ts';
 
-/** Logs that one process opens in the same `directory` share its port and journal, and need the same `id` and `listen`. */
+/** Logs that one process opens in the same `directory` share its port and journal, and need the same `id`, `listen` and `tls`. */
 export interface LogOptions {
   readonly id: number;
   readonly directory: string;
@@ -33,8 +33,28 @@ export interface LogOptions {
   readonly electionTimeoutMs?: number;
   /** How long a restarted majority waits to compare logs with the absent voters. Default: 8,000. */
   readonly compareWaitMs?: number;
+  /** Requires mutual TLS on this node's port and for its connections. */
+  readonly tls?: TlsOptions;
   /** Default: nothing is logged. */
   readonly logger?: (level: LogLevel, message: string, fields: LogFields) => void;
+}
+
+/** Paths of PEM files, such as those of `flotilla cert node`. Files that change are reloaded. */
+export interface TlsOptions {
+  readonly certificate: string;
+  /** Default: the certificate file. */
+  readonly key?: string;
+  readonly keyPasswordFile?: string;
+  /** The CAs that sign the members' certificates. */
+  readonly ca: string;
+  /** A member's certificate must have one of these DNS names. A leading `*.` matches one label. Default: `flotilla-node`. */
+  readonly names?: readonly string[];
+}
+
+export interface SecuredNetwork {
+  readonly network: Network;
+  /** Stops reloading the certificates. */
+  close(): void;
 }
 
 export interface CallOptions {
@@ -44,6 +64,8 @@ export interface CallOptions {
 /** A broker's `Ports` fit. */
 export interface LogPorts extends Pick<Ports, 'clock' | 'random' | 'disk' | 'keyValues' | 'network' | 'log'> {
   readonly host: Pick<Ports['host'], 'bootId'>;
+  /** Rejects with a `LogError` if the files cannot be used. The simulator has no TLS. */
+  readonly secure?: (policy: TlsPolicy, log: LogSink) => Promise<SecuredNetwork>;
   /** Makes a path absolute and canonical. Absent: it is already. */
   readonly resolvePath?: (path: string) => string;
   /** The simulator sets small ones, to reach the code behind each threshold. */
@@ -60,7 +82,8 @@ export interface Sizes {
 }
 
 /** Checked options, with their defaults. */
-export interface Settings extends Required<Omit<LogOptions, 'id' | 'voters' | 'listen' | 'logger'>> {
+export interface Settings extends Required<Omit<LogOptions, 'id' | 'voters' | 'listen' | 'logger' | 'tls'>> {
+  readonly tls: TlsPolicy | null;
   readonly id: NodeId;
   readonly voters: ReadonlyMap<NodeId, Endpoint>;
   readonly listen: Endpoint;

@@ -9,7 +9,8 @@ import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import { Replicas, TurnQueue } from '../replication/replica/index.ts';
 import { Rpc } from '../replication/rpc/index.ts';
-import type { Host, LogPorts, Settings, Sizes } from './contract.ts';
+import { statusPages, withStatusEndpoint } from './admin/index.ts';
+import type { Host, LogPorts, SecuredNetwork, Settings, Sizes } from './contract.ts';
 import { CLUSTER_ID, openDirectory } from './directory.ts';
 import { failureError, LogError, storageError } from './errors.ts';
 import { Fuse } from './fuse.ts';
@@ -23,10 +24,17 @@ const LOGS_MAX = 1000;
 /** With more than this waiting for the disk, no log takes further batches. */
 const BACKLOG_BYTES_MAX = 128 << 20;
 
-interface OpenedStore {
+interface Opened {
   readonly store: Store;
   readonly fuse: Fuse;
+  readonly secured: SecuredNetwork;
   readonly halted: Promise<LogError>;
+}
+
+async function securedNetwork({ network, secure, log }: LogPorts, { tls }: Settings): Promise<SecuredNetwork> {
+  if (tls === null) return { network, close: () => undefined };
+  if (secure === undefined) throw new LogError('invalid-argument', 'tls is not available on a simulated network');
+  return await secure(tls, log);
 }
 
 export class LogHost implements Host, GroupHost {
@@ -43,14 +51,17 @@ export class LogHost implements Host, GroupHost {
   /** Resolves when the store has failed and its files are closed. Nothing that waits for the disk settles after that. */
   readonly halted: Promise<LogError>;
   readonly #fuse: Fuse;
+  readonly #secured: SecuredNetwork;
   readonly #byId = new Map<GroupId, ReplicatedGroup>();
   readonly #connected = new Set<NodeId>();
   readonly #handshakeProblems = new Map<NodeId, string>();
 
   static async open(given: LogPorts, settings: Settings): Promise<LogHost> {
+    const secured = await securedNetwork(given, settings);
     const fuse = new Fuse();
     const ports = {
       ...given,
+      network: secured.network,
       disk: fuse.disk(given.disk),
       keyValues: fuse.keyValues(given.keyValues),
       // A fork depends only on its label, and this directory may be opened again.
@@ -69,9 +80,10 @@ export class LogHost implements Host, GroupHost {
     try {
       const store = await Promise.race([openDirectory(ports, settings, sizes, fatal), halted]);
       if (store instanceof LogError) throw store;
-      host = new LogHost(ports, settings, sizes, { store, fuse, halted });
+      host = new LogHost(ports, settings, sizes, { store, fuse, halted, secured });
       await host.transport.start();
     } catch (error) {
+      secured.close();
       await (host?.close() ?? fuse.blow());
       if (!(error instanceof ListenError)) throw error;
       const reason = error.kind === 'in-use' ? 'the port is in use' : error.message;
@@ -80,12 +92,13 @@ export class LogHost implements Host, GroupHost {
     return host;
   }
 
-  private constructor(ports: LogPorts, settings: Settings, sizes: Sizes, { store, fuse, halted }: OpenedStore) {
+  private constructor(ports: LogPorts, settings: Settings, sizes: Sizes, { store, fuse, halted, secured }: Opened) {
     this.ports = ports;
     this.sizes = sizes;
     this.store = store;
     this.halted = halted;
     this.#fuse = fuse;
+    this.#secured = secured;
     this.self = { node: settings.id, directory: store.identity.directory };
     this.incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
     this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send));
@@ -103,7 +116,11 @@ export class LogHost implements Host, GroupHost {
         self,
         listen: settings.listen,
         advertised: settings.voters.get(settings.id) ?? settings.listen,
-        ports: { ...ports, log: this.#transportSink() },
+        ports: {
+          ...ports,
+          network: withStatusEndpoint(ports.network, ports.clock, statusPages(this)),
+          log: this.#transportSink(),
+        },
         timings: { silence, dataKeepAlive: silence, dataSilence: millis(4 * silence) },
       },
       this.#peerEvents(),
@@ -164,12 +181,17 @@ export class LogHost implements Host, GroupHost {
   }
 
   async close(): Promise<void> {
+    this.#secured.close();
     this.rpc.close();
     await this.transport.stop();
     this.replicas.close();
-    await Promise.race([this.store.close(), this.halted])
-      .then(undefined, (error: unknown) => this.#onCloseFailed(error))
-      .finally(() => this.#fuse.blow());
+    try {
+      await Promise.race([this.store.close(), this.halted]).then(undefined, (error: unknown) =>
+        this.#onCloseFailed(error),
+      );
+    } finally {
+      await this.#fuse.blow();
+    }
   }
 
   /** Nothing is lost: the next open replays the journal. */

@@ -5,7 +5,8 @@ import { openLogOn } from './open-log.ts';
 import type { Log, StateMachine } from './open-log.ts';
 import { realPorts } from './real-ports.ts';
 
-export type { CallOptions, LogOptions } from './contract.ts';
+export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MemberStatus } from './admin/index.ts';
+export type { CallOptions, LogOptions, TlsOptions } from './contract.ts';
 export { LogError } from './errors.ts';
 export type { LogErrorCode } from './errors.ts';
 export type { AppendOptions, Entry, LogBounds, ReadOptions } from './log-api.ts';

@@ -1,4 +1,6 @@
 /** `openLog` on given ports, real or simulated: checks the options, opens the group and puts its handle together. */
+import { adminApi } from './admin/index.ts';
+import type { GroupAdmin } from './admin/index.ts';
 import type { LogOptions, LogPorts } from './contract.ts';
 import type { LogError } from './errors.ts';
 import { logApi } from './log-api.ts';
@@ -15,8 +17,8 @@ export interface Lifetime {
   readonly closed: Promise<LogError | null>;
 }
 
-export type Log = LogCalls & Lifetime;
-export type StateMachine<State, Command, Result> = MachineCalls<State, Command, Result> & Lifetime;
+export type Log = LogCalls & GroupAdmin & Lifetime;
+export type StateMachine<State, Command, Result> = MachineCalls<State, Command, Result> & GroupAdmin & Lifetime;
 
 /** Resolves once the directory and the port are open. Calls wait for a leader. */
 export function openLogOn<State, Command, Result>(
@@ -37,6 +39,7 @@ export async function openLogOn(
     close: () => group.close(),
     closed: group.closed.then((error) => (error.code === 'closed' ? null : error)),
   };
-  const calls = machine === undefined ? logApi(group) : await startMachine(group, { ...options, machine });
-  return { ...calls, ...lifetime };
+  if (machine === undefined) return { ...logApi(group), ...adminApi(group), ...lifetime };
+  const calls = await startMachine(group, { ...options, machine });
+  return { ...calls, ...adminApi(group, calls.machineStatus), ...lifetime };
 }

@@ -1,9 +1,9 @@
 /** Checks the options of `openLog` and the arguments of its calls, and supplies the defaults. */
 import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import { formatAddress } from '../platform/ports/index.ts';
-import type { Endpoint } from '../platform/ports/index.ts';
-import type { LogOptions, Settings, Sizes } from './contract.ts';
+import { formatAddress, NODE_CERTIFICATE_NAME } from '../platform/ports/index.ts';
+import type { Endpoint, TlsPolicy } from '../platform/ports/index.ts';
+import type { LogOptions, Settings, Sizes, TlsOptions } from './contract.ts';
 import { LogError } from './errors.ts';
 
 const MIB = 1 << 20;
@@ -24,7 +24,17 @@ const NUMBERS = {
   compareWaitMs: [0, INT32_MAX, 8000],
 } as const;
 
-const OPTION_NAMES = ['id', 'directory', 'voters', 'name', 'listen', 'relocated', 'logger', ...Object.keys(NUMBERS)];
+const OPTION_NAMES = [
+  'id',
+  'directory',
+  'voters',
+  'name',
+  'listen',
+  'relocated',
+  'logger',
+  'tls',
+  ...Object.keys(NUMBERS),
+];
 
 export const DEFAULT_SIZES: Sizes = {
   segmentBytes: 64 * MIB,
@@ -108,6 +118,34 @@ function listenAddress(id: NodeId, voters: Settings['voters'], listen: unknown):
   throw invalid(`id ${id} is not among the voters (${listed}): add it, or set listen to join as a learner`);
 }
 
+/** The value is not quoted in an error, because it may be a private key. */
+function pathOf(name: string, value: unknown): string {
+  if (typeof value === 'string' && value !== '' && !value.includes('-----BEGIN')) return value;
+  throw invalid(`tls.${name} must be the path of a file`);
+}
+
+/** The policy of a broker's peer port with `peer.tls=require`. */
+function tlsPolicyOf(options: TlsOptions): TlsPolicy {
+  checkNames('tls', options, ['certificate', 'key', 'keyPasswordFile', 'ca', 'names']);
+  const { certificate, key = certificate, keyPasswordFile, ca, names = [NODE_CERTIFICATE_NAME] } = options;
+  if (!Array.isArray(names) || names.length === 0 || !names.every((name) => typeof name === 'string' && name !== ''))
+    throw invalid('tls.names must be a list of DNS names');
+  return {
+    listener: 'peer',
+    files: {
+      certificate: pathOf('certificate', certificate),
+      key: pathOf('key', key),
+      keyPassword: keyPasswordFile === undefined ? null : pathOf('keyPasswordFile', keyPasswordFile),
+      ca: pathOf('ca', ca),
+    },
+    clientAuth: 'required',
+    minVersion: 'TLSv1.2',
+    handshakeTimeoutMs: 10_000,
+    reloadIntervalMs: 5000,
+    peerNames: names,
+  };
+}
+
 /** @param otherNames options that the caller checks itself */
 export function checkOptions(options: LogOptions, mode: Settings['mode'], otherNames: readonly string[]): Settings {
   checkNames('openLog', options, [...OPTION_NAMES, ...otherNames]);
@@ -147,10 +185,15 @@ export function checkOptions(options: LogOptions, mode: Settings['mode'], otherN
     mode,
     voters,
     listen: listenAddress(id, voters, options.listen),
+    tls: options.tls === undefined ? null : tlsPolicyOf(options.tls),
   };
 }
 
 /** The options that all logs in one directory must agree on. */
-export function sharedOptions({ id, listen }: Settings): Readonly<Record<string, string | number>> {
-  return { id, listen: formatAddress(listen) };
+export function sharedOptions({ id, listen, tls }: Settings): Readonly<Record<string, string | number>> {
+  return {
+    id,
+    listen: formatAddress(listen),
+    tls: tls === null ? 'off' : JSON.stringify({ ...tls.files, names: tls.peerNames }),
+  };
 }

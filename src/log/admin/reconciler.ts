@@ -1,0 +1,102 @@
+/**
+ * While this replica leads, moves the voters towards the assigned ones in the steps of `raft/voter-plan.ts`, and then hands
+ * leadership to the preferred leader. It keeps no durable state, so a new leader resumes where the last one stopped.
+ */
+import { committedVoters, currentRound, isCaughtUp, millis, nextVoters, sameVoters } from '../../../raft/index.ts';
+import type { CatchUpRound, Term, Voter } from '../../../raft/index.ts';
+import type { Timer } from '../../platform/ports/index.ts';
+import type { Group } from '../contract.ts';
+import { FOUNDERS, foundersOf, preferredLeaderOf, targetVoters } from './members.ts';
+
+/** Interval between checks while something is to be done. Otherwise one check per heartbeat notices new directories. */
+const BUSY_INTERVAL_MS = 50;
+/** A transfer that fails holds up writes for an election timeout, so the pause before the next one doubles up to this. */
+const TRANSFER_PAUSE_MAX_MS = 60_000;
+
+export class Reconciler {
+  readonly #group: Group;
+  #timer: Timer | null = null;
+  #round: CatchUpRound | undefined;
+  /** The term in which the attributes were confirmed to include all that earlier leaders acted on. */
+  #confirmedTerm: Term | null = null;
+  #isWaiting = false;
+  #transferAt = 0;
+  #transferPauseMs = 0;
+
+  constructor(group: Group) {
+    this.#group = group;
+  }
+
+  /** Called when the role or the attributes change, and when the group stops. */
+  wake(): void {
+    this.#schedule(0);
+  }
+
+  #schedule(delayMs: number): void {
+    const { replica, stopped, host } = this.#group;
+    this.#timer?.cancel();
+    this.#timer =
+      replica.leads && stopped === null ? host.ports.clock.setTimer(millis(delayMs), () => this.#check()) : null;
+    if (this.#timer === null) this.#round = undefined;
+  }
+
+  #check(): void {
+    const group = this.#group;
+    const voters = committedVoters(group.replica.core);
+    const target = targetVoters(group);
+    const preferred = preferredLeaderOf(group);
+    const successor =
+      preferred === group.settings.id ? undefined : group.peers().find(({ node }) => node === preferred);
+    const isSettled = voters === null || (sameVoters(voters, target) && successor === undefined);
+    this.#schedule(isSettled ? group.settings.heartbeatMs : BUSY_INTERVAL_MS);
+    if (isSettled || this.#isWaiting || group.replica.log.failure !== null) return;
+    const { core, term } = group.replica;
+    const round = currentRound(core, this.#round, group.host.ports.clock.now());
+    this.#round = round;
+    if (this.#confirmedTerm !== term) return this.#waitFor(group.barrier().then(() => (this.#confirmedTerm = term)));
+    const next = nextVoters(core, target, round);
+    if (next !== null) this.#change(next, round);
+    else if (successor !== undefined)
+      this.#transferToOneOf(
+        voters.filter(({ node }) => node === preferred),
+        round,
+      );
+  }
+
+  #change(voters: readonly Voter[], round: CatchUpRound): void {
+    const group = this.#group;
+    if (!group.attributes.has(FOUNDERS)) return this.#waitFor(group.setAttribute(FOUNDERS, foundersOf(group)));
+    // A leader that is to be removed hands over first, so that no write is in doubt. Its successor removes it.
+    if (voters.every(({ node }) => node !== group.settings.id)) return this.#transferToOneOf(voters, round);
+    const before = group.replica.log.logEnd;
+    group.replica.input({ kind: 'change-voters', voters });
+    if (group.replica.log.logEnd > before)
+      group.sink.log('info', 'changing voters', { voters: voters.map(({ node }) => node).join() });
+  }
+
+  #transferToOneOf(candidates: readonly Voter[], round: CatchUpRound): void {
+    const { replica, host, sink } = this.#group;
+    const now = host.ports.clock.now();
+    const successor = candidates.find((voter) => isCaughtUp(replica.core, voter, round));
+    if (successor === undefined || now < this.#transferAt) return;
+    const isRepeated = now < this.#transferAt + this.#transferPauseMs;
+    const pauseMs = isRepeated ? 2 * this.#transferPauseMs : 2 * replica.core.config.electionTimeoutMax;
+    this.#transferPauseMs = Math.min(pauseMs, TRANSFER_PAUSE_MAX_MS);
+    this.#transferAt = now + this.#transferPauseMs;
+    sink.log('info', 'transferring leadership', { to: successor.node });
+    replica.input({ kind: 'transfer', to: successor.node });
+  }
+
+  /** A later check repeats a call that failed. */
+  #waitFor(call: Promise<unknown>): void {
+    this.#isWaiting = true;
+    call.then(
+      () => (this.#isWaiting = false),
+      (error: unknown) => {
+        this.#isWaiting = false;
+        if (this.#group.stopped === null)
+          this.#group.sink.log('warn', 'membership change postponed', { reason: String(error) });
+      },
+    );
+  }
+}
