@@ -7,6 +7,7 @@ import type { Format } from './output.ts';
 import { withOutput } from './program-shared.ts';
 import { certCommand } from './program-cert.ts';
 import { faultCommands } from './program-fault.ts';
+import { logStatusCommand } from './program-log-status.ts';
 
 export type SetExitCode = (code: number) => void;
 
@@ -172,7 +173,8 @@ function wireCommand(): Command {
 }
 
 function logCommand(setExitCode: SetExitCode): Command {
-  const log = new Command('log').description('inspect files in a data directory');
+  const log = new Command('log').description('inspect files in a data directory, or an embedded log');
+  log.addCommand(logStatusCommand(setExitCode));
   log
     .command('dump')
     .description('print the contents of segment, index, checkpoint, journal and snapshot files')
