@@ -1,30 +1,45 @@
 /**
- * Builds `dist/lib/commonjs`, which `require` loads for `flotilla/client` and `flotilla/testing`.
+ * Builds `dist/lib/commonjs`, which `require` loads for `flotilla/client`, `flotilla/testing` and `flotilla/log`.
  * Jest cannot require an ES module, and TypeScript wants CommonJS declarations,
  * so each is one bundle and a copy of the declarations that it needs.
  */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 
 const ENTRIES = ['src/client/connect', 'chaos/testing'];
+const LOG_ENTRY = 'src/log/index';
 
-/** Call after the library's declarations are written. */
-export async function buildCommonJs(root, options) {
+/**
+ * `import` gets the same bundle as `require`, so a process has one list of open directories and one `LogError`.
+ * A static import would make Node scan the whole bundle for its exports first.
+ */
+function writeLogModule(target) {
+  const names = Object.keys(createRequire(import.meta.url)(join(target, `${LOG_ENTRY}.js`))).join(', ');
+  writeFileSync(
+    join(target, `${LOG_ENTRY}.mjs`),
+    `import { createRequire } from 'node:module';\n\nexport const { ${names} } = createRequire(import.meta.url)('./index.js');\n`,
+  );
+}
+
+/** Call after the library's declarations are written. `logPlugins` keep the broker and the native addons out of `flotilla/log`. */
+export async function buildCommonJs(root, options, logPlugins) {
   const library = join(root, 'dist/lib');
   const target = join(library, 'commonjs');
-  await build({
+  const readable = {
     ...options,
-    external: ['jose'],
-    entryPoints: ENTRIES.map((entry) => `${entry}.ts`),
     outbase: root,
     outdir: target,
     minifyWhitespace: false,
     minifySyntax: false,
     sourcemap: false,
-  });
+  };
+  await build({ ...readable, external: ['jose'], entryPoints: ENTRIES.map((entry) => `${entry}.ts`) });
+  await build({ ...readable, entryPoints: [`${LOG_ENTRY}.ts`], plugins: logPlugins });
   writeFileSync(join(target, 'package.json'), '{"type":"commonjs"}\n');
-  const declarations = new Set(ENTRIES.map((entry) => `${entry}.d.ts`));
+  writeLogModule(target);
+  const declarations = new Set([...ENTRIES, LOG_ENTRY].map((entry) => `${entry}.d.ts`));
   for (const file of declarations) {
     cpSync(join(library, file), join(target, file));
     for (const [, imported] of readFileSync(join(library, file), 'utf8').matchAll(

@@ -218,7 +218,7 @@ async function buildLibrary() {
     mkdirSync(join(root, 'dist/lib', dirname(file)), { recursive: true });
     cpSync(join(root, file), join(root, 'dist/lib', file));
   }
-  await buildCommonJs(root, common);
+  await buildCommonJs(root, common, [nativeAddons, onlyUsedFiles]);
   writeBuildId();
   compileMutants();
 }

@@ -18,6 +18,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runExample } from '../../bench/log-example.ts';
+import { freePorts, nodeRandom } from '../../src/platform/runtime/index.ts';
 import { freeBasePort } from '../e2e/free-ports.ts';
 import { followPage } from './page-runner.ts';
 
@@ -177,6 +179,55 @@ describe('installed offline into an empty folder', () => {
     expect(run(folder, process.execPath, ['--no-experimental-require-module', '-e', program]).trim()).toBe('1');
   });
 
+  it('the counter example of flotilla/log runs in three processes with `import`, and again with `require`', async () => {
+    const ports = await freePorts(3, '127.0.0.1', nodeRandom());
+    const submitted: number[] = [];
+    const whileOpen = (): void => {
+      const args = ['log', 'status', ...ports.map((port) => `127.0.0.1:${port}`), '-o', 'json'];
+      const { nodes } = JSON.parse(run(folder, join(folder, 'node_modules/.bin/flotilla'), args));
+      expect(nodes).toMatchObject([1, 2, 3].map((id) => ({ logs: [{ id, machine: { version: 1 } }] })));
+    };
+    for (const format of ['mjs', 'cjs'] as const) {
+      const runs = await runExample(folder, format, ports, { whileOpen });
+      expect(runs.filter((each) => each.queried < each.submitted)).toEqual([]);
+      submitted.push(...runs.map((each) => each.submitted));
+    }
+    expect(submitted.sort((left, right) => left - right)).toEqual([5, 10, 15, 20, 25, 30]);
+  });
+
+  it('flotilla/log loads no broker code, and leaves V8 flags, process listeners and globals alone', async () => {
+    const [port] = await freePorts(1, '127.0.0.1', nodeRandom());
+    // V8 derives the tag from its flags.
+    const program = `const settings = () => ({
+      flags: require('node:v8').cachedDataVersionTag(),
+      listeners: process.eventNames().map((name) => [String(name), process.listenerCount(name)]),
+      globals: Object.getOwnPropertyNames(globalThis),
+      stackTraceLimit: Error.stackTraceLimit,
+      poolSize: Buffer.poolSize,
+    });
+    const before = settings();
+    import('flotilla/log').then(async ({ openLog, LogError }) => {
+      const log = await openLog({ id: 1, directory: 'log-alone', voters: ['1@127.0.0.1:${port}'] });
+      await log.append(Buffer.from('x'));
+      const after = settings();
+      await log.close();
+      const isOneCopy = LogError === require('flotilla/log').LogError;
+      console.log(JSON.stringify({ before, after, isOneCopy, files: Object.keys(require.cache) }));
+    });`;
+    writeFileSync(join(folder, 'log-alone.cjs'), program);
+    const { before, after, isOneCopy, files } = JSON.parse(run(folder, process.execPath, ['log-alone.cjs']));
+    expect([after, isOneCopy]).toEqual([before, true]);
+    const bundle = join(folder, 'node_modules/flotilla/dist/lib/commonjs/src/log/index.js');
+    const addons = /\/node_modules\/(classic-level|node-gyp-build|@node-rs\/crc32[\w-]*)\/|log-alone/;
+    expect(files.filter((file: string) => !addons.test(file))).toEqual([bundle]);
+    // The bundler names each source file in a comment.
+    const sources = [...readFileSync(bundle, 'utf8').matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)].map(([, path]) => path);
+    expect(sources).toContain('src/replication/replica/replica.ts');
+    const allowed =
+      /^(raft|storage|src\/(log|replication|platform|generated))\/|node_modules\/(?!winston|yaml|jose|re2js|@peculiar)/;
+    expect(sources.filter((path = '') => !allowed.test(path))).toEqual([]);
+  });
+
   it('TypeScript finds the types of each entry point, and takes the examples of the documents as they are', () => {
     const names = ['flotilla', 'flotilla/testing', 'flotilla/raft'];
     const uses = names.map((name, index) => `import * as m${index} from '${name}';`).join('\n');
@@ -201,6 +252,11 @@ export async function brokers(): Promise<string[]> {
 export const sent = connect('a:1').then((client) => client.produce('t', 1));
 // @ts-expect-error
 void connect(1);
+import { openLog } from 'flotilla/log';
+const machine = { initial: () => ({ total: 0 }), apply: (state: { total: number }, add: number) => (state.total += add) };
+export const total: Promise<number> = openLog({ id: 1, directory: 'd', voters: [], machine }).then((log) => log.submit(5));
+// @ts-expect-error
+void openLog({ id: 1, directory: 'd', voters: [], machine }).then((log) => log.submit('5'));
 `;
     for (const file of ['client.cts', 'client.mts']) writeFileSync(join(folder, file), client);
     const blocks = packed.files
