@@ -6,6 +6,7 @@
  * ```
  * One loop makes every change to the state, so commands, restores and snapshots never overlap. Any error in it stops the replica.
  */
+import { WorkBudget } from '../../../storage/index.ts';
 import type { CommittedBatch, Group, StoredSnapshot } from '../contract.ts';
 import { LogError } from '../errors.ts';
 import { HashComparison } from './hash-comparison.ts';
@@ -65,7 +66,15 @@ class MachineRunner<State> {
     this.submitter = new Submitter(group, this.#pending, outcomes, settings.sessionTimeoutMs);
     this.queries = new Queries(group, this.#pending);
     this.snapshotter = new Snapshotter(group, machine, settings, this.#pending, hashes);
-    this.#environment = { machine, outcomes, listener: this.submitter, onHash: (report) => hashes.reported(report) };
+    const budget = WorkBudget.of(group.host.ports.clock);
+    this.#environment = {
+      machine,
+      group,
+      budget,
+      outcomes,
+      listener: this.submitter,
+      onHash: (report) => hashes.reported(report),
+    };
   }
 
   async start(): Promise<void> {

@@ -32,7 +32,7 @@ export class PlainWriter {
   #numbers: Map<object, number>[] = [];
   #objects = 0;
 
-  /** `strict` also refuses properties that a copy would lose or freeze: accessors, symbols, non-enumerable ones and those of collections. */
+  /** `strict` also refuses properties that a copy would lose: accessors, symbols, non-enumerable ones and those of collections. */
   constructor(strict: boolean) {
     this.#strict = strict;
   }

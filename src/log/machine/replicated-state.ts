@@ -1,7 +1,8 @@
 /** What every replica computes from the log: the application's state, the sessions, log time and the command count. */
 import { seededRandom } from '../../../raft/index.ts';
 import type { Random } from '../../../raft/index.ts';
-import type { CommittedBatch } from '../contract.ts';
+import type { WorkBudget } from '../../../storage/index.ts';
+import type { CommittedBatch, Group } from '../contract.ts';
 import { LogError } from '../errors.ts';
 import { BATCH_HEADER_BYTES, COMMAND_HEADER_BYTES, decodeEntry } from './entries.ts';
 import type { BatchHeader, HashReport } from './entries.ts';
@@ -24,6 +25,9 @@ export interface SessionListener {
 
 export interface StateEnvironment<State> {
   readonly machine: Machine<State, unknown, unknown>;
+  readonly group: Pick<Group, 'stopped'>;
+  /** A long run of commands must not hold up heartbeats. */
+  readonly budget: WorkBudget;
   readonly outcomes: Outcomes;
   readonly listener: SessionListener;
   onHash(report: HashReport): void;
@@ -84,13 +88,15 @@ export class ReplicatedState<State> {
   }
 
   async #applyCommands(header: BatchHeader, bytes: Buffer, offset: number): Promise<void> {
-    const { machine, outcomes, listener } = this.#environment;
+    const { machine, group, budget, outcomes, listener } = this.#environment;
     const timestamp = this.#timestamp;
     // Replaying a stored log must draw the same numbers, so the seed and the generator are part of its format.
     let generator: Random | undefined;
     const random = (): number => (generator ??= seededRandom(`${offset}/${timestamp}`)).fraction();
     const results: Outcome[] = [];
     for (let end = BATCH_HEADER_BYTES; end < bytes.length;) {
+      if (budget.exhausted()) await budget.nextSlice();
+      if (group.stopped !== null) throw group.stopped;
       const start = end + COMMAND_HEADER_BYTES;
       end = start + bytes.readUInt32BE(end);
       const command = this.#reader.decode(bytes, start, end);

@@ -183,6 +183,17 @@ describe('apply', () => {
     expect(await items(one)).toEqual(['a']);
   });
 
+  it('lets the event loop run between slow commands, and ends there on close', async () => {
+    const cluster = new FakeCluster();
+    let applied = 0;
+    const node = await cluster.open(1, { ...list, apply: () => (cluster.block(20), (applied += 1)) });
+    const calls = Promise.allSettled(Array.from({ length: 100 }, () => node.submit()));
+    while (applied === 0) await cluster.settle();
+    await node.group.close();
+    await calls;
+    expect(applied).toBeLessThan(20);
+  });
+
   it('returns results as they were, not parts of the live state', async () => {
     const node = await new FakeCluster().open(1, {
       ...list,

@@ -52,6 +52,11 @@ export class FakeCluster {
     for (let turn = 0; turn < 6; turn += 1) await nextTurn();
   }
 
+  /** As if code had blocked the event loop. */
+  block(ms) {
+    this.#now += ms;
+  }
+
   async advance(ms) {
     await this.settle();
     this.#now += ms;
