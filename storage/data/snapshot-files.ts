@@ -183,7 +183,8 @@ export class SnapshotFiles implements SnapshotStore {
         if (isSyncDue(meta.bytes, chunk)) await file.datasync();
         meta.bytes = byteCount(meta.bytes + chunk.length);
       }
-      await file.write([encodeFooter(meta)], meta.bytes);
+      const footer = encodeFooter(meta);
+      await file.write([footer], meta.bytes);
       await file.datasync();
     } finally {
       await file.close();
