@@ -21,6 +21,7 @@ import type {
 } from './contract.ts';
 import { LogError, storageError } from './errors.ts';
 import type { Ledger } from './ledger.ts';
+import { linger } from './linger.ts';
 import { Peers } from './peers.ts';
 import { abortError, PendingCalls } from './pending-calls.ts';
 import type { Call } from './pending-calls.ts';
@@ -77,6 +78,8 @@ export class ReplicatedGroup implements Group {
   readonly closed: Promise<LogError>;
   leader: NodeId | null = null;
   stopped: LogError | null = null;
+  /** Whether the replica still works for its peers, which it may for a moment after `close`. */
+  isServing = true;
   addresses: ReadonlyMap<NodeId, Endpoint> = new Map();
   readonly #files: SnapshotFiles;
   readonly #proposer: Proposer;
@@ -136,7 +139,7 @@ export class ReplicatedGroup implements Group {
       clock,
       replica,
       ledger,
-      isReady: () => this.stopped === null && !host.replicas.isBacklogged(),
+      isReady: () => this.isServing && !host.replicas.isBacklogged(),
     });
     this.barriers = new ReadBarrier(this);
     const term = termBefore(replica.core, replica.highWatermark) ?? 0;
@@ -281,28 +284,39 @@ export class ReplicatedGroup implements Group {
   }
 
   fail(error: LogError): void {
-    if (this.stopped !== null) return;
-    this.stopped = error;
-    this.leader = null;
+    if (!this.isServing) return;
+    this.isServing = false;
     if (error.code !== 'closed') this.sink.log('error', 'replica stopped', { reason: error.message });
-    this.#proposer.stop(error);
-    this.barriers.stop(error);
-    this.#readers.rejectAll(error);
-    this.#guarded.rejectAll(error);
     // The caller may be inside a step of the core.
     this.host.ports.clock.defer(() => {
       this.replica.input({ kind: 'resign' });
       this.host.replicas.remove(this.replica.group);
-      this.members.stop();
+      void this.members.announce();
       if (error.code === 'closed' && this.#unsavedBytes > 0) saveLedger(this.replica, this.ledger, this.#committed);
       this.#onStopped(error);
     });
-    this.#emit({ kind: 'stopped', error });
+    this.#stopCalls(error);
   }
 
   async close(): Promise<void> {
-    this.fail(new LogError('closed', `log "${this.settings.name}" is closed`));
+    if (this.stopped === null) {
+      const error = new LogError('closed', `log "${this.settings.name}" is closed`);
+      this.#stopCalls(error);
+      await linger(this, this.members);
+      this.fail(error);
+    }
     await this.closed;
+  }
+
+  #stopCalls(error: LogError): void {
+    if (this.stopped !== null) return;
+    this.stopped = error;
+    this.leader = null;
+    this.#proposer.stop(error);
+    this.barriers.stop(error);
+    this.#readers.rejectAll(error);
+    this.#guarded.rejectAll(error);
+    this.#emit({ kind: 'stopped', error });
   }
 
   #admit({ signal }: CallOptions, isCounted: boolean): void {
@@ -314,11 +328,11 @@ export class ReplicatedGroup implements Group {
   }
 
   #emit(event: GroupEvent): void {
-    for (const listener of [...this.#listeners]) listener(event);
+    for (const listener of [...this.#listeners]) if (this.stopped === null || event.kind === 'stopped') listener(event);
   }
 
   #onNotice(notice: Notice): void {
-    if (this.stopped !== null) return;
+    if (!this.isServing) return;
     switch (notice.kind) {
       case 'log-grew':
         try {
@@ -333,7 +347,7 @@ export class ReplicatedGroup implements Group {
       case 'commit':
         return this.#onCommit(notice);
       case 'role':
-        this.leader = notice.leader;
+        if (this.stopped === null) this.leader = notice.leader;
         this.barriers.onRoleChange();
         this.resume();
         return this.#emit(notice);
@@ -370,7 +384,7 @@ export class ReplicatedGroup implements Group {
     for (const reader of this.#readers) this.#readers.resolve(reader, undefined);
     this.resume();
     if (hasAttribute) this.#emit({ kind: 'attributes' });
-    if (this.stopped === null) this.#emit(notice);
+    this.#emit(notice);
   }
 
   async #receiveChunk(meta: SnapshotMeta, position: ByteCount, chunk: Uint8Array): Promise<ByteCount> {
@@ -385,9 +399,7 @@ export class ReplicatedGroup implements Group {
     this.ledger.merge(facts);
     this.#proposer.onSnapshot(meta.last.term);
     this.sink.log('info', 'snapshot installed', { end: meta.last.end, bytes: meta.bytes });
-    this.host.ports.clock.defer(() => {
-      if (this.stopped === null) this.#emit({ kind: 'attributes' });
-    });
+    this.host.ports.clock.defer(() => this.#emit({ kind: 'attributes' }));
     return wanted;
   }
 

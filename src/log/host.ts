@@ -210,7 +210,7 @@ export class LogHost implements Host, GroupHost {
     const { rpc } = this;
     const running = (name: string): ReplicatedGroup | undefined => {
       const group = this.groups.get(name);
-      return group?.stopped === null ? group : undefined;
+      return group?.isServing === true ? group : undefined;
     };
     rpc.serve(HELLO, (hello, from) => {
       const group = running(hello.name);
@@ -232,7 +232,7 @@ export class LogHost implements Host, GroupHost {
         this.#connected.add(node);
         this.#handshakeProblems.delete(node);
         this.rpc.streams.onConnected(node);
-        for (const group of this.groups.values()) if (group.stopped === null) group.members.onConnected(node);
+        for (const group of this.groups.values()) if (group.isServing) group.members.onConnected(node);
       },
       onDisconnected: (node) => {
         this.#connected.delete(node);

@@ -11,7 +11,7 @@ import { formatAddress } from '../platform/ports/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { PeerIdentity } from '../replication/peer/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
-import type { Sender } from '../replication/rpc/index.ts';
+import type { RpcResult, Sender } from '../replication/rpc/index.ts';
 import type { Host, Settings } from './contract.ts';
 import { LogError, storageError } from './errors.ts';
 import { describeMode, writeIdentity } from './identity.ts';
@@ -28,6 +28,7 @@ export interface PeersOwner {
   readonly sink: LogSink;
   readonly replica: Replica;
   readonly stopped: LogError | null;
+  readonly isServing: boolean;
   /** A peer was linked. */
   resume(): void;
   fail(error: LogError): void;
@@ -52,9 +53,17 @@ export class Peers {
     this.#found();
   }
 
-  /** Called once the owner has stopped. */
-  stop(): void {
-    for (const node of this.#hellos.keys()) this.#greet(node, false);
+  /** Tells the peers that the owner is closing or gone. Resolves when they have heard it, or after `timeoutMs`. */
+  async announce(timeoutMs?: number): Promise<void> {
+    await Promise.all([...this.#hellos.keys()].map((node) => this.#send(node, false, timeoutMs)));
+  }
+
+  /** Null: it is not connected, or does not have this log open. */
+  presenceOf({ node, directory }: Voter): 'joining' | 'open' | 'closing' | null {
+    const log = this.#logOf(node);
+    if (log === null || this.#identityOf(node)?.directory !== directory) return null;
+    if (log.isClosing) return 'closing';
+    return log.founders === null ? 'joining' : 'open';
   }
 
   linked(): readonly Voter[] {
@@ -201,15 +210,22 @@ export class Peers {
     );
   }
 
-  #greet(node: NodeId, wantsReply: boolean): void {
-    const { host, settings, stopped } = this.#owner;
+  #send(node: NodeId, wantsReply: boolean, timeoutMs?: number): Promise<RpcResult<null>> {
+    const { host, settings, stopped, isServing } = this.#owner;
     const { name, mode, voters } = settings;
-    const log = stopped === null ? { mode, voters: [...voters.keys()], founders: this.#founders } : null;
-    void host.rpc.call(node, HELLO, { name, log, wantsReply }).then((result) => {
+    const log = isServing
+      ? { mode, voters: [...voters.keys()], founders: this.#founders, isClosing: stopped !== null }
+      : null;
+    return host.rpc.call(node, HELLO, { name, log, wantsReply }, timeoutMs);
+  }
+
+  #greet(node: NodeId, wantsReply: boolean): void {
+    const { host } = this.#owner;
+    void this.#send(node, wantsReply).then((result) => {
       // A new connection begins with a hello anyway.
       if (result.kind === 'ok' || (result.code !== 'failed' && result.code !== 'timeout')) return;
       host.ports.clock.setTimer(RETRY, () => {
-        if (this.#owner.stopped === null) this.#greet(node, wantsReply);
+        if (this.#owner.isServing) this.#greet(node, wantsReply);
       });
     });
   }

@@ -9,6 +9,8 @@ export interface PeerLog {
   /** The ids in its `voters` option. */
   readonly voters: readonly number[];
   readonly founders: Founders | null;
+  /** It takes no more calls, and stays only while others need it. */
+  readonly isClosing: boolean;
 }
 
 /** The reply is another hello, so that the hellos of one sender are handled in the order in which they were sent. */

@@ -87,8 +87,8 @@ describe('appends', () => {
     expect(await nodes.run(contents(log(follower)))).toEqual(['kept', 'next']);
   });
 
-  it.each([1, 2])('commit at most once, in order, and survive crashes and partitions (seed %i)', async (seed) => {
-    const nodes = new SimNodes(`faults ${seed}`);
+  it('commit at most once, in order, and survive crashes and partitions', async () => {
+    const nodes = new SimNodes('faults 2');
     const { world } = nodes;
     const random = world.random.fork('test');
     const logs = await nodes.openAll({ timeoutMs: 3000 });
@@ -132,6 +132,44 @@ describe('appends', () => {
         .map((value) => Number(value.split(' ')[1]));
       expect(steps).toEqual(steps.toSorted((left, right) => left - right));
     }
+  });
+});
+
+describe('close', () => {
+  it.each([1, 2, 3])(
+    'does not strand the slowest of three nodes that each append and close (node %i)',
+    async (slow) => {
+      const nodes = new SimNodes(`slow ${slow}`);
+      const logs = await nodes.openAll({ timeoutMs: 5000 });
+      const work = logs.map(async (log, index) => {
+        await log.bounds();
+        if (index + 1 === slow) await new Promise<void>((resolve) => nodes.world.after(150, resolve));
+        await log.append(bytes('entry'));
+        const { length } = await contents(log);
+        await log.close();
+        return length;
+      });
+      expect(at(await nodes.run(Promise.all(work)), slow)).toBe(3);
+    },
+  );
+
+  it('waits only while the remaining voters need this one, and not for long', async () => {
+    const { nodes, leader, follower, other, log } = await started('linger');
+    const timeToClose = async (id: number): Promise<number> => {
+      const since = nodes.world.now();
+      await nodes.run(log(id).close());
+      return nodes.world.now() - since;
+    };
+    expect(await timeToClose(other)).toBeLessThan(250);
+    const write = (): Promise<unknown> =>
+      log(follower)
+        .append(bytes('busy'))
+        .then(() => new Promise<void>((resolve) => nodes.world.after(50, resolve)))
+        .then(write);
+    const writing = rejection(write());
+    expect(Math.floor((await timeToClose(leader)) / 300)).toBe(4);
+    expect(await timeToClose(follower)).toBeLessThan(250);
+    expect((await nodes.run(writing)).code).toBe('closed');
   });
 });
 

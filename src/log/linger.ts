@@ -1,0 +1,34 @@
+/**
+ * Delays the departure of a closing voter that the remaining ones need for their majority. Without it, of three processes that each
+ * write something and close, the slowest would be left without a leader.
+ */
+import { includesVoter, millis } from '../../raft/index.ts';
+import type { Group } from './contract.ts';
+import type { Peers } from './peers.ts';
+
+const POLL = millis(20);
+/** With a leader and no commit for this long, the others are taken to be done. */
+const QUIET_MS = 300;
+
+export async function linger(group: Group & { readonly isServing: boolean }, peers: Peers): Promise<void> {
+  const { host, replica, settings } = group;
+  const { clock } = host.ports;
+  const deadline = clock.now() + 2 * settings.electionTimeoutMs;
+  // Of two voters that close at once, at least one learns of the other by this.
+  await peers.announce(QUIET_MS);
+  let seen = '';
+  let quietAt = 0;
+  while (group.isServing && clock.now() < deadline) {
+    const { voters, leader, highWatermark } = replica.status();
+    if (voters === null || !includesVoter(voters, host.self)) return;
+    const present = voters.flatMap((voter) => peers.presenceOf(voter) ?? []);
+    const staying = present.filter((presence) => presence !== 'closing').length;
+    const isMajority = (count: number): boolean => 2 * count > voters.length;
+    if (staying === 0 || isMajority(staying) || !isMajority(present.length + 1)) return;
+    const state = `${leader} ${highWatermark}`;
+    if (state !== seen || leader === null || present.includes('joining'))
+      [seen, quietAt] = [state, clock.now() + QUIET_MS];
+    else if (clock.now() >= quietAt) return;
+    await new Promise<void>((resolve) => clock.setTimer(POLL, resolve));
+  }
+}
