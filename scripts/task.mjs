@@ -29,6 +29,7 @@ const TASKS = {
   'interop:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/main.ts', 'compare the RocketMQ gRPC clients'],
   'interop:stomp': ['bin', 'interop/stomp/main.ts', 'compare the STOMP clients'],
   'log:open': ['all', 'bench/log-open.ts', 'time and size of opening flotilla/log from the tarball'],
+  'log:fixture': ['none', 'test/e2e/compatibility/write-log-fixture.ts', 'archive the directories of embedded logs'],
   'monitoring:check': ['bin', 'test/e2e/deploy/check-monitoring.ts', 'check the alert rules and the dashboard'],
   'replace-nodes': ['bin', 'test/e2e/operations/replace-nodes.ts', 'replace three real nodes under load'],
   saturation: ['bin', 'bench/saturation.ts', 'write beside busy processes and expect no leader change'],

@@ -1,7 +1,7 @@
 /** `flotilla/log` on real files, sockets and processes, and beside a real broker. */
-import { execFile, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,6 +9,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { openLog } from '../../src/log/index.ts';
 import { bytes, contents, rejection } from '../log/harness.ts';
 import { CURRENT_BUILD, programOf } from './compatibility/builds.ts';
+import { LOG_FIXTURES, openSample, verifyLogSample } from './compatibility/log-sample.ts';
 import { freeBasePort } from './free-ports.ts';
 
 const run = promisify(execFile);
@@ -87,4 +88,12 @@ it("keeps its directory and its port apart from a broker's", async () => {
     code: 78,
     stderr: expect.stringContaining('embedded-log'),
   });
+});
+
+it.each(readdirSync(LOG_FIXTURES))('opens the directories in %s with all their data', async (archive) => {
+  const root = scratch();
+  execFileSync('tar', ['-xzf', join(LOG_FIXTURES, archive), '-C', root]);
+  const nodes = await openSample(root);
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.close()))));
+  await expect(verifyLogSample(nodes)).resolves.toBeUndefined();
 });
