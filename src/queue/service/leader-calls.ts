@@ -65,9 +65,10 @@ export function withSubscription(
   partition: Partition,
   ref: SubscriptionRef,
   use: (subscription: engine.Subscription | QueueError) => void,
+  onThrow?: (error: unknown) => void,
 ): void {
   const loaded = queues.leader(partition)?.subscription(ref.group) ?? null;
-  if (loaded === null) void loadSubscription(queues, partition, ref).then(use);
+  if (loaded === null) void loadSubscription(queues, partition, ref).then(use).catch(onThrow);
   else use(loaded);
 }
 
@@ -137,12 +138,13 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
     leaders.define<Request, Response>(
       method,
       (partition, request) =>
-        new Promise((resolve) =>
-          withSubscription(queues(), partition, request, (found) => {
+        new Promise((resolve, reject) => {
+          const use = (found: engine.Subscription | QueueError): void => {
             if ('kind' in found) return resolve(found);
             resolve(work(found, request).then((value) => (value === null ? LEADERSHIP_LOST : ok(value))));
-          }),
-        ),
+          };
+          withSubscription(queues(), partition, request, use, reject);
+        }),
     );
   return {
     read: leaders.define('read', readRange, isReadOptions),

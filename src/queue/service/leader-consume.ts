@@ -16,6 +16,7 @@ import { payloadBytes, RESPONSE_BYTES_MAX } from './leader-read.ts';
 import type { Delivery } from './messages.ts';
 import type { LeaderMethod, StreamHandler } from './relay/router.ts';
 import { OK } from './result.ts';
+import type { QueueError } from './result.ts';
 
 export const CONSUME: LeaderMethod<ConsumeRequest, ConsumeCommand, ConsumeEvent> = {
   name: 'consume',
@@ -145,9 +146,9 @@ class RemoteConsumer implements ServerListener<ConsumeCommand> {
       case 'adopt':
         return this.#adopt(command.receipt);
       case 'take':
-        return void this.#take(command.count, command.acceptsSuspect);
+        return void this.#take(command.count, command.acceptsSuspect).catch(this.#stream.onThrow);
       case 'acquire':
-        return void this.#acquire(command.offset);
+        return void this.#acquire(command.offset).catch(this.#stream.onThrow);
       case 'close':
         return this.#close(command.holdings ?? this.#holdingsOf(new Set(command.seen), command.release));
     }
@@ -264,13 +265,14 @@ export function serveConsume(
     /** What arrives while the subscription is loading; null after an abort. */
     let early: ConsumeCommand[] | null = [];
     const openedAt = clock.now();
-    withSubscription(queues(), partition, request, (found) => {
+    const attach = (found: engine.Subscription | QueueError): void => {
       if ('kind' in found) return stream.end(found);
       if (early === null) return;
       const waitedMs = request.waitedMs === undefined ? undefined : request.waitedMs + clock.now() - openedAt;
       consumer = new RemoteConsumer(clock, found, { ...request, waitedMs }, stream);
       for (const command of early.splice(0)) consumer.onMessage(command);
-    });
+    };
+    withSubscription(queues(), partition, request, attach, stream.onThrow);
     return {
       onMessage: (command) => (consumer === null ? void early?.push(command) : consumer.onMessage(command)),
       onAbort: () => {

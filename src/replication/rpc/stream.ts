@@ -29,10 +29,12 @@ export interface CallerListener<Event = unknown, End = StreamResult> {
   onEnd(result: End | StreamError): void;
 }
 
-/** After the stream has ended, both calls do nothing. */
+/** After the stream has ended, `send` and `end` do nothing. */
 export interface ServerStream<Event = unknown, End = StreamResult> {
   send(event: Event): void;
   end(result: End): void;
+  /** For what a handler throws in a later turn. It is treated as if it had been thrown at once. */
+  readonly onThrow: (error: unknown) => void;
 }
 
 export interface ServerListener<Command = unknown> {

@@ -6,7 +6,8 @@
  */
 import { AssertionError, millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import type { Ports } from '../../platform/ports/index.ts';
+import { limitedLog } from '../../platform/ports/index.ts';
+import type { LogSink, Ports } from '../../platform/ports/index.ts';
 import type { PeerIdentity, PeerTransport } from '../peer/index.ts';
 import { EndOfTurn } from './end-of-turn.ts';
 import { decodeEnvelope, RESET } from './envelope.ts';
@@ -45,6 +46,7 @@ export class Streams {
   readonly turn: EndOfTurn;
   readonly #options: RpcOptions;
   readonly #context: SessionContext;
+  readonly #log: Pick<LogSink, 'log'>;
   readonly #handlers = new Map<string, Handler>();
   /** By the role of this node. */
   readonly #sessions = { caller: new Map<NodeId, Session>(), leader: new Map<NodeId, Session>() };
@@ -55,6 +57,7 @@ export class Streams {
   constructor(options: RpcOptions) {
     const { self, ports, transport, mayFragment } = options;
     this.#options = options;
+    this.#log = limitedLog(ports.log, ports.clock);
     this.turn = new EndOfTurn(ports.clock);
     this.#context = {
       self: self.node,
@@ -191,12 +194,13 @@ export class Streams {
       end: (result) => {
         if (streams.delete(id)) session.send({ kind: 'end', stream: id, result });
       },
+      onThrow: (error) => this.#onThrow(session, id, error),
     };
     streams.set(id, null);
     const served =
       this.#handlers.get(method)?.(body as never, stream, target) ??
       rpcError('unsupported', `node ${this.#context.self} does not support ${method}`);
-    if (served instanceof Promise) void served.then(stream.end, (error: unknown) => this.#onThrow(session, id, error));
+    if (served instanceof Promise) void served.then(stream.end, stream.onThrow);
     else if (!('onAbort' in served)) stream.end(served);
     else if (streams.has(id)) streams.set(id, served);
   }
@@ -205,7 +209,7 @@ export class Streams {
     const { self } = this.#context;
     if (error instanceof AssertionError || session.node === self) throw error;
     const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.#options.ports.log.log('error', 'cannot process a stream message', { peer: session.node, reason });
-    session.fail(stream, rpcError('invalid', `node ${self} cannot process a message: ${messageOf(error)}`));
+    this.#log.log('error', 'cannot process a stream message', { peer: session.node, reason });
+    session.fail(stream, rpcError('unavailable', `node ${self} cannot process a message: ${messageOf(error)}`));
   }
 }

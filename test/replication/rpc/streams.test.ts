@@ -68,7 +68,7 @@ describe('a stream', () => {
     bad.stream.send(7);
     good.stream.send('a');
     await run();
-    expect([bad.heard, good.heard, aborted]).toEqual([['invalid'], ['A'], ['bad']]);
+    expect([bad.heard, good.heard, aborted]).toEqual([['unavailable'], ['A'], ['bad']]);
     expect(logged).toEqual(['cannot process a stream message']);
   });
 
@@ -86,8 +86,8 @@ describe('a call on a stream', () => {
   it.each([
     ['a result', () => OK, OK],
     ['a promise', () => Promise.resolve(OK), OK],
-    ['a throw', (request) => request.field, { code: 'invalid' }],
-    ['a rejection', () => Promise.reject(new Error('no')), { code: 'invalid' }],
+    ['a throw', (request) => request.field, { code: 'unavailable' }],
+    ['a rejection', () => Promise.reject(new Error('no')), { code: 'unavailable' }],
     ['no handler', null, { code: 'unsupported' }],
   ])('ends after %s', async (_, handler, expected) => {
     const { one, two, run, timers } = wiredNodes();

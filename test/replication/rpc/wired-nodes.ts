@@ -9,6 +9,7 @@ export function wiredNodes(mayFragment = true) {
   const inbox: (() => void)[] = [];
   const timers = new Set<() => void>();
   const clock = {
+    now: () => 0,
     defer: () => undefined,
     setTimer: (_delay, fire) => (timers.add(fire), { cancel: () => timers.delete(fire) }),
   };
