@@ -1,4 +1,4 @@
-/** One user cannot use up the routing table, the memory of temporary queues or the publish buffer. */
+/** One user cannot use up the routing table, the memory of temporary queues, the publish buffer, subscriptions or check-backs. */
 import { beforeAll, expect, it, vi } from 'vitest';
 import { ROUTING_LIMITS } from '../../src/cluster/metadata/routing/index.ts';
 import { DelayQueues } from '../../src/queue/delay/index.ts';
@@ -103,4 +103,50 @@ it('the publish buffer', async () => {
   expect(codesOf(await flood)).toEqual(['invalid', 'full']);
   await rig.ok(sent);
   await rig.ok(alice.publish('', 'gone', LARGE));
+});
+
+const BOB = { principal: 'User:bob', pattern: 'prefixed' };
+const grant = (type: string) =>
+  rig.cluster.setAcls([
+    acl('all', 'topic', '*', { principal: 'User:*' }),
+    acl('all', type, '*'),
+    acl('all', type, 'bob', BOB),
+  ]);
+
+it('the subscriptions of a topic', async () => {
+  await grant('group');
+  const configs = [{ name: 'queue.mode', value: 'subscriptions' }];
+  await rig.cluster.asAdmin('createTopics', {
+    topics: [{ name: 'news', numPartitions: 1, replicationFactor: 1, assignments: [], configs }],
+  });
+  const subscribed = async (user: string, count: number) => {
+    const { queues } = rig.connect(user);
+    const results = await times(count, (index) =>
+      queues.subscribe({ topic: 'news', group: `${user}${index}` }, 'latest'),
+    );
+    return [results.filter(({ kind }) => kind === 'ok').length, codesOf(results)];
+  };
+  expect(await subscribed('alice', 110)).toEqual([100, ['ok', 'full']]);
+  expect(await subscribed('bob', 20)).toEqual([13, ['ok', 'full']]);
+});
+
+it('the producer groups of half messages', async () => {
+  await grant('transactional-id');
+  await rig.cluster.topic('orders');
+  const { topicsByName } = rig.node.image();
+  const names = [...topicsByName.keys(), ...Array.from({ length: 1000 }, (_each, index) => `__half.alice${index}`)];
+  const keys = vi.spyOn(topicsByName, 'keys').mockReturnValue(names);
+  const prepare = (user: string) => rig.result(rig.connect(user).messages.prepare(user, 'orders', { value: null }));
+  expect(codesOf([await prepare('alice'), await prepare('bob')])).toEqual(['full', 'ok']);
+  keys.mockRestore();
+});
+
+it('the checks of a half message', async () => {
+  await rig.cluster.setAcls([acl('write', 'transactional-id', 'shop')]);
+  await rig.cluster.topic('orders');
+  const { messages } = rig.admin;
+  await rig.ok(messages.prepare('shop', 'orders', { value: null }, { checkAfterMs: 0, checkEveryMs: 100 }));
+  for (let poll = 0; poll < 20; poll += 1)
+    expect(await rig.ok(rig.connect('alice').messages.checkBacks('shop', { max: 1, waitMs: 2000 }))).toEqual([]);
+  expect(await rig.ok(messages.checkBacks('shop', { max: 1, waitMs: 2000 }))).toMatchObject([{ check: 1 }]);
 });

@@ -1,6 +1,7 @@
 /** Creates, configures and removes the subscriptions of a topic. Repeating a command after an unknown outcome is safe. */
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import {
+  hasRoomFor,
   invalidConfigValue,
   queueMode,
   SUBSCRIPTION_CONFIGS,
@@ -44,7 +45,7 @@ export function decideSubscription(image: MetadataImage, command: ChangeSubscrip
   const topic = subscribable(image, command);
   if ('code' in topic) return { records: [], answer: topic };
   const { version, byGroup } = subscriptionsOf(topic);
-  const subscription = change === null ? null : changed(topic, group, change);
+  const subscription = change === null ? null : changed(image, topic, group, change);
   if (subscription !== null && 'code' in subscription) return { records: [], answer: subscription };
   if (subscription === (byGroup.get(group) ?? null)) return { records: [], answer: { kind: 'done', version } };
   return {
@@ -65,13 +66,17 @@ function subscribable(image: MetadataImage, { topicId, group }: ChangeSubscripti
 
 /** Returns the existing object if nothing changes. */
 function changed(
+  { security }: MetadataImage,
   topic: Topic,
   group: string,
   change: NonNullable<ChangeSubscription['change']>,
 ): TopicSubscription | SubscriptionRefusal {
   const { version, byGroup } = subscriptionsOf(topic);
   const before = byGroup.get(group);
-  if (before === undefined && byGroup.size >= SUBSCRIPTIONS_PER_TOPIC_MAX)
+  if (
+    before === undefined &&
+    !hasRoomFor(group, [...byGroup.keys()], SUBSCRIPTIONS_PER_TOPIC_MAX, 'group', security.acls)
+  )
     return refused('full', `topic ${topic.name} has reached its limit of subscriptions`);
   const configs = new Map(before?.configs);
   for (const { key, value } of change.configs) {

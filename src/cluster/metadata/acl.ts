@@ -47,6 +47,28 @@ export type AclFilter = { readonly [Field in Exclude<keyof Acl, 'pattern'>]: Acl
   readonly pattern: Acl['pattern'] | 'match' | null;
 };
 
+/**
+ * Whether `name` may join the `existing` names of a limited resource. Anyone may fill `limit`. Beyond it, a reserve of a quarter serves
+ * the names of each allow ACL that covers fewer existing ones than stay free. A wildcard never does.
+ */
+export function hasRoomFor(
+  name: string,
+  existing: readonly string[],
+  limit: number,
+  type: ResourceType,
+  acls: ReadonlyMap<string, Acl>,
+): boolean {
+  const free = limit * 1.25 - existing.length;
+  const isServedBy = (acl: Acl): boolean => {
+    const covers = (each: string): boolean =>
+      acl.pattern === 'prefixed' ? each.startsWith(acl.name) : each === acl.name && each !== '*';
+    return (
+      acl.permission === 'allow' && acl.resourceType === type && covers(name) && existing.filter(covers).length < free
+    );
+  };
+  return existing.length < limit || [...acls.values()].some(isServedBy);
+}
+
 export function aclKey(acl: Acl): string {
   return JSON.stringify([
     acl.resourceType,

@@ -20,6 +20,8 @@ export const QUEUES_MAX = 4096;
 /** Most queues of a topic that a send creates. */
 export const DEFAULT_QUEUES = 8;
 
+/** The retry and dead-letter topics of the groups that a user may read. More need the permission to create them. */
+const GROUP_TOPICS_MAX = 2000;
 /** Room for the largest properties as headers. */
 const RECORD_OVERHEAD_BYTES = 256 << 10;
 /** Publishes stop when the disk has no room for two more segments, so the usual 1 GiB would be wasteful. */
@@ -149,6 +151,14 @@ export class Topics {
     return group !== null && this.access.allows('read', 'group', group);
   }
 
+  /** A cluster whose ACLs name nobody else has no limit. */
+  #hasRoomForGroupTopic(): boolean {
+    const { topicsByName, security } = this.#node.image();
+    if ([...security.acls.values()].every(({ principal }) => principal === this.#caller.principal)) return true;
+    const own = [...topicsByName.keys()].filter((topic) => this.#isOwnGroups(nameOf(topic) ?? ''));
+    return own.length + this.#creating.size < GROUP_TOPICS_MAX;
+  }
+
   /** Like `find`, without the existence. */
   denied(name: string, operation: Operation): QueueError | null {
     if (!this.#node.security.authorizer.enabled) return null;
@@ -160,7 +170,10 @@ export class Topics {
   async #create(name: string, partitions: number): Promise<Result> {
     const topic = topicOf(name);
     if (name === DEFAULT_TOPIC || name === REPLY_TOPIC) return queueError('invalid', `topic ${name} is reserved`);
-    if (!(partitions === 1 && this.#isOwnGroups(name)) && this.access.deniesTopicCreation(topic))
+    if (
+      !(partitions === 1 && this.#isOwnGroups(name) && this.#hasRoomForGroupTopic()) &&
+      this.access.deniesTopicCreation(topic)
+    )
       return queueError('denied', `not authorized to create topic ${name}`);
     const configs = Object.entries({
       [QUEUE_MODE]: 'subscriptions',

@@ -45,19 +45,24 @@ export class CheckBacks {
   }
 
   async #poll(group: string, producers: Set<Producer>): Promise<void> {
-    const next = (topic?: string): Producer | undefined => {
-      const found = [...producers].find(
+    const find = (topic?: string): Producer | undefined =>
+      [...producers].find(
         ({ access }) =>
           access.allows('write', 'transactional-id', group) &&
           (topic === undefined || access.allows('write', 'topic', topic)),
       );
+    const next = (topic?: string): Producer | undefined => {
+      const found = find(topic);
       if (found !== undefined && producers.delete(found)) producers.add(found);
       return found;
     };
     this.#producers.set(group, producers);
     for (let producer = next(); producer !== undefined; producer = next()) {
-      // Another producer may have the rights that this one lacks. `next` checks them.
-      const checks = await producer.messages.checkBacks(group, { ...POLL, mayCheck: () => true });
+      // Another producer may have the rights that this one lacks.
+      const checks = await producer.messages.checkBacks(group, {
+        ...POLL,
+        mayCheck: (topic) => find(topic) !== undefined,
+      });
       if (checks.kind === 'ok') for (const check of checks.value) next(check.topic)?.onCheckBack(group, check);
       else if (checks.code === 'invalid') break;
       else await sleep(this.#clock, RETRY_MS);

@@ -7,15 +7,16 @@
  * ```
  * A check-back is an ordinary delivery, so it reaches any member of the group on any node, and counts only if one is connected.
  */
-import { HALF_TOPIC_PREFIX, HOLDING_BYTES_MAX, invalidTopicName } from '../../cluster/metadata/index.ts';
+import { HALF_TOPIC_PREFIX, hasRoomFor, HOLDING_BYTES_MAX, invalidTopicName } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { DURATION_MAX_MS, invalidHeaders, optionHeaders } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Authorizer, RequestAccess } from '../../security/index.ts';
 import { LEADER_CHANGED, notWithin, permittedTopic } from '../forwarding/access.ts';
 import { sleep } from '../forwarding/context.ts';
 import type { ForwardingContext } from '../forwarding/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
-import { ok, queueError, topicOfQueueName } from '../service/index.ts';
+import { failuresOf, ok, queueError, queueNameOfTopic, topicOfQueueName } from '../service/index.ts';
 import type { NewMessage, PartitionRef, QueueError, Result, StoredMessage } from '../service/index.ts';
 import { decide } from './decisions.ts';
 import type { Decision } from './decisions.ts';
@@ -51,6 +52,8 @@ const GROUPS_MAX = 1000;
 /** How long an id may be ahead of this node's metadata. */
 const METADATA_LAG_MS = 5000;
 const ABSENT_POLL_MS = 1000;
+/** For a check-back that the caller may not see: it is offered again soon, and was no check. */
+const PASS_ON = { kind: 'release', delayMs: 1000, failed: false } as const;
 
 export interface CheckOptions {
   readonly max: number;
@@ -76,6 +79,8 @@ function halfTopicOf(access: RequestAccess, group: string): Result<string> {
   const isDenied = access.denies('write', 'transactional-id', group);
   return isDenied ? queueError('denied', `not authorized to write transactional id ${group}`) : ok(name);
 }
+
+const groupOf = (topic: string): string => queueNameOfTopic(topic.slice(HALF_TOPIC_PREFIX.length)) ?? '';
 
 function invalidMessage(target: Topic, message: NewMessage, options: PrepareOptions, now: number): QueueError | null {
   const fault = invalidHeaders(message.headers ?? [], now);
@@ -175,16 +180,18 @@ export class HalfMessages {
       { max: options.max, waitMs: options.waitMs, independent: true },
     );
     if (received.kind === 'error') return received;
-    return ok(
-      received.value.flatMap(({ offset, attempts: check, timestamp, key, value, headers: stored }) => {
-        const message = unwrapHalf(stored);
-        const id = `${half.id}:${offset}`;
-        return message === null ||
-          !(options.mayCheck?.(message.topic) ?? access.allows('write', 'topic', message.topic))
-          ? []
-          : [{ id, topic: message.topic, check, timestamp, key, value, headers: message.headers }];
-      }),
-    );
+    const checks: CheckBack[] = [];
+    for (const delivery of received.value) {
+      const { offset, timestamp, key, value } = delivery;
+      const [message, id, check] = [unwrapHalf(delivery.headers), `${half.id}:${offset}`, failuresOf(delivery) + 1];
+      if (message === null) continue;
+      if (options.mayCheck?.(message.topic) ?? access.allows('write', 'topic', message.topic))
+        checks.push({ id, topic: message.topic, check, timestamp, key, value, headers: message.headers });
+      // If this fails, its lock expires instead.
+      else if (this.#context.image().featureLevel >= FeatureLevel.V3)
+        void this.#context.queues.internal.settle({ topic: half.name }, delivery, PASS_ON);
+    }
+    return ok(checks);
   }
 
   /** A user's topic of that name is not a half topic. */
@@ -208,8 +215,10 @@ export class HalfMessages {
   }
 
   async #create(name: string): Promise<Result<unknown>> {
-    const groups = [...this.#context.image().topicsByName.keys()].filter((each) => each.startsWith(HALF_TOPIC_PREFIX));
-    if (groups.length >= GROUPS_MAX)
+    const { topicsByName, security } = this.#context.image();
+    const topics = new Set([...topicsByName.keys(), ...this.#creating.keys()]);
+    const groups = [...topics].filter((each) => each.startsWith(HALF_TOPIC_PREFIX)).map(groupOf);
+    if (!hasRoomFor(groupOf(name), groups, GROUPS_MAX, 'transactional-id', security.acls))
       return queueError('full', `the cluster has reached its limit of ${GROUPS_MAX} producer groups`);
     return await this.#context.queues.internal.declare(name, { configs: HALF_CONFIGS, internal: true });
   }

@@ -139,7 +139,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   ): Promise<Subscription | 'too-many' | null> {
     if (!this.#closed && !this.groups().includes(group)) {
       assert(this.partition.settings.queue === 'subscriptions', 'a queue has exactly one subscription');
-      if (this.state.subscriptions.size >= SUBSCRIPTIONS_MAX) return 'too-many';
+      // One with notes is in the metadata, where the controller has applied the limit.
+      if (notes.size === 0 && this.state.subscriptions.size >= SUBSCRIPTIONS_MAX) return 'too-many';
       const { logEnd } = this.partition;
       const used = [...this.state.subscriptions.keys(), ...this.#unwritten.map(({ id }) => id)];
       const id = Math.max(logEnd, ...used) + 1;

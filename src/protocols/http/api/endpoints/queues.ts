@@ -27,7 +27,7 @@ import {
 import type { Subscription } from '../schemas/index.ts';
 import { CreatedTopic, createTopic, liveLeader, topicOf } from './topics.ts';
 
-const SUBSCRIPTIONS_MAX = 100;
+const SUBSCRIPTIONS_MAX = 125;
 
 function subscriptionJson(state: SubscriptionState): Static<typeof Subscription> {
   const { group, bytes, consumers, oldestTime, finished, deadLetterQueues } = state;
