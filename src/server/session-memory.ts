@@ -24,12 +24,16 @@ export class SessionMemory {
     return this.#bytes;
   }
 
-  /** Changes what one connection holds. False: it may not grow to `after`, and nothing has changed. */
-  resize(user: Principal, before: number, after: number): boolean {
+  /**
+   * Changes what one connection holds. False: it may not grow to `after`, and nothing has changed.
+   * @param share of the memory, for a cache that must leave room for what a client cannot do without
+   */
+  resize(user: Principal, before: number, after: number, share = 1): boolean {
     const change = Math.max(after, FREE_BYTES) - Math.max(before, FREE_BYTES);
     if (change === 0) return true;
     const ofUser = (this.#byUser.get(user) ?? 0) + change;
-    if (change > 0 && (this.#bytes + change > this.#max || ofUser > this.#max * USER_SHARE)) return false;
+    const max = this.#max * share;
+    if (change > 0 && (this.#bytes + change > max || ofUser > max * USER_SHARE)) return false;
     this.#bytes += change;
     if (ofUser > 0) this.#byUser.set(user, ofUser);
     else this.#byUser.delete(user);

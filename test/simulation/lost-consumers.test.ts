@@ -121,3 +121,21 @@ it('serves a share group member from a queue whose lock is longer than the proto
   await member.acknowledge(taken, ACCEPT);
   expect(taken).toMatchObject([{ value: 'long' }]);
 });
+
+it('prefetches only what fits into the session memory, and still delivers everything in order', async () => {
+  const cluster = await startCluster({ nodes: 1, clock: 'virtual', settings: { 'memory.budget.bytes': 256 << 20 } });
+  const queue = await cluster.until(cluster.connect().queue('q', { lock: '30m' }));
+  for (const _ of upTo(20)) await cluster.until(queue.send(Buffer.alloc(1_000_000)));
+  const [kafka, offsets, held] = [cluster.client(), [], []];
+  await cluster.until(kafka.topic('q'));
+  const options = { consumerId: 'c', max: 20, maxBytes: 1, waitMs: 500 };
+  while (held.length < 20) {
+    for (const { offset } of await cluster.until(receiveMessages(kafka, 1, { topic: 'q' }, options)))
+      offsets.push(offset);
+    await cluster.pass(100);
+    held.push(20 - (await cluster.until(queue.counts())).ready - offsets.length);
+  }
+  expect([offsets.length, offsets]).toEqual([20, offsets.toSorted((left, right) => left - right)]);
+  // Three quarters of half of 32 MiB.
+  expect(Math.max(...held)).toBeLessThanOrEqual(12);
+});

@@ -27,6 +27,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     security: node.security,
     config,
     sessions: new FetchSessions(config.limits.fetchSessionsMax, ports.random.fork('fetch sessions')),
+    sessionMemory: node.clients.sessions,
     shares: node.shares,
     rpc: node.rpc,
     producerIds,

@@ -62,6 +62,7 @@ import { servePeers } from './peer-handlers.ts';
 import type { ApiHandler } from './server/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
 import type { Security } from '../../security/index.ts';
+import type { ClientServer } from '../../server/index.ts';
 import { secureHandlers } from './access/secure-handlers.ts';
 
 export interface ServedBy {
@@ -76,6 +77,7 @@ export interface ServedBy {
   readonly rpc: Rpc;
   readonly config: NodeConfig;
   readonly sessions: FetchSessions;
+  readonly sessionMemory: ClientServer['sessions'];
   readonly shares: SharePartitions;
   readonly producerIds: ProducerIds;
   readonly directory: LogDirectory;
@@ -118,7 +120,7 @@ function autoCreates(image: MetadataImage, { node, autoCreateTopics }: NodeConfi
 
 /** @param responseBytesLeft what an answer should keep to, as memory is now */
 export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: () => number): readonly ApiHandler[] {
-  const { broker, commands, config, queues, routing, fencedError } = by;
+  const { broker, commands, config, queues, routing, fencedError, sessionMemory } = by;
   const { groups, transactions, verifier } = by.coordinators;
   const markers = writeTxnMarkersHandler(broker, {
     onOffsetsMarker: (partition, marker) => groups.transactionEnded(partition.id.index, marker),
@@ -166,7 +168,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...scramCredentialHandlers(admin, by.security.crypto),
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
-    ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft }, by.messages),
+    ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft, sessionMemory }, by.messages),
     ...groupHandlers(groups, transactions),
     ...shareHandlers(broker, groups, by.shares, fetchLimits, by.security),
     ...transactionHandlers(transactions, groups.topic, groups.options.patterns),

@@ -9,6 +9,7 @@ import { messageBytes, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Timer } from '../../../../platform/ports/index.ts';
 import { OK, ok } from '../../../../queue/service/index.ts';
 import type { Consumer, Delivery, QueueError, Queues, Result, Source } from '../../../../queue/service/index.ts';
+import type { Principal } from '../../../../security/index.ts';
 import { countThatFits, RETURN } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
@@ -16,14 +17,18 @@ import type { QueueBroker } from './queue-responses.ts';
 const DISCONNECT_GRACE_MS = 3000;
 /** A client that does not poll for this long gets nothing more until it does. It keeps what it holds. */
 const IDLE_MS = 10_000;
+/** Of the session memory. Beyond it, a consumer gets messages only while it polls. */
+const MEMORY_SHARE = 0.5;
 
 export class ConsumerSession {
   readonly #broker: QueueBroker;
+  readonly #user: Principal;
   readonly #onClosed: () => void;
   #consumer: Consumer | null = null;
   #prefetch = 0;
   #buffer: Delivery[] = [];
   #bufferedBytes = 0;
+  #chargedBytes = 0;
   #hasCredit = true;
   #source: Source | null = null;
   #state: 'open' | 'idle' | 'draining' | 'closed' = 'open';
@@ -32,8 +37,9 @@ export class ConsumerSession {
   /** Ends a waiting poll, or else the session. */
   #timer: Timer | null = null;
 
-  constructor(broker: QueueBroker, onClosed: () => void) {
+  constructor(broker: QueueBroker, user: Principal, onClosed: () => void) {
     this.#broker = broker;
+    this.#user = user;
     this.#onClosed = onClosed;
   }
 
@@ -71,9 +77,11 @@ export class ConsumerSession {
         this.#respond = null;
         this.#setTimer(IDLE_MS, () => (this.#state === 'open' ? this.#pause('idle') : undefined));
         resolve(this.#error ?? ok(this.#take(maxBytes)));
+        this.#adjustCredit();
       };
       if (this.#buffer.length > 0 || waitMs === 0) return respond();
       this.#respond = respond;
+      this.#adjustCredit();
       this.#setTimer(waitMs, respond);
     });
   }
@@ -102,8 +110,7 @@ export class ConsumerSession {
   #pause(state: 'idle' | 'draining'): void {
     this.#state = state;
     this.#consumer?.setSources([]);
-    this.#return(this.#buffer.splice(0));
-    this.#bufferedBytes = 0;
+    this.#dropBuffer();
     this.#respond?.();
   }
 
@@ -121,22 +128,35 @@ export class ConsumerSession {
       this.#buffer.push(delivery);
       this.#bufferedBytes += messageBytes(delivery);
     }
-    this.#respond?.();
-    this.#adjustCredit();
+    if (this.#respond === null) this.#adjustCredit();
+    else this.#respond();
   }
 
   #take(maxBytes: number): readonly Delivery[] {
     if (this.#buffer.length === 0) return [];
     const taken = this.#buffer.splice(0, countThatFits(this.#broker, this.#buffer, maxBytes));
     for (const delivery of taken) this.#bufferedBytes -= messageBytes(delivery);
-    this.#adjustCredit();
     return taken;
   }
 
   #adjustCredit(): void {
-    const hasRoom = this.#bufferedBytes < QUEUE_LIMITS.bytes;
+    const fits = this.#charge(this.#bufferedBytes);
+    if (!fits) this.#dropBuffer();
+    const hasRoom = fits && this.#bufferedBytes < QUEUE_LIMITS.bytes;
     if (hasRoom !== this.#hasCredit) this.#consumer?.setCredit(hasRoom ? Infinity : 0);
     this.#hasCredit = hasRoom;
+  }
+
+  #charge(bytes: number): boolean {
+    const fits = this.#broker.sessionMemory.resize(this.#user, this.#chargedBytes, bytes, MEMORY_SHARE);
+    if (fits) this.#chargedBytes = bytes;
+    return fits;
+  }
+
+  #dropBuffer(): void {
+    this.#return(this.#buffer.splice(0));
+    this.#bufferedBytes = 0;
+    this.#charge(0);
   }
 
   #return(deliveries: readonly Delivery[]): void {

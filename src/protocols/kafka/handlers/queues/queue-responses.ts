@@ -11,12 +11,14 @@ import type {
   Source,
   StoredMessage,
 } from '../../../../queue/service/index.ts';
+import type { ClientServer } from '../../../../server/index.ts';
 import type { BrokerView } from '../broker-view.ts';
 
 export interface QueueBroker extends Pick<BrokerView, 'clock' | 'image'> {
   readonly queues: QueueService;
   readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
+  readonly sessionMemory: ClientServer['sessions'];
   /** What a response should keep to, as memory is now. */
   readonly responseBytesLeft: () => number;
 }

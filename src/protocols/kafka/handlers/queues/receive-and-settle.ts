@@ -115,7 +115,7 @@ class QueueConsumers {
     previous?.close('keep');
     if (this.#sessions.size >= SESSIONS_MAX)
       return queueError('unavailable', `this node has reached its limit of ${SESSIONS_MAX} queue consumers`);
-    const session = new ConsumerSession(this.#broker, () => {
+    const session = new ConsumerSession(this.#broker, context.caller.principal, () => {
       forget();
       this.#sessions.delete(key);
       if (this.#byConnection.get(connection) === session) this.#byConnection.delete(connection);
