@@ -1,6 +1,7 @@
 /** The scenarios of STOMP, beanstalkd, RocketMQ, the HTTP API and the native client, by name. */
 import { beanstalkTubes } from './beanstalk/scenarios.ts';
 import { httpQueue } from './http/scenarios.ts';
+import { revocation } from './mixed/revocation.ts';
 import { crossing, edges, fullQueue, halfMessages } from './mixed/scenarios.ts';
 import { nativeSubscriptions } from './native/subscriptions.ts';
 import { nativeWorkers } from './native/workers.ts';
@@ -23,4 +24,5 @@ export const OTHER_SCENARIOS: Readonly<Record<string, Scenario>> = {
   crossing,
   'full-queue': fullQueue,
   edges,
+  revocation,
 };

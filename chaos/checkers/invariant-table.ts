@@ -77,6 +77,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   A6: 'deliveries respect prefetch, priority and order',
   A7: 'a request is refused, and a message returned, only for a reason',
   A8: "a queue's counters agree with what the clients saw",
+  A9: 'a consumer gets nothing more 1 s after its node has removed its read permission',
   L1: 'a controller is elected within ten elections after faults end',
   L2: 'partitions have leaders within a session timeout plus five seconds after faults end',
   L3: 'requests complete within their timeouts, and writes succeed after faults end',
