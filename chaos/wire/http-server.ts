@@ -76,7 +76,10 @@ async function answer(
         connection.pause();
         void room.then(() => connection.resume());
       };
-      stream.read(onData, () => resolve(Buffer.concat(chunks)));
+      stream.read(onData, () => {
+        connection.resume();
+        resolve(Buffer.concat(chunks));
+      });
     });
   const request = { method, target, remote: connection.remote, socket, headers, readBody, isGone: () => isGone };
   const { status, body, onSent } = await answerer(request);

@@ -72,8 +72,8 @@ export class ClientServer implements ListenerHost {
   }
 
   admits(protocol: string, remote: string): boolean {
-    const isFull = this.connections.size >= this.limit('max.connections');
-    if (!isFull && this.connections.countFrom(remote) < this.limit('max.connections.per.ip')) return true;
+    const isFull = this.connections.count(protocol) >= this.limit('max.connections');
+    if (!isFull && this.connections.count(protocol, remote) < this.limit('max.connections.per.ip')) return true;
     // A client that connects again and again must not fill the log.
     const count = (this.#refusals.unlogged += 1);
     const now = this.clock.now();

@@ -73,6 +73,8 @@ const BYTES_PER_MS = 32;
 const PROGRESS_BYTES = 32_000;
 /** A connection may start so many requests at a time even if the node's work budget is used up. */
 const REQUESTS_PER_TURN = 32;
+/** A client that is gone keeps its deliveries for this long while its last requests wait. Those are then dropped. */
+const GONE_MS = 1000;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
 export const SHUTDOWN: CloseCause = { kind: 'shutdown', message: 'the node is shutting down or fenced' };
 const OPENING: Session = { read: () => null, start: () => false, sizeOf: () => 0, finish() {}, onClose() {} };
@@ -152,6 +154,7 @@ export class ClientConnection implements ConnectionInfo {
         this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
       client: () => `${this.protocol} ${this.login.caller.host} ${this.principal}`,
       waitsForNode: () => this.#isYielding || this.meter?.waitsForBuffer === true,
+      isThrottled: () => !this.isGone && this.meter?.isWaiting === true,
     });
   }
 
@@ -167,9 +170,9 @@ export class ClientConnection implements ConnectionInfo {
     return this.#cause !== null;
   }
 
-  /** The node does not read the socket now, so the client's silence means nothing. */
+  /** The node does not read the socket now, or still has all that the client sent, so its silence means nothing. */
   get isPaused(): boolean {
-    return this.#isPaused;
+    return this.#isPaused || (this.#isInputOver && this.#isWaiting);
   }
 
   /** True: this client or the node has too many unsent bytes. Deliver nothing, and start nothing that has a large reply. */
@@ -200,6 +203,10 @@ export class ClientConnection implements ConnectionInfo {
     if (this.#cause !== null) session.onClose(this.#cause);
     return {
       onData: (chunk) => this.#onData(chunk),
+      onLeftover: (chunk) => {
+        this.#onData(chunk);
+        return !this.#isOutOfMemory;
+      },
       onDrain: () => this.#onDrain(),
       onClose: (reason) => this.#onSocketClosed(reason),
       ...(session.onHangUp !== undefined && { onHalfClose: () => this.#onHangUp() }),
@@ -351,6 +358,8 @@ export class ClientConnection implements ConnectionInfo {
   checkDeadlines(now: number): void {
     if (this.#cause !== null) return;
     const { loginMs, requestMs, idleMs } = this.limits;
+    if (this.isGone && now - this.activeAt >= GONE_MS && this.#session.holdsDeliveries?.() === true)
+      return this.close();
     if (!this.login.isAuthenticated && now - this.#openedAt > loginMs)
       return this.abort({ kind: 'login-timeout', message: `no login within ${loginMs} ms` });
     const elapsed = now - (this.#requestAt ?? now);
@@ -455,7 +464,9 @@ export class ClientConnection implements ConnectionInfo {
 
   #chargeNext(): void {
     if (this.#nextBytes > 0 || this.#cause !== null) return;
-    this.#nextBytes = this.#session.sizeOf(this.#next);
+    // Like the read-ahead, the small requests of many throttled connections must not keep the memory full.
+    const free = this.meter?.isWaiting === true && this.meter.waitsForBuffer !== true ? UNPAUSED_BYTES : 0;
+    this.#nextBytes = Math.max(0, this.#session.sizeOf(this.#next) - free);
     this.account.hold(this.#nextBytes);
   }
 

@@ -18,8 +18,6 @@ export interface ConnectionInfo {
   readonly bytesOut: number;
   readonly published: number;
   readonly delivered: number;
-  /** The connection limits do not count it, because its port has a limit of its own. */
-  readonly isExempt?: true;
   consumers(): readonly ConsumerInfo[];
   close(cause: CloseCause): void;
 }
@@ -27,13 +25,8 @@ export interface ConnectionInfo {
 /** A connection stays registered until its socket and its session have both ended. */
 export class ConnectionRegistry {
   readonly #byId = new Map<number, ConnectionInfo>();
-  readonly #byAddress = new Map<string, number>();
-  #counted = 0;
-
-  /** The connections that the limits count. */
-  get size(): number {
-    return this.#counted;
-  }
+  /** By protocol, and by protocol and address. */
+  readonly #counts = new Map<string, number>();
 
   /** Oldest first. */
   list(): ConnectionInfo[] {
@@ -44,9 +37,9 @@ export class ConnectionRegistry {
     return this.#byId.get(id);
   }
 
-  /** The connections from the host of `remote`. */
-  countFrom(remote: string): number {
-    return this.#byAddress.get(hostOf(remote)) ?? 0;
+  /** The connections of a protocol: all, or those from the host of `remote`. */
+  count(protocol: string, remote = ''): number {
+    return this.#counts.get(keyOf(protocol, remote)) ?? 0;
   }
 
   add(entry: ConnectionInfo): void {
@@ -58,15 +51,15 @@ export class ConnectionRegistry {
     if (this.#byId.delete(entry.id)) this.#count(entry, -1);
   }
 
-  #count({ remote, isExempt }: ConnectionInfo, change: number): void {
-    if (isExempt) return;
-    this.#counted += change;
-    const left = this.countFrom(remote) + change;
-    if (left > 0) this.#byAddress.set(hostOf(remote), left);
-    else this.#byAddress.delete(hostOf(remote));
+  #count({ protocol, remote }: ConnectionInfo, change: number): void {
+    for (const key of [keyOf(protocol, ''), keyOf(protocol, remote)]) {
+      const left = (this.#counts.get(key) ?? 0) + change;
+      if (left > 0) this.#counts.set(key, left);
+      else this.#counts.delete(key);
+    }
   }
 }
 
-function hostOf(remote: string): string {
-  return remote.slice(0, remote.lastIndexOf(':'));
+function keyOf(protocol: string, remote: string): string {
+  return `${protocol} ${remote.slice(0, remote.lastIndexOf(':') + 1)}`;
 }

@@ -14,9 +14,9 @@ export interface PublishBuffer {
 /** A smaller publish is received before it waits for its quota. */
 const PREPAID_BYTES_MIN = 64 << 10;
 
-export function costsOf(traffic: Traffic): readonly Cost[] {
+export function costsOf(traffic: Traffic, requests = 1): readonly Cost[] {
   const moved: Cost = typeof traffic === 'number' ? ['producer_byte_rate', traffic] : ['consumer_byte_rate', 0];
-  return [['request_rate', 1], ['request_percentage', 0], ...(traffic === null ? [] : [moved])];
+  return [['request_rate', requests], ['request_percentage', 0], ...(traffic === null ? [] : [moved])];
 }
 
 export class Admission {
@@ -34,6 +34,7 @@ export class Admission {
   #deliveryWait: { cancel(): void } | null = null;
   #isPaid = false;
   #prepaidBytes = 0;
+  #isEstimate = false;
   /** The node is the slow one, not the client or its quota. */
   waitsForBuffer = false;
 
@@ -93,7 +94,7 @@ export class Admission {
     if (room !== null) this.waitFor(room);
     else if (!this.#isPaid && this.#quotas.enabled) {
       this.#isPaid = true;
-      this.#pay(this.#account.claims(costsOf(this.#unpaid(traffic))));
+      this.#pay(this.#account.claims(this.#unpaid(traffic)));
     }
     if (this.#waits > 0) return false;
     this.#isPaid = false;
@@ -101,14 +102,18 @@ export class Admission {
   }
 
   /**
-   * Pays for a large publish once its size is known. False: read no more of it until `onReady`.
-   * It then waits in the socket. In the request memory it would keep others out, and be closed as stalled.
+   * Pays for a large publish before it is received. False: read no more of it until `onReady`.
+   * It then waits in the socket. In the request memory it would keep others out.
+   *
+   * @param estimate what to pay if `bytes` is not its cost; the next `admit` refunds the difference
    */
-  prepay(bytes: number): boolean {
+  prepay(bytes: number, estimate?: number): boolean {
     if (bytes < PREPAID_BYTES_MIN || !this.#quotas.enabled) return true;
-    if (this.#waits === 0 && bytes > this.#prepaidBytes) {
-      this.#pay(this.#account.claims([['producer_byte_rate', bytes - this.#prepaidBytes]]));
-      this.#prepaidBytes = bytes;
+    const due = (estimate ?? bytes) - this.#prepaidBytes;
+    if (this.#waits === 0 && due > 0 && !this.#isPaid) {
+      this.#pay(this.#account.claims(costsOf(due, this.#prepaidBytes === 0 ? 1 : 0)));
+      this.#prepaidBytes += due;
+      this.#isEstimate ||= estimate !== undefined;
     }
     return this.#waits === 0;
   }
@@ -134,16 +139,19 @@ export class Admission {
   }
 
   close(): void {
+    if (this.#isEstimate && this.#waits === 0) this.#unpaid(0);
     for (const wait of this.#quotaWaits) wait.cancel();
     this.#deliveryWait?.cancel();
   }
 
   /** A prepaid publish does not wait again for the rest, such as its headers. */
-  #unpaid(traffic: Traffic): Traffic {
-    if (typeof traffic !== 'number' || this.#prepaidBytes === 0) return traffic;
-    if (traffic > this.#prepaidBytes) this.#account.charge('producer_byte_rate', traffic - this.#prepaidBytes);
-    this.#prepaidBytes = Math.max(0, this.#prepaidBytes - traffic);
-    return null;
+  #unpaid(traffic: Traffic): readonly Cost[] {
+    const [prepaid, bytes] = [this.#prepaidBytes, typeof traffic === 'number' ? traffic : 0];
+    if (prepaid === 0 || (bytes < PREPAID_BYTES_MIN && !this.#isEstimate)) return costsOf(traffic);
+    if (bytes > prepaid || this.#isEstimate) this.#account.charge('producer_byte_rate', bytes - prepaid);
+    this.#prepaidBytes = this.#isEstimate ? 0 : Math.max(0, prepaid - bytes);
+    this.#isEstimate = false;
+    return traffic === 'consume' ? costsOf(traffic, 0) : [];
   }
 
   #onWaitOver(): void {

@@ -26,9 +26,11 @@ export interface RequestOwner {
   /** Closes the connection, which must release what it holds. */
   evict(bytes: number): void;
   /** True while its requests wait for the node, so that the client is not the one who is slow. */
-  waitsForNode?(): boolean;
+  waitsForNode?: () => boolean;
+  /** True while it waits for a quota. That excuses it unless other clients wait for its memory. */
+  isThrottled?: () => boolean;
   /** Equal for the connections of one user, address and protocol. */
-  client?(): string;
+  client?: () => string;
 }
 
 class Pool {
@@ -98,6 +100,10 @@ class Pool {
     this.#isNewestFirst &&= this.waiting.size > 0;
     if (this.waiting.size === 0) return;
     const before = this.#memory.checks - STALLED_CHECKS;
+    const clients = new Set([...this.waiting].map(({ client }) => client));
+    const isExcused = ({ waitsForNode, isThrottled, client }: RequestOwner): boolean =>
+      waitsForNode?.() === true || (isThrottled?.() === true && clients.size === 1 && clients.has(client?.() ?? ''));
+    for (const account of this.#memory.accounts) if (isExcused(account.owner)) account.noteProgress();
     const stalled = [...this.#memory.accounts].filter(
       (account) => account.progressAt < before && account.idleBytes(this) > 0,
     );
@@ -142,7 +148,7 @@ export class RequestAccount {
 
   /** The bytes that closing this connection would return to `pool`. */
   idleBytes(pool: Pool): number {
-    if (this.running > 0 || this.owner.waitsForNode?.() === true) return 0;
+    if (this.running > 0) return 0;
     const ordinaryBytes = this.bytes - this.partialBytes - this.#largeBytes;
     return (
       (pool === this.#pool ? this.partialBytes : 0) + (pool === this.#memory.large ? this.#largeBytes : ordinaryBytes)

@@ -53,8 +53,8 @@ function node(options = {}) {
   return { clock, clients, lines, listen, ...listen('lines') };
 }
 
-it('counts connections over all protocols, and keeps one until its received requests have started', () => {
-  const { clients, connect, listen } = node({ limits: { 'max.connections': 2 } });
+it('counts the connections of each protocol, and keeps one until its received requests have started', () => {
+  const { clients, connect, listen } = node({ limits: { 'max.connections': 1 } });
   const other = listen('other');
   const [first] = [connect(), other.connect()];
   expect([connect().socket.closed, other.connect().socket.closed]).toEqual(['destroyed', 'destroyed']);
@@ -64,7 +64,7 @@ it('counts connections over all protocols, and keeps one until its received requ
   expect(clients.connections.list().map(({ protocol }) => protocol)).toEqual(['lines', 'other']);
   first.mayStart = true;
   first.connection.advance();
-  expect([first.started, clients.connections.size, clients.requests.bytes]).toEqual([['a', 'b'], 1, 0]);
+  expect([first.started, clients.connections.list().length, clients.requests.bytes]).toEqual([['a', 'b'], 1, 0]);
 });
 
 it('limits the time and the bytes before a login, and lets the session say why', async () => {
@@ -180,7 +180,9 @@ it('tells a session that it is blocked, and does not close it while the node tak
   await clock.advance(20_000);
   expect(client.events).toEqual(['blocked true']);
   makeRoom();
-  await clock.advance(1000);
+  await clock.advance(2000);
+  expect(client.events).toEqual(['blocked true']);
+  await clock.advance(3000);
   expect(client.events).toEqual(['blocked true', 'error']);
 });
 
@@ -266,4 +268,29 @@ it('closes and refuses connections while the node is fenced', () => {
   const client = connect();
   listener.setAvailable(false);
   expect([client.events, connect().socket.closed, listener.stats.refused]).toEqual([['shutdown'], 'destroyed', 1]);
+});
+
+it('takes what a broken connection had received, as far as the request memory goes', () => {
+  const { connect } = node({ memory: { requests: 1024 * KIB } });
+  const client = connect();
+  client.mayStart = false;
+  const chunk = Buffer.from(`${'x'.repeat(200 * KIB)}\n`);
+  expect([1, 2, 3, 4].map(() => client.handler.onLeftover(chunk))).toEqual([true, true, true, false]);
+  client.handler.onClose('reset');
+  client.mayStart = true;
+  client.connection.advance();
+  expect(client.started).toHaveLength(4);
+});
+
+it.each([
+  ['User:a', 'no'],
+  ['User:b', 'destroyed'],
+])('when %s waits for the memory that a throttled request of User:a holds, closed is %s', async (user, closed) => {
+  const { clock, connect } = node({ memory: { requests: 1024 * KIB } });
+  const [throttled, waiting] = [connect(), connect(user)];
+  Object.assign(throttled, { mayStart: false }).connection.meter = { isWaiting: true };
+  throttled.send(`${'x'.repeat(700 * KIB)}\n`);
+  waiting.send('x'.repeat(100 * KIB));
+  await clock.advance(20_000);
+  expect([throttled.socket.closed, waiting.socket.closed]).toEqual([closed, 'no']);
 });

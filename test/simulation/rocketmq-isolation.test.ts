@@ -286,3 +286,24 @@ it('a producer that may not write a topic does not use up the check-backs of its
     await cluster.run(7000);
     expect([ann, eve].map(({ pushed }) => pushed.filter(({ code }) => code === 39).length)).toEqual([4, 0]);
   }));
+
+it('reading a group allows creating its retry topic, but not any number of them', () =>
+  story(async ({ cluster, node, wait, ann, eve }) => {
+    await wait(ann.send('%RETRY%first', 'x'));
+    await cluster.run(1000);
+    const { topicsByName } = node.image();
+    const names = Array.from({ length: 2000 }, (_, index) => topicOf(`%RETRY%g${index}`));
+    const keys = vi.spyOn(topicsByName, 'keys').mockReturnValue([...topicsByName.keys(), ...names]);
+    expect([(await wait(eve.send('%RETRY%a', 'x'))).code, (await wait(ann.send('%RETRY%b', 'x'))).code]).toEqual([
+      16, 0,
+    ]);
+    keys.mockRestore();
+    expect((await wait(eve.send('%RETRY%a', 'x'))).code).toBe(0);
+  }));
+
+it('a silent member of a group is closed, and a silent producer is not', () =>
+  story(async ({ cluster, wait, ann, eve }) => {
+    await wait(eve.heartbeat('eve'));
+    await cluster.run(130_000);
+    expect([eve.closed, ann.closed]).toEqual([true, false]);
+  }));

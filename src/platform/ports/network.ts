@@ -20,6 +20,8 @@ export interface ConnectionHandler {
   onDrain(): void;
   /** The other side will send no more. With this handler, a real connection stays open for writing until `end`. */
   onHalfClose?(): void;
+  /** Instead of `onData`, even while paused: the connection has broken, and these bytes had arrived. False drops the rest. */
+  onLeftover?(chunk: Buffer): boolean;
   /** The connection is gone; called exactly once, nothing is called after it. */
   onClose(reason: CloseReason, tlsFailure?: string): void;
 }

@@ -7,6 +7,16 @@ const STALL_MS = 30_000;
 /** A whole response gets that time, and more for its size at this rate. */
 const BYTES_PER_MS = 32;
 
+/** Closes the connection if the body is incomplete after being read for `limitMs`. node:http would also count the time in which it is not. */
+export function limitBodyTime(request: IncomingMessage, limitMs: number): void {
+  let checks = 0;
+  const timer = setInterval(() => {
+    if (request.complete || request.socket.destroyed) clearInterval(timer);
+    else if (request.readableFlowing === true && (checks += 1) > 4) request.socket.destroy();
+  }, limitMs / 4).unref();
+  request.once('end', () => clearInterval(timer));
+}
+
 export function readBody(
   request: IncomingMessage,
   bytesMax: number,

@@ -11,7 +11,7 @@ import type { BodyProgress, CertificateSubject, HttpAnswerer, HttpRequest, Liste
 import { listenTcp } from './node-network.ts';
 import { acceptorOf } from './socket-security.ts';
 import type { SocketSecurity } from './socket-security.ts';
-import { readBody, sendAnswer } from './http-bodies.ts';
+import { limitBodyTime, readBody, sendAnswer } from './http-bodies.ts';
 import { HttpConnections } from './http-connections.ts';
 import { formatAddress } from '../ports/index.ts';
 
@@ -44,7 +44,7 @@ async function makeServer(
 ): Promise<Server> {
   const { createServer } = await import('node:http');
   const options = {
-    requestTimeout: requestMs,
+    requestTimeout: 0,
     headersTimeout: requestMs,
     connectionsCheckingInterval: Math.ceil(requestMs / 4),
     maxHeaderSize: 8192,
@@ -53,6 +53,7 @@ async function makeServer(
     const finished = connections.beginRequest(request.socket);
     const client = clients.get(request.socket);
     if (finished === null || client === undefined) return;
+    if (request.headers['content-length'] ?? request.headers['transfer-encoding']) limitBodyTime(request, requestMs);
     const asked = {
       method: request.method ?? '',
       target: request.url ?? '',

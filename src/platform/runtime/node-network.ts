@@ -66,6 +66,7 @@ class NodeConnection implements Connection {
   #closed = false;
   #local = false;
   #drainWanted = false;
+  #isBroken = false;
   readonly #received: (bytes: number) => void;
 
   constructor(socket: Socket, received: (bytes: number) => void, certificateSubject: CertificateSubject | null = null) {
@@ -82,8 +83,11 @@ class NodeConnection implements Connection {
     let tlsFailure: string | undefined;
     socket.on('data', (chunk: Buffer) => {
       this.#received(chunk.length);
-      if (!this.#local) handler.onData(chunk);
+      if (this.#local) return;
+      if (!this.#isBroken) handler.onData(chunk);
+      else if (handler.onLeftover?.(chunk) === false) socket.destroy();
     });
+    if (handler.onLeftover !== undefined) this.#readAfterWriteError();
     if (handler.onHalfClose !== undefined) {
       socket.allowHalfOpen = true;
       socket.on('end', () => {
@@ -100,6 +104,8 @@ class NodeConnection implements Connection {
       if (codeOf(error).startsWith('ERR_SSL_')) tlsFailure = describeTlsError(error);
       // A TLS socket stays open after an error.
       socket.destroy();
+      const buffered = this.#local || this.#isBroken ? null : (socket.read(socket.readableLength) as Buffer | null);
+      if (buffered !== null) handler.onLeftover?.(buffered);
     });
     socket.on('close', () => {
       this.#closed = true;
@@ -127,7 +133,7 @@ class NodeConnection implements Connection {
   }
 
   pause(): void {
-    this.#socket.pause();
+    if (!this.#isBroken) this.#socket.pause();
   }
 
   resume(): void {
@@ -150,6 +156,21 @@ class NodeConnection implements Connection {
     if (this.#closed) return;
     this.#local = true;
     this.#socket.destroy();
+  }
+
+  /** Node closes a socket when a write fails, with what the kernel has received. So it gets the error once that is read. */
+  #readAfterWriteError(): void {
+    const socket = this.#socket;
+    const [write, writev] = [socket._write.bind(socket), socket._writev?.bind(socket)];
+    let done: (error?: Error | null) => void;
+    const onWritten: typeof done = (error) => {
+      if (error == null || socket.destroyed || socket.readableEnded) return done(error);
+      this.#isBroken = true;
+      socket.once('end', () => socket.destroy(error)).once('close', () => done(error));
+      socket.resume();
+    };
+    socket._write = (chunk, encoding, callback) => ((done = callback), write(chunk, encoding, onWritten));
+    socket._writev = (chunks, callback) => ((done = callback), writev?.(chunks, onWritten));
   }
 
   #write(buffers: readonly Uint8Array[], written: ((error?: Error | null) => void) | undefined): boolean {

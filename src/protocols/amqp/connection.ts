@@ -73,7 +73,6 @@ export class AmqpConnection implements Session<Command> {
   /** What the unfinished messages of several channels hold beyond the size of one. Only the client can end them. */
   #interleavedBytes = 0;
   #isCheckingSecret = false;
-  #isWaiting = false;
   #hasPublished = false;
   #waitsForMemory = false;
   #waitsForQueues = false;
@@ -103,8 +102,7 @@ export class AmqpConnection implements Session<Command> {
   start(command: Command): boolean {
     const state = this.#state;
     const id = this.#reader.channel;
-    this.#isWaiting = state.name === 'open' && !this.#admits(state.context.admission, command);
-    if (this.#isWaiting) return false;
+    if (state.name === 'open' && !this.#admits(state.context.admission, command)) return false;
     if (command.name === 'protocol-header') this.#onProtocolHeader(command.isSupported);
     else if (state.name === 'open' && id !== 0) this.#onChannelCommand(state, id, command);
     else this.#onConnectionMethod(state, command);
@@ -141,10 +139,12 @@ export class AmqpConnection implements Session<Command> {
     this.#updateNotices();
   }
 
-  /** What was received is still executed, unless that needs a wait in which a client that is gone would keep its deliveries. */
   onHangUp(): void {
-    const isWaiting = this.#isWaiting || this.#isCheckingSecret || this.#connection.meter?.isWaiting === true;
-    if (this.#connection.isGone && isWaiting) this.#connection.close();
+    this.onCongestion();
+  }
+
+  holdsDeliveries(): boolean {
+    return [...this.#channels.values()].some(({ consuming }) => consuming.holdsDeliveries);
   }
 
   onLoginEnded(message: string): void {

@@ -66,6 +66,10 @@ export class Consuming {
     this.#channel = channel;
   }
 
+  get holdsDeliveries(): boolean {
+    return this.#uncommitted.length > 0 || this.#unacked.find(() => true) !== undefined;
+  }
+
   list(): ConsumerInfo[] {
     const { node, vhost } = this.#channel;
     return [...this.#consumers.values()].map(({ queue, tag, noAck, handle }) => {
@@ -198,7 +202,7 @@ export class Consuming {
   updateCredit(): void {
     if (this.#consumers.size === 0) return;
     const { connection, admission, memory } = this.#channel;
-    const unshared = !connection.isCongested && admission.mayDeliver() ? Infinity : 0;
+    const unshared = !connection.isCongested && !connection.isGone && admission.mayDeliver() ? Infinity : 0;
     const shared = memory.isOverdrawn ? 0 : Math.min(unshared, Math.max(0, this.#sharedPrefetch - this.#outstanding));
     if (shared === Infinity && !this.#isLimited) return;
     this.#isLimited = shared !== Infinity;

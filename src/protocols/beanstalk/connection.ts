@@ -103,10 +103,12 @@ export class BeanstalkConnection implements ServerSession<Command> {
 
   onHangUp(): void {
     const { reservations } = this.#session;
-    if (!this.#connection.isGone) reservations.stopWaiting();
-    // Its jobs must not stay reserved until its quota allows the remaining commands.
-    else if (this.#admission.isWaiting) this.#connection.close();
-    else reservations.onClientGone();
+    if (this.#connection.isGone) reservations.onClientGone();
+    else reservations.stopWaiting();
+  }
+
+  holdsDeliveries(): boolean {
+    return this.consumers().some(({ unacknowledged }) => unacknowledged > 0);
   }
 
   finish(): void {

@@ -1,8 +1,7 @@
 /**
  * Puts the connections of the admin port under the server layer: the registry, the login, and the node's memory budgets.
  *
- * So that operators reach a saturated node, small requests never wait for memory, and a connection counts against
- * `max.connections` only once it publishes or consumes.
+ * So that operators reach a saturated node, small requests never wait for memory, and `max.connections` does not apply.
  */
 import { Buffer } from 'node:buffer';
 import type { HttpAnswer, HttpRequest, HttpSocket, HttpWrite } from '../../platform/ports/index.ts';
@@ -62,7 +61,6 @@ export class HttpConnection implements ConnectionInfo {
   published = 0;
   delivered = 0;
   unsentBytes = 0;
-  isExempt?: true = true;
   readonly #clients: ClientServer;
   readonly #socket: HttpSocket;
   #isClosed = false;
@@ -100,16 +98,6 @@ export class HttpConnection implements ConnectionInfo {
     const line = kind === 'operator' ? 'connection closed by an operator' : 'connection closed: request refused';
     this.#clients.ports.log.log(kind === 'operator' ? 'info' : 'warn', line, { protocol, remote, reason });
     this.#socket.destroy();
-  }
-
-  /** Counts this connection against the node's limits from now on. False: it would exceed one. */
-  admitAsClient(): boolean {
-    if (!this.isExempt || this.#isClosed) return true;
-    if (!this.#clients.admits(this.protocol, this.remote)) return false;
-    this.#clients.connections.delete(this);
-    delete this.isExempt;
-    this.#clients.connections.add(this);
-    return true;
   }
 
   async serve(request: HttpRequest, answer: TrackedAnswerer): Promise<HttpAnswer> {

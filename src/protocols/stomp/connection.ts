@@ -95,7 +95,10 @@ export class StompConnection implements Session<Frame | Refusal> {
   }
 
   isBusy(): boolean {
-    return this.#isBusy || this.#state === 'finishing' || this.#admission?.prepay(this.expectedBytes()) === false;
+    if (this.#isBusy || this.#state === 'finishing') return true;
+    const expected = this.expectedBytes();
+    const estimate = expected > 0 ? undefined : this.#reader.bodyBytesMax;
+    return this.#admission?.prepay(expected || this.#reader.scanned, estimate) === false;
   }
 
   partialBytes(): number {
@@ -125,9 +128,11 @@ export class StompConnection implements Session<Frame | Refusal> {
     this.#session?.subscriptions.updateCredit(isFlowing);
   }
 
-  /** While it waits for a quota, a client that is gone would keep its deliveries. */
+  holdsDeliveries(): boolean {
+    return this.consumers().some(({ unacknowledged }) => unacknowledged > 0);
+  }
+
   onHangUp(): void {
-    if (this.#connection.isGone && this.#admission?.isWaiting === true) return this.#connection.close();
     if (this.#state === 'open') this.#state = 'ending';
     this.#heartBeats?.cancel();
     this.onCongestion();

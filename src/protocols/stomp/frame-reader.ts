@@ -28,8 +28,8 @@ export class FrameReader {
   readonly #input: ChunkBuffer;
   #command: ClientCommand | null = null;
   #head: Head | null = null;
-  /** Of the current head or body. */
-  #scanned = 0;
+  /** Bytes of the incomplete head or body. */
+  scanned = 0;
 
   constructor(input: ChunkBuffer, bodyBytesMax: number) {
     this.#input = input;
@@ -75,7 +75,7 @@ export class FrameReader {
   #readHead(command: ClientCommand): Head | Refusal | null {
     const input = this.#input;
     const limit = Math.min(input.length, HEAD_BYTES_MAX);
-    let end = this.#scanned;
+    let end = this.scanned;
     for (; end < limit; end += 1) {
       if (input.offset + end === input.head.length) input.gather(Math.min(limit, 2 * end + 256));
       const { head } = input;
@@ -83,10 +83,10 @@ export class FrameReader {
       if (head[at] === 0) return refusal('the frame ends before the empty line that follows its headers');
       if (head[at] === LF && (head[at - 1] === LF || (head[at - 1] === CR && head[at - 2] === LF))) break;
     }
-    this.#scanned = end;
+    this.scanned = end;
     if (end === HEAD_BYTES_MAX) return refusal(`the headers exceed ${HEAD_BYTES_MAX} bytes`);
     if (end === input.length) return null;
-    this.#scanned = 0;
+    this.scanned = 0;
     const headers = this.#parseHeaders(command, input.take(end + 1));
     if ('kind' in headers) return headers;
     const given = headers.get('content-length');
@@ -119,14 +119,14 @@ export class FrameReader {
 
   #readBody({ command, headers, bytes, contentLength }: Head): Frame | Refusal | null {
     const input = this.#input;
-    const found = contentLength ?? input.indexOf(0, this.#scanned);
+    const found = contentLength ?? input.indexOf(0, this.scanned);
     const end = found < 0 ? input.length : found;
     if (end > this.bodyBytesMax) return refusal(`the body exceeds ${this.bodyBytesMax} bytes`);
-    this.#scanned = end;
+    this.scanned = end;
     if (end >= input.length) return null;
     const body = input.take(end + 1);
     if (body[end] !== 0) return refusal(`content-length: no NUL follows the ${end} bytes of the body`);
-    [this.#command, this.#head, this.#scanned] = [null, null, 0];
+    [this.#command, this.#head, this.scanned] = [null, null, 0];
     return { command, headers, body: body.subarray(0, end), bytes: bytes + end + 1 };
   }
 }

@@ -51,8 +51,13 @@ export class TokenBucket {
     this.#timer = null;
   }
 
+  /** A negative amount is a refund. */
   charge(amount: number): void {
     this.#tokens = Math.max(-this.#debtMax, this.#refill() - amount);
+    if (amount >= 0) return;
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.#schedule();
   }
 
   /** Time until the debt is repaid. */

@@ -70,6 +70,24 @@ describe('NodeHttp', () => {
     await new Promise((resolve) => silent.on('close', resolve));
   });
 
+  it('limits the time for a body, without the time in which the node does not read it', async () => {
+    const sleep = () => new Promise<void>((resolve) => setTimeout(resolve, 150));
+    listener = await new NodeHttp(50).listen('127.0.0.1', 0, async ({ target, readBody }) => {
+      if (target === '/late') await sleep();
+      const body = await readBody(1 << 20, (bytes) => (target === '/paused' && bytes < 70_000 ? sleep() : null));
+      return { status: 200, contentType: 'a/b', body: `read ${body?.length}` };
+    });
+    const post = async (path: string, sent: number): Promise<string | undefined> => {
+      const socket = connect(listener.port, '127.0.0.1');
+      socket.write(
+        `POST ${path} HTTP/1.1\r\nhost: a\r\nconnection: close\r\ncontent-length: 500000\r\n\r\n${'x'.repeat(sent)}`,
+      );
+      return /read \d+/.exec((await socket.toArray()).join(''))?.[0];
+    };
+    const results = await Promise.all([post('/late', 500_000), post('/paused', 500_000), post('/', 10)]);
+    expect(results).toEqual(['read 500000', 'read 500000', undefined]);
+  });
+
   it('goes on after connections that the process had no file handle for', async () => {
     const listening = vi.spyOn(Server.prototype, 'listen');
     listener = await new NodeHttp().listen('127.0.0.1', 0, () => ({ status: 200, contentType: 'a/b', body: 'x' }));

@@ -1,4 +1,6 @@
 /** The real network keeps the contract over loopback sockets. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import { NodeNetwork } from '../../../src/platform/runtime/node-network.ts';
 import type { Connection, ConnectionHandler } from '../../../src/platform/ports/index.ts';
@@ -66,5 +68,31 @@ test('sentBytes shows the progress of a write that is still queued', async () =>
   expect(writer.queuedBytes).toBe(BYTES);
   expect(writer.sentBytes).toSatisfy((bytes) => bytes >= received && bytes < BYTES);
   for (const each of [reader, writer]) each.destroy();
+  await listener.close();
+});
+
+test.each([
+  ['a write', 40_000],
+  ['a read', 5000],
+])('what has arrived is handed over when %s finds a paused connection broken', async (finder, bytes) => {
+  let [received, server]: [number, Connection | null] = [0, null];
+  let onClose = (_reason: string): void => undefined;
+  const closed = new Promise((resolve) => (onClose = resolve));
+  const onData = (chunk: Buffer): boolean => (received += chunk.length) > 0;
+  const listener = await network.listen('127.0.0.1', 0, (connection) => {
+    (server = connection).pause();
+    connection.write([Buffer.from('hello')]);
+    return { onData, onLeftover: onData, onDrain: () => undefined, onClose };
+  });
+  const client = connect({ port: listener.port, host: '127.0.0.1', noDelay: true });
+  await once(client, 'data');
+  // Node itself reads ahead, up to 64 KiB. The rest stays in the kernel.
+  for (const size of [bytes, bytes, 1000]) {
+    await new Promise((resolve) => client.write(Buffer.alloc(size), resolve));
+    for (let turn = 0; turn < 3; turn += 1) await new Promise(setImmediate);
+  }
+  await once(client.resetAndDestroy(), 'close');
+  if (finder === 'a write') server.write([Buffer.from('blocked')]);
+  expect([await closed, received]).toEqual(['reset', 2 * bytes + 1000]);
   await listener.close();
 });

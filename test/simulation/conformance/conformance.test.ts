@@ -90,18 +90,50 @@ rule('a client that goes silent is closed', ['idle deadline', 'simulated deadlin
   await cluster.until(() => rig.entriesOf(client).length === 0, 700_000, 'it is closed');
 });
 
-rule('connection limits count all ports together, and operators still get in', [], async (driver) => {
-  const publishes = async (host: string): Promise<boolean> => {
-    const client = await rig.connect(driver, host);
-    return (await rig.wait(client.logIn('alice', passwordOf('alice')))) && rig.wait(client.publish(rig.queue, 'x'));
-  };
-  await rig.setConfig('max.connections.per.ip', 2);
-  await rig.setConfig('max.connections', 3);
-  await rig.logIn(DRIVERS[0]);
-  expect([await publishes('10.0.0.1'), await publishes('10.0.0.1')]).toEqual([true, false]);
-  expect([await publishes(OTHER_HOST), await publishes('10.0.0.3')]).toEqual([true, false]);
-  expect(await rig.metric('up')).toBe(1);
+rule(
+  'connection limits count each protocol apart, and operators still get in',
+  ['connection limits'],
+  async (driver) => {
+    const publishes = async (host: string): Promise<boolean> => {
+      const client = await rig.connect(driver, host);
+      return (await rig.wait(client.logIn('alice', passwordOf('alice')))) && rig.wait(client.publish(rig.queue, 'x'));
+    };
+    await rig.setConfig('max.connections.per.ip', 1);
+    await rig.setConfig('max.connections', 2);
+    await rig.logIn(DRIVERS.find(({ protocol }) => protocol !== driver.protocol));
+    expect([await publishes('10.0.0.1'), await publishes('10.0.0.1')]).toEqual([true, false]);
+    expect([await publishes(OTHER_HOST), await publishes('10.0.0.3')]).toEqual([true, false]);
+    expect(await rig.metric('up')).toBe(1);
+  },
+);
+
+rule('what a client sent before it vanished is stored, also if it has to wait', ['read-ahead'], async (driver) => {
+  const client = await rig.logIn(driver);
+  await rig.setQuota('user', 'alice', 'producer_byte_rate', 1000);
+  for (let sent = 0; sent < 10; sent += 1) void orClosed(client.publish(rig.queue, 'x'.repeat(2000)));
+  await cluster.run(100);
+  client.wire.destroy();
+  await cluster.until(() => rig.entriesOf(client).length === 0, 30_000, 'its requests have started');
+  await cluster.run(100);
+  expect(await cluster.wait(rig.queues.counts({ topic: rig.queue }))).toMatchObject({
+    value: [{ counts: { ready: 10 } }],
+  });
 });
+
+rule(
+  'a throttled client that has vanished does not keep its deliveries',
+  ['deliveries of a connection'],
+  async (driver) => {
+    const client = await rig.logIn(driver);
+    await rig.fill(1);
+    await rig.setQuota('user', 'alice', 'producer_byte_rate', 100);
+    expect(await rig.consume(client)).toEqual(['x']);
+    for (let sent = 0; sent < 3; sent += 1) void orClosed(client.publish(rig.queue, 'x'.repeat(10_000)));
+    await cluster.run(100);
+    client.wire.destroy();
+    await cluster.until(() => rig.entriesOf(client).length === 0, 7000, 'it is closed');
+  },
+);
 
 for (const loggedIn of [true, false])
   rule(
@@ -192,22 +224,20 @@ rule('producer_byte_rate slows down a publisher', [], async (driver) => {
   expect(cluster.world.now() - began).toSatisfy((elapsed) => elapsed > 3500 && elapsed < 6000);
 });
 
-rule(
-  'throttled publishers of large messages wait, and do not fill the request memory',
-  ['announced size'],
-  async (driver) => {
-    const clients = [];
-    while (clients.length < 4) clients.push(await rig.logIn(driver));
-    await rig.setQuota('user', 'alice', 'producer_byte_rate', 100 << 10);
-    const began = cluster.world.now();
-    const body = 'x'.repeat(600 << 10);
-    const results = clients.map((client) =>
-      orClosed(client.publish(rig.queue, body, { 'content-length': `${body.length}` })),
-    );
-    expect(await cluster.wait(Promise.all(results))).toEqual(clients.map(() => true));
-    expect(cluster.world.now() - began).toSatisfy((elapsed) => elapsed > 15_000 && elapsed < 25_000);
-  },
-);
+rule('throttled publishers of large messages wait, and do not fill the request memory', [], async (driver) => {
+  const clients = [];
+  while (clients.length < 4) clients.push(await rig.logIn(driver));
+  const other = await rig.logIn(DRIVERS[0], 'admin', OTHER_HOST);
+  await rig.setQuota('user', 'alice', 'producer_byte_rate', 100 << 10);
+  const began = cluster.world.now();
+  const body = 'x'.repeat(600 << 10);
+  const results = clients.map((client) => orClosed(client.publish(rig.queue, body)));
+  await cluster.run(1000);
+  expect(await rig.wait(other.publish(rig.queue, body))).toBe(true);
+  expect(cluster.world.now() - began).toBeLessThan(1500);
+  expect(await cluster.wait(Promise.all(results))).toEqual(clients.map(() => true));
+  expect(cluster.world.now() - began).toSatisfy((elapsed) => elapsed > 15_000 && elapsed < 25_000);
+});
 
 rule('consumer_byte_rate slows down a consumer', [], async (driver) => {
   await rig.setQuota('user', 'alice', 'consumer_byte_rate', 10_000);

@@ -16,8 +16,12 @@ export interface Client {
 export type Feature =
   /** Messages have headers. */
   | 'headers'
-  /** The start of a publish tells what it will cost. */
-  | 'announced size'
+  /** `max.connections` applies. */
+  | 'connection limits'
+  /** The node reads behind a waiting request, and executes that after a hang-up. A simulated reset drops what is unread. */
+  | 'read-ahead'
+  /** Messages are locked for as long as their connection lasts. */
+  | 'deliveries of a connection'
   /** The node notices a client that has gone silent. */
   | 'idle deadline'
   /** The node enforces the deadlines of its sockets with the simulator's clock. */

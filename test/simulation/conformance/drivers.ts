@@ -164,7 +164,15 @@ function httpClient(): Client {
 }
 
 export const DRIVERS: readonly Driver[] = [
-  { protocol: 'kafka', create: kafkaClient, lacks: { consumers: 'a fetch reads a log, and holds no messages' } },
+  {
+    protocol: 'kafka',
+    create: kafkaClient,
+    lacks: {
+      consumers: 'a fetch reads a log, and holds no messages',
+      'deliveries of a connection': 'it has none',
+      'read-ahead': 'its requests wait in the socket; see node-network.test.ts',
+    },
+  },
   { protocol: 'amqp', create: amqpClient },
   { protocol: 'stomp', create: () => stompClient(new StompClient()) },
   { protocol: 'stomp', transport: 'WebSocket', create: () => stompClient(new WebSocketStompClient()) },
@@ -173,13 +181,26 @@ export const DRIVERS: readonly Driver[] = [
     create: beanstalkClient,
     lacks: { headers: 'a job is only a body', 'idle deadline': 'there are no heartbeats, and workers wait for days' },
   },
-  { protocol: 'rocketmq', create: remotingClient, lacks: { 'announced size': 'a quota counts the stored bytes' } },
-  { protocol: 'rocketmq.grpc', create: grpcClient, lacks: { 'announced size': 'a quota counts the stored bytes' } },
+  {
+    protocol: 'rocketmq',
+    create: remotingClient,
+    lacks: {
+      'deliveries of a connection': 'a pull reads a log',
+      'idle deadline': 'only members of a group have one; see rocketmq-isolation.test.ts',
+    },
+  },
+  {
+    protocol: 'rocketmq.grpc',
+    create: grpcClient,
+    lacks: { 'read-ahead': 'closing cancels a call', 'deliveries of a connection': 'a simple consumer has leases' },
+  },
   {
     protocol: 'http',
     create: httpClient,
     lacks: {
-      'announced size': 'a quota counts the records of the parsed body',
+      'connection limits': 'the port has its own',
+      'read-ahead': 'closing cancels a request',
+      'deliveries of a connection': 'locks outlast it',
       sessions: 'each request has its own credentials',
       'simulated deadlines': 'node:http keeps them; see test/platform/runtime/node-http.test.ts',
     },

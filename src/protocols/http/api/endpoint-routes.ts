@@ -11,7 +11,9 @@ import { ApiError, apiErrorOf } from './api-error.ts';
 import { WRITE_TIMEOUT_MS } from './caller-clients.ts';
 import { API_ROOT } from './endpoint.ts';
 import type { ApiServices, Endpoint, EventStream } from './endpoint.ts';
-import { parseBody, readBytes, readQuery, refuseLoneSurrogates } from './request-input.ts';
+import { accountOf, untilAdmitted } from './queue-calls.ts';
+import type { QuotaCall } from './queue-calls.ts';
+import { BODY_BYTES_MAX, parseBody, readBytes, readQuery, refuseLoneSurrogates } from './request-input.ts';
 import { input } from './schemas/index.ts';
 
 /** Together they stay below the port's 100 connections, which leaves room for health checks. */
@@ -22,11 +24,21 @@ const OWN_SLOTS = 8;
 const OVERBOOKING_MAX = 4;
 /** Short, so that a silent node costs a page one row and not its freshness. */
 const READ_TIMEOUT_MS = 2000;
+const UPLOAD_BYTES_MIN = 64 << 10;
 const NO_QUERY = input({});
 
 export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServices): readonly Route[] {
   /** The owner of each running request. */
   const running = { requests: [] as string[], streams: [] as string[] };
+  /** The last throttled upload of each owner. They wait for their quota one by one, with their bodies still in the sockets. */
+  const uploads = new Map<string, Promise<HttpAnswer>>();
+  const inTurn = (owner: string, call: QuotaCall, start: () => Promise<HttpAnswer>): Promise<HttpAnswer> => {
+    const turn = Promise.resolve(uploads.get(owner))
+      .then(() => untilAdmitted(call, [['producer_byte_rate', 0]]))
+      .then(start);
+    uploads.set(owner, turn);
+    return turn.finally(() => uploads.get(owner) === turn && uploads.delete(owner));
+  };
   return endpoints.map((endpoint) => ({
     method: endpoint.method,
     path: API_ROOT + endpoint.path,
@@ -44,18 +56,19 @@ export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServ
         return failure(429, `this node already serves ${RUNNING_MAX[kind]} ${kind}; retry, or use another node`, {
           'retry-after': '1',
         });
-      if (movesMessages(endpoint) && call.request.connection?.admitAsClient() === false)
-        return failure(429, 'this node is at max.connections or max.connections.per.ip; retry, or use another node', {
-          'retry-after': '1',
-        });
       owners.push(owner);
-      return serve(endpoint, services, call, () => void owners.splice(owners.indexOf(owner), 1));
+      const start = () => serve(endpoint, services, call, () => void owners.splice(owners.indexOf(owner), 1));
+      const own = { node: services.node, ...call };
+      return isThrottledUpload(endpoint, own) ? inTurn(owner, own, start) : start();
     },
   }));
 }
 
-function movesMessages({ requires }: Endpoint): boolean {
-  return typeof requires === 'object' && requires.type === 'topic' && ['read', 'write'].includes(requires.operation);
+/** True for a large publish, if the caller's byte quota would not pay for all its slots at once. */
+function isThrottledUpload({ requires }: Endpoint, call: QuotaCall & RouteCall): boolean {
+  const bytes = Number(call.request.headers['content-length'] ?? BODY_BYTES_MAX);
+  if (typeof requires !== 'object' || requires.operation !== 'write' || bytes < UPLOAD_BYTES_MIN) return false;
+  return bytes * RUNNING_MAX.requests > accountOf(call).allowance('producer_byte_rate');
 }
 
 async function serve(

@@ -44,7 +44,9 @@ export function requireQueue(call: ApiCall, queues: Queues): void {
   if (topic === undefined || queueMode(topic) !== 'subscriptions') valueOf(queues.describe(name));
 }
 
-export function accountOf({ node, caller }: ApiCall): QuotaAccount {
+export type QuotaCall = Pick<ApiCall, 'node' | 'caller'>;
+
+export function accountOf({ node, caller }: QuotaCall): QuotaAccount {
   return new QuotaAccount(node.security.quotas, [
     { ip: caller.host },
     { user: userName(caller.principal), 'client-id': CLIENT_ID },
@@ -54,8 +56,11 @@ export function accountOf({ node, caller }: ApiCall): QuotaAccount {
 /** Resolves when the caller's quotas admit a request. A fenced node refuses it, because it may not know the leaders. */
 export function queuesOf(call: ApiCall, ...costs: readonly Cost[]): Promise<Queues> {
   const queues = valueOf(call.node.fencedError ?? ok(call.node.queues.as(call.caller, requestName(call))));
-  const claims = accountOf(call).claims([['request_rate', 1], ...costs]);
-  return new Promise((resolve) => {
-    if (acquireAll(call.node.security.quotas, claims, () => resolve(queues)) === null) resolve(queues);
-  });
+  return untilAdmitted(call, [['request_rate', 1], ...costs]).then(() => queues);
+}
+
+export function untilAdmitted(call: QuotaCall, costs: readonly Cost[]): Promise<void> {
+  return new Promise(
+    (resolve) => acquireAll(call.node.security.quotas, accountOf(call).claims(costs), resolve) ?? resolve(),
+  );
 }

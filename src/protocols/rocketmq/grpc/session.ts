@@ -113,6 +113,10 @@ export class GrpcSession implements Session<Step> {
     return this.#partialBytes;
   }
 
+  isBusy(): boolean {
+    return this.#services?.client.admission.prepay(this.#partialBytes, this.#server.messageBytesMax) === false;
+  }
+
   read(): Step | null {
     for (const incoming of this.#ready) {
       const { call, method } = incoming;

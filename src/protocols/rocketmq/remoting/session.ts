@@ -72,11 +72,13 @@ export class RemotingSession implements Session<Frame> {
   }
 
   isBusy(): boolean {
-    return this.#running >= RUNNING_MAX || this.#connection.isBacklogged;
+    if (this.#running >= RUNNING_MAX || this.#connection.isBacklogged) return true;
+    return this.#client?.admission.prepay(this.expectedBytes(), this.expectedBytes()) === false;
   }
 
+  /** Only a group member must send heartbeats, because it keeps its queues from the other members. */
   isWorking(): boolean {
-    return this.#running + (this.#client?.awaitedReplies ?? 0) > 0;
+    return this.#client?.consumerIds.size === 0 || this.#running + (this.#client?.awaitedReplies ?? 0) > 0;
   }
 
   start(frame: Frame): boolean {
