@@ -1,0 +1,64 @@
+/**
+ * `npm run task -- log:speed [flotilla] [etcd] [dledger] [failover]`: three processes of each system in turn, with 200-byte writes
+ * through the leader. Each phase runs for five seconds, after a warm-up of the same kind.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePorts, nodeRandom } from '../../src/platform/runtime/index.ts';
+import { Figures, figureTable, percentile } from '../figure.ts';
+import type { Figure } from '../figure.ts';
+import { failoverPauses, flotilla } from './group.ts';
+import { runMember } from './member.ts';
+import { dledger, etcd } from './peers.ts';
+import { Processes } from './speed.ts';
+import type { Rig, Speed } from './speed.ts';
+
+type Part = (rig: Rig, figures: Figures) => Promise<void>;
+
+function speed(measure: (rig: Rig) => Promise<Speed>): Part {
+  return async (rig, figures) => {
+    const { rate, latencies } = await measure(rig);
+    figures.add('2,000 in flight', rate, '/s');
+    figures.latencies('one in flight', latencies);
+  };
+}
+
+const PARTS: Readonly<Record<string, Part>> = {
+  flotilla: speed(flotilla),
+  etcd: speed(etcd),
+  dledger: speed(dledger),
+  failover: async (rig, figures) => {
+    const pauses = await failoverPauses(rig);
+    figures.add('pause after kill -9 of the leader, median', percentile(pauses, 0.5), 'ms');
+    figures.add(`worst of ${pauses.length}`, percentile(pauses, 1), 'ms');
+  },
+};
+
+async function main(names: readonly string[]): Promise<number> {
+  if (names.some((name) => !Object.hasOwn(PARTS, name))) {
+    console.error(`usage: npm run task -- log:speed [${Object.keys(PARTS).join('] [')}]`);
+    return 64;
+  }
+  const all: Figure[] = [];
+  for (const [name, part] of Object.entries(PARTS)) {
+    if (names.length > 0 && !names.includes(name)) continue;
+    console.error(name);
+    const ports = await freePorts(6, '127.0.0.1', nodeRandom());
+    const directory = mkdtempSync(join(tmpdir(), 'flotilla-log-speed-'));
+    const processes = new Processes();
+    const figures = new Figures(name, name === 'dledger' ? 'os' : 'always', (figure) => all.push(figure));
+    try {
+      await part({ directory, ports, seconds: 5, processes }, figures);
+    } finally {
+      await processes.kill();
+      rmSync(directory, { recursive: true });
+    }
+  }
+  console.log(figureTable(all));
+  return 0;
+}
+
+const [first, id, directory = '', ...voters] = process.argv.slice(2);
+if (first === 'member') await runMember(Number(id), directory, voters);
+else process.exitCode = await main(process.argv.slice(2));
