@@ -53,9 +53,9 @@ const forbidden = [
   },
   {
     name: 'log-imports-no-broker-code',
-    comment: 'flotilla/log is a library: it and the layer below it use only raft, storage, platform and replication.',
-    from: { path: '^src/(log|replication)/' },
-    to: { path: '^src/(client|message|kafka-wire)/' },
+    comment: 'flotilla/log is a library: it and the modules that it imports use only raft, storage, platform and replication.',
+    from: { path: '^src/(log|replication/(peer|replica|rpc))/' },
+    to: { path: '^src/(client|message|kafka-wire|replication/legacy-rpc)/' },
   },
   {
     name: 'protocols-are-independent',
