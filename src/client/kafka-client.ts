@@ -12,9 +12,9 @@
  * It speaks through ports, so the same client is the CLI's and the simulated world's. One client may be shared by
  * producers, consumers and admin calls; `close` ends them all.
  */
-import { millis } from '../../raft/index.ts';
 import { API_TABLE, ERROR_CODES, WireCodec } from '../kafka-wire/index.ts';
 import type { ApiSchema, Decoded, Encodable } from '../kafka-wire/index.ts';
+import { sleep } from '../platform/ports/index.ts';
 import { formatAddress } from './address.ts';
 import type { Address } from './address.ts';
 import { BrokerLink } from './broker-link.ts';
@@ -257,16 +257,7 @@ export class KafkaClient {
 
   /** Resolves after `delayMs`, or when the client is closed. */
   sleep(delayMs: number): Promise<void> {
-    if (this.#closed) return Promise.resolve();
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        this.#sleepers.delete(wake);
-        resolve();
-      };
-      const timer = this.ports.clock.setTimer(millis(delayMs), wake);
-      this.#sleepers.add(wake);
-    });
+    return this.#closed ? Promise.resolve() : sleep(this.ports.clock, delayMs, this.#sleepers);
   }
 
   /** Ends all connections; what waits is rejected with `closed`. */

@@ -4,6 +4,7 @@
  */
 import { millis } from '../../raft/index.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { sleep } from '../platform/ports/index.ts';
 import type { Connection, Timer } from '../platform/ports/index.ts';
 import { acquireAll, ANONYMOUS, callerOf, permanentLogin, QuotaAccount } from '../security/index.ts';
 import type { AuthFailure, AuthResult, Caller, Cost, Login, Principal, Security } from '../security/index.ts';
@@ -190,7 +191,7 @@ export class ClientLogin {
     const { audit, clock, quotas, settings } = this.security;
     this.#owesConnection = quotas.enabled;
     audit.authenticationFailed(this.caller.host, mechanism, failure);
-    await new Promise<void>((resolve) => void clock.setTimer(millis(settings.failureDelayMs), resolve));
+    await sleep(clock, settings.failureDelayMs);
     if (failure.kind === 'unavailable') return UNAVAILABLE;
     const detail =
       failure === NO_CREDENTIALS ? 'a user name and password are required' : 'invalid user name or password';

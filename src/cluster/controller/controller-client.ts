@@ -12,6 +12,7 @@
 import { assert, millis } from '../../../raft/index.ts';
 import type { Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
 import type { BrokerLife, IsrProposal, ItemResult, Outcome } from './command.ts';
 import type { Controller } from './controller.ts';
@@ -94,7 +95,11 @@ export class ControllerClient {
       const next: NodeId | null = last.kind === 'not-controller' && last.controller !== target ? last.controller : null;
       // A hint is followed at once, but only once in a row: two nodes may each believe that the other leads.
       if (next === null || hint !== null) {
-        await this.#sleep(millis(Math.min(wait, Math.max(0, deadline - this.#ports.clock.now()))));
+        await sleep(
+          this.#ports.clock,
+          millis(Math.min(wait, Math.max(0, deadline - this.#ports.clock.now()))),
+          this.#listeners,
+        );
         wait = Math.min(wait * 2, this.#settings.backoffMax);
       }
       hint = hint === null ? next : null;
@@ -152,18 +157,6 @@ export class ControllerClient {
           else if (result.code === 'unreachable') finish({ kind: 'not-controller', controller: null });
           else finish({ kind: 'unknown', reason: result.message });
         });
-    });
-  }
-
-  #sleep(delay: Millis): Promise<void> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        timer.cancel();
-        this.#listeners.delete(finish);
-        resolve();
-      };
-      const timer = this.#ports.clock.setTimer(delay, finish);
-      this.#listeners.add(finish);
     });
   }
 }

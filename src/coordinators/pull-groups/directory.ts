@@ -6,6 +6,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { LEADER_CHANGED } from '../../queue/forwarding/index.ts';
 import { ok } from '../../queue/service/index.ts';
@@ -137,9 +138,10 @@ export class GroupDirectory {
     this.#sweepLater();
     const version = (): string => `${leading?.term}.${group.changes}`;
     if (request.report !== null) group.accept(request.report, this.#clock.now(), this.#clock.now() < recoveredAt);
-    while (this.#clock.now() < recoveredAt) await this.#wait(group, recoveredAt - this.#clock.now());
+    while (this.#clock.now() < recoveredAt)
+      await sleep(this.#clock, Math.ceil(recoveredAt - this.#clock.now()), group.waiting);
     group.update(this.#clock.now());
-    if (request.version === version()) await this.#wait(group, HOLD_MS);
+    if (request.version === version()) await sleep(this.#clock, HOLD_MS, group.waiting);
     if (partition.leading !== leading) return LEADER_CHANGED;
     const { kind, clientId = '', queues = [] } = request.locking ?? {};
     if (kind === 'unlock') group.unlock(queues, clientId);
@@ -162,18 +164,6 @@ export class GroupDirectory {
     const leadership = { leading, recoveredAt, groups: new Map() };
     this.#led.set(partition, leadership);
     return leadership;
-  }
-
-  #wait({ waiting }: Group, timeoutMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        waiting.delete(wake);
-        resolve();
-      };
-      const timer = this.#clock.setTimer(millis(Math.ceil(timeoutMs)), wake);
-      waiting.add(wake);
-    });
   }
 
   #sweepLater(): void {

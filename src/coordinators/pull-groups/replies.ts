@@ -3,8 +3,8 @@
  * the reply over there. Replies are not stored: one that arrives after its request has timed out is refused.
  */
 import { millis } from '../../../raft/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
-import { sleep } from '../../queue/forwarding/index.ts';
 import { ok } from '../../queue/service/index.ts';
 import type { QueueError, Result } from '../../queue/service/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';

@@ -11,6 +11,7 @@
 import { millis } from '../../../raft/index.ts';
 import { CompactionStopped } from '../../../storage/index.ts';
 import type { Clock, CompactionLimits, Timer } from '../../../storage/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Partition } from '../partition.ts';
 
@@ -91,7 +92,7 @@ export class CompactionLoop {
     this.#stopped = true;
     this.#timer?.cancel();
     this.#wake?.();
-    const late = new Promise<void>((resolve) => void clock.setTimer(STOP_MAX, resolve));
+    const late = sleep(clock, STOP_MAX);
     return Promise.race([this.#running, late]);
   }
 

@@ -3,9 +3,9 @@
  *
  * The producers take turns, so that one which cannot answer does not use up all checks.
  */
+import { sleep } from '../../platform/ports/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
-import { sleep } from '../forwarding/index.ts';
 import type { CheckBack, Messages } from '../message-service/index.ts';
 
 /** A check-back that is taken after its producer has gone is repeated only 30 s later, so the poll is short. */

@@ -1,5 +1,4 @@
 /** What forwarding needs from its node, and the messages that pass between a source and a target. */
-import { millis } from '../../../raft/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
@@ -48,10 +47,4 @@ export function wasDeleted(image: MetadataImage, topicId: string, metadataOffset
 
 export function mayPark(image: MetadataImage): boolean {
   return image.featureLevel >= FeatureLevel.V3;
-}
-
-export function sleep(clock: Clock, durationMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    clock.setTimer(millis(durationMs), resolve);
-  });
 }

@@ -6,7 +6,6 @@ import { PinRelease } from './pin-release.ts';
 import { ForwardTarget } from './target.ts';
 
 export { LEADER_CHANGED } from './access.ts';
-export { sleep } from './context.ts';
 export { hasBacklog } from './backlogs.ts';
 export type { ForwardingContext } from './context.ts';
 export type { ExchangeRouter } from './forward-plan.ts';

@@ -9,10 +9,11 @@
  * Until the target has appended or definitely refused a batch, the lane sends nothing else.
  */
 import { buildForwardedBatch } from '../../message/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import { messageBytes } from '../index.ts';
 import type { Subscription } from '../index.ts';
 import type { PartitionRef } from '../service/index.ts';
-import { mayPark, sleep, wasDeleted } from './context.ts';
+import { mayPark, wasDeleted } from './context.ts';
 import type { AppendRequest, AppendResponse, SourceContext } from './context.ts';
 import { encodeIntent, intentKey } from './intent.ts';
 import type { Intent } from './intent.ts';

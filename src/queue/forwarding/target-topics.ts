@@ -1,6 +1,6 @@
 /** Finds the topics that a subscription forwards to. A missing one is created or waited for in the background. */
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { sleep } from './context.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { ForwardingContext } from './context.ts';
 import type { Destination } from './forward-plan.ts';
 

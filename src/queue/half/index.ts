@@ -11,9 +11,9 @@ import { HALF_TOPIC_PREFIX, hasRoomFor, HOLDING_BYTES_MAX, invalidTopicName } fr
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { DURATION_MAX_MS, invalidHeaders, optionHeaders } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { Authorizer, RequestAccess } from '../../security/index.ts';
 import { LEADER_CHANGED, notWithin, permittedTopic } from '../forwarding/access.ts';
-import { sleep } from '../forwarding/context.ts';
 import type { ForwardingContext } from '../forwarding/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import { failuresOf, ok, queueError, queueNameOfTopic, topicOfQueueName } from '../service/index.ts';

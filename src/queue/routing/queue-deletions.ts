@@ -12,7 +12,7 @@
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import type { Partition } from '../../partition/index.ts';
-import { sleep } from '../forwarding/context.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { QueueEngine, QueueLeader, Subscription } from '../index.ts';
 import { FORWARDING_WAIT_MS } from '../partition/partition-leader.ts';
 import { OK, ok } from '../service/index.ts';

@@ -6,8 +6,8 @@
  */
 import { millis } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
-import { sleep } from '../forwarding/context.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../service/relay/router.ts';
 import { isServing, RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';

@@ -3,8 +3,8 @@
  * again until the node responds, and the node remembers its last response. The queues of a fenced node count as gone.
  */
 import type { NodeId } from '../../../raft/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { StreamMethod } from '../../replication/rpc/index.ts';
-import { sleep } from '../forwarding/context.ts';
 import { OK, ok } from '../service/index.ts';
 import type { NewMessage, QueueError, Result } from '../service/index.ts';
 import type { BufferShare, PublishBuffer } from '../service/publish-buffer.ts';

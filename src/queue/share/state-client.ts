@@ -9,6 +9,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { errorCode, updateShareState } from '../../kafka-wire/index.ts';
 import type { UpdateShareStateRequest, UpdateShareStateResponse } from '../../kafka-wire/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import { kafkaMethod } from '../../replication/legacy-rpc/index.ts';
 import type { RpcClient } from '../../replication/rpc/index.ts';
 
@@ -54,7 +55,7 @@ export class StateClient {
     while (wanted() && clock.now() < deadline) {
       const result = await new Promise<UpdatedState | 'retry' | null>((done) => this.#queue(groupId, { update, done }));
       if (result !== 'retry') return result;
-      await new Promise<void>((resolve) => void clock.setTimer(RETRY_DELAY, resolve));
+      await sleep(clock, RETRY_DELAY);
     }
     return null;
   }

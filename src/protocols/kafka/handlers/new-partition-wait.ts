@@ -6,6 +6,7 @@
  */
 import { millis } from '../../../../raft/index.ts';
 import type { ProduceRequest } from '../../../kafka-wire/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { findPartition, findTopic } from './broker-view.ts';
 import type { BrokerView, FoundPartition } from './broker-view.ts';
@@ -27,8 +28,7 @@ export function waitForNewPartitions(broker: BrokerView, produce: ApiHandler): A
     if (previous === undefined && !shouldWait(0)) return produce.handle(request, context);
     const arrivedAt = clock.now();
     const turn = (previous ?? Promise.resolve()).then(async () => {
-      while (shouldWait(clock.now() - arrivedAt))
-        await new Promise<void>((resolve) => clock.setTimer(POLL_INTERVAL, resolve));
+      while (shouldWait(clock.now() - arrivedAt)) await sleep(clock, POLL_INTERVAL);
     });
     delayed.set(remote, turn);
     return turn.then(() => {

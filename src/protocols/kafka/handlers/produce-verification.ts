@@ -18,6 +18,7 @@ import type { Clock } from '../../../../storage/index.ts';
 import { TV2_SINCE } from '../../../partition/index.ts';
 import type { PartitionRefusal, SequencedBatch, VerifyTransaction } from '../../../partition/index.ts';
 import { errorCode, errorName } from '../../../kafka-wire/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import type { TransactionVerifier } from './transaction-verifier.ts';
 
 /** Between two questions about a transaction whose predecessor is just being ended, and for how long (as Kafka). */
@@ -98,7 +99,7 @@ export class ProduceVerification {
         else asking.answer(refusalOf(code, this.#version));
       });
       left = again;
-      if (left.length > 0) await new Promise<void>((resolve) => void this.#clock.setTimer(RETRY_MS, resolve));
+      if (left.length > 0) await sleep(this.#clock, RETRY_MS);
     }
   }
 

@@ -4,7 +4,7 @@
  * A node names itself as the master of the one broker. Clients thus use a node that they could reach a moment ago, and move to
  * another one with their next route request if it fails.
  */
-import { sleep } from '../../../../queue/forwarding/index.ts';
+import { sleep } from '../../../../platform/ports/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
 import { BROKER_NAME, CLUSTER_NAME, DEFAULT_TOPIC, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
