@@ -17,7 +17,7 @@ const SHORT_OF_MEMORY: HttpAnswer = {
   status: 429,
   contentType: 'application/json; charset=utf-8',
   headers: { 'retry-after': '1' },
-  body: '{"error":"the node is short of memory; read your earlier responses first"}\n',
+  body: '{"error":"the response buffer of the node is full; read pending responses, then retry"}\n',
 };
 
 export interface TrackedRequest extends HttpRequest {

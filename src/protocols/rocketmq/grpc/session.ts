@@ -47,7 +47,7 @@ const NOT_ONE = fault(GRPC_STATUS.internal, 'the call must have exactly one requ
 const TRUNCATED = fault(GRPC_STATUS.internal, 'the request ends inside a message');
 const OVERLOADED = fault(
   GRPC_STATUS.resourceExhausted,
-  'the connection has too many requests and responses in progress',
+  'the connection has too many requests and responses in progress; retry later',
 );
 
 interface Incoming {

@@ -22,7 +22,10 @@ const REQUEST_OVERHEAD = 2048;
 /** A header of short fields takes this many times its size once it is decoded. */
 const DECODED_FACTOR = 8;
 const EMPTY = Buffer.alloc(0);
-const NO_MEMORY = { code: RESPONSE.systemBusy, remark: 'the node has no memory for more waiting reads of this user' };
+const NO_MEMORY = {
+  code: RESPONSE.systemBusy,
+  remark: "pending reads fill this user's share of memory.budget.bytes; retry later",
+};
 const LOGIN_REFUSALS = {
   unavailable: { code: RESPONSE.serviceNotAvailable, remark: 'the node cannot check signatures now; see its log' },
   failed: { code: RESPONSE.noPermission, remark: 'authentication failed: sign requests with a valid access key' },
