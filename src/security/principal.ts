@@ -41,9 +41,14 @@ export function userName(principal: Principal): string {
   return principal.slice('User:'.length);
 }
 
+/** The host of `host:port`, as it is written. */
+export function hostOf(remote: string): string {
+  return remote.slice(0, remote.lastIndexOf(':'));
+}
+
 /** @param remote `host:port` */
 export function callerOf(principal: Principal, remote: string): Caller {
-  return { principal, host: canonicalHost(remote.slice(0, remote.lastIndexOf(':'))), remote };
+  return { principal, host: canonicalHost(hostOf(remote)), remote };
 }
 
 /** One spelling per address: IPv6 compressed and without brackets or zone, IPv4-mapped addresses as IPv4. */

@@ -1,4 +1,5 @@
 /** The registry of a node's client connections, on all ports. */
+import { hostOf } from '../security/index.ts';
 import type { Principal } from '../security/index.ts';
 import type { CloseCause, ConsumerInfo } from './session.ts';
 
@@ -33,10 +34,6 @@ export class ConnectionRegistry {
     return [...this.#byId.values()];
   }
 
-  get(id: number): ConnectionInfo | undefined {
-    return this.#byId.get(id);
-  }
-
   /** The connections of a protocol: all, or those from the host of `remote`. */
   count(protocol: string, remote = ''): number {
     return this.#counts.get(keyOf(protocol, remote)) ?? 0;
@@ -61,5 +58,5 @@ export class ConnectionRegistry {
 }
 
 function keyOf(protocol: string, remote: string): string {
-  return `${protocol} ${remote.slice(0, remote.lastIndexOf(':') + 1)}`;
+  return `${protocol} ${hostOf(remote)}`;
 }

@@ -97,7 +97,7 @@ export class ControllerClient {
       if (next === null || hint !== null) {
         await sleep(
           this.#ports.clock,
-          millis(Math.min(wait, Math.max(0, deadline - this.#ports.clock.now()))),
+          Math.min(wait, Math.max(0, deadline - this.#ports.clock.now())),
           this.#listeners,
         );
         wait = Math.min(wait * 2, this.#settings.backoffMax);

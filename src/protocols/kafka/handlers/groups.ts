@@ -16,6 +16,7 @@ import {
   txnOffsetCommit,
 } from '../../../coordinators/groups/index.ts';
 import type { GroupCoordinator, GroupRequestContext } from '../../../coordinators/groups/index.ts';
+import { hostOf } from '../../../security/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, RequestContext } from '../server/index.ts';
 import type { TransactionCoordinator } from '../../../coordinators/transactions/index.ts';
@@ -23,11 +24,10 @@ import { API_TABLE } from '../../../kafka-wire/index.ts';
 
 export function contextOf(context: RequestContext): GroupRequestContext {
   const { access } = context;
-  const host = context.remote.slice(0, context.remote.lastIndexOf(':'));
   return {
     version: context.version,
     clientId: context.clientId,
-    clientHost: `/${host}`,
+    clientHost: `/${hostOf(context.remote)}`,
     topicFilter: access && { stamp: access.stamp, allows: (name) => access.allows('describe', 'topic', name) },
   };
 }
