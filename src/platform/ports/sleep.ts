@@ -1,4 +1,4 @@
-/** A wait on the `Clock` port as a promise. */
+/** Waits on the `Clock` port with a promise, so that retries and long polls also run on simulated time. */
 import { millis } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 
