@@ -8,11 +8,13 @@ import type { AdminOptions } from './api.ts';
 const POLL_INTERVAL = millis(10);
 const CALLS_MAX = 100;
 
-export interface AdminCall extends CallOptions {
+export interface AdminCall {
   /** Completes "timed out: …". */
   waitingFor: () => string;
   /** Set once the group may act on the request even if this call fails. */
   isRequested: boolean;
+  /** Runs a call of the group, and repeats it if the log's own timeout ends it first. */
+  step(action: (options: CallOptions) => Promise<unknown>): Promise<void>;
   /** Rejects when the call has timed out or was aborted, or the group has stopped. */
   pause(): Promise<void>;
 }
@@ -45,7 +47,12 @@ export class AdminCalls {
     // oxlint-disable-next-line no-restricted-globals -- the group's calls take a signal; only the Clock port times it
     const ending = new AbortController();
     const call: AdminCall = {
-      signal: ending.signal,
+      step: (action) =>
+        action({ signal: ending.signal }).then(
+          () => undefined,
+          (error: unknown) =>
+            error instanceof LogError && error.code === 'timeout' ? call.step(action) : Promise.reject(error as Error),
+        ),
       waitingFor: () => group.diagnosis(),
       isRequested: false,
       pause: () =>

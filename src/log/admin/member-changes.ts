@@ -30,11 +30,11 @@ export function notAVoter(id: NodeId, voters: readonly NodeId[]): string {
 
 function write(group: Group, call: AdminCall, name: string, value: unknown): Promise<void> {
   call.isRequested = true;
-  return group.setAttribute(name, value, { signal: call.signal });
+  return call.step((options) => group.setAttribute(name, value, options));
 }
 
 async function add(group: Group, call: AdminCall, id: NodeId, address: Endpoint, votes: boolean): Promise<void> {
-  await group.barrier({ signal: call.signal });
+  await call.step((options) => group.barrier(options));
   const members = membersOf(group);
   if (!votes && members.get(id)?.votes === true) throw refused(`node ${id} is a voter: call removeVoter first`);
   if (!members.has(id) && members.size >= MEMBERS_MAX)
@@ -76,7 +76,7 @@ export async function addVoter(group: Group, call: AdminCall, id: NodeId, addres
 }
 
 export async function removeVoter(group: Group, call: AdminCall, id: NodeId): Promise<void> {
-  await group.barrier({ signal: call.signal });
+  await call.step((options) => group.barrier(options));
   const assigned = assignedVoters(group);
   const votes = currentVoters(group).some(({ node }) => node === id);
   if (!votes && !assigned.includes(id)) throw refused(notAVoter(id, assigned));
@@ -88,6 +88,7 @@ export async function removeVoter(group: Group, call: AdminCall, id: NodeId): Pr
       `without node ${id}, no majority would be connected: first start or remove node ${absent.join(', ')}`,
     );
   if (assigned.includes(id)) await forget(group, call, id);
+  if (group.attributes.get(PREFERRED_LEADER) === id) await write(group, call, PREFERRED_LEADER, null);
   call.isRequested = true;
   call.waitingFor = () =>
     `${group.leader === null ? group.diagnosis() : 'the other voters have not caught up'}; node ${id} is removed later`;
@@ -99,7 +100,7 @@ export function addLearner(group: Group, call: AdminCall, id: NodeId, address: E
 }
 
 export async function removeLearner(group: Group, call: AdminCall, id: NodeId): Promise<void> {
-  await group.barrier({ signal: call.signal });
+  await call.step((options) => group.barrier(options));
   const member = membersOf(group).get(id);
   if (member?.votes !== false)
     throw refused(`node ${id} ${member === undefined ? 'was not added as a learner' : 'is a voter: call removeVoter'}`);
@@ -107,7 +108,7 @@ export async function removeLearner(group: Group, call: AdminCall, id: NodeId): 
 }
 
 export async function setPreferredLeader(group: Group, call: AdminCall, id: NodeId | null): Promise<void> {
-  await group.barrier({ signal: call.signal });
+  await call.step((options) => group.barrier(options));
   if (id !== null && !assignedVoters(group).includes(id)) throw refused(notAVoter(id, assignedVoters(group)));
   if ((group.attributes.get(PREFERRED_LEADER) ?? null) !== id) await write(group, call, PREFERRED_LEADER, id);
 }

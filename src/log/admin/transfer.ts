@@ -64,7 +64,7 @@ function startTransfer(group: Group | undefined, { term, to }: TransferRequest):
 }
 
 export async function transferLeadership(group: Group, call: AdminCall, to: NodeId | null): Promise<NodeId> {
-  await group.barrier({ signal: call.signal });
+  await call.step((options) => group.barrier(options));
   const first = group.leader;
   for (; ; await call.pause()) {
     const { leader, replica } = group;

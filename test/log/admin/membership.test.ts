@@ -1,5 +1,6 @@
 /** Voters and learners come and go on the simulator while a client writes. */
 import { describe, expect, it } from 'vitest';
+import { openLogOn } from '../../../src/log/open-log.ts';
 import type { Log } from '../../../src/log/open-log.ts';
 import { bytes, contents, rejection, SimNodes } from '../harness.ts';
 
@@ -149,6 +150,42 @@ describe('voters', () => {
     await nodes.run(log.close());
     await nodes.run(second.append(bytes('alone again')));
     expect(second.status()).toMatchObject({ role: 'leader', members: [{ id: 2 }], problems: [] });
+  });
+
+  it('join through a snapshot, which brings the members and the preferred leader', async () => {
+    const nodes = new SimNodes('snapshot', 1);
+    const machine = {
+      initial: () => ({ total: 0 }),
+      apply: (state: { total: number }, add: number) => (state.total += add),
+    };
+    const open = (id: number, voters: readonly number[]) =>
+      nodes.run(openLogOn(nodes.ports(id), { id, directory: '/data', voters: voters.map(address), machine }));
+    const first = await open(1, [1]);
+    await nodes.failure(first.addVoter(address(2), { timeoutMs: 500 }));
+    await nodes.run(first.setPreferredLeader(2));
+    for (let round = 0; round < 3; round += 1) await nodes.run(Promise.all([first.submit(5), first.snapshot()]));
+    await nodes.world.runFor(1000);
+    expect(first.status().logStart).toBeGreaterThan(4);
+    const second = await open(2, [1, 2]);
+    await nodes.world.runFor(3000);
+    expect(second.status()).toMatchObject({ role: 'leader', preferredLeader: 2, problems: [] });
+    expect(await nodes.run(second.submit(5))).toBe(20);
+    await nodes.run(first.removeVoter(2));
+    await nodes.run(first.addVoter(address(2)));
+    expect(first.status()).toMatchObject({ role: 'leader', preferredLeader: null });
+  });
+
+  it('move to a new address, in a call that outlasts the timeout of the log', async () => {
+    const nodes = new SimNodes('moved');
+    const [log] = await nodes.openAll({ timeoutMs: 2000 });
+    await nodes.run(log.append(bytes('first')));
+    nodes.machine(2).kill();
+    nodes.machine(3).kill();
+    const moving = log.addVoter('3@node3:8000', { timeoutMs: 60_000 });
+    await nodes.world.runFor(5000);
+    await nodes.open(3, { voters: [address(1), address(2), '3@node3:8000'] });
+    await nodes.run(moving);
+    expect(log.status().members[2]).toMatchObject({ address: 'node3:8000', role: 'voter', connected: true });
   });
 
   it('belong to one log of a directory', async () => {

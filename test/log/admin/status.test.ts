@@ -1,4 +1,5 @@
 /** `status()`, the metrics, and the endpoint that serves both on the peer port, on the simulator. */
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { openLogOn } from '../../../src/log/open-log.ts';
 import { bytes, SimNodes } from '../harness.ts';
@@ -59,6 +60,11 @@ describe('status', () => {
     expect(JSON.parse(body)).toEqual({ logs: [plain.status(), counter.status()] });
     const metrics = await nodes.run(request(nodes, 'GET /metrics HTTP/1.1\r\n\r\n'));
     expect(metrics).toContain('flotilla_embedded_commands_total{log="counter"} 1\n');
+    const page = readFileSync(new URL('../../../docs/library.md', import.meta.url), 'utf8');
+    const rows = [...metrics.matchAll(/# HELP (\S+) (.*)\n# TYPE \S+ (\w+)/g)].map(
+      ([, name, help, type]) => `| \`${name}\` | ${type} | ${help} |`,
+    );
+    expect(page.split('\n').filter((line) => line.startsWith('| `flotilla_'))).toEqual(rows);
   });
 
   it('refuses other requests, and idle connections keep no peer out', async () => {
