@@ -3,7 +3,7 @@
  * Jest cannot require an ES module, and TypeScript wants CommonJS declarations,
  * so each is one bundle and a copy of the declarations that it needs.
  */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
@@ -12,11 +12,28 @@ const ENTRIES = ['src/client/connect', 'chaos/testing'];
 const LOG_ENTRY = 'src/log/index';
 
 /**
+ * Short names save 3 MiB in every process that loads the bundle; its source map restores them under `--enable-source-maps`.
  * `import` gets the same bundle as `require`, so a process has one list of open directories and one `LogError`.
  * A static import would make Node scan the whole bundle for its exports first.
  */
-function writeLogModule(target) {
-  const names = Object.keys(createRequire(import.meta.url)(join(target, `${LOG_ENTRY}.js`))).join(', ');
+async function buildLog(target, options) {
+  const outfile = join(target, `${LOG_ENTRY}.js`);
+  await build({
+    ...options,
+    entryPoints: [`${LOG_ENTRY}.ts`],
+    outfile,
+    minifyIdentifiers: true,
+    // Node prints the line of an uncaught error.
+    lineLimit: 200,
+    sourcemap: 'external',
+    // It also prints the name of the error's class.
+    footer: {
+      js: "Object.defineProperty(module.exports.LogError, 'name', { value: 'LogError' });\n//# sourceMappingURL=source-map.json",
+    },
+  });
+  // The tarball leaves out *.map.
+  renameSync(`${outfile}.map`, join(dirname(outfile), 'source-map.json'));
+  const names = Object.keys(createRequire(import.meta.url)(outfile)).join(', ');
   writeFileSync(
     join(target, `${LOG_ENTRY}.mjs`),
     `import { createRequire } from 'node:module';\n\nexport const { ${names} } = createRequire(import.meta.url)('./index.js');\n`,
@@ -27,18 +44,18 @@ function writeLogModule(target) {
 export async function buildCommonJs(root, options, logPlugins) {
   const library = join(root, 'dist/lib');
   const target = join(library, 'commonjs');
-  const readable = {
+  await build({
     ...options,
+    external: ['jose'],
+    entryPoints: ENTRIES.map((entry) => `${entry}.ts`),
     outbase: root,
     outdir: target,
     minifyWhitespace: false,
     minifySyntax: false,
     sourcemap: false,
-  };
-  await build({ ...readable, external: ['jose'], entryPoints: ENTRIES.map((entry) => `${entry}.ts`) });
-  await build({ ...readable, entryPoints: [`${LOG_ENTRY}.ts`], plugins: logPlugins });
+  });
   writeFileSync(join(target, 'package.json'), '{"type":"commonjs"}\n');
-  writeLogModule(target);
+  await buildLog(target, { ...options, plugins: logPlugins });
   const declarations = new Set([...ENTRIES, LOG_ENTRY].map((entry) => `${entry}.d.ts`));
   for (const file of declarations) {
     cpSync(join(library, file), join(target, file));

@@ -220,12 +220,12 @@ describe('installed offline into an empty folder', () => {
     const bundle = join(folder, 'node_modules/flotilla/dist/lib/commonjs/src/log/index.js');
     const addons = /\/node_modules\/(classic-level|node-gyp-build|@node-rs\/crc32[\w-]*)\/|log-alone/;
     expect(files.filter((file: string) => !addons.test(file))).toEqual([bundle]);
-    // The bundler names each source file in a comment.
-    const sources = [...readFileSync(bundle, 'utf8').matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)].map(([, path]) => path);
+    const map = JSON.parse(readFileSync(join(dirname(bundle), 'source-map.json'), 'utf8'));
+    const sources: string[] = map.sources.map((path: string) => join('dist/lib/commonjs/src/log', path));
     expect(sources).toContain('src/replication/replica/replica.ts');
     const allowed =
-      /^(raft|storage|src\/(log|replication|platform|generated))\/|node_modules\/(?!winston|yaml|jose|re2js|@peculiar)/;
-    expect(sources.filter((path = '') => !allowed.test(path))).toEqual([]);
+      /^(raft|storage|src\/(log|replication|platform|generated))\/|^src\/version|node_modules\/(?!winston|yaml|jose|re2js|@peculiar)/;
+    expect(sources.filter((path) => !allowed.test(path))).toEqual([]);
   });
 
   it('TypeScript finds the types of each entry point, and takes the examples of the documents as they are', () => {
