@@ -3,8 +3,8 @@ import { createServer } from 'node:net';
 
 const LOWEST = 20_000;
 const HIGHEST = 31_000;
-/** `up` takes its kafka, peer, protocol and admin ports at these distances from the base port, one a node. */
-const DISTANCES = [0, 100, 200, 250, 255, 300, 305, 350, 400, 552] as const;
+/** `up` takes its kafka, peer, protocol and admin ports at these distances from the base port, one a node. 600 is for embedded logs. */
+const DISTANCES = [0, 100, 200, 250, 255, 300, 305, 350, 400, 552, 600] as const;
 
 function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {

@@ -21,6 +21,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runExample } from '../../bench/log-example.ts';
 import { freePorts, nodeRandom } from '../../src/platform/runtime/index.ts';
 import { freeBasePort } from '../e2e/free-ports.ts';
+import { followOperatorPages, OPERATOR_PAGES } from './operator-pages.ts';
 import { followPage } from './page-runner.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -69,6 +70,9 @@ beforeAll(() => {
   if (first === undefined) throw new Error('npm pack packed nothing');
   packed = first;
   npm(folder, 'install', join(scratch, packed.filename));
+  mkdirSync(join(scratch, 'node_modules'));
+  for (const client of ['amqplib', 'kafkajs', 'rocketmq-client-nodejs'])
+    symlinkSync(join(root, 'node_modules', client), join(scratch, 'node_modules', client));
 }, 240_000);
 
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
@@ -128,7 +132,7 @@ describe('installed offline into an empty folder', () => {
 
   const runnablePages = (): readonly string[] =>
     packed.files
-      .filter(({ path }) => /^(docs|raft)\/.*\.md$/.test(path))
+      .filter(({ path }) => /^(docs|raft)\/.*\.md$/.test(path) && !OPERATOR_PAGES.includes(path))
       .map(({ path }) => readFileSync(join(root, path), 'utf8'))
       .filter((page) => page.includes('```console'));
   const startsCluster = (page: string): boolean => /^```console\n[^`]*flotilla up/m.test(page);
@@ -143,9 +147,6 @@ describe('installed offline into an empty folder', () => {
   });
 
   it('the other guides run as they are written, on one cluster', async () => {
-    mkdirSync(join(scratch, 'node_modules'));
-    for (const client of ['amqplib', 'kafkajs', 'rocketmq-client-nodejs'])
-      symlinkSync(join(root, 'node_modules', client), join(scratch, 'node_modules', client));
     const basePort = await freeBasePort(3);
     const type = (command: string): Promise<unknown> =>
       followPage(`\`\`\`console\n$ ${command}\n\`\`\``, folder, basePort);
@@ -157,6 +158,11 @@ describe('installed offline into an empty folder', () => {
     const steps = await Promise.all(runs);
     await type('flotilla down');
     expect(steps.flat()).toEqual(expect.arrayContaining(['node emails.mjs', 'node amqp.mjs', 'node grpc.mjs']));
+  });
+
+  it('the pages about running a cluster run as they are written', async () => {
+    const pages = OPERATOR_PAGES.map((path) => readFileSync(join(root, path), 'utf8'));
+    expect(await followOperatorPages(pages, folder, await freeBasePort(5))).toEqual([]);
   });
 
   it('`import` finds each entry point', () => {

@@ -1,10 +1,12 @@
 /**
  * Executes a page of the manual as a reader would. A code block with a file name is saved under that name. In a `console` block,
  * each `$` line is run, and the lines after it must appear in its output. `…` stands for any text, and `^C` interrupts the command.
- * Only port numbers and process ids are replaced.
+ * Port numbers and process ids are replaced. `npx` costs several times the CPU of a command, so only its first use on a page and
+ * interrupted commands go through it.
  */
 import { spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../e2e/deadline.ts';
 
@@ -13,15 +15,20 @@ const TIMEOUT_MS = 150_000;
 const QUERIES = /flotilla (cluster status|dlq show|message find)/;
 /** From a protocol's usual port to its distance from another base port. */
 const PROTOCOL_OFFSETS = { 5672: 300, 8081: 400 };
+/** Where the members of an embedded log listen. */
+const LIBRARY_OFFSET = 600;
 const NODE_ROW = /^ +(\d) .*http:\S+ +(\d+)$/gm;
 
-function stepsOf(page) {
-  return [...page.matchAll(/^```(\w+)(?: (\S+))?\n(.*?)^```$/gms)].flatMap(([, language, file, text]) => {
-    if (file !== undefined) return [{ file, text }];
-    if (language !== 'console') return [];
-    const commands = text.split(/^\$ /m).slice(1);
-    return commands.map((each) => each.trimEnd().split('\n')).map(([command, ...lines]) => ({ command, lines }));
-  });
+export function stepsOf(page) {
+  return [...page.matchAll(/^( *)```(\w+)(?: (\S+))?\n(.*?)^\1```$/gms)].flatMap(
+    ([, indent, language, file, block]) => {
+      const text = block.replaceAll(new RegExp(`^${indent}`, 'gm'), '');
+      if (file !== undefined) return [{ file, text }];
+      if (language !== 'console') return [];
+      const commands = text.replaceAll('\\\n', '').split(/^\$ /m).slice(1);
+      return commands.map((each) => each.trimEnd().split('\n')).map(([command, ...lines]) => ({ command, lines }));
+    },
+  );
 }
 
 function patternOf(lines) {
@@ -30,20 +37,36 @@ function patternOf(lines) {
   return new RegExp(shown.map((line) => `^${escaped(line).replaceAll('…', '.*')}$`).join('[^]*?'), 'm');
 }
 
-class Reader {
+export class Reader {
   running = [];
+  hasUsedNpx = false;
   /** From the process ids in the page to the real ones. */
   pids = new Map();
+  /** For the profiles that a page saves. */
+  home = mkdtempSync(join(tmpdir(), 'flotilla-home-'));
 
   constructor(folder, basePort) {
     this.folder = folder;
     this.basePort = basePort;
   }
 
+  withoutNpx(command) {
+    if (!this.hasUsedNpx) {
+      this.hasUsedNpx = command.includes('npx flotilla');
+      return command;
+    }
+    const isCheckout = existsSync(join(this.folder, 'dist/bin'));
+    return command.replace('npx flotilla', isCheckout ? 'dist/bin/flotilla.js' : 'flotilla');
+  }
+
   withPorts(text) {
     return text
       .replaceAll(/127\.0\.0\.1:(909[2-4]|964[4-6])/g, (_, port) => `127.0.0.1:${Number(port) - 9092 + this.basePort}`)
       .replaceAll(/127\.0\.0\.1:(5672|8081)/g, (_, port) => `127.0.0.1:${PROTOCOL_OFFSETS[port] + this.basePort}`)
+      .replaceAll(
+        /127\.0\.0\.1:700([1-3])/g,
+        (_, node) => `127.0.0.1:${LIBRARY_OFFSET + Number(node) - 1 + this.basePort}`,
+      )
       .replace(/^npm start$/, `$& -- --base-port ${this.basePort}`)
       .replace(/^(npx )?flotilla up/, `$& --base-port ${this.basePort}`);
   }
@@ -55,6 +78,7 @@ class Reader {
       PATH: `${join(this.folder, 'node_modules/.bin')}:${process.env.PATH}`,
       npm_config_offline: 'true',
       XDG_CONFIG_HOME: join(this.folder, '.config'),
+      FLOTILLA_HOME: this.home,
     };
     const child = spawn('bash', ['-c', command], {
       cwd: this.folder,
@@ -86,7 +110,7 @@ class Reader {
   }
 
   async finish(command, pattern, isQuery) {
-    const run = this.start(command);
+    const run = this.start(this.withoutNpx(command));
     const code = await run.ended;
     if (pattern.test(run.output) && (code === 0 || isQuery)) return true;
     throw new Error(`${command} exited with ${code}, expected to print ${pattern}:\n${run.output}`);
@@ -103,19 +127,27 @@ class Reader {
     await this.see(command, run, pattern);
     return this.interrupt(run);
   }
+
+  /** Runs `body`, and leaves no process behind. */
+  async session(body) {
+    try {
+      await body();
+    } catch (error) {
+      await this.start('npx flotilla down').ended;
+      throw error;
+    } finally {
+      await Promise.all(this.running.map((run) => this.interrupt(run)));
+      rmSync(this.home, { recursive: true });
+    }
+  }
 }
 
 /** Returns the commands that it ran and the files that it saved. */
 export async function followPage(page, folder, basePort) {
   const reader = new Reader(folder, basePort);
   const steps = stepsOf(page);
-  try {
+  await reader.session(async () => {
     for (const step of steps) await reader.follow(step);
-  } catch (error) {
-    await reader.start('npx flotilla down').ended;
-    throw error;
-  } finally {
-    await Promise.all(reader.running.map((run) => reader.interrupt(run)));
-  }
+  });
   return steps.map(({ file, command }) => file ?? command);
 }
