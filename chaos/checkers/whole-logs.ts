@@ -73,7 +73,10 @@ async function judgeReplica(
   const known = knownProducers(partition);
   if (known !== null) judgeKnownProducers(where, known, log, compact);
   if (known !== null && log.start === 0 && !compact) judgeKnownTransactions(where, known, log);
-  await cluster.wait(judgeIndexes(where, replica.log, log, () => cutsOf(partition) === cuts).catch(unreadable));
+  // An unused queue may expire between two reads, and a deleted log returns nothing.
+  const isSame = (): boolean =>
+    cutsOf(partition) === cuts && cluster.image()?.topicsById.has(partition.id.topicId) !== false;
+  await cluster.wait(judgeIndexes(where, replica.log, log, isSame).catch(unreadable));
 }
 
 /** Whole logs once they have converged, else what both take as committed. */
