@@ -9,10 +9,11 @@
  */
 import { availableParallelism } from 'node:os';
 import { check } from './command/check.ts';
-import { mutants } from './command/mutants.ts';
+import { baselineIn, mutants } from './command/mutants.ts';
 import { readRunOptions, UsageError } from './command/options.ts';
 import { replay } from './command/replay.ts';
 import { EXIT, run } from './command/run.ts';
+import type { RunParts } from './command/run.ts';
 import { usageOf } from './command/usage.ts';
 import { serve } from './command/worker.ts';
 import { exploreCommand } from './explore/command.ts';
@@ -33,7 +34,7 @@ async function main(args: readonly string[]): Promise<number> {
     return EXIT.nothing;
   }
   const cores = availableParallelism();
-  const parts = { entry, canaries: (): Promise<number> => canaries(cores) };
+  const parts: RunParts = { entry, canaries: (pool, jobs) => canaries(jobs, baselineIn(pool)) };
   switch (command) {
     case 'run':
       return run(readRunOptions(left, cores), parts);

@@ -1,4 +1,5 @@
 /** What the process that counts and the processes that run seeds say to each other. */
+import type { Decision } from '../schedule/index.ts';
 import type { SeedShape } from '../seed.ts';
 import type { SeedOutcome } from './seed-run.ts';
 
@@ -6,6 +7,8 @@ import type { SeedOutcome } from './seed-run.ts';
 export interface Task {
   readonly seed: string;
   readonly shape: SeedShape;
+  /** Of a replay, to be applied instead of drawn faults. */
+  readonly decisions?: readonly Decision[];
   readonly shrinks: boolean;
   readonly commit: string;
 }

@@ -1,11 +1,24 @@
 /** `chaos mutants [ID …]`: reads the command line for `mutants/`. */
 import { mutants as plant, SOURCE_SUITES } from '../mutants/index.ts';
-import type { SourceSuite } from '../mutants/index.ts';
+import type { Baseline, SourceSuite } from '../mutants/index.ts';
+import type { SeedShape } from '../seed.ts';
 import { parsed, readOutput, UsageError, whole } from './options.ts';
+import type { Pool } from './pool.ts';
 
 const SEEDS = 1000;
 const SUITES = ['cluster', ...Object.keys(SOURCE_SUITES)];
 const CLUSTER_ONLY = ['seeds', 'swarm', 'shrink', 'canaries'];
+
+/** Confirms catches on the workers of a campaign. */
+export function baselineIn(pool: Pool): Baseline {
+  return async (seed, hint) => {
+    const outcome = await pool.run({ seed: seed.toString(16), shape: (hint ?? {}) as SeedShape });
+    if (outcome === null) return { kind: 'interrupted' };
+    if (outcome.violation === null) return { kind: 'survived' };
+    const { invariant, text } = outcome.violation.replay;
+    return { kind: 'caught', seed, invariant, reason: text };
+  };
+}
 
 export function mutants(args: readonly string[], cores: number): Promise<number> {
   const values = parsed(

@@ -109,3 +109,46 @@ export class Worker {
     answer?.reject(new HarnessError(reason));
   }
 }
+
+/** Keeps workers from one use to the next. Until V8 has compiled the simulator, a seed takes several times the CPU. */
+export class Pool {
+  readonly #entry: string;
+  readonly #all: Worker[] = [];
+  readonly #idle: Worker[] = [];
+  #isClosed = false;
+
+  constructor(entry: string) {
+    this.#entry = entry;
+  }
+
+  /** A new process. */
+  start(): Worker {
+    const worker = new Worker(this.#entry);
+    this.#all.push(worker);
+    if (this.#isClosed) worker.close();
+    return worker;
+  }
+
+  /** An idle worker if there is one. */
+  take(): Worker {
+    return this.#idle.pop() ?? this.start();
+  }
+
+  release(worker: Worker): void {
+    this.#idle.push(worker);
+  }
+
+  /** Runs one task without shrinking. Null: the pool was closed, as by Ctrl-C. */
+  async run(task: Pick<Task, 'seed' | 'shape' | 'decisions'>): Promise<SeedOutcome | null> {
+    const worker = this.take();
+    worker.onInterrupted = () => this.close();
+    const outcome = await worker.run({ ...task, shrinks: false, commit: '' });
+    this.release(worker);
+    return outcome;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const worker of this.#all) worker.close();
+  }
+}

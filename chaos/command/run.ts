@@ -17,7 +17,8 @@ import { buildId } from './build-id.ts';
 import { drawCampaign, needsWritable } from './draw.ts';
 import { seedText } from './options.ts';
 import type { RunOptions } from './options.ts';
-import { HarnessError, Worker } from './pool.ts';
+import { HarnessError, Pool } from './pool.ts';
+import type { Worker } from './pool.ts';
 import type { SeedOutcome } from './seed-run.ts';
 import { describeViolation, Tally } from './tally.ts';
 import { coreSeconds } from './worker.ts';
@@ -41,7 +42,7 @@ export interface RunParts {
   /** The program, which runs seeds when its argument is `worker`. */
   readonly entry: string;
   /** Runs the mutants that every campaign must catch; answers an exit code. */
-  readonly canaries: () => Promise<number>;
+  readonly canaries: (pool: Pool, jobs: number) => Promise<number>;
 }
 
 /** What the canaries' exit code says against the harness; null: nothing, or Ctrl-C came before they had ended. */
@@ -52,12 +53,19 @@ export function canaryTrouble(code: number): string | null {
     : 'the canaries gave no result; see the errors above';
 }
 
+/** Leaves the workers in the pool, unless the run ends early. */
+export function runIn(pool: Pool, options: RunOptions, parts: RunParts): Promise<number> {
+  return new Run(options, parts, pool).run();
+}
+
 export async function run(options: RunOptions, parts: RunParts): Promise<number> {
   const { html, what, shape, out } = options;
-  if (html === undefined || what.kind !== 'one') return new Run(options, parts).run();
+  const pool = new Pool(parts.entry);
+  const seeds = (): Promise<number> => runIn(pool, options, parts).finally(() => pool.close());
+  if (html === undefined || what.kind !== 'one') return seeds();
   if (resolve(html, '..') === resolve(out)) mkdirSync(out, { recursive: true });
   needsWritable(html);
-  const code = await new Run(options, parts).run();
+  const code = await seeds();
   if (code === EXIT.nothing || code === EXIT.violation) await drawCampaign(html, { seed: what.seed, ...shape });
   return code;
 }
@@ -67,7 +75,9 @@ class Run {
   readonly #parts: RunParts;
   readonly #commit = buildId();
   readonly #tally = new Tally();
-  readonly #workers: Worker[] = [];
+  readonly #pool: Pool;
+  /** With the core seconds that each had used before this run. */
+  readonly #workers = new Map<Worker, number>();
   readonly #again: Again[] = [];
   readonly #started = performance.now();
   readonly #seeds: Iterator<string>;
@@ -78,7 +88,8 @@ class Run {
   /** What goes on besides seeds, behind the line of progress. */
   #doing = '';
 
-  constructor(options: RunOptions, parts: RunParts) {
+  constructor(options: RunOptions, parts: RunParts, pool: Pool) {
+    this.#pool = pool;
     this.#options = options;
     this.#parts = parts;
     this.#seeds = seedsOf(options.what, () => performance.now() - this.#started);
@@ -101,10 +112,10 @@ class Run {
     } catch (error) {
       // Whatever it was, what ran so far is told.
       this.#broken ??= error instanceof HarnessError ? error.message : inspect(error);
+      this.#end();
     } finally {
       if (timer !== null) clearInterval(timer);
-      this.#end();
-      for (const { found } of this.#workers) if (found !== null) this.#count(found);
+      for (const { found } of this.#workers.keys()) if (found !== null) this.#count(found);
       // `flotilla` passes on a Ctrl-C that its terminal has sent here, too: that must not end what is told of it.
       if (!this.#interrupted) process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
     }
@@ -116,7 +127,7 @@ class Run {
   async #judgeCanaries(): Promise<string | null> {
     this.#doing = '  seeds finished; testing the checkers with planted bugs (skip with --no-canaries)';
     try {
-      return canaryTrouble(await this.#parts.canaries());
+      return canaryTrouble(await this.#parts.canaries(this.#pool, this.#options.jobs));
     } catch (error) {
       return `the canaries could not be run: ${error instanceof Error ? error.message : String(error)}`;
     }
@@ -147,7 +158,7 @@ class Run {
   /** Nothing more is run, and what is under way is given up. */
   #end(): void {
     this.#isOver = true;
-    for (const worker of this.#workers) worker.close();
+    this.#pool.close();
   }
 
   #progress(): string {
@@ -155,21 +166,20 @@ class Run {
   }
 
   #coreSeconds(): number {
-    return this.#workers.reduce((sum, worker) => sum + worker.coreSeconds, coreSeconds());
+    return [...this.#workers].reduce((sum, [worker, before]) => sum + worker.coreSeconds - before, coreSeconds());
   }
 
-  #startWorker(): Worker {
-    const worker = new Worker(this.#parts.entry);
+  #use(worker: Worker): Worker {
     worker.onShrinking = (seed, left, runs) => {
       this.#doing = `  shrinking ${seed}: ${left} decisions after ${runs} runs`;
     };
     worker.onInterrupted = () => this.#interrupt();
-    this.#workers.push(worker);
+    this.#workers.set(worker, worker.coreSeconds);
     return worker;
   }
 
   async #lane(lane: number): Promise<void> {
-    const worker = this.#startWorker();
+    const worker = this.#use(this.#pool.take());
     while (!this.#isOver) {
       const again = this.#takeAgain(lane);
       const seed = again?.seed ?? this.#takeSeed();
@@ -181,13 +191,14 @@ class Run {
       if (again === null) this.#add(outcome, lane);
       else this.#compare(again, outcome);
     }
+    this.#pool.release(worker);
     // Its own repetitions, when nobody else is left to run them.
     if (this.#again.length > 0 && !this.#isOver) await this.#leftOvers();
   }
 
   async #leftOvers(): Promise<void> {
     const { shape } = this.#options;
-    const worker = this.#startWorker();
+    const worker = this.#use(this.#pool.start());
     for (let again = this.#again.shift(); again !== undefined && !this.#isOver; again = this.#again.shift()) {
       const outcome = await worker.run({ seed: again.seed, shape, shrinks: false, commit: this.#commit });
       if (outcome !== null) this.#compare(again, outcome);

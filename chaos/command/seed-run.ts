@@ -6,7 +6,7 @@
  * ```
  */
 import type { ShrinkOptions } from '../nemesis/index.ts';
-import type { ReplayFile } from '../schedule/index.ts';
+import type { Decision, ReplayFile } from '../schedule/index.ts';
 import { playSeed, shrinkSeed } from '../seed.ts';
 import type { SeedResult, SeedShape } from '../seed.ts';
 
@@ -28,6 +28,8 @@ export interface SeedOutcome {
   readonly tolerated: Readonly<Record<string, number>>;
   readonly faults: Readonly<Record<string, number>>;
   readonly markers: readonly string[];
+  /** How many decisions of a replay no longer apply. */
+  readonly misfits: number;
   readonly violation: FoundViolation | null;
   /** The failing run's decisions, done again, gave another run: the harness is broken. */
   readonly isUnrepeatable: boolean;
@@ -36,6 +38,7 @@ export interface SeedOutcome {
 export interface SeedRunOptions extends ShrinkOptions {
   readonly seed: string;
   readonly shape: SeedShape;
+  readonly decisions?: readonly Decision[];
   readonly shrinks: boolean;
   readonly commit: string;
   /** Told at once that the seed has failed, with its schedule as it came. */
@@ -43,10 +46,10 @@ export interface SeedRunOptions extends ShrinkOptions {
 }
 
 export async function runSeed(options: SeedRunOptions): Promise<SeedOutcome> {
-  const { seed, shape } = options;
-  const first = await playSeed({ seed, ...shape });
+  const { seed, shape, decisions } = options;
+  const first = await playSeed({ seed, ...shape, ...(decisions && { decisions }) });
   const { hash, virtualMs, acked, tolerated, faults, failure, markers } = first;
-  const known = { seed, hash, virtualMs, acked, tolerated, faults, markers };
+  const known = { seed, hash, virtualMs, acked, tolerated, faults, markers, misfits: first.misfits.length };
   if (failure === null) return { ...known, violation: null, isUnrepeatable: false };
   const { details } = failure;
   const asItCame = { replay: replayOf(first, options.commit), before: first.decisions.length, runs: 0, details };

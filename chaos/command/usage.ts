@@ -48,7 +48,8 @@ const PARTS: Readonly<Record<string, string>> = {
   damage: DAMAGE_USAGE,
   explore: EXPLORE_USAGE,
   check: `flotilla chaos check             run the regression replays, the canaries, and seeds derived from this commit
-  --seeds N                      number of seeds (default 60)`,
+  --seeds N                      number of seeds (default 40)
+  --jobs N                       processes at a time (default: all cores); 1 needs the least CPU time`,
 };
 
 const EXIT_CODES = 'Exit codes: 0 no violation, 1 violation found, 2 harness failure, 64 usage error, 130 interrupted.';

@@ -5,4 +5,4 @@ export { canaries, chooseMutants, mutants, sampleMutants } from './run-mutants.t
 export { SOURCE_SUITES } from './source-mutants.ts';
 export type { SourceSuite } from './source-mutants.ts';
 export { SEED_MAX_MS } from './seed-hunt.ts';
-export type { MutantResult, MutantsOptions } from './run-mutants.ts';
+export type { Baseline, MutantResult, MutantsOptions } from './run-mutants.ts';

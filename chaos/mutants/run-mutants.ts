@@ -41,7 +41,11 @@ export interface MutantsOptions {
   readonly shrinks?: boolean;
   /** No progress, and of text only what is not caught, on stderr. */
   readonly quiet?: boolean;
+  /** Runs a seed without the bug, in a process that has run seeds before. Absent: each confirmation starts a process. */
+  readonly baseline?: Baseline;
 }
+
+export type Baseline = (seed: number, hint: Hint | null) => Promise<Caught>;
 
 /** One line of the answer; a stable contract. */
 export interface MutantResult {
@@ -136,8 +140,8 @@ function exitCode(judged: readonly Judged[]): number {
 }
 
 /** The few that show that the checkers of this build can fail; see {@link mutants} for the answer. */
-export function canaries(jobs: number): Promise<number> {
-  return mutants({ ids: [], seeds: CANARY_SEEDS, jobs, output: 'text', canariesOnly: true, quiet: true });
+export function canaries(jobs: number, baseline: Baseline): Promise<number> {
+  return mutants({ ids: [], seeds: CANARY_SEEDS, jobs, output: 'text', canariesOnly: true, quiet: true, baseline });
 }
 
 class Planting {
@@ -211,17 +215,27 @@ class Planting {
   }
 
   /** The seed passes where the bug is not: else it shows another bug, or one of the suite. */
-  async #confirmed(caught: Extract<Caught, { kind: 'caught' }>, hint: Hint | null): Promise<Caught> {
+  async #confirmed(
+    caught: Extract<Caught, { kind: 'caught' }>,
+    hint: Hint | null,
+    { expects }: Mutant,
+  ): Promise<Caught> {
+    const { baseline } = this.#options;
+    // An unexpected failure may come from the copying, which only another copy shows.
+    const isExpected = baseline !== undefined && expects.includes(caught.invariant);
+    const again = await (isExpected ? baseline(caught.seed, hint) : this.#inSoundCopy(caught.seed, hint));
+    if (this.#interrupted || again.kind === 'interrupted') return { kind: 'interrupted' };
+    if (again.kind === 'survived') return caught;
+    return { kind: 'broken', reason: `seed ${caught.seed.toString(16)} also fails without the bug: ${again.reason}` };
+  }
+
+  #inSoundCopy(from: number, hint: Hint | null): Promise<Caught> {
     if (this.#sound === null) {
       this.#sound = copyWith(this.#root, null);
       this.#copies.add(this.#sound);
     }
     const { program } = this.#sound;
-    const from = caught.seed;
-    const again = await hunt({ program, hint, from, seeds: 1, onSeed: () => undefined, children: this.#children });
-    if (this.#interrupted || again.kind === 'interrupted') return { kind: 'interrupted' };
-    if (again.kind === 'survived') return caught;
-    return { kind: 'broken', reason: `seed ${from.toString(16)} also fails without the bug: ${again.reason}` };
+    return hunt({ program, hint, from, seeds: 1, onSeed: () => undefined, children: this.#children });
   }
 
   /** A catch counts only if the same detector passes on unchanged sources. */
@@ -263,7 +277,7 @@ class Planting {
         children: this.#children,
       });
       if (this.#interrupted) return { kind: 'interrupted' };
-      return outcome.kind === 'caught' ? await this.#confirmed(outcome, hint) : outcome;
+      return outcome.kind === 'caught' ? await this.#confirmed(outcome, hint, mutant) : outcome;
     } catch (error) {
       if (error instanceof CopyError) return { kind: 'broken', reason: error.message };
       throw error;
