@@ -49,7 +49,7 @@ const shared = {
   testTimeout: 30_000,
   experimental: { fsModuleCache: !usesBuild },
 } as const;
-const real = { pool: 'forks', isolate: true, fileParallelism: false, hookTimeout: 120_000 } as const;
+const real = { pool: 'forks', isolate: false, fileParallelism: false, hookTimeout: 120_000 } as const;
 const modules = usesBuild ? { server: { deps: { external: [/\/dist\/lib\//] } } } : {};
 
 // `defineConfig` is the shape vitest asks for, and a default export is where it looks.

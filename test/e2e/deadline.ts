@@ -1,6 +1,12 @@
 /** Waiting for conditions of real processes: with a deadline, never for a fixed time. */
 
 const POLL_MS = 25;
+const POLL_MAX_MS = 500;
+
+/** A poll may be a request or a whole process, so a long wait polls less often. That makes it at most a tenth longer. */
+function pause(waitedMs: number): number {
+  return waitedMs < 1000 ? POLL_MS : Math.min(POLL_MAX_MS, waitedMs / 10);
+}
 
 /** Polls until `condition` gives something other than undefined and false. Rejects after `milliseconds`, naming `what`. */
 export async function until<T>(
@@ -8,7 +14,7 @@ export async function until<T>(
   milliseconds: number,
   condition: () => Promise<T | undefined | false> | T | undefined | false,
 ): Promise<T> {
-  const end = performance.now() + milliseconds;
+  const start = performance.now();
   let last: unknown = null;
   for (;;) {
     try {
@@ -17,11 +23,12 @@ export async function until<T>(
     } catch (error) {
       last = error;
     }
-    if (performance.now() > end) {
+    const waitedMs = performance.now() - start;
+    if (waitedMs > milliseconds) {
       const why = last instanceof Error ? `: ${last.message}` : '';
       throw new Error(`not within ${milliseconds} ms: ${what}${why}`, { cause: last });
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await new Promise((resolve) => setTimeout(resolve, pause(waitedMs)));
   }
 }
 

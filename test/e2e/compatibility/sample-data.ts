@@ -60,7 +60,10 @@ export async function writeSample(brokers: string[]): Promise<void> {
 export async function verifySample(brokers: string[]): Promise<void> {
   await withAdmin(brokers, async (admin) => {
     assert.ok(!(await admin.listTopics()).includes('deleted'));
-    const [{ partitions }] = await admin.fetchOffsets({ groupId: 'sample', topics: ['plain'] });
+    // Leaders still move after a start, and kafkajs does not follow NOT_COORDINATOR here.
+    const [{ partitions }] = await until('the coordinator answers', TIMEOUT_MS, () =>
+      admin.fetchOffsets({ groupId: 'sample', topics: ['plain'] }),
+    );
     assert.equal(partitions[0].offset, GROUP_OFFSET);
     for (const [name, configs] of Object.entries(TOPICS)) {
       const { resources } = await admin.describeConfigs({
