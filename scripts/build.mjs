@@ -34,6 +34,10 @@ import { buildCommonJs } from './build-commonjs.mjs';
 import { buildConsole } from './build-console.mjs';
 import { compileMutants } from './compile-mutants.mjs';
 
+// esbuild and tsc are Go programs. Collecting garbage less often nearly halves their CPU time.
+process.env.GOGC ??= '400';
+process.env.GOMEMLIMIT ??= '1GiB';
+
 const root = resolve(import.meta.dirname, '..');
 const rooms = ['raft', 'storage', 'src', 'chaos'];
 const entries = {

@@ -4,8 +4,10 @@
  *   1  build, if it is stale          the tests import the product from it
  *   2  types, lint, format, proto,    two at a time: they share no state
  *      and tools                      arrows, tidy, and the rules on planted violations
- *   3  three lanes                    e2e, whose real processes mostly wait; package, at lower priority; and at the lowest,
- *                                     chaos:check, then unit, scripts, properties and simulation, which fill the idle time
+ *   3  four lanes                     e2e, whose real processes mostly wait; package, at lower priority; and at the lowest,
+ *                                     simulation and properties beside chaos:check, unit and scripts, which fill the idle time
+ *
+ * Each lane of stage 3 has one worker, because V8 needs about a minute of CPU to compile the simulator in each process.
  *
  * The first failing stage ends the run, which prints the command that repeats it alone. A skipped test is a failure,
  * so is a project without tests. The last line is `N passed, N failed`: tests, and one for each other step.
@@ -18,7 +20,6 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { getPriority, setPriority, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 
 const root = resolve(import.meta.dirname, '..');
 const scratch = mkdtempSync(join(tmpdir(), 'flotilla-check-'));
@@ -31,9 +32,12 @@ const tool = (name, script, ...args) => ({ name, repeat: `npm run ${name}`, scri
 /** A step that runs vitest projects and counts their tests. */
 const tests = (...projects) => ({ name: projects.join(' '), projects, script: bin('vitest/vitest.mjs') });
 
-const simulated = tests('unit', 'scripts', 'properties', 'simulation');
 /** `nice` as in nice(1). The output of such a step is shown only if it fails. */
 const background = (nice, step) => ({ ...step, nice });
+
+const simulated = background(10, tests('simulation', 'properties'));
+const units = background(10, tests('unit', 'scripts'));
+const chaos = background(10, tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'));
 
 /** Each stage runs `lanes` of its entries at a time. An entry is a step, or a list of steps that run one after the other. */
 const stages = [
@@ -50,38 +54,26 @@ const stages = [
     ],
   },
   {
-    lanes: 3,
-    entries: fast
-      ? [simulated]
-      : [
-          tests('e2e'),
-          background(5, tests('package')),
-          [{ ...tool('chaos:check', 'dist/lib/chaos/main.js', 'check'), simulates: true }, simulated].map((step) =>
-            background(10, step),
-          ),
-        ],
+    lanes: 4,
+    entries: fast ? [simulated, units] : [tests('e2e'), background(5, tests('package')), simulated, [chaos, units]],
   },
 ];
 
 const totals = { passed: 0, failed: 0 };
 const seconds = (since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
-async function simulatorFlags() {
-  return (await import(pathToFileURL(join(root, 'dist/lib/chaos/sim/v8-flags.js')).href)).V8_FLAGS;
-}
-
 /** Runs a step's process; output is kept and shown only on failure, unless `alone`. */
-async function run(step, alone) {
-  const flags = step.simulates ? await simulatorFlags() : [];
+function run(step, alone) {
   const summary = join(scratch, `${step.name.replaceAll(' ', '-')}.json`);
   const reporters = ['--reporter=dot', '--reporter=./scripts/test-summary.mjs'];
   const args = step.projects
-    ? ['run', ...reporters, ...step.projects.flatMap((name) => ['--project', name])]
+    ? ['run', '--maxWorkers=1', ...reporters, ...step.projects.flatMap((name) => ['--project', name])]
     : step.args;
   return new Promise((done) => {
-    const child = spawn(process.execPath, [...flags, step.script, ...args], {
+    const child = spawn(process.execPath, [step.script, ...args], {
       cwd: root,
-      env: { ...process.env, TEST_BUILD: '1', TEST_SUMMARY: summary },
+      // tsc and the linter's type checker are Go programs. Collecting garbage less often saves them CPU time.
+      env: { GOGC: '400', ...process.env, TEST_BUILD: '1', TEST_SUMMARY: summary },
       stdio: alone ? 'inherit' : ['ignore', 'pipe', 'pipe'],
     });
     if (step.nice > 0) setPriority(child.pid, Math.min(19, getPriority() + step.nice));

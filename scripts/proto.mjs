@@ -4,6 +4,8 @@
  *   node scripts/proto.mjs           writes them (they are checked in, so that a build needs no generator)
  *   node scripts/proto.mjs --check   fails when what is checked in is not what the sources give
  *
+ * Writing also records a checksum in `proto/generated.sha256`. While it matches, the check need not run the generator.
+ *
  * What protobufjs generates is changed in four places, each an exact pattern:
  *   - int64 values become numbers (`--force-number` changes the declared types only; at run time they stay `Long`);
  *     above 2^53 they lose digits, so the gate that checks a message must ask for safe integers;
@@ -13,6 +15,7 @@
  *   - there is no default export.
  */
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -20,6 +23,7 @@ import protobuf from 'protobufjs';
 
 const root = resolve(import.meta.dirname, '..');
 const target = join(root, 'src/generated');
+const stamp = join(root, 'proto/generated.sha256');
 const options = [
   '-p',
   'proto',
@@ -114,12 +118,33 @@ function staleFiles(outputs) {
   return [...wrong.map(([name]) => name), ...present.filter((name) => !outputs.has(name))];
 }
 
+/** Of the generator, its inputs and its outputs. */
+function checksum() {
+  const below = (folder) => readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`);
+  const files = [
+    ...below('proto').filter((path) => path.endsWith('.proto')),
+    ...below('src/generated'),
+    'scripts/proto.mjs',
+  ];
+  const hash = createHash('sha256');
+  for (const path of files.toSorted((left, right) => (left < right ? -1 : 1)))
+    hash.update(`${path}\0`).update(readFileSync(join(root, path)));
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
+  for (const name of ['protobufjs', 'protobufjs-cli', 'jsdoc']) hash.update(packages[`node_modules/${name}`].version);
+  return `${hash.digest('hex')}\n`;
+}
+
+if (process.argv.includes('--check') && existsSync(target) && readFileSync(stamp, 'utf8') === checksum()) {
+  console.log('src/generated is fresh');
+  process.exit(0);
+}
 const outputs = generate();
 const stale = staleFiles(outputs);
 if (!process.argv.includes('--check')) {
   mkdirSync(target, { recursive: true });
   for (const name of stale) rmSync(join(target, name), { force: true });
   for (const [name, text] of outputs) writeFileSync(join(target, name), text);
+  writeFileSync(stamp, checksum());
   console.log(`src/generated: ${outputs.size} files, ${stale.length} changed`);
 } else if (stale.length > 0) {
   console.error(
