@@ -40,14 +40,14 @@ export interface AccessOptions {
 }
 
 /** Reads a list of addresses; refuses what is none. */
-export function parseBootstrap(list: string): readonly string[] {
+export function parseBootstrap(list: string, flag = '--bootstrap'): readonly string[] {
   const addresses = list.split(',').map((text) => text.trim());
   for (const text of addresses) {
     if (parseAddress(text) === null)
       throw new CliError(
         EXIT.usage,
-        `--bootstrap: "${text}" is not host:port`,
-        'for example --bootstrap 127.0.0.1:9092,127.0.0.1:9093',
+        `${flag}: "${text}" is not host:port`,
+        flag === '--bootstrap' ? 'for example --bootstrap 127.0.0.1:9092,127.0.0.1:9093' : '',
       );
   }
   return addresses;

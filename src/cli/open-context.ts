@@ -14,6 +14,7 @@ import type { SecurityOptions } from './connection-security.ts';
 
 export interface CommonOptions extends SecurityOptions {
   readonly bootstrap?: string;
+  readonly admin?: string;
   readonly output: Format;
   /** Milliseconds. */
   readonly timeout: number;
@@ -57,6 +58,7 @@ export async function openContext(options: CommonOptions): Promise<CliContext> {
   const access = new ClusterAccess({
     ports,
     ...addresses,
+    ...(options.admin !== undefined && { adminAddresses: parseBootstrap(options.admin, '--admin') }),
     sasl,
     ask: adminClient(options.timeout, admin),
     timeoutMs: options.timeout,

@@ -20,6 +20,8 @@ export function addConnectionCommands(program: Command, on: On): void {
     .argument('[id...]')
     .option('--of-user <name>', "close all of this user's connections")
     .option('--reason <text>', 'sent to clients whose protocol can carry it');
+  for (const command of [list, close])
+    command.option('--admin <addresses>', "host:port list of admin ports, for when Kafka's port is at max.connections");
   examples(close, ['connection close 2-17-k3x9a', "connection close --of-user billing --reason 'password rotated'"]);
   on(close, async (context, ids, options) => (await load()).closeConnections(context, ids, options));
 }

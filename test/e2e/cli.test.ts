@@ -33,6 +33,21 @@ describe('the command line', () => {
     expect(await json(['connection', 'close', '--of-user', 'nobody'])).toEqual({ closed: [], missingNodes: [] });
   });
 
+  it("closes connections through `--admin` while Kafka's port takes none", async () => {
+    const { host } = new URL(cluster.nodes[0].admin);
+    const { code, stderr } = await runCommand([
+      'connection',
+      'close',
+      '--of-user',
+      'nobody',
+      '--bootstrap',
+      host,
+      '--admin',
+      host,
+    ]);
+    expect(code, stderr).toBe(0);
+  });
+
   it('creates, fills, reads and describes a topic', async () => {
     const create = [
       'topic',
