@@ -7,7 +7,7 @@ const STALL_MS = 30_000;
 /** A whole response gets that time, and more for its size at this rate. */
 const BYTES_PER_MS = 32;
 
-/** Closes the connection if the body is incomplete after being read for `limitMs`. node:http would also count the time in which it is not. */
+/** Closes the connection if the body is incomplete after being read for `limitMs`. node:http would also count the pauses. */
 export function limitBodyTime(request: IncomingMessage, limitMs: number): void {
   let checks = 0;
   const timer = setInterval(() => {
