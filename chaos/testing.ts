@@ -16,4 +16,6 @@ export type { ManualNodeOptions, StartNodeOptions } from './live/manual-cluster.
 export type { ClusterState } from './live/controller/fault-controller.ts';
 export { TestCluster } from './cluster/test-cluster.ts';
 export type { StartClusterOptions } from './cluster/test-cluster.ts';
+export { checkMachine, MachineCheckError } from './machine/check-machine.ts';
+export type { CheckMachineOptions, MachineCheck } from './machine/check-machine.ts';
 export * from './sim/index.ts';

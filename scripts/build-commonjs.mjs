@@ -46,7 +46,7 @@ export async function buildCommonJs(root, options, logPlugins) {
   const target = join(library, 'commonjs');
   await build({
     ...options,
-    external: ['jose'],
+    external: ['jose', 'fast-check'],
     entryPoints: ENTRIES.map((entry) => `${entry}.ts`),
     outbase: root,
     outdir: target,

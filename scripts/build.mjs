@@ -40,6 +40,8 @@ process.env.GOMEMLIMIT ??= '1GiB';
 
 const root = resolve(import.meta.dirname, '..');
 const rooms = ['raft', 'storage', 'src', 'chaos'];
+/** The chaos suite runs these. */
+const examples = ['examples/key-value/machine.js', 'examples/key-value/machine.d.ts'];
 const entries = {
   flotilla: 'src/cli/main.ts',
   node: 'src/node/entry/index.ts',
@@ -216,9 +218,9 @@ async function buildLibrary() {
   rmSync(join(root, 'dist/lib'), { recursive: true, force: true });
   // `npm run types` checks.
   await run('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.build.json', '--noCheck']);
-  // tsc reads generated code through its .d.ts and copies neither.
+  // tsc reads generated code and the example through their .d.ts, and copies neither.
   const generated = filesBelow('src').filter((file) => file.includes('/generated/'));
-  for (const file of generated) {
+  for (const file of [...generated, ...examples]) {
     mkdirSync(join(root, 'dist/lib', dirname(file)), { recursive: true });
     cpSync(join(root, file), join(root, 'dist/lib', file));
   }
@@ -252,7 +254,7 @@ function isStale(product) {
     'scripts/compile-mutants.mjs',
   ];
   const others = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json', ...scripts];
-  const files = rooms.flatMap(filesBelow);
+  const files = [...rooms.flatMap(filesBelow), ...examples];
   // A folder's time moves when a file in it is removed.
   const sources = new Set([...files, ...files.map(dirname), ...others]);
   return [...sources].some((path) => statSync(join(root, path)).mtimeMs > built);

@@ -22,6 +22,7 @@ const source = (path) => readFileSync(join(root, path), 'utf8');
 const small = JSON.parse(source('chaos/mutants/small-shape.json'));
 
 function fullHint({ faults, shape = {} }) {
+  if (shape.profile === 'log') return { faults, shape };
   return { faults, shape: { ...small, ...shape, workload: { ...small.workload, ...shape.workload } } };
 }
 

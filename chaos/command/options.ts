@@ -7,8 +7,12 @@ import { parseArgs } from 'node:util';
 import { seededRandom } from '../../raft/index.ts';
 import { SIZE_NAMES } from '../cluster/index.ts';
 import { drawAdapters, SCENARIO_NAMES } from '../adapters/index.ts';
+import { drawLogShape, LOG_FAULT_NAMES, SMALL_LOG_SIZES } from '../machine/index.ts';
+import type { LogShape } from '../machine/index.ts';
 import { drawShape, FAULT_NAMES, LEFT_OUT, PROFILE_NAMES } from '../nemesis/index.ts';
-import type { FaultName, FixedShape, ProfileName, ShapeOptions } from '../nemesis/index.ts';
+import type { FixedShape } from '../nemesis/index.ts';
+import { isLogProfile } from '../seed.ts';
+import type { AnyShape, SeedShape } from '../seed.ts';
 
 /** Bad usage; the message is the user's. Exit code 64. */
 export class UsageError extends Error {
@@ -20,7 +24,7 @@ export interface RunOptions {
     | { readonly kind: 'one'; readonly seed: string }
     | { readonly kind: 'count'; readonly seeds: number; readonly from: number }
     | { readonly kind: 'minutes'; readonly minutes: number; readonly from: number | null };
-  readonly shape: ShapeOptions;
+  readonly shape: SeedShape;
   readonly jobs: number;
   /** Each seed twice, in two processes; else some. */
   readonly twice: boolean;
@@ -153,20 +157,21 @@ export function readMinutes(text = '10'): number {
   return value;
 }
 
-function readShape(text: (key: string) => string | undefined): ShapeOptions {
+function readShape(text: (key: string) => string | undefined): SeedShape {
   const profile = text('profile');
-  checkNames('profile', profile === undefined ? [] : [profile], PROFILE_NAMES);
+  checkNames('profile', profile === undefined ? [] : [profile], [...PROFILE_NAMES, 'log']);
   const faults = text('faults')?.split(',');
-  checkNames('fault', faults ?? [], FAULT_NAMES);
+  const shape = text('shape');
+  const isLog = isLogProfile({ profile, shape: shape === undefined ? {} : readFixed(shape) } as SeedShape);
+  checkNames('fault', faults ?? [], isLog ? LOG_FAULT_NAMES : FAULT_NAMES);
   const nodes = whole('--nodes', text('nodes'), 1, NODES_MAX);
   const milliseconds = whole('--ms', text('ms'), 1, 3_600_000);
-  const shape = text('shape');
   return {
-    ...(profile === undefined ? {} : { profile: profile as ProfileName }),
-    ...(faults === undefined ? {} : { faults: faults as readonly FaultName[] }),
+    ...(profile === undefined ? {} : { profile: profile as AnyShape['profile'] }),
+    ...(faults === undefined ? {} : { faults }),
     ...(nodes === null ? {} : { nodes }),
     ...(milliseconds === null ? {} : { milliseconds }),
-    ...(shape === undefined ? {} : { shape: readCampaignShape(shape) }),
+    ...(shape === undefined ? {} : { shape: isLog ? readLogShape(shape) : readCampaignShape(shape) }),
   };
 }
 
@@ -186,6 +191,24 @@ function readCampaignShape(text: string): FixedShape {
   checkNames('fault', shape.faults ?? [], FAULT_NAMES);
   checkNames('profile', shape.profile === undefined ? [] : [shape.profile], PROFILE_NAMES);
   checkNames('leftOut value', shape.leftOut === undefined ? [] : [shape.leftOut], LEFT_OUT);
+  return shape;
+}
+
+function readLogShape(text: string): Partial<LogShape> {
+  const shape = readFixed(text) as Partial<LogShape>;
+  checkNames('shape parameter', Object.keys(shape), Object.keys(drawLogShape(seededRandom('known'))));
+  checkNames('size', Object.keys(shape.sizes ?? {}), Object.keys(SMALL_LOG_SIZES));
+  checkNames('fault', shape.faults ?? [], LOG_FAULT_NAMES);
+  const { profile: _profile, faults: _faults, creepMs: _creepMs, sizes, ...numbers } = shape;
+  for (const [name, value] of Object.entries({ ...numbers, ...sizes })) {
+    const least = ['stores', 'plainLogs', 'padding', 'tailBytes'].includes(name) ? 0 : 1;
+    whole(
+      name,
+      JSON.stringify(value),
+      least,
+      ['nodes', 'voters', 'stores', 'plainLogs'].includes(name) ? NODES_MAX : 2 ** 30,
+    );
+  }
   return shape;
 }
 

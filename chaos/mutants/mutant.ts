@@ -12,8 +12,8 @@ import { fileURLToPath } from 'node:url';
 
 /** What a campaign is to draw instead of its own: makes the bug's schedule likely. */
 export interface Hint {
-  /** Names of faults and recipes. */
-  readonly faults: readonly string[];
+  /** Names of faults and recipes. Absent: as the seed draws them. */
+  readonly faults?: readonly string[];
   /** What is not to be drawn of the campaign's shape; plain JSON. */
   readonly shape?: Readonly<Record<string, unknown>>;
 }

@@ -1,6 +1,7 @@
 /** The planted bugs are still possible: each edit of each mutant has exactly one place in the tree, and seeds have caught it. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { LOG_FAULT_NAMES } from '../../chaos/machine/index.ts';
 import { chooseMutants, sampleMutants } from '../../chaos/mutants/index.ts';
 import type { Mutant as Compiled } from '../../chaos/mutants/index.ts';
 import { outcomeOf } from '../../chaos/mutants/source-mutants.ts';
@@ -32,7 +33,8 @@ it.each(named)('%s applies', (_title, { edits, hint, expects, source }) => {
     expect(replace).not.toBe(search);
     changed.set(file, parts.join(replace));
   }
-  for (const fault of hint.faults) expect(Object.keys(FAULTS)).toContain(fault);
+  const known = hint.shape?.['profile'] === 'log' ? LOG_FAULT_NAMES : Object.keys(FAULTS);
+  for (const fault of hint.faults ?? []) expect(known).toContain(fault);
   expect(expects.length).toBeGreaterThan(0);
   expect(source).not.toBe('');
 });

@@ -1,5 +1,5 @@
 /**
- * `npm run testing:runners`: installs the tarball into an empty project, and runs a simulated and a real cluster there under Jest,
+ * `npm run testing:runners`: installs the tarball into an empty project, and runs two clusters and `checkMachine` there under Jest,
  * vitest and node:test, each without configuration. It downloads Jest.
  */
 import { execFileSync } from 'node:child_process';
@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 const JEST = 'jest@30.2.0';
+const FAST_CHECK = 'fast-check@4.10.2';
 const TESTS = `
 test('simulated', async () => {
   const cluster = await startCluster({ clock: 'virtual', seed: 42 });
@@ -16,6 +17,18 @@ test('simulated', async () => {
   const sent = cluster.producer().send({ topic: 'orders', key: null, value: Buffer.from('1') });
   assert.equal((await cluster.until(sent)).offset, 0);
   cluster.close();
+}, 60000);
+
+test('checkMachine', async () => {
+  const commands = fc.record({ key: fc.string(), at: fc.date() });
+  const initial = () => ({ seen: new Map() });
+  const apply = (state, { key, at }) => {
+    if (state.seen.size === 1) console.log(new Error('apply may log').stack.split('\\n')[0]);
+    if (key === '') throw new Error('no key');
+    return { size: state.seen.set(key, { at, bytes: Buffer.from(key) }).size };
+  };
+  assert.ok((await checkMachine({ machine: { initial, apply }, commands, seed: 1, runs: 3 })).restores > 0);
+  await assert.rejects(checkMachine({ machine: { initial, apply: () => Date.now() }, commands }), /called Date.now\\(\\)\\n.*test/);
 }, 60000);
 
 test('real', async () => {
@@ -29,8 +42,9 @@ test('real', async () => {
 }, 60000);
 `;
 const REQUIRES =
-  "const assert = require('node:assert/strict');\nconst { startCluster } = require('flotilla/testing');\n";
-const IMPORTS = "import assert from 'node:assert/strict';\nimport { startCluster } from 'flotilla/testing';\n";
+  "const assert = require('node:assert/strict');\nconst fc = require('fast-check');\nconst { checkMachine, startCluster } = require('flotilla/testing');\n";
+const IMPORTS =
+  "import assert from 'node:assert/strict';\nimport fc from 'fast-check';\nimport { checkMachine, startCluster } from 'flotilla/testing';\n";
 const RUNNERS = [
   { file: 'jest.test.js', head: REQUIRES, args: ['node_modules/jest/bin/jest.js'] },
   {
@@ -49,7 +63,15 @@ try {
   writeFileSync(join(project, 'package.json'), '{"private":true}\n');
   const run = (program: string, args: readonly string[]): unknown =>
     execFileSync(program, args, { cwd: project, stdio: 'inherit' });
-  run('npm', ['install', '--no-audit', '--no-fund', '--ignore-scripts', `./${packed.trim().split('\n').at(-1)}`, JEST]);
+  run('npm', [
+    'install',
+    '--no-audit',
+    '--no-fund',
+    '--ignore-scripts',
+    `./${packed.trim().split('\n').at(-1)}`,
+    JEST,
+    FAST_CHECK,
+  ]);
   for (const { file, head, args } of RUNNERS) {
     writeFileSync(join(project, file), head + TESTS);
     run(process.execPath, [...args, file]);

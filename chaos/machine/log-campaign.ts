@@ -1,0 +1,150 @@
+/** One seed of the `log` profile: the key-value example and a plain log, embedded in the nodes' processes, under a swarm of faults. */
+import { seededRandom } from '../../raft/index.ts';
+import type { Random } from '../../raft/index.ts';
+import type { Sizes } from '../../src/log/contract.ts';
+import type { RunResult } from '../nemesis/index.ts';
+import type { NodeRecorder } from '../report/index.ts';
+import type { Decision } from '../schedule/index.ts';
+import { KeyValueWorkload } from './key-value-workload.ts';
+import { LOG_FAULT_NAMES } from './log-faults.ts';
+import type { LogFaultName } from './log-faults.ts';
+import { reachedMarkers } from './log-markers.ts';
+import { LogNodes } from './log-nodes.ts';
+import { recorderOf, runLogs } from './log-run.ts';
+import type { FaultPlan } from './log-run.ts';
+import { PlainWorkload } from './plain-workload.ts';
+import type { Call } from './workload.ts';
+
+export interface LogShape extends FaultPlan {
+  readonly profile: 'log';
+  readonly nodes: number;
+  /** Named logs that run the key-value example. */
+  readonly stores: number;
+  readonly plainLogs: number;
+  /** Mean virtual milliseconds between two bursts of calls to one log. */
+  readonly everyMs: number;
+  /** Bytes added to some values and entries. */
+  readonly padding: number;
+  readonly snapshotEveryBytes: number;
+  readonly sessionTimeoutMs: number;
+  readonly timeoutMs: number;
+  readonly maxPendingCalls: number;
+  /** Milliseconds that go by with each look at a node's clock. */
+  readonly creepMs: number;
+  readonly sizes: Partial<Sizes>;
+}
+
+export interface LogCampaignOptions {
+  readonly seed: string;
+  /** Fixes these parts. */
+  readonly shape?: Partial<LogShape> | undefined;
+  readonly decisions?: readonly Decision[] | undefined;
+  readonly onRecorder?: ((recorder: NodeRecorder) => void) | undefined;
+}
+
+export const SMALL_LOG_SIZES: Sizes = {
+  segmentBytes: 2048,
+  journalFileBytes: 64 << 10,
+  checkpointBytes: 8192,
+  tailBytes: 0,
+  batchBytes: 128,
+  snapshotChunkBytes: 128,
+};
+/** Each run draws one of these, besides its share of all faults. */
+const SPECIFIC_FAULTS: readonly LogFaultName[] = LOG_FAULT_NAMES.filter((name) =>
+  /leader|transfer|voter|learner|damage|rollback|full-disk|replace/.test(name),
+);
+
+function oneOf<T>(random: Random, first: T, ...others: readonly T[]): T {
+  return [first, ...others][random.below(others.length + 1)] ?? first;
+}
+
+export function drawLogShape(random: Random, fixed: Partial<LogShape> = {}): LogShape {
+  const founders = oneOf(random, 3, 3, 3, 3, 3, 3, 5, 1);
+  const drawnNodes = founders + (founders === 1 ? random.below(3) : oneOf(random, 0, 0, 1));
+  const nodes = fixed.nodes ?? Math.max(drawnNodes, fixed.voters ?? 1);
+  const specific = [0, 1, 2, 3].map(() => oneOf<LogFaultName>(random, 'kill', ...SPECIFIC_FAULTS));
+  const sizes = Object.entries(SMALL_LOG_SIZES).filter(() => random.below(2) === 0);
+  return {
+    profile: 'log',
+    nodes,
+    voters: fixed.nodes === undefined ? founders : nodes,
+    stores: oneOf(random, 1, 1, 1, 2),
+    plainLogs: oneOf(random, 0, 1, 1),
+    faults: [...new Set([...specific, ...LOG_FAULT_NAMES.filter(() => random.below(8) === 0)])],
+    pace: 150 + random.below(900),
+    milliseconds: 2500 + random.below(3500),
+    everyMs: oneOf(random, 60, 100, 200),
+    padding: oneOf(random, 0, 0, 600),
+    snapshotEveryBytes: oneOf(random, 512, 2048, 1 << 20),
+    sessionTimeoutMs: oneOf(random, 1000, 3_600_000, 3_600_000),
+    timeoutMs: oneOf(random, 1500, 30_000, 30_000),
+    maxPendingCalls: oneOf(random, 8, 100_000, 100_000, 100_000),
+    creepMs: oneOf(random, 0, 0.002),
+    // Preallocating a journal file of the usual size would be most of a run's cost.
+    sizes: { journalFileBytes: 256 << 10, ...Object.fromEntries(sizes) },
+    ...fixed,
+  };
+}
+
+export function smallerLogShapes({ sizes }: LogShape): readonly ((shape: LogShape) => Partial<LogShape>)[] {
+  return [
+    ({ stores }) => (stores > 0 ? { plainLogs: 0 } : {}),
+    ({ plainLogs }) => ({ stores: plainLogs > 0 ? 0 : 1 }),
+    () => ({ padding: 0 }),
+    () => ({ creepMs: 0 }),
+    ({ everyMs }) => ({ everyMs: 4 * everyMs }),
+    ...Object.keys(sizes).map((name) => (shape: LogShape) => ({
+      sizes: Object.fromEntries(Object.entries(shape.sizes).filter(([other]) => other !== name)),
+    })),
+  ];
+}
+
+export async function logCampaign({
+  seed,
+  shape: fixed,
+  decisions,
+  onRecorder,
+}: LogCampaignOptions): Promise<RunResult<LogShape>> {
+  const shape = drawLogShape(seededRandom(seed).fork('shape'), fixed);
+  const { voters, sizes, timeoutMs, maxPendingCalls, snapshotEveryBytes, sessionTimeoutMs, padding } = shape;
+  const nodes = new LogNodes({ seed, nodes: shape.nodes, voters, sizes, settings: { timeoutMs, maxPendingCalls } });
+  const { world } = nodes;
+  for (const node of nodes.numbers()) nodes.machine(node).clock.creep = shape.creepMs;
+  const workloads = [
+    ...Array.from(
+      { length: shape.stores },
+      (_, index) => new KeyValueWorkload(nodes, `store${index + 1}`, { snapshotEveryBytes, sessionTimeoutMs }, padding),
+    ),
+    ...Array.from({ length: shape.plainLogs }, (_, index) => new PlainWorkload(nodes, `plain${index + 1}`, padding)),
+  ];
+  const begin = (): void => {
+    const end = world.now() + shape.milliseconds;
+    for (const workload of workloads) {
+      const random = world.random.fork(workload.name);
+      const burst = (): void => {
+        if (world.now() >= end) return;
+        for (let left = oneOf(random, 1, 1, 1, 2, 5); left > 0; left -= 1)
+          void workload.act(
+            1 + random.below(shape.nodes),
+            random,
+            random.below(10) === 0 ? 300 * random.fraction() ** 4 : undefined,
+          );
+        world.after(-shape.everyMs * Math.log(1 - random.fraction()), burst);
+      };
+      world.after(0, burst);
+    }
+  };
+  const run = { nodes, workloads, shape, decisions, begin };
+  onRecorder?.(recorderOf(run));
+  const result = await runLogs(run);
+  const histories = workloads.flatMap((workload) => ('history' in workload ? [workload.history] : []));
+  return {
+    ...result,
+    markers: reachedMarkers({
+      nodes,
+      histories,
+      calls: workloads.flatMap(({ calls }): readonly Call<unknown>[] => calls),
+    }),
+  };
+}

@@ -1,0 +1,37 @@
+/** Rare states that a campaign of the `log` profile should reach. The report counts them; missing one fails nothing. */
+import type { LogNodes } from './log-nodes.ts';
+import type { Call } from './workload.ts';
+
+interface Seen {
+  readonly nodes: LogNodes;
+  readonly calls: readonly Call<unknown>[];
+  readonly histories: readonly { readonly restores: number; readonly installs: number }[];
+}
+
+const returned =
+  (output: string) =>
+  ({ calls }: Seen): boolean =>
+    calls.some((call) => call.output === output);
+
+export const LOG_MARKERS: Readonly<Record<string, (seen: Seen) => boolean>> = {
+  'snapshot-restored': ({ histories }) => histories.some(({ restores, installs }) => restores > installs),
+  'snapshot-installed': ({ histories }) => histories.some(({ installs }) => installs > 0),
+  'voter-added': ({ nodes }) => nodes.granted.has('add-voter'),
+  'voter-removed': ({ nodes }) => nodes.granted.has('remove'),
+  'learner-added': ({ nodes }) => nodes.granted.has('add-learner'),
+  'leadership-transferred': ({ nodes }) => nodes.granted.has('transfer'),
+  'stopped-by-disk': ({ nodes }) => nodes.ends.some(({ isData }) => isData),
+  'directory-replaced': ({ nodes }) => nodes.numbers().some((node) => nodes.machine(node).disk.wipes > 0),
+  'call-timed-out': returned('timeout'),
+  'call-aborted': returned('aborted'),
+  'call-overloaded': returned('overloaded'),
+  'call-closed': returned('closed'),
+  'call-disk-full': returned('disk-full'),
+  'outcome-unknown': returned('outcome-unknown'),
+  'append-conflict': returned('conflict'),
+  'entry-trimmed': returned('trimmed'),
+};
+
+export function reachedMarkers(seen: Seen): readonly string[] {
+  return Object.entries(LOG_MARKERS).flatMap(([name, isReached]) => (isReached(seen) ? [name] : []));
+}

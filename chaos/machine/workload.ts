@@ -1,0 +1,112 @@
+/** What the users of one named log have in common: calls that run inside a node's process, and the record of their outcomes. */
+import { millis } from '../../raft/index.ts';
+import type { CallOptions } from '../../src/log/contract.ts';
+import type { Operation } from '../report/index.ts';
+import { isTransient } from './log-nodes.ts';
+import type { Handle, LogNodes, LogUser, Process } from './log-nodes.ts';
+import { messageOf } from './machine-history.ts';
+
+export interface Call<Input> {
+  readonly process: Process;
+  readonly input: Input;
+  readonly calledAt: number;
+  returnedAt: number | null;
+  /** `failed`: the library said that it has no effect. A call that never returned is `unknown`. */
+  outcome: Operation['outcome'];
+  /** The result, or the code of the error. */
+  output: string;
+}
+
+export abstract class Workload<Log = unknown, Input = unknown> implements LogUser {
+  readonly name: string;
+  readonly calls: Call<Input>[] = [];
+  protected readonly nodes: LogNodes;
+
+  constructor(nodes: LogNodes, name: string) {
+    this.nodes = nodes;
+    this.name = name;
+    nodes.users.push(this);
+  }
+
+  abstract options(process: Process): object;
+
+  /** Writes and reads through `node`, after the faults have ended. Resolves to whether that worked. */
+  abstract probe(node: number): Promise<boolean>;
+
+  /** Throws a violation unless the recorded calls are consistent. */
+  abstract judge(): void;
+
+  protected abstract describe(input: Input): string;
+
+  opened(_process: Process, _log: Handle): void {}
+
+  /** Calls of living processes that have not returned. */
+  pending(): readonly Call<Input>[] {
+    return this.calls.filter(({ process, returnedAt }) => returnedAt === null && this.nodes.isAlive(process));
+  }
+
+  textOf({ input, returnedAt, outcome, output }: Call<Input>): string {
+    const end = returnedAt === null ? 'no response' : outcome === 'unknown' ? `${output}, outcome unknown` : output;
+    return `${this.describe(input)} → ${end}`;
+  }
+
+  operations(): readonly Operation[] {
+    return this.calls.map((call) => {
+      const { process, calledAt, returnedAt, outcome } = call;
+      return {
+        who: `node${process.node} ${this.name}`,
+        what: this.textOf(call),
+        from: calledAt,
+        until: returnedAt,
+        outcome,
+      };
+    });
+  }
+
+  /**
+   * Makes a call in the process of `node`, or of the next node that has the log open. Resolves to null if there is none, and never
+   * settles if the process dies.
+   */
+  protected async call(
+    node: number,
+    input: Input,
+    work: (log: Log, options: CallOptions, process: Process) => Promise<string>,
+    abortMs?: number,
+  ): Promise<Call<Input> | null> {
+    const { nodes } = this;
+    const process = nodes
+      .numbers()
+      .map((step, _, all) => nodes.process(1 + ((node + step - 2) % all.length)))
+      .find((each) => each?.logs.has(this.name));
+    if (process === null || process === undefined) return null;
+    const { clock } = process.ports;
+    await new Promise<void>((resolve) => clock.defer(resolve));
+    const call: Call<Input> = {
+      process,
+      input,
+      calledAt: nodes.world.now(),
+      returnedAt: null,
+      outcome: 'unknown',
+      output: '',
+    };
+    this.calls.push(call);
+    const abort = abortMs === undefined ? null : new AbortController();
+    if (abortMs !== undefined) clock.setTimer(millis(abortMs), () => abort?.abort('aborted by the workload'));
+    try {
+      call.output = await work(
+        process.logs.get(this.name) as Log,
+        abort === null ? {} : { signal: abort.signal },
+        process,
+      );
+      call.outcome = 'done';
+    } catch (error) {
+      call.output = 'error';
+      if (isTransient(error))
+        Object.assign(call, { output: error.code, outcome: error.mayHaveCommitted ? 'unknown' : 'failed' });
+      else if (nodes.isAlive(process))
+        nodes.fail('S6', `${this.describe(input)} failed on node ${process.node}: ${messageOf(error)}`);
+    }
+    call.returnedAt = nodes.world.now();
+    return call;
+  }
+}
