@@ -61,7 +61,7 @@ function upCommand(setExitCode: SetExitCode): Command {
     .option('--secure', 'use TLS, logins and ACLs, with a new CA and admin user')
     .option('--no-secure', 'restart a secure cluster without them')
     .option('--require-tls', 'like --secure, with TLS on the ports of all protocols')
-    .option('--no-require-tls', 'restart such a cluster as with --secure alone')
+    .option('--no-require-tls', 'restart a --require-tls cluster with --secure only')
     .option('--chaos', 'accept faults from `flotilla fault` and the console; for tests only')
     .option('--protocols <list>', 'also serve these protocols, such as beanstalk; or all, or none')
     .option('--detach', 'run in the background; stop with `flotilla down`')
