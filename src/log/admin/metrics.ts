@@ -58,7 +58,7 @@ export function metricsText(logs: readonly LogStatus[], store: StoreStatus): str
   return prometheusText([
     ...logs.flatMap(replicaMetrics),
     counter('embedded_journal_syncs_total', 'Rounds of writing and syncing the journal.', store.journalRounds),
-    counter('embedded_journal_bytes_total', 'Bytes written to the journal.', store.journalRoundBytes),
+    gauge('embedded_journal_bytes', 'Journal bytes written since the last checkpoint.', store.journalBytes),
     gauge('embedded_disk_waiting_bytes', 'Bytes that wait for the disk.', store.waitingBytes),
     gauge('embedded_disk_full', '1 if writes are refused for lack of space.', Number(store.isFull)),
   ]);
