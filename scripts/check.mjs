@@ -5,7 +5,8 @@
  *   2  types, lint, format, proto,    two at a time: they share no state
  *      and tools                      arrows, tidy, and the rules on planted violations
  *   3  four lanes                     e2e, whose real processes mostly wait; package, at lower priority; and at the lowest,
- *                                     simulation and properties beside chaos:check, unit and scripts, which fill the idle time
+ *                                     simulation and chaos:check, which fill the idle time. Unit, scripts and properties
+ *                                     take the first lane that is free.
  *
  * Each lane of stage 3 has one worker, because V8 needs about a minute of CPU to compile the simulator in each process.
  *
@@ -35,11 +36,11 @@ const tests = (...projects) => ({ name: projects.join(' '), projects, script: bi
 /** `nice` as in nice(1). The output of such a step is shown only if it fails. */
 const background = (nice, step) => ({ ...step, nice });
 
-const simulated = background(10, tests('simulation', 'properties'));
-const units = background(10, tests('unit', 'scripts'));
+const simulated = background(10, tests('simulation'));
+const units = background(10, tests('unit', 'scripts', 'properties'));
 const chaos = background(10, tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'));
 
-/** Each stage runs `lanes` of its entries at a time. An entry is a step, or a list of steps that run one after the other. */
+/** Each stage runs `lanes` of its steps at a time. */
 const stages = [
   { lanes: 1, entries: [tool('build', 'scripts/build.mjs', '--if-stale')] },
   {
@@ -55,7 +56,7 @@ const stages = [
   },
   {
     lanes: 4,
-    entries: fast ? [simulated, units] : [tests('e2e'), background(5, tests('package')), simulated, [chaos, units]],
+    entries: fast ? [simulated, units] : [tests('e2e'), background(5, tests('package')), simulated, chaos, units],
   },
 ];
 
@@ -137,13 +138,10 @@ async function runStage({ lanes, entries }) {
   const queue = [...entries];
   let good = true;
   const lane = async () => {
-    for (let entry = queue.shift(); entry !== undefined; entry = queue.shift()) {
-      for (const step of [entry].flat()) {
-        const since = performance.now();
-        const result = await run(step, step.projects !== undefined && step.nice === undefined);
-        good = (step.projects ? reportTests(step, result) : reportTool(step, result, since)) && good;
-        if (!good && !all) break;
-      }
+    for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
+      const since = performance.now();
+      const result = await run(step, step.projects !== undefined && step.nice === undefined);
+      good = (step.projects ? reportTests(step, result) : reportTool(step, result, since)) && good;
     }
   };
   await Promise.all(Array.from({ length: lanes }, lane));
