@@ -124,10 +124,12 @@ async function addNodes(operator, startSecured) {
 /** Returns the steps of the pages that it has not executed. */
 export async function followOperatorPages(pages, folder, basePort) {
   const operator = new Operator(pages, folder, basePort);
-  await operator.session(async () => {
-    await localClusters(operator);
-    await threeMachines(operator);
-    await addNodes(operator, await secureThem(operator));
-  });
+  await operator
+    .session(async () => {
+      await localClusters(operator);
+      await threeMachines(operator);
+      await addNodes(operator, await secureThem(operator));
+    })
+    .finally(() => rmSync(join(folder, '.flotilla/profiles.json'), { force: true }));
   return operator.steps;
 }

@@ -5,8 +5,7 @@
  * interrupted commands go through it.
  */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../e2e/deadline.ts';
 
@@ -42,8 +41,6 @@ export class Reader {
   hasUsedNpx = false;
   /** From the process ids in the page to the real ones. */
   pids = new Map();
-  /** For the profiles that a page saves. */
-  home = mkdtempSync(join(tmpdir(), 'flotilla-home-'));
 
   constructor(folder, basePort) {
     this.folder = folder;
@@ -78,7 +75,7 @@ export class Reader {
       PATH: `${join(this.folder, 'node_modules/.bin')}:${process.env.PATH}`,
       npm_config_offline: 'true',
       XDG_CONFIG_HOME: join(this.folder, '.config'),
-      FLOTILLA_HOME: this.home,
+      FLOTILLA_HOME: join(this.folder, '.flotilla'),
     };
     const child = spawn('bash', ['-c', command], {
       cwd: this.folder,
@@ -137,7 +134,6 @@ export class Reader {
       throw error;
     } finally {
       await Promise.all(this.running.map((run) => this.interrupt(run)));
-      rmSync(this.home, { recursive: true });
     }
   }
 }
