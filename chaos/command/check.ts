@@ -2,7 +2,7 @@
  * `chaos check`: what `npm test` runs of this suite.
  *
  * ```
- *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ forty seeds of this commit
+ *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ seeds of this commit: default, then log
  * ```
  * All three parts use the same workers. Exit codes as of `chaos run`.
  */
@@ -20,6 +20,7 @@ import { canaryTrouble, EXIT, runIn } from './run.ts';
 import type { RunParts } from './run.ts';
 
 const SEEDS = 40;
+const LOG_SEEDS = 8;
 
 export async function check(args: readonly string[], cores: number, parts: RunParts): Promise<number> {
   const started = performance.now();
@@ -40,7 +41,11 @@ export async function check(args: readonly string[], cores: number, parts: RunPa
     }
     const spent = (performance.now() - started) / 1000;
     process.stdout.write(`canaries caught after ${spent.toFixed(0)} s; running ${seeds} seeds starting at ${from}\n`);
-    return await runIn(pool, options, parts);
+    const brokers = await runIn(pool, options, parts);
+    if (brokers !== EXIT.nothing) return brokers;
+    const logSeeds = String(Math.min(LOG_SEEDS, Number(seeds)));
+    process.stdout.write(`running ${logSeeds} seeds of the log profile\n`);
+    return await runIn(pool, optionsWith('--profile', 'log', '--seeds', logSeeds), parts);
   } finally {
     pool.close();
   }

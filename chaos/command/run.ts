@@ -11,8 +11,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { randomInt } from 'node:crypto';
 import { inspect } from 'node:util';
+import { LOG_MARKERS } from '../machine/index.ts';
 import { writeReplay } from '../schedule/index.ts';
 import type { ReplayFile } from '../schedule/index.ts';
+import { isLogProfile } from '../seed.ts';
 import { buildId } from './build-id.ts';
 import { drawCampaign, needsWritable } from './draw.ts';
 import { seedText } from './options.ts';
@@ -74,7 +76,7 @@ class Run {
   readonly #options: RunOptions;
   readonly #parts: RunParts;
   readonly #commit = buildId();
-  readonly #tally = new Tally();
+  readonly #tally: Tally;
   readonly #pool: Pool;
   /** With the core seconds that each had used before this run. */
   readonly #workers = new Map<Worker, number>();
@@ -92,6 +94,7 @@ class Run {
     this.#pool = pool;
     this.#options = options;
     this.#parts = parts;
+    this.#tally = new Tally(isLogProfile(options.shape) ? LOG_MARKERS : undefined);
     this.#seeds = seedsOf(options.what, () => performance.now() - this.#started);
   }
 

@@ -265,7 +265,9 @@ class Planting {
       if ('edit' in mutant) return await this.#detected(mutant);
       copy = copyWith(this.#root, mutant);
       this.#copies.add(copy);
-      const hint = swarm ? null : mutant.hint;
+      // A bug of the library can only show in its own profile.
+      const unhinted = mutant.hint.shape?.['profile'] === 'log' ? { shape: { profile: 'log' } } : null;
+      const hint = swarm ? unhinted : mutant.hint;
       const { seeds, shrinks = false } = this.#options;
       const outcome = await hunt({
         program: copy.program,
