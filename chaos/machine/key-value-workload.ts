@@ -1,4 +1,4 @@
-/** Random calls of the key-value example: puts, compare-and-set on the revisions seen last, and leases that are renewed or left to expire. */
+/** Random calls of the key-value example: puts, compare-and-set on the revisions seen last, and leases that are renewed or expire. */
 import { keyValueMachine } from '../../examples/key-value/machine.js';
 import type { Command, Result, State } from '../../examples/key-value/machine.js';
 import type { Random } from '../../raft/index.ts';
