@@ -150,7 +150,7 @@ export class Peers {
   }
 
   #compare(from: NodeId, log: PeerLog, founders: Founders): void {
-    const { name, mode, voters, directory } = this.#owner.settings;
+    const { id, name, mode, voters, directory } = this.#owner.settings;
     if (this.#founders === null) {
       if (log.mode === mode) return this.#join(founders);
       return this.#owner.fail(
@@ -158,12 +158,16 @@ export class Peers {
       );
     }
     if (this.#isOurs(log)) return;
-    const agreeing = [...voters.keys()].filter((node) =>
-      sameVoters(this.#hellos.get(node)?.log.founders ?? [], founders),
-    );
-    if (2 * agreeing.length <= voters.size) return;
-    const message = `log "${name}" in ${directory} belongs to another group than that of nodes ${agreeing.join(', ')}`;
-    this.#owner.fail(new LogError('wrong-directory', message));
+    const others = new Map([...this.#hellos].filter(([, hello]) => sameVoters(hello.log.founders ?? [], founders)));
+    // Their lists count too: a node that lists only itself founds a second group when it loses its disk.
+    const theirs = [...others.values()].map((hello) => hello.log.voters).filter((list) => list.includes(id));
+    for (const list of [[...voters.keys()], ...theirs]) {
+      const agreeing = list.filter((node) => others.has(node as NodeId));
+      if (2 * agreeing.length <= list.length) continue;
+      const message = `log "${name}" in ${directory} belongs to another group than that of nodes ${agreeing.join(', ')}`;
+      const next = 'to join them, open an empty directory and list them in voters';
+      return this.#owner.fail(new LogError('wrong-directory', `${message}; ${next}`));
+    }
   }
 
   #review(node: NodeId): void {

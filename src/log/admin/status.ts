@@ -5,7 +5,7 @@ import { formatAddress } from '../../platform/ports/index.ts';
 import type { Group } from '../contract.ts';
 import type { MachineStatus } from '../machine/index.ts';
 import type { LogStatus, MemberStatus } from './api.ts';
-import { membersOf, preferredLeaderOf, reachableNodes } from './members.ts';
+import { foundersOf, membersOf, preferredLeaderOf, reachableNodes } from './members.ts';
 
 const ROLES: Readonly<Record<Status['role'], LogStatus['role']>> = {
   leader: 'leader',
@@ -48,10 +48,26 @@ function lagOf(id: NodeId, { role, leader, peers, highWatermark }: Status): numb
   return progress?.verified === true ? Math.max(0, highWatermark - progress.matchOffset) : null;
 }
 
+/** Where the `voters` option promises more than the group has, or could found a second group. */
+function voterListProblems(group: Group, members: readonly MemberStatus[]): readonly string[] {
+  const { id, voters: listed } = group.settings;
+  if (listed.size === 1 && listed.has(id) && members.some((member) => member.id !== id && member.role === 'voter'))
+    return [
+      'the voters option lists only this node, which would found a second group on an empty directory: list all voters',
+    ];
+  const known = new Set([...membersOf(group).keys(), ...foundersOf(group).map((founder) => founder.id)]);
+  return [...listed.keys()]
+    .filter((node) => !known.has(node))
+    .map(
+      (node) => `node ${node} is in the voters option but does not vote: call addVoter, or remove it from the option`,
+    );
+}
+
 function problemsOf(group: Group, members: readonly MemberStatus[], machine: MachineStatus | null): readonly string[] {
   if (group.stopped !== null) return [group.stopped.message];
   const problems: string[] = [];
   if (group.leader === null) problems.push(group.diagnosis());
+  else problems.push(...voterListProblems(group, members));
   const { failure } = group.replica.log;
   if (failure !== null) problems.push(`the log cannot be written: ${failure.reason}`);
   for (const { id, role, change, connected } of members) {
