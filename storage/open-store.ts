@@ -23,6 +23,8 @@ export interface StoreOptions {
   readonly limits: StoreLimits;
   /** A journal write or fsync failed: nothing can be promised any more. Must end the process, or cut the store off its ports. */
   readonly fatal: (reason: string) => void;
+  /** Whether an I/O error during a log's recovery marks it as damaged, so that it is rebuilt from its peers. Default: true. */
+  readonly ioErrorIsDamage?: boolean;
   /** Receives warnings for the operator. */
   readonly warn?: Warn;
 }

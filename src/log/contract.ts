@@ -102,6 +102,8 @@ export interface Host {
   readonly rpc: Rpc;
   /** The open logs, by name. */
   readonly groups: ReadonlyMap<string, Group>;
+  /** Not null while the disk has less than one segment free. Logs without a machine then refuse appends, but not `trim`. */
+  spaceError(): LogError | null;
 }
 
 /** Entry `i` has offset `base + i`. A batch of the group's own (an election, an attribute) has no entries. */

@@ -41,12 +41,14 @@ export async function openDirectory(
       openFilesMax: 256,
       tailBytesMax: sizes.tailBytes,
       tailBytesPerLogMax: sizes.tailBytes,
-      // A reserve would also refuse the trim that frees space.
+      // The store's reserve would also refuse the trim that frees space. See `Host.spaceError`.
       freeBytesMin: 0,
       flushIntervalMs: 1000,
       segmentLagMs: 50,
       referenceBytesMin: Math.ceil(sizes.batchBytes / 4),
     },
+    // Nothing rebuilds a log here, and `damaged` tells the user to give up the directory.
+    ioErrorIsDamage: false,
     warn: (message, fields) => ports.log.log('warn', message, fields),
     fatal,
   });

@@ -1,7 +1,7 @@
 /** What the logs of one directory share: the store with its journal, the peer transport, the calls between nodes and the tick timer. */
 import { incarnation as toIncarnation, millis, nodeId } from '../../raft/index.ts';
 import type { GroupId, Incarnation, NodeId, Voter } from '../../raft/index.ts';
-import type { Store } from '../../storage/index.ts';
+import type { Store, Timer } from '../../storage/index.ts';
 import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import { ListenError } from '../platform/ports/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
@@ -23,6 +23,7 @@ import { groupIdOf, recoverGroup } from './recovery.ts';
 const LOGS_MAX = 1000;
 /** With more than this waiting for the disk, no log takes further batches. */
 const BACKLOG_BYTES_MAX = 128 << 20;
+const SPACE_CHECK = millis(500);
 
 interface Opened {
   readonly store: Store;
@@ -55,6 +56,7 @@ export class LogHost implements Host, GroupHost {
   readonly #byId = new Map<GroupId, ReplicatedGroup>();
   readonly #connected = new Set<NodeId>();
   readonly #handshakeProblems = new Map<NodeId, string>();
+  #spaceTimer: Timer | undefined;
 
   static async open(given: LogPorts, settings: Settings): Promise<LogHost> {
     const secured = await securedNetwork(given, settings);
@@ -128,6 +130,7 @@ export class LogHost implements Host, GroupHost {
     this.transport.onRoom(() => this.replicas.onRoom());
     this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true });
     this.#serve();
+    this.#watchSpace();
     store.onLogFailure((group, failure) => {
       if (failure.kind === 'full') ports.log.log('error', 'the disk is full', { path: failure.path });
       else this.#byId.get(group)?.fail(failureError(failure));
@@ -180,7 +183,18 @@ export class LogHost implements Host, GroupHost {
     return this.#handshakeProblems.get(node);
   }
 
+  spaceError(): LogError | null {
+    const { freeBytes } = this.store.status();
+    const reserveBytes = this.sizes.segmentBytes;
+    if (freeBytes === null || freeBytes >= reserveBytes) return null;
+    return new LogError(
+      'disk-full',
+      `the disk is full: ${freeBytes} bytes are free, and ${reserveBytes} are reserved for trim`,
+    );
+  }
+
   async close(): Promise<void> {
+    this.#spaceTimer?.cancel();
     this.#secured.close();
     this.rpc.close();
     await this.transport.stop();
@@ -192,6 +206,12 @@ export class LogHost implements Host, GroupHost {
     } finally {
       await this.#fuse.blow();
     }
+  }
+
+  /** The store measures free space only while it writes, so it would miss space that is freed while appends are refused. */
+  #watchSpace(): void {
+    if (this.spaceError() !== null) this.store.watchSpace();
+    this.#spaceTimer = this.ports.clock.setTimer(SPACE_CHECK, () => this.#watchSpace());
   }
 
   /** Nothing is lost: the next open replays the journal. */

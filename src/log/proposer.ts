@@ -171,7 +171,7 @@ export class Proposer {
 
   /** False: the own replica leads, but has refused a batch. */
   #send(): boolean {
-    const { replica, leader, stopped, host } = this.#group;
+    const { replica, leader, stopped, host, settings } = this.#group;
     if (stopped !== null) return true;
     const { failure } = replica.log;
     if (failure !== null) {
@@ -179,11 +179,14 @@ export class Proposer {
       for (const write of this.#queue) this.#calls.reject(write, error);
       this.#appender.resignIfReplaceable();
     }
+    const noSpace = settings.mode === 'log' ? host.spaceError() : null;
+    if (noSpace !== null)
+      for (const write of this.#queue) if (!('kind' in write.content)) this.#calls.reject(write, noSpace);
     if (replica.term !== this.#term || leader === null || this.#retry !== null) return true;
     const isLocal = leader === host.self.node;
     if (!isLocal && !this.#peers.isLinked(leader)) return true;
     if (!isLocal && this.#stream === null && this.#flights.length + this.#queue.size > 0) {
-      const request = { name: this.#group.settings.name, term: this.#term, origin: this.#origin };
+      const request = { name: settings.name, term: this.#term, origin: this.#origin };
       this.#stream = host.rpc.streams.open(leader, FORWARD, request, { onEnd: () => this.#retryLater() });
       for (const { sequence, batch, after } of this.#flights) this.#stream.send({ sequence, batch, after });
     }

@@ -44,6 +44,7 @@ export interface LogHostOptions {
   readonly tails: TailBudget;
   readonly quarantine: LogEnvironment['quarantine'];
   readonly limits: StoreLimits;
+  readonly ioErrorIsDamage: boolean;
   readonly checkpointer: Checkpointer;
   readonly onFailure: (log: HostedLog, failure: LogFailure) => void;
   /** The disk is full: all logs refuse from now on. */
@@ -88,6 +89,10 @@ export class LogHost implements LogEnvironment {
 
   get quarantine(): LogEnvironment['quarantine'] {
     return this.#options.quarantine;
+  }
+
+  get ioErrorIsDamage(): boolean {
+    return this.#options.ioErrorIsDamage;
   }
 
   get freeBytes(): number | null {

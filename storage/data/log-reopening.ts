@@ -67,7 +67,7 @@ async function lookAgain(
   } catch (error) {
     const failure = failureOf(error);
     if (failure === null) throw error;
-    return broken(lasting(error, failure, record));
+    return broken(lasting(environment, error, failure, record));
   }
 }
 
@@ -127,7 +127,9 @@ async function tryRecover(
   } catch (error) {
     const failure = failureOf(error);
     if (failure === null) throw error;
-    return { failed: { failure: lasting(error, failure, record), whole: true, lossy: record.lossy || lost } };
+    return {
+      failed: { failure: lasting(environment, error, failure, record), whole: true, lossy: record.lossy || lost },
+    };
   }
 }
 
@@ -135,9 +137,9 @@ async function tryRecover(
  * What a fault of the disk means at a start. Nothing waits for space then. A sector that cannot be read is damage of this log, which
  * its peers can make good; but of metadata, without which a node can do nothing.
  */
-function lasting(error: unknown, failure: LogFailure, { group }: GroupRecord): LogFailure {
+function lasting(environment: LogEnvironment, error: unknown, failure: LogFailure, { group }: GroupRecord): LogFailure {
   const isLocal = error instanceof DiskError && error.kind === 'io' && group !== METADATA_GROUP;
-  if (isLocal) return { ...failure, kind: 'damaged' };
+  if (isLocal && environment.ioErrorIsDamage) return { ...failure, kind: 'damaged' };
   return failure.kind === 'full' ? { ...failure, kind: 'disk' } : failure;
 }
 

@@ -319,6 +319,7 @@ async function construct(
     keyValue: meta,
     tails: new TailBudget(limits.tailBytesMax, limits.tailBytesPerLogMax),
     limits,
+    ioErrorIsDamage: options.ioErrorIsDamage ?? true,
     checkpointer,
     ...tellers(listeners, fatal, () => host.requestCheckpoint()),
   });

@@ -47,6 +47,8 @@ export interface LogEnvironment {
   readonly readAhead: ReadAhead;
   /** See `StoreLimits`. Infinite while the directory's format has no references. */
   readonly referenceBytesMin: number;
+  /** See `StoreOptions`. */
+  readonly ioErrorIsDamage: boolean;
   /** See `data/quarantine.ts`. */
   readonly quarantine: {
     copy(log: string, bytes: number, write: (directory: string) => Promise<void>): Promise<boolean>;

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { LogError } from '../../src/log/errors.ts';
 import type { Log } from '../../src/log/open-log.ts';
-import { at, bytes, contents, rejection, SimNodes } from './harness.ts';
+import { at, bytes, contents, rejection, SimNodes, SMALL_SIZES } from './harness.ts';
 
 async function started(seed: string, options: Parameters<SimNodes['openAll']>[0] = {}) {
   const nodes = new SimNodes(seed);
@@ -208,6 +208,46 @@ describe('a disk', () => {
       expect(texts.filter((each) => each !== 'doubtful')).toEqual(['start', 'after']);
     },
   );
+
+  it.each([
+    ['close', 'read'],
+    ['close', 'list'],
+    ['kill', 'write'],
+    ['kill', 'open'],
+  ] as const)('is not called damaged when, after a %s, one %s fails during recovery', async (ending, operation) => {
+    const nodes = new SimNodes(`recovery ${operation}`, 1);
+    const log = await nodes.open(1);
+    await nodes.run(log.append(bytes('kept')));
+    if (ending === 'kill') nodes.machine(1).kill();
+    else await nodes.run(log.close());
+    nodes.machine(1).disk.inject({ operation, path: 'log-default' });
+    expect((await rejection(nodes.open(1))).code).toBe('disk');
+    expect(await nodes.run(contents(await nodes.open(1)))).toEqual(['kept']);
+  });
+
+  it.each([1, 3])('that appends have filled has room left for a trim (%i voters)', async (count) => {
+    const nodes = new SimNodes('reserve', count, { ...SMALL_SIZES, segmentBytes: 100_000 });
+    const logs: Log[] = [];
+    for (const id of nodes.ids) logs.push(await nodes.open(id));
+    const log = at(logs, 1);
+    let last = await nodes.run(log.append(bytes('first')));
+    await nodes.world.runFor(1000);
+    for (const { disk } of nodes.ids.map((id) => nodes.machine(id))) disk.capacityBytes = disk.usedBytes() + 700_000;
+    await nodes.world.runFor(1000);
+    const fill = async (): Promise<void> => {
+      for (;;) {
+        last = await log.append(Buffer.alloc(10_000));
+        await new Promise<void>((resolve) => nodes.world.after(50, resolve));
+      }
+    };
+    expect(await nodes.failure(fill())).toMatchObject({ code: 'disk-full', mayHaveCommitted: false });
+    expect(log.status().problems).toEqual([expect.stringContaining('the disk is full')]);
+    expect(log.metrics()).toContain('flotilla_embedded_disk_full 1');
+    await nodes.run(log.trim(last));
+    await nodes.world.runFor(2000);
+    await nodes.run(log.append(bytes('after')));
+    expect(await nodes.run(contents(log))).toHaveLength(2);
+  });
 
   it('that is full refuses local appends, lets the others go on, and catches up once it has room', async () => {
     const { nodes, leader, follower, log } = await started('full');

@@ -22,7 +22,11 @@ const checkId = (id: unknown): NodeId => checkInteger('id', id, 0, 2 ** 31 - 1) 
 export function statusPages(host: Host): StatusPages {
   const logs = (): LogStatus[] =>
     [...host.groups.values()].map((group) => reporters.get(group)?.() ?? logStatus(group, 0, null));
-  return { status: () => ({ logs: logs() }), metrics: () => metricsText(logs(), host.store.status()) };
+  const metrics = (): string => {
+    const store = host.store.status();
+    return metricsText(logs(), { ...store, isFull: store.isFull || host.spaceError() !== null });
+  };
+  return { status: () => ({ logs: logs() }), metrics };
 }
 
 export function adminApi(group: Group, machineStatus?: () => MachineStatus): GroupAdmin {

@@ -69,7 +69,9 @@ function problemsOf(group: Group, members: readonly MemberStatus[], machine: Mac
   if (group.leader === null) problems.push(group.diagnosis());
   else problems.push(...voterListProblems(group, members));
   const { failure } = group.replica.log;
+  const noSpace = group.host.spaceError();
   if (failure !== null) problems.push(`the log cannot be written: ${failure.reason}`);
+  else if (noSpace !== null && group.settings.mode === 'log') problems.push(noSpace.message);
   for (const { id, role, change, connected } of members) {
     if (change !== null)
       problems.push(`${change} voter ${id} is not complete${connected ? '' : ': it is not connected'}`);
