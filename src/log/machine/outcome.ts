@@ -15,7 +15,7 @@ export interface Failure {
   readonly code?: string | number;
 }
 
-/** A primitive result, any other result encoded, or a failure. */
+/** A small primitive result, any other result encoded, or a failure. */
 export type Outcome = undefined | null | boolean | number | bigint | string | Buffer | Failure;
 
 export class Outcomes {
@@ -30,7 +30,9 @@ export class Outcomes {
   }
 
   ofResult(result: unknown): Outcome {
-    if (isPrimitive(result)) return result as Outcome;
+    // A UTF-16 code unit takes at most three bytes.
+    if (typeof result === 'string' ? result.length * 3 <= this.#bytesMax : isPrimitive(result))
+      return result as Outcome;
     try {
       const bytes = this.#writer.encode(result, 'its result', this.#bytesMax);
       return bytes ?? { kind: 'bad-result', message: `its result is larger than maxEntryBytes (${this.#bytesMax})` };

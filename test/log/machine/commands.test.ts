@@ -215,6 +215,13 @@ describe('apply', () => {
     expect((await failure(node.submit(200))).message).toContain('larger than maxEntryBytes');
     expect(await items(node)).toEqual([0, 200]);
   });
+
+  it('limits a string result like any other', async () => {
+    const machine = { ...list, apply: (_state, length) => 'é'.repeat(length) };
+    const node = await new FakeCluster().open(1, machine, { settings: { maxEntryBytes: 100 } });
+    expect(await node.submit(45)).toHaveLength(45);
+    expect(await failure(node.submit(55))).toMatchObject({ code: 'bad-result' });
+  });
 });
 
 describe('query', () => {
