@@ -26,6 +26,8 @@ class Submission extends UserCall {
 interface Batch {
   readonly sequence: number;
   calls: readonly Submission[];
+  /** How many of its proposals have committed or still may. */
+  proposals: number;
 }
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
@@ -149,7 +151,7 @@ export class Submitter implements SessionListener {
       return;
     if (this.#session === null) return this.#token === null ? this.#open() : undefined;
     while (this.#queue.size > 0 && this.#batches.length < BATCHES_IN_FLIGHT) {
-      const batch = { sequence: this.#nextSequence++, calls: this.#takeCalls() };
+      const batch = { sequence: this.#nextSequence++, calls: this.#takeCalls(), proposals: 0 };
       this.#batches.push(batch);
       this.#send(this.#session, batch);
     }
@@ -175,17 +177,31 @@ export class Submitter implements SessionListener {
     this.#propose(encodeControl({ kind: 'open-session', token: this.#token, timeoutMs: this.#timeoutMs }));
   }
 
-  #send(session: number, { sequence, calls }: Batch): void {
+  #send(session: number, batch: Batch): void {
+    const { sequence, calls } = batch;
     const settled = this.#batches[0]?.sequence ?? sequence;
-    this.#propose(encodeBatch({ session, sequence, settled, attempt: this.#attempt }, calls));
+    batch.proposals += 1;
+    this.#propose(encodeBatch({ session, sequence, settled, attempt: this.#attempt }, calls), batch);
   }
 
-  #propose(entry: Buffer): void {
+  #propose(entry: Buffer, batch?: Batch): void {
     const attempt = this.#attempt;
-    this.#group.propose([entry], { immediate: true }).then(undefined, () => {
-      // The calls wait on until their own deadline.
+    this.#group.propose([entry], { immediate: true }).then(undefined, (error: LogError) => {
+      if (batch !== undefined && !error.mayHaveCommitted) batch.proposals -= 1;
+      // After any other error, the calls wait until their own deadline.
+      if (error.code === 'disk-full') this.#refuse(error, batch);
       if (attempt === this.#attempt) this.#resendSoon();
     });
+  }
+
+  /** Fails the calls that cannot have committed. Their batch is sent again, empty, only if a later one needs its sequence used. */
+  #refuse(error: LogError, batch: Batch | undefined): void {
+    for (const call of this.#queue) this.#pending.reject(call, error);
+    if (batch?.proposals !== 0) return;
+    for (const call of batch.calls) this.#pending.reject(call, error);
+    this.#release(batch);
+    const needed = this.#batches.findLastIndex(({ proposals, calls }) => proposals > 0 || calls.length > 0) + 1;
+    this.#nextSequence -= this.#batches.splice(needed).length;
   }
 
   #resendSoon(): void {
@@ -227,7 +243,7 @@ export class Submitter implements SessionListener {
       call.isSent = false;
       if (call.settled) this.#dequeue(call);
     }
-    this.#batches = [];
+    for (const batch of this.#batches.splice(0)) batch.calls = [];
     this.#session = null;
     this.flushSoon();
   }

@@ -58,6 +58,23 @@ describe('a replicated state machine', () => {
     expect(await items(2)).toEqual(range(1, 40));
   });
 
+  it('refuses commands while its disk is full, and applies none of them later', async () => {
+    const { nodes, logs, items, leader, follower } = await started('full');
+    await nodes.run(logs.get(leader).submit('first'));
+    const { disk } = nodes.machine(leader);
+    disk.capacityBytes = disk.usedBytes();
+    for (const _ of range(1, 30)) {
+      await nodes.run(logs.get(follower).submit('x'.repeat(1000)));
+      await nodes.world.runFor(50);
+    }
+    const refused = { code: 'disk-full', mayHaveCommitted: false };
+    for (const item of range(1, 3)) expect(await nodes.failure(logs.get(leader).submit(item))).toMatchObject(refused);
+    disk.capacityBytes = Number.POSITIVE_INFINITY;
+    await nodes.world.runFor(5000);
+    expect(await nodes.run(logs.get(leader).submit('last'))).toBe(32);
+    expect(await items(leader)).toEqual(await items(follower));
+  });
+
   it('releases the directory when the state cannot be loaded', async () => {
     const { nodes, logs, open, items } = await started('version');
     await nodes.run(logs.get(1).submit('kept'));

@@ -50,6 +50,23 @@ describe('exactly once', () => {
     expect(await items(one)).toEqual(['first', 'a', 'b', 'c']);
   });
 
+  it('fails a command as disk-full only if no earlier proposal of it can commit', async () => {
+    const cluster = new FakeCluster();
+    const node = await cluster.open(1, list);
+    await node.submit('first');
+    cluster.holding = true;
+    const doubtful = node.submit('doubtful');
+    await cluster.settle();
+    cluster.held.pop().lose();
+    const refused = failure(node.submit('refused'));
+    await cluster.advance(25);
+    for (const proposal of cluster.release()) proposal.refuse();
+    expect(await refused).toMatchObject({ code: 'disk-full', mayHaveCommitted: false });
+    await cluster.advance(25);
+    await Promise.all([doubtful, node.submit('last')]);
+    expect(await items(node)).toEqual(['first', 'doubtful', 'last']);
+  });
+
   it('keeps the order when proposals commit in reverse', async () => {
     const { cluster, one, two } = await pair();
     const { calls, proposals } = await hold(cluster, two, ['a', 'b']);

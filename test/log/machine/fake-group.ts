@@ -68,6 +68,7 @@ export class FakeCluster {
 class FakeGroup {
   stopped: LogError | null = null;
   isSendingSnapshot = false;
+  replica = { highWatermark: 0 };
   logStart = 0;
   /** Receives no batches. */
   lagging = false;
@@ -103,6 +104,7 @@ class FakeGroup {
       const proposal = {
         entries,
         resolve,
+        refuse: () => reject(new LogError('disk-full', 'the disk is full')),
         lose: () => reject(new LogError('timeout', 'lost', { mayHaveCommitted: true })),
       };
       if (this.#cluster.holding) this.#cluster.held.push(proposal);
