@@ -27,6 +27,8 @@ const RETRY_DELAY = millis(25);
 export class Queries<State> {
   readonly #group: Group;
   readonly #pending: UserCalls;
+  /** What was known to be committed at the start. Until that is replayed, the state is older than before the restart. */
+  readonly #recovered: number;
   readonly #writer = new PlainWriter(false);
   readonly #reader = new PlainReader();
   /** Null while the state is changing. */
@@ -40,6 +42,7 @@ export class Queries<State> {
   constructor(group: Group, pending: UserCalls) {
     this.#group = group;
     this.#pending = pending;
+    this.#recovered = group.replica.highWatermark;
   }
 
   query(read: (state: State) => unknown, options: QueryOptions | undefined): Promise<never> {
@@ -51,6 +54,7 @@ export class Queries<State> {
       if (typeof stale !== 'boolean') throw new LogError('invalid-argument', 'stale must be true or false');
       const query = new Query<State>(resolve, reject, options, this.#drop);
       query.read = read;
+      query.barrier = this.#recovered;
       this.#pending.add(query);
       if (stale) this.#runOrWait(query);
       else this.#confirmSoon(query);

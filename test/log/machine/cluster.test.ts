@@ -58,6 +58,16 @@ describe('a replicated state machine', () => {
     expect(await items(2)).toEqual(range(1, 40));
   });
 
+  it('replays what it knew to be committed before it answers a stale query', async () => {
+    const { nodes, logs } = await started('survivor');
+    for (const item of range(1, 5)) await nodes.run(logs.get(1).submit(item));
+    await nodes.run(logs.get(1).close());
+    for (const id of nodes.ids) nodes.machine(id).kill();
+    const opening = openLogOn(nodes.ports(1), { ...nodes.options(1), machine });
+    const read = opening.then((log) => log.query((state) => state.items, { stale: true }));
+    expect(await nodes.run(read)).toEqual(range(1, 5));
+  });
+
   it('refuses commands while its disk is full, and applies none of them later', async () => {
     const { nodes, logs, items, leader, follower } = await started('full');
     await nodes.run(logs.get(leader).submit('first'));
