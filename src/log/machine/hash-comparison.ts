@@ -18,6 +18,19 @@ export class HashComparison {
     this.#onDivergence = onDivergence;
   }
 
+  /** A mismatch in the newest comparison with any node. */
+  get divergence(): Divergence | null {
+    const compared = new Set<number>();
+    for (const [, { own, reports }] of [...this.#byOffset].sort(([left], [right]) => right - left)) {
+      for (const report of reports.values()) {
+        if (own?.version !== report.version || compared.has(report.node)) continue;
+        if (own.hash !== report.hash) return divergenceOf(own, report);
+        compared.add(report.node);
+      }
+    }
+    return null;
+  }
+
   computed(own: HashReport): void {
     const hashes = this.#at(own.offset);
     hashes.own = own;
@@ -32,9 +45,8 @@ export class HashComparison {
     if (own !== null) this.#compare(own, report);
   }
 
-  #compare(own: HashReport, { node, offset, version, hash }: HashReport): void {
-    if (version !== own.version || hash === own.hash) return;
-    this.#onDivergence({ offset, local: { id: own.node, hash: own.hash }, remote: { id: node, hash } });
+  #compare(own: HashReport, report: HashReport): void {
+    if (report.version === own.version && report.hash !== own.hash) this.#onDivergence(divergenceOf(own, report));
   }
 
   #at(offset: number): Hashes {
@@ -43,4 +55,8 @@ export class HashComparison {
     if (this.#byOffset.size > OFFSETS_KEPT) this.#byOffset.delete(Math.min(...this.#byOffset.keys()));
     return hashes;
   }
+}
+
+function divergenceOf(own: HashReport, { node, offset, hash }: HashReport): Divergence {
+  return { offset, local: { id: own.node, hash: own.hash }, remote: { id: node, hash } };
 }

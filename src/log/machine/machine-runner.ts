@@ -50,11 +50,11 @@ class MachineRunner<State> {
   readonly #machine: Machine<State, unknown, unknown>;
   readonly #settings: CheckedSettings;
   readonly #pending: UserCalls;
+  readonly #hashes = new HashComparison((divergence) => this.#diverged(divergence));
   readonly #environment: StateEnvironment<State>;
   /** Null while a snapshot is restored. No other reference to the old state may outlive that, or memory would hold both. */
   #replicated: ReplicatedState<State> | null = null;
   #progress = { applied: 0, commands: 0, sessions: 0 };
-  #divergence: Divergence | null = null;
 
   constructor(group: Group, machine: Machine<State, unknown, unknown>, settings: CheckedSettings) {
     this.#group = group;
@@ -62,10 +62,9 @@ class MachineRunner<State> {
     this.#settings = settings;
     this.#pending = new UserCalls(group);
     const outcomes = new Outcomes(group.settings.maxEntryBytes);
-    const hashes = new HashComparison((divergence) => this.#diverged(divergence));
     this.submitter = new Submitter(group, this.#pending, outcomes, settings.sessionTimeoutMs);
     this.queries = new Queries(group, this.#pending);
-    this.snapshotter = new Snapshotter(group, machine, settings, this.#pending, hashes);
+    this.snapshotter = new Snapshotter(group, machine, settings, this.#pending, this.#hashes);
     const budget = WorkBudget.of(group.host.ports.clock);
     this.#environment = {
       machine,
@@ -73,7 +72,7 @@ class MachineRunner<State> {
       budget,
       outcomes,
       listener: this.submitter,
-      onHash: (report) => hashes.reported(report),
+      onHash: (report) => this.#hashes.reported(report),
     };
   }
 
@@ -109,7 +108,7 @@ class MachineRunner<State> {
       pendingCalls: this.#pending.size,
       snapshot: newest === null ? null : { ...newest },
       snapshotError: error?.message ?? null,
-      divergence: this.#divergence,
+      divergence: this.#hashes.divergence,
     };
   }
 
@@ -193,7 +192,6 @@ class MachineRunner<State> {
   #diverged(divergence: Divergence): void {
     const { offset, local, remote } = divergence;
     const { sink, host } = this.#group;
-    this.#divergence = divergence;
     sink.log('error', 'replicas have diverged: apply is not deterministic, or a snapshot lost state', {
       offset,
       hash: local.hash,

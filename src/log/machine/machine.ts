@@ -21,7 +21,7 @@ export interface Machine<State, Command, Result> {
    * Changes `state` in place, deterministically. Commands run one at a time, also if this returns a promise.
    * Throwing rejects the command. An I/O error stops this replica instead.
    */
-  apply(state: State, command: Command, context: ApplyContext): Result | Promise<Result>;
+  apply: (state: State, command: Command, context: ApplyContext) => Result | Promise<Result>;
   /** Recognises further errors of `apply` that are caused by this host and not by the command. */
   isFatal?(error: unknown): boolean;
   /** The version of the state's layout, stored in each snapshot. Default 1. */
@@ -87,7 +87,7 @@ export interface MachineStatus {
   readonly snapshot: SnapshotInfo | null;
   /** Why the last snapshot failed; null if it succeeded. */
   readonly snapshotError: string | null;
-  /** The latest one since this replica was opened. */
+  /** The latest mismatch, until the same two nodes agree on a later snapshot. */
   readonly divergence: Divergence | null;
 }
 

@@ -163,6 +163,24 @@ describe('state hashes', () => {
     expect(await reports(lines, { ...lines, apply: double })).toEqual(['1,2', '2,1']);
   });
 
+  it('stop being reported once the replica that differed is repaired', async () => {
+    const cluster = new FakeCluster();
+    const one = await cluster.open(1, sum);
+    const two = await cluster.open(2, { ...sum, apply: double });
+    const compared = async () => {
+      await one.submit(1);
+      await one.snapshot();
+      await cluster.settle();
+    };
+    await compared();
+    await compared();
+    expect(one.machineStatus().divergence).toMatchObject({ remote: { id: 2 } });
+    await two.group.close();
+    const repaired = await cluster.open(2, sum, { stored: one.group.stored });
+    await compared();
+    expect([one, repaired].map((node) => node.machineStatus().divergence)).toEqual([null, null]);
+  });
+
   it('are not compared across versions', async () => {
     expect(await reports(sum, { ...sum, apply: double, version: 2 })).toEqual([]);
   });
