@@ -168,7 +168,8 @@ export class PlainWriter {
       return this.#open(Tag[type], value, items, null, collection[Symbol.iterator]());
     }
     if (type === 'Date') {
-      this.#checkProperties(value, 0);
+      // Fake timers give each date a `constructor` of its own.
+      this.#checkProperties(value, Object.hasOwn(value, 'constructor') ? 1 : 0);
       return this.#double(Tag.Date, Number(value));
     }
     this.#binary(value, type);
@@ -293,6 +294,8 @@ function typeOf(value: object): string | null {
   if (prototype === Buffer.prototype) return 'Buffer';
   if (prototype === Map.prototype) return 'Map';
   if (prototype === Set.prototype) return 'Set';
+  // oxlint-disable-next-line no-restricted-globals -- under fake timers it is a subclass, which the reader constructs too
+  if (prototype === Date.prototype) return 'Date';
   if (prototype === null) return null;
   const { constructor } = prototype;
   if (typeof constructor !== 'function' || constructor.prototype !== prototype) return 'a custom prototype';

@@ -1,7 +1,7 @@
 /** The encoding of commands, results and plain state restores a value exactly, or says which part it cannot restore. */
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { copyPlain, decodePlain, encodePlain } from '../../../src/log/machine/plain-data.ts';
 import { PlainReader } from '../../../src/log/machine/plain-reader.ts';
 import { PlainWriter } from '../../../src/log/machine/plain-writer.ts';
@@ -107,6 +107,13 @@ describe('plain data', () => {
     expect(() => writer.encode({ a: [{}, () => 1] }, 'command')).toThrow('command.a[1] is a function');
     expect(writer.encode({ a: 'x'.repeat(100) }, 'command', 50)).toBe(null);
     expect(decodePlain(writer.encode({ a: [{}] }, 'command'))).toEqual({ a: [{}] });
+  });
+
+  it("takes the dates of a test runner's fake timers", () => {
+    vi.useFakeTimers({ toFake: ['Date'] });
+    onTestFinished(() => void vi.useRealTimers());
+    // oxlint-disable-next-line no-restricted-globals -- a fixed date, not the clock
+    expect(streamed(copyPlain(new Date(5)), 100).getTime()).toBe(5);
   });
 
   it('refuses truncated bytes', () => {
