@@ -85,6 +85,7 @@ export async function checkMachine<State, Command, Result>(
   return inShieldedProcess(async () => {
     const total = { seed, runs, commands: 0, rejected: 0, faults: 0, restores: 0 };
     let rejection = '';
+    let hasChanged = false;
     for (let run = 0; run < runs; run += 1) {
       const played = await play(
         options,
@@ -102,10 +103,15 @@ export async function checkMachine<State, Command, Result>(
       }
       total.faults += Object.values(result.faults).reduce((sum, count) => sum + count, 0);
       total.restores += restores;
+      hasChanged ||= applied.some(({ state }) => state !== applied[0]?.state);
     }
     if (total.rejected > 0 && total.rejected === total.commands)
       throw new Error(
         `checkMachine checked nothing: apply threw for all ${total.commands} commands; the last was ${rejection}`,
+      );
+    if (!hasChanged)
+      throw new Error(
+        'checkMachine checked nothing: no command changed the state; apply must change it in place, and private fields need observe',
       );
     return total;
   });

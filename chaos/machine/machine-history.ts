@@ -6,7 +6,7 @@
  * States are compared as text, without the machine's own `save` or `hash`, which may be what is wrong.
  */
 import { inspect } from 'node:util';
-import { copyPlain } from '../../src/log/machine/index.ts';
+import { copyPlain, saveState } from '../../src/log/machine/index.ts';
 import type { ApplyContext, Machine } from '../../src/log/machine/index.ts';
 import type { World } from '../sim/index.ts';
 import { Violation } from '../workload/index.ts';
@@ -169,6 +169,18 @@ export class MachineHistory<State, Command, Result> {
     const broken = this.#brokenInvariant(state);
     if (broken !== null)
       this.#fail('S5', `the invariant ${broken} after command ${index}, in the state ${excerpt(own.state, 0)}`);
+    this.#checkPlain(state, index);
+  }
+
+  /** The few snapshots of a run would miss a value that is in the state only for a while. */
+  #checkPlain(state: State, index: number): void {
+    const { machine } = this.#subject;
+    if (machine.save !== undefined || machine.capture !== undefined) return;
+    try {
+      for (const _chunk of saveState(machine, state) as Iterable<Uint8Array>);
+    } catch (error) {
+      this.#fail('S2', `a snapshot after command ${index} would have failed: ${messageOf(error)}`);
+    }
   }
 
   #brokenInvariant(state: State): string | null {

@@ -41,7 +41,8 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
     const onDivergence = ({ offset, local, remote }: Divergence): void =>
       this.nodes.fail(
         'S1',
-        `the snapshots of nodes ${local.id} and ${remote.id} at offset ${offset} have different hashes`,
+        `the snapshots of nodes ${local.id} and ${remote.id} at offset ${offset} have different hashes: ` +
+          'equal states must give equal hashes, and later commands must not change what capture returns',
       );
     return { ...this.#settings, machine, onDivergence };
   }

@@ -101,6 +101,19 @@ describe('a wrong machine', () => {
     );
   });
 
+  test('that returns a new state instead of changing it does not pass', async () => {
+    const apply = (state: Counter, { add }: { add: number }): number => ({ ...state, total: state.total + add }).total;
+    await expect(check({ apply }, { ...SMALL, runs: 1 })).rejects.toThrow(/checked nothing.*in place/);
+  });
+
+  test('whose state is not plain data between two snapshots fails', async () => {
+    const apply = (state: Counter): number =>
+      Object.assign(state, { next: ++state.calls === 1 ? () => 1 : null }).calls;
+    const error = await failure({ apply }, { nodes: 1, runs: 1 });
+    expect(error).toMatchObject({ commands: [{ add: 1 }], faults: [] });
+    expect(error.message).toMatch(/after command 1.*state\.next is a function/);
+  });
+
   test('that rejects every command does not pass', async () => {
     const apply = (): never => {
       throw new Error('typo');
