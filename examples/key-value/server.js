@@ -29,8 +29,13 @@ function failure({ code, message, mayHaveCommitted = false }) {
 }
 
 async function serve(request, response) {
-  const [status, body] = await respond(request).catch(failure);
-  response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`);
+  const send = ([status, body]) => {
+    const text = `${JSON.stringify(body)}\n`; // throws for a value that is nested too deeply
+    response.writeHead(status, { 'content-type': 'application/json' }).end(text);
+  };
+  await respond(request)
+    .then(send)
+    .catch((error) => send(failure(error)));
 }
 
 const server = createServer((request, response) => void serve(request, response));
