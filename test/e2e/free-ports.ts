@@ -19,7 +19,7 @@ export async function freeBasePort(nodes: number): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt += 1) {
     const base = LOWEST + Math.floor((Math.random() * (HIGHEST - LOWEST)) / 10) * 10;
     const ports = DISTANCES.flatMap((distance) => Array.from({ length: nodes }, (_, node) => base + distance + node));
-    const free = await Promise.all(ports.map(isFree));
+    const free = await Promise.all([...new Set(ports)].map(isFree));
     if (free.every(Boolean)) return base;
   }
   throw new Error('no free ports');
