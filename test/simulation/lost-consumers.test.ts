@@ -1,8 +1,9 @@
 /** What happens to the messages of a worker that dies, and to the neighbours of a record that a share group cannot process. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { QueueWorker } from '../../src/client/api/worker.ts';
 import { receiveMessages } from '../../src/client/index.ts';
+import { SessionMemory } from '../../src/server/session-memory.ts';
 import { ACCEPT, RELEASE, ShareMember } from './share-member.ts';
 
 const upTo = (count) => Array.from({ length: count }, (_, index) => index);
@@ -122,20 +123,45 @@ it('serves a share group member from a queue whose lock is longer than the proto
   expect(taken).toMatchObject([{ value: 'long' }]);
 });
 
-it('prefetches only what fits into the session memory, and still delivers everything in order', async () => {
+it('prefetches only what fits into the session memory, and still delivers everything', async () => {
   const cluster = await startCluster({ nodes: 1, clock: 'virtual', settings: { 'memory.budget.bytes': 256 << 20 } });
   const queue = await cluster.until(cluster.connect().queue('q', { lock: '30m' }));
-  for (const _ of upTo(20)) await cluster.until(queue.send(Buffer.alloc(1_000_000)));
-  const [kafka, offsets, held] = [cluster.client(), [], []];
-  await cluster.until(kafka.topic('q'));
-  const options = { consumerId: 'c', max: 20, maxBytes: 1, waitMs: 500 };
-  while (held.length < 20) {
-    for (const { offset } of await cluster.until(receiveMessages(kafka, 1, { topic: 'q' }, options)))
+  const [clients, offsets] = [upTo(6).map(() => cluster.client()), []];
+  const poll = async (index) => {
+    const options = { consumerId: `c${index}`, max: 5, waitMs: 100 };
+    for (const { offset } of await cluster.until(receiveMessages(clients[index], 1, { topic: 'q' }, options)))
       offsets.push(offset);
-    await cluster.pass(100);
-    held.push(20 - (await cluster.until(queue.counts())).ready - offsets.length);
+  };
+  for (const index of upTo(6)) await cluster.until(clients[index].topic('q')).then(() => poll(index));
+  for (const _ of upTo(24)) await cluster.until(queue.send(Buffer.alloc(1_000_000)));
+  await cluster.pass(100);
+  // One user gets three quarters of half of 32 MiB.
+  expect((await cluster.until(queue.counts())).ready).toBeGreaterThanOrEqual(12);
+  for (const round of upTo(18)) await poll(round % 6);
+  expect([offsets.length, new Set(offsets).size]).toEqual([24, 24]);
+});
+
+it.each([1, 3])('keeps the order of a group when node %i returns what it has prefetched', async (node) => {
+  const cluster = await startCluster({ nodes: 3, seed: 1, clock: 'virtual' });
+  const client = cluster.connect();
+  await cluster.until(client.createTopic('q', { config: { 'queue.mode': 'queue', 'queue.order': 'group' } }));
+  const queue = await cluster.until(client.queue('q'));
+  const resize = vi.spyOn(SessionMemory.prototype, 'resize').mockImplementation((_user, _before, after) => after < 500);
+  const [kafka, offsets] = [cluster.client(), []];
+  await cluster.until(kafka.topic('q'));
+  const send = async () => {
+    for (const index of upTo(60)) {
+      void queue.send(Buffer.alloc(index % 3 === 0 ? 1000 : 10), { key: 'k' });
+      await kafka.sleep(1);
+    }
+  };
+  void send();
+  for (let polls = 0; offsets.length < 60 && polls < 100; polls += 1) {
+    const options = { consumerId: 'c', max: 100, waitMs: 100 };
+    for (const { offset } of await cluster.until(receiveMessages(kafka, node, { topic: 'q' }, options)))
+      offsets.push(offset);
+    await cluster.pass(polls % 7);
   }
-  expect([offsets.length, offsets]).toEqual([20, offsets.toSorted((left, right) => left - right)]);
-  // Three quarters of half of 32 MiB.
-  expect(Math.max(...held)).toBeLessThanOrEqual(12);
+  resize.mockRestore();
+  expect([offsets.length, offsets]).toEqual([60, offsets.toSorted((left, right) => left - right)]);
 });

@@ -30,6 +30,7 @@ export class ConsumerSession {
   #bufferedBytes = 0;
   #chargedBytes = 0;
   #hasCredit = true;
+  #isReturning = false;
   #source: Source | null = null;
   #state: 'open' | 'idle' | 'draining' | 'closed' = 'open';
   #error: QueueError | null = null;
@@ -123,12 +124,12 @@ export class ConsumerSession {
   }
 
   #onDeliveries(deliveries: readonly Delivery[]): void {
-    if (this.#state !== 'open') return this.#return(deliveries);
     for (const delivery of deliveries) {
       this.#buffer.push(delivery);
       this.#bufferedBytes += messageBytes(delivery);
     }
-    if (this.#respond === null) this.#adjustCredit();
+    if (this.#state !== 'open') this.#dropBuffer();
+    else if (this.#respond === null) this.#adjustCredit();
     else this.#respond();
   }
 
@@ -140,11 +141,18 @@ export class ConsumerSession {
   }
 
   #adjustCredit(): void {
-    const fits = this.#charge(this.#bufferedBytes);
-    if (!fits) this.#dropBuffer();
-    const hasRoom = fits && this.#bufferedBytes < QUEUE_LIMITS.bytes;
+    if (!this.#charge(this.#bufferedBytes)) void this.#returnOverflow();
+    const hasRoom = !this.#isReturning && this.#bufferedBytes < QUEUE_LIMITS.bytes;
     if (hasRoom !== this.#hasCredit) this.#consumer?.setCredit(hasRoom ? Infinity : 0);
     this.#hasCredit = hasRoom;
+  }
+
+  /** Takes nothing until these messages and those on their way are back in the queue, so that none overtakes another. */
+  async #returnOverflow(): Promise<void> {
+    this.#isReturning = true;
+    await Promise.all([...this.#dropBuffer(), this.#consumer?.drain()]);
+    this.#isReturning = false;
+    if (this.#respond !== null) this.#adjustCredit();
   }
 
   #charge(bytes: number): boolean {
@@ -153,15 +161,11 @@ export class ConsumerSession {
     return fits;
   }
 
-  #dropBuffer(): void {
-    this.#return(this.#buffer.splice(0));
+  #dropBuffer(): readonly unknown[] {
     this.#bufferedBytes = 0;
     this.#charge(0);
-  }
-
-  #return(deliveries: readonly Delivery[]): void {
     // If this fails, their locks expire instead.
-    for (const delivery of deliveries) void this.#consumer?.settle(delivery, RETURN);
+    return this.#buffer.splice(0).map((delivery) => this.#consumer?.settle(delivery, RETURN));
   }
 
   #setTimer(delayMs: number, callback: () => void): void {
