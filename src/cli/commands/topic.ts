@@ -6,7 +6,7 @@ import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { bytesText, counted, facts, table } from '../output.ts';
+import { bytesText, counted, facts, listing, table } from '../output.ts';
 import { configValues } from '../units.ts';
 import type { MoveOptions } from '../placement/moves.ts';
 
@@ -74,14 +74,8 @@ export async function listTopics(context: CliContext, options: { readonly intern
     each.underReplicated,
     each.leaderless,
   ]);
-  await show(context, {
-    value: items,
-    items,
-    table: () =>
-      rows.length === 0
-        ? 'no topics; create one with `flotilla topic create <name>`'
-        : table(['topic', 'partitions', 'replicas', 'under-replicated', 'leaderless'], rows),
-  });
+  const headers = ['topic', 'partitions', 'replicas', 'under-replicated', 'leaderless'];
+  await show(context, listing(items, 'no topics; create one with `flotilla topic create <name>`', headers, rows));
 }
 
 interface LeaderReplicas {

@@ -15,6 +15,7 @@ import type { Millis } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { Alarm, inBatches, PartitionTerm, PartitionWriter, recordBytes, writeError } from '../log/index.ts';
 import type { PartitionLog } from '../log/index.ts';
+import { sleep } from '../../platform/ports/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import { ERROR_CODES } from '../../kafka-wire/index.ts';
 import type { WireCodec } from '../../kafka-wire/index.ts';
@@ -238,19 +239,9 @@ export class TransactionPartition {
 
   /** Resolves when the id is not ending any more, or a transition of it is committed, or after `timeout`. */
   #nextTransition(transactionalId: string, timeout: Millis): Promise<void> {
-    return new Promise((resolve) => {
-      const waiters = this.#waiting.get(transactionalId) ?? new Set();
-      this.#waiting.set(transactionalId, waiters);
-      const timer = this.options.clock.setTimer(timeout, () => {
-        waiters.delete(wake);
-        resolve();
-      });
-      const wake = (): void => {
-        timer.cancel();
-        resolve();
-      };
-      waiters.add(wake);
-    });
+    const waiters = this.#waiting.get(transactionalId) ?? new Set();
+    this.#waiting.set(transactionalId, waiters);
+    return sleep(this.options.clock, timeout, waiters);
   }
 
   #sendMarkers(transactionalId: string, ending: Transaction): void {

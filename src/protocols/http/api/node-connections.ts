@@ -1,6 +1,6 @@
 /** Lists and closes this node's client connections for the node that serves an HTTP request. That node has authorized the request. */
 import type { Static } from '@sinclair/typebox';
-import { millis } from '../../../../raft/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
 import { userName } from '../../../security/index.ts';
 import type { Principal } from '../../../security/index.ts';
 import type { ConnectionInfo } from '../../../server/index.ts';
@@ -114,12 +114,9 @@ export class NodeConnections {
     const { clock } = this.#node.options.ports;
     if (this.#firstWindow === null && clock.now() - this.#sampler.sampledAt > WINDOW_MAX_MS) {
       this.#sample();
-      this.#firstWindow = new Promise((resolve) => {
-        clock.setTimer(millis(WINDOW_MIN_MS), () => {
-          this.#sample();
-          this.#firstWindow = null;
-          resolve();
-        });
+      this.#firstWindow = sleep(clock, WINDOW_MIN_MS).then(() => {
+        this.#sample();
+        this.#firstWindow = null;
       });
     }
     await this.#firstWindow;
