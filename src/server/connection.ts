@@ -73,7 +73,7 @@ const BYTES_PER_MS = 32;
 const PROGRESS_BYTES = 32_000;
 /** A connection may start so many requests at a time even if the node's work budget is used up. */
 const REQUESTS_PER_TURN = 32;
-/** A client that is gone keeps its deliveries for this long while its last requests wait. Those are then dropped. */
+/** A client that is gone may block others for this long while its last requests wait. Those are then dropped. */
 const GONE_MS = 1000;
 export const DONE: CloseCause = { kind: 'done', message: 'the client has closed the connection' };
 export const SHUTDOWN: CloseCause = { kind: 'shutdown', message: 'the node is shutting down or fenced' };
@@ -153,7 +153,7 @@ export class ClientConnection implements ConnectionInfo {
       evict: (bytes) =>
         this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
       client: () => `${this.protocol} ${this.login.caller.host} ${this.principal}`,
-      waitsForNode: () => this.#isYielding || this.meter?.waitsForBuffer === true,
+      waitsForNode: () => this.#isYielding || (!this.isGone && this.meter?.waitsForBuffer === true),
       isThrottled: () => !this.isGone && this.meter?.isWaiting === true,
     });
   }
@@ -358,8 +358,7 @@ export class ClientConnection implements ConnectionInfo {
   checkDeadlines(now: number): void {
     if (this.#cause !== null) return;
     const { loginMs, requestMs, idleMs } = this.limits;
-    if (this.isGone && now - this.activeAt >= GONE_MS && this.#session.holdsDeliveries?.() === true)
-      return this.close();
+    if (this.isGone && now - this.activeAt >= GONE_MS && this.#session.blocksOthers?.() === true) return this.close();
     if (!this.login.isAuthenticated && now - this.#openedAt > loginMs)
       return this.abort({ kind: 'login-timeout', message: `no login within ${loginMs} ms` });
     const elapsed = now - (this.#requestAt ?? now);

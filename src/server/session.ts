@@ -59,8 +59,8 @@ export interface Session<Request = unknown> {
   onLoginEnded?(message: string): void;
   /** The client will send no more, and with `connection.isGone` receives no more. Without this method a half-close ends both directions. */
   onHangUp?(): void;
-  /** True: others wait for its unacknowledged messages, so its last requests must not wait for long once it is gone. */
-  holdsDeliveries?(): boolean;
+  /** True: it holds what others may wait for, such as deliveries or an exclusive name. Once it is gone, it is closed soon. */
+  blocksOthers?(): boolean;
   /** The client has hung up and all its requests have started: close once they are finished. Called after every further advance. */
   finish(): void;
   /** Called once. Releases what the client holds. What it writes is still sent. */

@@ -294,3 +294,14 @@ it.each([
   await clock.advance(20_000);
   expect([throttled.socket.closed, waiting.socket.closed]).toEqual([closed, 'no']);
 });
+
+it('does not let a broken connection that waits for the publish buffer keep others from the request memory', async () => {
+  const { clock, connect } = node({ memory: { requests: 1024 * KIB } });
+  const [broken, other] = [connect(), connect('User:b')];
+  Object.assign(broken, { mayStart: false }).connection.meter = { isWaiting: true, waitsForBuffer: true };
+  broken.handler.onLeftover(Buffer.from(`x\n${'x'.repeat(700 * KIB)}\n`));
+  broken.handler.onClose('reset');
+  other.send('x'.repeat(100 * KIB));
+  await clock.advance(10_000);
+  expect([other.connection.isPaused, other.socket.closed]).toEqual([false, 'no']);
+});

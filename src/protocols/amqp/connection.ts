@@ -143,8 +143,9 @@ export class AmqpConnection implements Session<Command> {
     this.onCongestion();
   }
 
-  holdsDeliveries(): boolean {
-    return [...this.#channels.values()].some(({ consuming }) => consuming.holdsDeliveries);
+  blocksOthers(): boolean {
+    const ownsQueues = 'owner' in this.#state && this.#state.owner.ownsQueues;
+    return ownsQueues || [...this.#channels.values()].some(({ consuming }) => consuming.isActive);
   }
 
   onLoginEnded(message: string): void {

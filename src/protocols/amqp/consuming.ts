@@ -66,8 +66,8 @@ export class Consuming {
     this.#channel = channel;
   }
 
-  get holdsDeliveries(): boolean {
-    return this.#uncommitted.length > 0 || this.#unacked.find(() => true) !== undefined;
+  get isActive(): boolean {
+    return this.#consumers.size > 0 || this.#uncommitted.length > 0 || this.#unacked.find(() => true) !== undefined;
   }
 
   list(): ConsumerInfo[] {

@@ -107,7 +107,7 @@ export class BeanstalkConnection implements ServerSession<Command> {
     else reservations.stopWaiting();
   }
 
-  holdsDeliveries(): boolean {
+  blocksOthers(): boolean {
     return this.consumers().some(({ unacknowledged }) => unacknowledged > 0);
   }
 

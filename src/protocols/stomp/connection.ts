@@ -128,8 +128,8 @@ export class StompConnection implements Session<Frame | Refusal> {
     this.#session?.subscriptions.updateCredit(isFlowing);
   }
 
-  holdsDeliveries(): boolean {
-    return this.consumers().some(({ unacknowledged }) => unacknowledged > 0);
+  blocksOthers(): boolean {
+    return this.consumers().length > 0 || (this.#session?.context.clientId ?? null) !== null;
   }
 
   onHangUp(): void {

@@ -60,6 +60,7 @@ export interface Routing {
 /** Owns exclusive queues. */
 export interface Owner {
   readonly vhost: string;
+  readonly ownsQueues: boolean;
   /** Cheap. */
   session(): Session;
   /** Closes its sessions and deletes its exclusive queues. It need not be awaited. */

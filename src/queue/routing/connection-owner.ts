@@ -16,6 +16,10 @@ export class ConnectionOwner implements Owner {
     this.#onClosed = onClosed;
   }
 
+  get ownsQueues(): boolean {
+    return this.#parts.owned.size > 0;
+  }
+
   session(): Session {
     const session: Session = new OwnerSession(this.#parts, () => this.#sessions.delete(session));
     this.#sessions.add(session);

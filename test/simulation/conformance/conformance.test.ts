@@ -348,3 +348,45 @@ it('HTTP refuses the API to an address that leaves responses unread while their 
   expect([await statusOf('/api/v1/session'), await statusOf('/healthz')]).toEqual([429, 200]);
   await expectOthersServed(driver);
 });
+
+const driverOf = (name: string): Driver => DRIVERS.find(({ protocol }) => protocol === name);
+
+it.each([
+  ['an AMQP consumer', 'amqp', ({ wire }) => wire.send(1, 'basic.consume', { queue: rig.queue, exclusive: true })],
+  ['an exclusive queue', 'amqp', ({ wire }) => wire.send(1, 'queue.declare', { queue: 'mine', exclusive: true })],
+  ['a STOMP subscription', 'stomp', (client) => void orClosed(client.consume(rig.queue, () => undefined))],
+  ['a client id', 'stomp', null],
+])('a throttled client that has vanished does not keep %s', async (_what, protocol, take) => {
+  const client = take === null ? await rig.connect(driverOf(protocol)) : await rig.logIn(driverOf(protocol));
+  if (take !== null) take(client);
+  else await rig.wait(client.wire.logIn({ login: 'alice', passcode: passwordOf('alice'), 'client-id': 'mine' }));
+  await rig.setQuota('user', 'alice', 'producer_byte_rate', 100);
+  await cluster.wait(rig.queues.declare('elsewhere'));
+  for (let sent = 0; sent < 3; sent += 1) void orClosed(client.publish('elsewhere', 'x'.repeat(10_000)));
+  await cluster.run(100);
+  client.wire.destroy();
+  await cluster.until(() => rig.entriesOf(client).length === 0, 7000, 'it is closed');
+});
+
+it("gRPC calls that publish nothing do not wait for their user's producer_byte_rate", async () => {
+  const [producer, consumer] = [await rig.logIn(driverOf('rocketmq.grpc')), await rig.logIn(driverOf('rocketmq.grpc'))];
+  await rig.setQuota('user', 'alice', 'producer_byte_rate', 1000);
+  await rig.setQuota('user', 'alice', 'request_rate', 20);
+  await rig.wait(producer.publish(rig.queue, 'x'.repeat(30_000)));
+  const began = cluster.world.now();
+  await cluster.wait(Promise.all(times(60, () => consumer.wire.call('Heartbeat', {}))));
+  expect(cluster.world.now() - began).toBeLessThan(4000);
+});
+
+it('small HTTP publishes without a content-length run together under a quota', async () => {
+  const client = await rig.logIn(driverOf('http'));
+  const timeOfPublishes = async (): Promise<number> => {
+    const began = cluster.world.now();
+    expect(await cluster.wait(Promise.all(times(30, () => client.publish(rig.queue, 'x'))))).not.toContain(false);
+    return cluster.world.now() - began;
+  };
+  await timeOfPublishes();
+  const unlimited = await timeOfPublishes();
+  await rig.setQuota('user', 'alice', 'producer_byte_rate', 10 << 20);
+  expect(await timeOfPublishes()).toBeLessThan(3 * unlimited);
+});

@@ -31,13 +31,15 @@ export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServ
   /** The owner of each running request. */
   const running = { requests: [] as string[], streams: [] as string[] };
   /** The last throttled upload of each owner. They wait for their quota one by one, with their bodies still in the sockets. */
-  const uploads = new Map<string, Promise<HttpAnswer>>();
-  const inTurn = (owner: string, call: QuotaCall, start: () => Promise<HttpAnswer>): Promise<HttpAnswer> => {
-    const turn = Promise.resolve(uploads.get(owner))
-      .then(() => untilAdmitted(call, [['producer_byte_rate', 0]]))
-      .then(start);
+  const uploads = new Map<string, Promise<void>>();
+  const inTurn = async (owner: string, call: QuotaCall, start: (onSmall: () => void) => Promise<HttpAnswer>) => {
+    let end = (): void => undefined;
+    const [previous, turn] = [uploads.get(owner), new Promise<void>((resolve) => (end = resolve))];
     uploads.set(owner, turn);
-    return turn.finally(() => uploads.get(owner) === turn && uploads.delete(owner));
+    void turn.then(() => uploads.get(owner) === turn && uploads.delete(owner));
+    await previous;
+    await untilAdmitted(call, [['producer_byte_rate', 0]]);
+    return start(end).finally(end);
   };
   return endpoints.map((endpoint) => ({
     method: endpoint.method,
@@ -57,7 +59,8 @@ export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServ
           'retry-after': '1',
         });
       owners.push(owner);
-      const start = () => serve(endpoint, services, call, () => void owners.splice(owners.indexOf(owner), 1));
+      const start = (onSmall?: () => void): Promise<HttpAnswer> =>
+        serve(endpoint, services, call, () => void owners.splice(owners.indexOf(owner), 1), onSmall);
       const own = { node: services.node, ...call };
       return isThrottledUpload(endpoint, own) ? inTurn(owner, own, start) : start();
     },
@@ -76,6 +79,7 @@ async function serve(
   services: ApiServices,
   call: RouteCall,
   onEnd: () => void,
+  onSmall?: () => void,
 ): Promise<HttpAnswer> {
   let client: KafkaClient | undefined;
   const timeoutMs = endpoint.method === 'GET' && endpoint.streams !== true ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS;
@@ -90,7 +94,7 @@ async function serve(
       ...services,
       ...call,
       query,
-      body: await bodyOf(endpoint, services, call),
+      body: await bodyOf(endpoint, services, call, onSmall),
       kafka,
     });
     if (typeof result === 'function') {
@@ -113,10 +117,12 @@ async function serve(
   }
 }
 
-async function bodyOf(endpoint: Endpoint, { node }: ApiServices, { request }: RouteCall): Promise<unknown> {
+/** @param onSmall ends the turn of an upload of unknown size that has turned out to be small */
+async function bodyOf(endpoint: Endpoint, { node }: ApiServices, { request }: RouteCall, onSmall?: () => void) {
   const { method, path, query, body, rawBody } = endpoint;
   if (body === undefined && (method !== 'POST' || query === undefined)) return null;
   const bytes = await readBytes(request);
+  if (bytes.length < UPLOAD_BYTES_MIN) onSmall?.();
   if (body === undefined) {
     const effect = 'this route takes its options as query parameters';
     if (!/^\s*(\{\s*\})?$/.test(bytes.toString().trim()))

@@ -114,6 +114,7 @@ export class GrpcSession implements Session<Step> {
   }
 
   isBusy(): boolean {
+    if (this.#ready.values().next().value?.method.traffic !== 'publish') return false;
     return this.#services?.client.admission.prepay(this.#partialBytes, this.#server.messageBytesMax) === false;
   }
 
