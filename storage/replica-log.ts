@@ -208,6 +208,8 @@ export interface ReplicaLog {
    * promise (which rejects with the log's failure when a batch does not check). Empty when `from` ≥ limit.end.
    */
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun>;
+  /** A read from below this offset goes to disk. */
+  readonly tailStart: Offset;
   /** First record with timestamp ≥ `timestamp`, below `end`; null when none. */
   findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null>;
   /** The first record with the largest timestamp, below `end`; null when empty. */

@@ -6,6 +6,7 @@ import type { ClientConnection } from './connection.ts';
 import { ConnectionRegistry } from './connections.ts';
 import { ClientListener } from './listener.ts';
 import type { ListenerHost, ListenerOptions, ListenerPort } from './listener.ts';
+import { ReadTurns } from './read-turns.ts';
 import { RequestMemory } from './request-memory.ts';
 import { ResponseMemory } from './response-memory.ts';
 import { SessionMemory } from './session-memory.ts';
@@ -37,6 +38,7 @@ export class ClientServer implements ListenerHost {
   readonly connections = new ConnectionRegistry();
   readonly requests: RequestMemory;
   readonly responses: ResponseMemory;
+  readonly turns: ReadTurns;
   readonly sessions: SessionMemory;
   readonly limit: ClientServerOptions['limit'];
   /** Connections that were closed because they did not read while response memory was short. */
@@ -59,6 +61,7 @@ export class ClientServer implements ListenerHost {
     this.limit = limit;
     this.requests = new RequestMemory(memory.requests, ports.clock);
     this.responses = new ResponseMemory(memory.responses, () => this.#onResponseMemory());
+    this.turns = new ReadTurns(ports.clock, () => this.responses.left);
     this.sessions = new SessionMemory(memory.sessions);
   }
 

@@ -15,6 +15,7 @@ import { ClientLogin } from './login.ts';
 import { Output } from './output.ts';
 import { UNPAUSED_BYTES } from './request-memory.ts';
 import type { RequestAccount, RequestMemory } from './request-memory.ts';
+import type { ReadTurns } from './read-turns.ts';
 import type { ResponseMemory } from './response-memory.ts';
 import type { SessionMemory } from './session-memory.ts';
 import type { CloseCause, ConsumerInfo, Session } from './session.ts';
@@ -52,6 +53,7 @@ export interface SharedResources {
   readonly security: Security;
   readonly requests: RequestMemory;
   readonly responses: ResponseMemory;
+  readonly turns: ReadTurns;
   readonly sessions: SessionMemory;
   nextId(): number;
 }
@@ -164,6 +166,10 @@ export class ClientConnection implements ConnectionInfo {
 
   get bytesOut(): number {
     return this.#output.bytes;
+  }
+
+  get turns(): ReadTurns {
+    return this.#options.shared.turns;
   }
 
   get isClosed(): boolean {

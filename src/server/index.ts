@@ -7,6 +7,7 @@ export { ClientServer } from './client-server.ts';
 export type { ClientConnection, ConnectionLimits, ProtocolStats } from './connection.ts';
 export type { ConnectionInfo } from './connections.ts';
 export type { ClientListener, ListenerPort } from './listener.ts';
+export type { Reader, ReadTurns } from './read-turns.ts';
 export { OrderedReplies } from './replies.ts';
 export type { CloseCause, ConsumerInfo, Session } from './session.ts';
 export { startHeartbeat } from './heartbeat.ts';

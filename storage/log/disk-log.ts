@@ -187,6 +187,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
     this.#policy.pass(() => this.pipeline.submit(steps, this.#settings.flush, done));
   }
 
+  get tailStart(): Offset {
+    return this.#tail.begin;
+  }
+
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun> {
     const failed = this.health.offlineError();
     return failed === null ? this.#reader.read(from, limit) : Promise.reject(failed);

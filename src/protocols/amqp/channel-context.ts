@@ -1,6 +1,6 @@
 /** What the parts of a channel share, and the AMQP error for each routing error. */
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
-import type { Reader, ReadTurns } from '../../queue/pull/index.ts';
+import type { Reader, ReadTurns } from '../../server/index.ts';
 import type { RoutingError, RoutingErrorCode, Session } from '../../queue/routing/index.ts';
 import type { Admission, ClientConnection, MemoryCharge } from '../../server/index.ts';
 import type { NodeServices } from '../index.ts';

@@ -1,7 +1,6 @@
 /** AMQP 0-9-1 as RabbitMQ speaks it, as an adapter on routing. */
 import type { ProtocolConfig } from '../../config/index.ts';
 import { limitedLog } from '../../platform/ports/index.ts';
-import { ReadTurns } from '../../queue/pull/index.ts';
 import type { NodeServices, ProtocolServer } from '../index.ts';
 import type { Server } from './channel-context.ts';
 import { AmqpConnection } from './connection.ts';
@@ -15,7 +14,7 @@ export function createServer(node: NodeServices, config: ProtocolConfig): Protoc
     heartbeatSeconds: Number(config.settings['amqp.heartbeat.seconds']),
     bodyBytesMax: Number(config.settings['amqp.max.message.bytes']),
     isGuestLocal: config.settings['amqp.guest.loopback.only'] === 'true',
-    turns: new ReadTurns(clock, () => node.clients.responses.left),
+    turns: node.clients.turns,
     newConsumerTag: () => `amq.ctag-${crypto.randomBytes(16).toString('base64url')}`,
   };
   return node.clients.listener({

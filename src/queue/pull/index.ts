@@ -1,6 +1,6 @@
 /**
  * The reads that any node asks of a partition's leader for consumers that keep their own offsets: pulls, offsets, single messages
- * and searches by key. RocketMQ's remoting protocol loads this module, and AMQP its `ReadTurns`.
+ * and searches by key. RocketMQ's remoting protocol loads this module.
  */
 import { offset as toOffset } from '../../../raft/index.ts';
 import type { LogRecord } from '../../../storage/batch/index.ts';
@@ -15,8 +15,6 @@ import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
 import { readPage } from './pages.ts';
 
 export type { Pulled, PullRequest } from './leader-pull.ts';
-export { ReadTurns } from './read-turns.ts';
-export type { Reader } from './read-turns.ts';
 export { SharedWaits } from './shared-waits.ts';
 
 /** How the protocol sees records. The leader applies it, so that skipped records never cross the network. */

@@ -189,6 +189,10 @@ export class MemoryReplicaLog implements ReplicaLog {
     for (const go of this.#heldReads.splice(0)) go();
   }
 
+  get tailStart(): Offset {
+    return this.readsHeld ? this.logEnd : this.logStart;
+  }
+
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun> {
     this.reads += 1;
     const { damage } = this;

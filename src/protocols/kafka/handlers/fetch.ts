@@ -74,6 +74,11 @@ interface Fetching {
 /** Partitions that a fetch reads before it asks the work budget. */
 const UNBUDGETED_TARGETS = 256;
 
+/** A round that reads from disk reserves this much response memory. What it has read counts as `gathered`. */
+const DISK_READ_BYTES = 1 << 20;
+/** The round must be repeated when it is its turn to read from disk. */
+const NEEDS_TURN = { kind: 'needs-turn' } as const;
+
 /** Nothing to answer with yet. What was read is not kept: a client may wait for hours. */
 interface TooLittle {
   readonly kind: 'too-little';
@@ -151,7 +156,12 @@ function outcomeOf(
  * One round: reads all targets in order, but for those of which it is known that nothing is there. What lies in memory is
  * read at once, work budget permitting. Answers when there is enough, or `deadline` is over.
  */
-async function readAll(fetching: Fetching, session: OpenSession | null, deadline: number): Promise<Result | TooLittle> {
+async function readAll(
+  fetching: Fetching,
+  session: OpenSession | null,
+  deadline: number,
+  mayUseDisk: boolean,
+): Promise<Result | TooLittle | typeof NEEDS_TURN> {
   const { isolationLevel } = fetching.request;
   const outcomes: FetchOutcome[] = [];
   let left = fetching.bytesMax;
@@ -186,6 +196,10 @@ async function readAll(fetching: Fetching, session: OpenSession | null, deadline
     if (elsewhere !== null) {
       outcomes.push(elsewhere);
       continue;
+    }
+    if (!mayUseDisk && target.fetchOffset < hosted.replica.log.tailStart) {
+      fetching.gathered.bytes -= fetching.bytesMax - left;
+      return NEEDS_TURN;
     }
     const wanted = Math.min(left, target.bytesMax);
     const room = fetching.limits.bytesLeft() - fetching.gathered.bytes;
@@ -326,9 +340,15 @@ async function fetchUntilEnough(
   context: RequestContext,
 ): Promise<Result> {
   const { clock } = fetching.broker;
+  const { inTurn } = context;
   const deadline = clock.now() + Math.max(0, fetching.request.maxWaitMs);
   for (;;) {
-    const result = await readAll(fetching, session, deadline);
+    const first = await readAll(fetching, session, deadline, inTurn === undefined);
+    const result =
+      first.kind === 'needs-turn' && inTurn !== undefined
+        ? await inTurn(Math.min(fetching.bytesMax, DISK_READ_BYTES), () => readAll(fetching, session, deadline, true))
+        : first;
+    if (result.kind === 'error' || result.kind === 'needs-turn') return { kind: 'none' };
     if (result.kind !== 'too-little') return result;
     const woken = await waitForNews(fetching, result.seen, Math.max(0, deadline - clock.now()), context);
     if (woken === 'gone') return { kind: 'none' };

@@ -27,6 +27,11 @@ export interface RequestContext {
   readonly sasl?: Pick<ClientSession, 'handshake' | 'authenticate'> | null;
   /** Absent for calls between nodes. */
   readonly listener?: ListenerIdentity;
+  /** Runs `read` when the response memory has room for `bytes`. An error: the connection has closed. Absent between nodes. */
+  readonly inTurn?: <Result>(
+    bytes: number,
+    read: () => Promise<Result>,
+  ) => Promise<Result | { readonly kind: 'error' }>;
   /**
    * Calls back (once) when the connection is gone; the result takes the callback back. For parked requests.
    * @param consumers the queue consumers that end with it, for the node's registry

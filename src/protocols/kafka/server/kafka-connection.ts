@@ -166,7 +166,19 @@ export class KafkaConnection implements Session<Buffer> {
     return this.#turns.length > 0;
   }
 
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
+  mayRead(): boolean {
+    return !this.#connection.isCongested;
+  }
+
+  readonly #inTurn: NonNullable<RequestContext['inTurn']> = (bytes, read) =>
+    this.#connection.turns.run(this, bytes, read);
+
   onCongestion(): void {
+    if (!this.#connection.isCongested) this.#connection.turns.advance();
     if (this.#connection.isBacklogged) this.#connection.advance();
     else this.#startTurns();
   }
@@ -188,6 +200,7 @@ export class KafkaConnection implements Session<Buffer> {
       kind === 'done' && this.#connection.isGone && !this.#session.failed ? this.#takeReceivedProduces() : [];
     this.#closed = true;
     this.#throttle.close();
+    this.#connection.turns.advance();
     for (const turn of this.#turns.splice(0)) if (!turn.started) this.#account.release(turn.bytes);
     this.#startAfterClose(received);
     for (const callback of [...this.#gone.keys()]) callback();
@@ -263,6 +276,7 @@ export class KafkaConnection implements Session<Buffer> {
       listener: this.#listener,
       caller: this.#session.caller,
       sasl: this.#usesSasl ? this.#session : null,
+      inTurn: this.#inTurn,
       onGone: (callback, consumers) => {
         if (this.#closed) callback();
         else this.#gone.set(callback, consumers);

@@ -3,7 +3,8 @@ import type { ProtocolConfig } from '../../../config/index.ts';
 import { GroupMembers, GroupOffsets, Replies, UserMemory } from '../../../coordinators/pull-groups/index.ts';
 import { formatAddress, limitedLog } from '../../../platform/ports/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
-import { defineLogCalls, ReadTurns, SharedWaits } from '../../../queue/pull/index.ts';
+import { defineLogCalls, SharedWaits } from '../../../queue/pull/index.ts';
+import type { ReadTurns } from '../../../server/index.ts';
 import type { LogCalls } from '../../../queue/pull/index.ts';
 import type { NodeServices } from '../../index.ts';
 import { RocketServer } from '../server.ts';
@@ -35,7 +36,7 @@ export class Broker extends RocketServer {
     this.address = formatAddress(config.advertised);
     this.storeHost = encodeAddress(this.address);
     this.logs = defineLogCalls(node.queues.leaders, this.clock, logFormat(this.filters, this.encoder));
-    this.turns = new ReadTurns(this.clock, () => node.clients.responses.left);
+    this.turns = node.clients.turns;
     this.offsets = new GroupOffsets(node);
     this.groups = new GroupMembers(node, memory);
     this.replies = new Replies(node, memory);

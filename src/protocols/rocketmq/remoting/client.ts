@@ -3,7 +3,7 @@ import { millis } from '../../../../raft/index.ts';
 import type { GroupClient } from '../../../coordinators/pull-groups/index.ts';
 import type { Producer } from '../../../queue/check-backs/index.ts';
 import type { CheckBack } from '../../../queue/message-service/index.ts';
-import type { Reader } from '../../../queue/pull/index.ts';
+import type { Reader } from '../../../server/index.ts';
 import type { ClientConnection } from '../../../server/index.ts';
 import { RocketClient } from '../client.ts';
 import type { Broker } from './broker.ts';

@@ -1,8 +1,8 @@
 /** Starts reads only while the node has memory for their responses. Readers take turns, so one with many reads cannot starve the others. */
-import { millis } from '../../../raft/index.ts';
-import type { Clock } from '../../platform/ports/index.ts';
-import { queueError } from '../service/index.ts';
-import type { QueueError } from '../service/index.ts';
+import { millis } from '../../raft/index.ts';
+import type { Clock } from '../platform/ports/index.ts';
+import { queueError } from '../queue/service/index.ts';
+import type { QueueError } from '../queue/service/index.ts';
 
 /** A read that takes longer waits for a leader. It holds no messages yet, and must not hold up the reads of other partitions. */
 const TURN = millis(1000);
