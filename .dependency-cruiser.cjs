@@ -53,7 +53,8 @@ const forbidden = [
   },
   {
     name: 'log-imports-no-broker-code',
-    comment: 'flotilla/log is a library: it and the modules that it imports use only raft, storage, platform and replication.',
+    comment:
+      'flotilla/log is a library: it and the modules that it imports use only raft, storage, platform and replication.',
     from: { path: '^src/(log|replication/(peer|replica|rpc))/' },
     to: { path: '^src/(client|message|kafka-wire|replication/legacy-rpc)/' },
   },
