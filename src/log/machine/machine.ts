@@ -21,7 +21,7 @@ export interface Machine<State, Command, Result> {
    * Changes `state` in place, deterministically. Commands run one at a time, also if this returns a promise.
    * Throwing rejects the command. An I/O error stops this replica instead.
    */
-  apply: (state: State, command: Command, context: ApplyContext) => Result | Promise<Result>;
+  apply(state: State, command: Command, context: ApplyContext): Result | Promise<Result>;
   /** Recognises further errors of `apply` that are caused by this host and not by the command. */
   isFatal?(error: unknown): boolean;
   /** The version of the state's layout, stored in each snapshot. Default 1. */
