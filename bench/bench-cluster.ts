@@ -93,7 +93,14 @@ export async function makeTopic(
   partitions: number,
   configs: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  await client.retry(() => new AdminClient(client).createTopic({ name, partitions, replicationFactor: 3, configs }));
+  let attempts = 0;
+  await client.retry(async () => {
+    attempts += 1;
+    // An attempt that timed out may have created it.
+    if (attempts > 1) await client.refresh([name]);
+    if (attempts > 1 && client.metadata.topics.get(name)?.partitions.length === partitions) return;
+    await new AdminClient(client).createTopic({ name, partitions, replicationFactor: 3, configs });
+  });
   await until(`topic ${name}`, 30_000, async () => {
     await client.refresh([name]);
     const known = client.metadata.topics.get(name)?.partitions ?? [];

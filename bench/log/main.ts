@@ -1,6 +1,6 @@
 /**
  * `npm run task -- log:speed [flotilla] [etcd] [dledger] [failover]`: three processes of each system in turn, with 200-byte writes
- * through the leader. Each phase runs for five seconds, after a warm-up of the same kind.
+ * through the leader. Each phase runs for ten seconds, after a warm-up of the same kind.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -49,7 +49,7 @@ async function main(names: readonly string[]): Promise<number> {
     const processes = new Processes();
     const figures = new Figures(name, name === 'dledger' ? 'os' : 'always', (figure) => all.push(figure));
     try {
-      await part({ directory, ports, seconds: 5, processes }, figures);
+      await part({ directory, ports, seconds: 10, processes }, figures);
     } finally {
       await processes.kill();
       rmSync(directory, { recursive: true });

@@ -19,6 +19,7 @@ import type {
   Sizes,
   StoredSnapshot,
 } from './contract.ts';
+import { EmptyAppends } from './empty-appends.ts';
 import { LogError, storageError } from './errors.ts';
 import type { Ledger } from './ledger.ts';
 import { linger } from './linger.ts';
@@ -119,7 +120,7 @@ export class ReplicatedGroup implements Group {
       log,
       recovered,
       clock,
-      transport: host.transport,
+      transport: new EmptyAppends(host.transport, clock),
       turns: host.turns,
       sink,
       snapshots: {

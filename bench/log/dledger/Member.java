@@ -65,7 +65,7 @@ public class Member {
     while (!server.getMemberState().isLeader()) Thread.sleep(100);
     Thread.sleep(3000);
     long nanos = Long.parseLong(args[3]) * 1_000_000_000L;
-    for (int round = 0; round < 3; round++) pipelined(nanos);
+    pipelined(2 * nanos);
     oneByOne(nanos);
     System.out.println("{\"rate\":" + pipelined(nanos) + ",\"latencies\":" + oneByOne(nanos) + "}");
   }

@@ -73,13 +73,15 @@ export type ProposeResult =
   /** The log has failed or is full; nothing was appended. */
   | { readonly kind: 'unwritable'; readonly reason: string };
 
+export type ReplicaTransport = Pick<PeerTransport, 'send' | 'room'>;
+
 export interface ReplicaOptions {
   readonly config: GroupConfig;
   readonly group: GroupId;
   readonly log: ReplicaLog;
   readonly recovered: RecoveredLog;
   readonly clock: Clock;
-  readonly transport: PeerTransport;
+  readonly transport: ReplicaTransport;
   readonly turns: TurnQueue;
   readonly throttle?: SendThrottle;
   readonly sink: LogSink;

@@ -20,7 +20,7 @@ const RETRY = millis(500);
 export interface SnapshotDriverOptions {
   readonly group: GroupId;
   readonly clock: Clock;
-  readonly transport: PeerTransport;
+  readonly transport: Pick<PeerTransport, 'send'>;
   readonly sink: LogSink;
   /** Null for groups without snapshots. */
   readonly snapshots: SnapshotSender | null;
