@@ -1,3 +1,4 @@
+/** Which empty appends a leader of an embedded log drops, and in which order it sends the rest. */
 import { expect, it } from 'vitest';
 import { EmptyAppends } from '../../src/log/empty-appends.ts';
 
