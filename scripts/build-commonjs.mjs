@@ -56,12 +56,17 @@ export async function buildCommonJs(root, options, logPlugins) {
   });
   writeFileSync(join(target, 'package.json'), '{"type":"commonjs"}\n');
   await buildLog(target, { ...options, plugins: logPlugins });
-  const declarations = new Set([...ENTRIES, LOG_ENTRY].map((entry) => `${entry}.d.ts`));
+  for (const file of declarationsOf(library, [...ENTRIES, LOG_ENTRY])) cpSync(join(library, file), join(target, file));
+}
+
+/** The declaration files that `entries` import, directly or not, relative to `library`. */
+export function declarationsOf(library, entries) {
+  const declarations = new Set(entries.map((entry) => join(`${entry}.d.ts`)));
   for (const file of declarations) {
-    cpSync(join(library, file), join(target, file));
     for (const [, imported] of readFileSync(join(library, file), 'utf8').matchAll(
-      /(?:from |import\()['"](\.[^'"]+)\.[tj]s['"]/g,
+      /(?:from |import |import\()['"](\.[^'"]+)\.[tj]s['"]/g,
     ))
       declarations.add(join(dirname(file), `${imported}.d.ts`));
   }
+  return declarations;
 }

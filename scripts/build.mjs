@@ -30,7 +30,7 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
-import { buildCommonJs } from './build-commonjs.mjs';
+import { buildCommonJs, declarationsOf } from './build-commonjs.mjs';
 import { buildConsole } from './build-console.mjs';
 import { compileMutants } from './compile-mutants.mjs';
 
@@ -214,6 +214,18 @@ function filesBelow(folder) {
     .map((entry) => relative(root, join(entry.parentPath, entry.name)));
 }
 
+/** No program can import the types that the package's exports do not reach, and they are most of the files. */
+function removeUnusedDeclarations() {
+  const library = join(root, 'dist/lib');
+  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const entries = Object.values(exports).flatMap(
+    ({ types }) => types?.slice('./dist/lib/'.length, -'.d.ts'.length) ?? [],
+  );
+  const used = declarationsOf(library, entries);
+  for (const file of readdirSync(library, { recursive: true }))
+    if (file.endsWith('.d.ts') && !used.has(file)) rmSync(join(library, file));
+}
+
 async function buildLibrary() {
   rmSync(join(root, 'dist/lib'), { recursive: true, force: true });
   // `npm run types` checks.
@@ -224,6 +236,7 @@ async function buildLibrary() {
     mkdirSync(join(root, 'dist/lib', dirname(file)), { recursive: true });
     cpSync(join(root, file), join(root, 'dist/lib', file));
   }
+  removeUnusedDeclarations();
   await buildCommonJs(root, common, [nativeAddons, onlyUsedFiles]);
   writeBuildId();
   compileMutants();
