@@ -2,7 +2,7 @@
  * The cluster under load: the built product through `flotilla up`, as the end-to-end tests start it, and a client that
  * costs as little as it can, because it shares the machine: batches are made once and sent again and again.
  */
-import { AdminClient, KafkaClient, parseAddress } from '../src/client/index.ts';
+import { AdminClient, ClientError, KafkaClient, parseAddress } from '../src/client/index.ts';
 import type { Address, ClientOptions, ClientPorts } from '../src/client/index.ts';
 import { NodeClock, NodeNetwork, nodeRandom } from '../src/platform/runtime/index.ts';
 import { API_TABLE } from '../src/kafka-wire/index.ts';
@@ -93,14 +93,12 @@ export async function makeTopic(
   partitions: number,
   configs: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  let attempts = 0;
-  await client.retry(async () => {
-    attempts += 1;
-    // An attempt that timed out may have created it.
-    if (attempts > 1) await client.refresh([name]);
-    if (attempts > 1 && client.metadata.topics.get(name)?.partitions.length === partitions) return;
-    await new AdminClient(client).createTopic({ name, partitions, replicationFactor: 3, configs });
-  });
+  await client
+    .retry(() => new AdminClient(client).createTopic({ name, partitions, replicationFactor: 3, configs }))
+    .catch((error: unknown) => {
+      // An attempt that timed out may have created it.
+      if (!(error instanceof ClientError && error.code === 'TOPIC_ALREADY_EXISTS')) throw error;
+    });
   await until(`topic ${name}`, 30_000, async () => {
     await client.refresh([name]);
     const known = client.metadata.topics.get(name)?.partitions ?? [];
