@@ -5,6 +5,7 @@
  * each call then takes its steps through the connection's read loop.
  */
 import { millis, present } from '../../../../raft/index.ts';
+import { WorkBudget } from '../../../../storage/index.ts';
 import type { ConnectionHandler, Http2Stream, Timer } from '../../../platform/ports/index.ts';
 import type { AccessKeys, AuthResult } from '../../../security/index.ts';
 import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../../server/index.ts';
@@ -81,6 +82,8 @@ export class GrpcSession implements Session<Step> {
   readonly #calls = new Set<Call>();
   /** The calls that may have a step to take, in order of arrival. */
   readonly #ready = new Set<Incoming>();
+  /** Input that waits for the work budget. */
+  readonly #unparsed: Buffer[] = [];
   #services: Services | null = null;
   /** Undecoded input, and the calls that are not authenticated yet. */
   #partialBytes = 0;
@@ -102,7 +105,8 @@ export class GrpcSession implements Session<Step> {
   }
 
   onData(chunk: Buffer): void {
-    this.#http2.onData(chunk);
+    this.#partialBytes += chunk.length;
+    if (this.#unparsed.push(chunk) === 1) this.#parse();
   }
 
   onDrain(): void {
@@ -169,6 +173,17 @@ export class GrpcSession implements Session<Step> {
 
   consumers(): Iterable<ConsumerInfo> {
     return this.#services?.consuming.consumers() ?? [];
+  }
+
+  /** A refused stream is freed only in a later turn, so one turn must not open the streams of all connections. */
+  #parse(): void {
+    const budget = WorkBudget.of(this.#server.clock);
+    while (this.#unparsed.length > 0 && !this.#connection.isClosed) {
+      if (budget.exhausted()) return budget.later(() => (this.#parse(), this.#connection.advance()));
+      const chunk = present(this.#unparsed.shift(), 'a waiting chunk');
+      this.#partialBytes -= chunk.length;
+      this.#http2.onData(chunk);
+    }
   }
 
   #onStream(stream: Http2Stream): void {
