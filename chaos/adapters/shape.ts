@@ -2,6 +2,7 @@
 import { present } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import { AMQP_SCENARIOS } from './amqp/index.ts';
+import { JOB_SCENARIOS } from './jobs/index.ts';
 import { OTHER_SCENARIOS } from './other-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -18,7 +19,7 @@ export interface AdapterShape {
   readonly blackout: boolean;
 }
 
-const SCENARIOS: Readonly<Record<string, Scenario>> = { ...AMQP_SCENARIOS, ...OTHER_SCENARIOS };
+const SCENARIOS: Readonly<Record<string, Scenario>> = { ...AMQP_SCENARIOS, ...OTHER_SCENARIOS, ...JOB_SCENARIOS };
 export const SCENARIO_NAMES = Object.keys(SCENARIOS);
 
 export function scenarioOf(name: string): Scenario {
@@ -35,15 +36,17 @@ function drawSome(random: Random, scenarios: object, count: number, isUpgraded: 
     .map(({ name }) => name);
 }
 
-export function drawAdapters(random: Random, isUpgraded = false): AdapterShape {
+export function drawAdapters(random: Random, isUpgraded = false, onlyJobs = false): AdapterShape {
   const pick = <T>(label: string, first: T, ...others: readonly T[]): T =>
     [first, ...others][random.fork(label).below(others.length + 1)] ?? first;
   const ending = pick('ending', 'plain', 'plain', 'plain', 'plain', 'full disk', 'blackout');
   return {
-    scenarios: [
-      ...drawSome(random, AMQP_SCENARIOS, 3, isUpgraded),
-      ...drawSome(random, OTHER_SCENARIOS, 2, isUpgraded),
-    ],
+    scenarios: onlyJobs
+      ? drawSome(random, JOB_SCENARIOS, 3, isUpgraded)
+      : [
+          ...drawSome(random, AMQP_SCENARIOS, 3, isUpgraded),
+          ...drawSome(random, { ...OTHER_SCENARIOS, ...JOB_SCENARIOS }, 2, isUpgraded),
+        ],
     lockMs: pick('lock', 1_800_000, 24 * 86_400_000),
     bytes: pick('bytes', 0, 300, 900),
     calmMs: pick('calm', 500, 1000, 2000),

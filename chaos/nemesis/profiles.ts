@@ -13,6 +13,7 @@
  * | upgrade      | rolling restarts, kills and slow links while the feature level is raised from 1 or 2                 |
  * | queues       | the default faults, always with the queue workload                                                   |
  * | adapters     | always with the adapter workload; faults of processes, networks and disks                            |
+ * | jobs         | like adapters, with only the scenarios of the job features                                           |
  * | beyond       | more damage at once than the promise bears: nothing is lost in silence, and nobody is given wrong records |
  */
 import type { WorkloadShape } from '../workload/index.ts';
@@ -128,6 +129,7 @@ export const PROFILES = {
   },
   queues: { faults: ALL, always: [], workload: {} },
   adapters: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
+  jobs: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
   upgrade: { faults: ['stop', 'rolling-restart', 'kill', 'slow-network'], always: ['rolling-restart'], workload: {} },
 } as const satisfies Readonly<Record<string, Profile>>;
 

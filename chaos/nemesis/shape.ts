@@ -191,8 +191,9 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   const stormMs = milliseconds ?? (hasAdapters ? 1200 + random.fork('storms').below(1800) : null);
   const time =
     stormMs === null ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload)) : oneStorm(stormMs);
-  const mayUpgrade =
-    shape.storms === undefined && (!hasQueues || profile === 'upgrade') && fixedAdapters?.scenarios === undefined;
+  const onlyJobs = profile === 'jobs';
+  const isChosen = onlyJobs || fixedAdapters?.scenarios !== undefined;
+  const mayUpgrade = shape.storms === undefined && (!hasQueues || profile === 'upgrade') && !isChosen;
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
   const isUpgraded = typeof (shape.upgradeAt === undefined ? upgradeAt : shape.upgradeAt) === 'number';
   return {
@@ -217,7 +218,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     // These checks write to every topic, which a full queue refuses.
     leftOut: hasAdapters ? 'nobody' : (shape.leftOut ?? drawLeftOut(random.fork('left out'), voters)),
     workload,
-    adapters: hasAdapters ? { ...drawAdapters(random.fork('adapters'), isUpgraded), ...fixedAdapters } : null,
+    adapters: hasAdapters ? { ...drawAdapters(random.fork('adapters'), isUpgraded, onlyJobs), ...fixedAdapters } : null,
   };
 }
 
@@ -227,7 +228,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
  */
 function runsAdapters(random: Random, { profile = 'default', shape = {} }: ShapeOptions, hasQueues: boolean): boolean {
   if (shape.adapters !== undefined) return shape.adapters !== null;
-  if (profile === 'adapters') return true;
+  if (profile === 'adapters' || profile === 'jobs') return true;
   const isFixed = [shape.storms, shape.workload, shape.upgradeAt, shape.leftOut].some((part) => part !== undefined);
   if (isFixed || hasQueues) return false;
   return (profile === 'default' && random.below(2) === 0) || (profile === 'upgrade' && random.below(3) === 0);
