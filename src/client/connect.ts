@@ -4,19 +4,23 @@ import { loadTls, NodeClock, NodeCrypto, NodeNetwork, nodeRandom } from '../plat
 import type { SocketSecurity } from '../platform/runtime/index.ts';
 import { parseAddress } from './address.ts';
 import type { Address } from './address.ts';
-import { checkFunction, checkOptions, invalid, milliseconds, oneOf, text } from './api/arguments.ts';
+import { checkFunction, checkOptions, flag, invalid, milliseconds, oneOf, text } from './api/arguments.ts';
 import type { Client, ConnectOptions, SaslOptions } from './api/client-types.ts';
 import { openClient } from './api/client.ts';
 import type { Message } from './api/topic-types.ts';
 import { ClientError } from './client-error.ts';
 import { KafkaClient } from './kafka-client.ts';
+import { findOpenTelemetry } from './open-telemetry.ts';
 import { PASSWORD_MECHANISMS, passwordLogin, tokenLogin } from './sasl.ts';
 import type { SaslLogin } from './sasl.ts';
 
 export type * from './api/client-types.ts';
 export { deduplicate } from './api/deduplicate.ts';
 export type { DeduplicateOptions, DeduplicationStore } from './api/deduplicate.ts';
+export { JobAbortedError } from './api/job-aborted-error.ts';
+export type { JobAbortKind } from './api/job-aborted-error.ts';
 export type * from './api/queue-types.ts';
+export { BulkSendError } from './api/bulk-send-error.ts';
 export type * from './api/topic-types.ts';
 export type * from './api/transaction-types.ts';
 export { ClientError };
@@ -25,9 +29,10 @@ const REQUEST_TIMEOUT_MS = 5000;
 
 /** Resolves once a node has answered. `bootstrap` is `host:port`, several of them separated by commas, or an array. */
 export async function connect(bootstrap: string | readonly string[], options: ConnectOptions = {}): Promise<Client> {
-  checkOptions('connect', options, ['clientId', 'tls', 'sasl', 'timeout', 'onError']);
+  checkOptions('connect', options, ['clientId', 'tls', 'sasl', 'timeout', 'onError', 'telemetry']);
   const { clientId = 'flotilla-client', tls = false, sasl, timeout = '30s', onError = printError } = options;
   checkFunction('onError', onError);
+  const findTracer = flag('telemetry', options.telemetry ?? true) ? findOpenTelemetry(warn) : undefined;
   const network = new NodeNetwork(() => undefined).secured(await socketSecurity(tls));
   const kafka = new KafkaClient(
     { clock: new NodeClock(), network, random: nodeRandom() },
@@ -48,7 +53,11 @@ export async function connect(bootstrap: string | readonly string[], options: Co
     kafka.close();
     throw error;
   }
-  return openClient(kafka, onError, (message) => emitWarning(message, 'FlotillaWarning'));
+  return openClient(kafka, onError, warn, findTracer);
+}
+
+function warn(message: string): void {
+  emitWarning(message, 'FlotillaWarning');
 }
 
 function printError(error: unknown, message?: Message): void {

@@ -43,6 +43,8 @@ const REPEATABLE: ReadonlySet<number> = new Set(
 
 const DEFAULTS = { requestTimeoutMs: 10_000, connectTimeoutMs: 3000, callTimeoutMs: 30_000, metadataMaxAgeMs: 300_000 };
 
+const NAME_RULE = `a name has 1 to 249 ASCII letters, digits, '.', '_' and '-', and is not '.' or '..'`;
+
 export class KafkaClient {
   readonly ports: ClientPorts;
   readonly requestTimeoutMs: number;
@@ -196,6 +198,8 @@ export class KafkaClient {
     for (const { name, errorCode } of response.topics) {
       if (errorCode === ERROR_CODES.TOPIC_AUTHORIZATION_FAILED.code)
         throw refusal(errorCode, `topic ${name ?? '?'}`, 'the user has no permission on this topic: add an ACL');
+      if (errorCode === ERROR_CODES.INVALID_TOPIC_EXCEPTION.code)
+        throw refusal(errorCode, `topic ${name ?? '?'}`, NAME_RULE);
       // Not there (yet): that is an answer, seen in the metadata. Anything else is refused.
       if (errorCode !== 0 && errorCode !== 3 && errorCode !== 5) throw refusal(errorCode, `topic ${name ?? '?'}`);
     }

@@ -33,6 +33,11 @@ export function oneOf<const Choice extends string>(field: string, value: unknown
   return found;
 }
 
+export function flag(field: string, value: unknown): boolean {
+  if (typeof value !== 'boolean') throw invalid(field, 'true or false', value);
+  return value;
+}
+
 export function checkFunction(field: string, value: unknown): void {
   if (typeof value !== 'function') throw invalid(field, 'a function', value);
 }

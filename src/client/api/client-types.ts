@@ -41,6 +41,8 @@ export interface ConnectOptions {
   readonly timeout?: Duration;
   /** For consumers and workers without their own. Default: print to standard error. */
   readonly onError?: ErrorListener;
+  /** Traces sends to queues and jobs if the application has set up OpenTelemetry. Default: true. */
+  readonly telemetry?: boolean;
 }
 
 export interface Client {

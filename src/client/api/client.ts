@@ -25,6 +25,8 @@ import type {
   StopOptions,
   TopicOptions,
 } from './topic-types.ts';
+import { NO_TRACER } from './tracing.ts';
+import type { FindTracer } from './tracing.ts';
 import type { TransactionOptions, Transactions } from './transaction-types.ts';
 import { senderPlan, TransactionalSender } from './transactional-sender.ts';
 
@@ -39,8 +41,9 @@ export function openClient(
   kafka: KafkaClient,
   onError: ErrorListener,
   onWarning: WarningListener = () => undefined,
+  findTracer: FindTracer = NO_TRACER,
 ): Client {
-  return new ClusterClient(kafka, onError, onWarning);
+  return new ClusterClient(kafka, onError, onWarning, findTracer);
 }
 
 function newTopic(name: string, { partitions, replicationFactor, config = {} }: TopicOptions): NewTopic {
@@ -62,7 +65,7 @@ class ClusterClient implements Client {
   readonly #tasks = new Set<BackgroundTask>();
   #closing: Promise<void> | null = null;
 
-  constructor(kafka: KafkaClient, onError: ErrorListener, onWarning: WarningListener) {
+  constructor(kafka: KafkaClient, onError: ErrorListener, onWarning: WarningListener, findTracer: FindTracer) {
     this.#kafka = kafka;
     this.#onError = onError;
     this.#onWarning = onWarning;
@@ -73,6 +76,7 @@ class ClusterClient implements Client {
       producer: new Producer(kafka.fork(), sending),
       idlePollers: [],
       onError,
+      findTracer,
       start: (create) => this.#start(create),
     };
   }

@@ -1,4 +1,5 @@
 /** Converts between the values of applications and records: bytes stay bytes, strings are UTF-8, anything else is JSON. */
+import { isUtf8 } from 'node:buffer';
 import type { LogRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
@@ -34,6 +35,8 @@ export function encodeHeaders(headers: MessageHeaders | undefined): RecordHeader
 }
 
 export type StoredRecord = Pick<LogRecord, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>;
+
+const INSPECT = Symbol.for('nodejs.util.inspect.custom');
 
 export class RecordContent {
   readonly topic: string;
@@ -75,6 +78,17 @@ export class RecordContent {
   json<T>(): T {
     return JSON.parse(this.value?.toString() ?? 'null') as T;
   }
+
+  /** What `console.log` prints. Without this it would leave out the getters, and with them the content. */
+  [INSPECT](): object {
+    return this.shownFields();
+  }
+
+  protected shownFields(): object {
+    const { topic, key, value, headers, timestamp } = this;
+    const shown = value !== null && isUtf8(value) ? value.toString() : value;
+    return { topic, key, value: shown, headers, timestamp: new Date(timestamp) };
+  }
 }
 
 export class RecordMessage extends RecordContent implements Message {
@@ -89,6 +103,10 @@ export class RecordMessage extends RecordContent implements Message {
 
   get id(): string {
     return messageId(this);
+  }
+
+  protected override shownFields(): object {
+    return { id: this.id, ...super.shownFields() };
   }
 }
 
@@ -108,19 +126,12 @@ export function parseMessageId(id: string): MessagePlace | null {
   return topic === undefined ? null : { topic, partition: Number(partition), offset: Number(offset) };
 }
 
-export function pushRecord(
-  producer: Producer,
-  record: OutgoingRecord,
-  resolve: (sent: Sent) => void,
-  reject: (error: ClientError) => void,
-): void {
-  producer.push(record, (result) => {
-    if (result instanceof ClientError) return reject(result);
-    const { topic, partition, offset } = result;
-    resolve({ id: offset === null ? null : messageId({ topic, partition, offset }), topic, partition, offset });
-  });
-}
-
 export function sendRecord(producer: Producer, record: OutgoingRecord): Promise<Sent> {
-  return new Promise((resolve, reject) => pushRecord(producer, record, resolve, reject));
+  return new Promise((resolve, reject) => {
+    producer.push(record, (result) => {
+      if (result instanceof ClientError) return reject(result);
+      const { topic, partition, offset } = result;
+      resolve({ id: offset === null ? null : messageId({ topic, partition, offset }), topic, partition, offset });
+    });
+  });
 }

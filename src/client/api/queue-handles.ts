@@ -7,6 +7,7 @@ import type { OutgoingRecord, Producer } from '../producer.ts';
 import { declareSubscription } from '../queue/declare.ts';
 import { policyConfigs, SUBSCRIBE_OPTIONS } from '../queue/policy-configs.ts';
 import { QueueAdmin } from '../queue/queue-admin.ts';
+import type { SubscriptionCounts } from '../queue/queue-admin.ts';
 import { sourceName } from '../queue/queue-requests.ts';
 import type { QueueSource } from '../queue/queue-requests.ts';
 import { receiveWithin } from '../queue/queue-route.ts';
@@ -15,6 +16,7 @@ import {
   checkFunction,
   checkOptions,
   durationWithin,
+  flag,
   integer,
   invalid,
   milliseconds,
@@ -24,20 +26,30 @@ import {
 import type { BackgroundTask } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
-import { encodeHeaders, encodeKey, encodeValue, parseMessageId, pushRecord } from './message.ts';
+import { encodeHeaders, encodeKey, encodeValue, parseMessageId, sendRecord } from './message.ts';
+import { peek } from './peek.ts';
 import type {
+  BulkMessage,
+  CancelOptions,
   Fanout,
+  PeekedMessage,
+  PeekOptions,
   Queue,
   QueueCounts,
   QueueMessage,
   ReceiveOptions,
   Receiver,
+  RedriveOptions,
+  RedriveResult,
   SendOptions,
   SubscribeOptions,
   Subscription,
   WorkOptions,
 } from './queue-types.ts';
+import { redrive } from './redrive.ts';
+import { sendBulk } from './send-bulk.ts';
 import type { ErrorListener, Handler, Runner, Sent } from './topic-types.ts';
+import type { FindTracer } from './tracing.ts';
 import { QueueWorker } from './worker.ts';
 
 /** What the handles of one client share. */
@@ -48,6 +60,7 @@ export interface QueueContext {
   /** Connections that no long poll is using. */
   readonly idlePollers: KafkaClient[];
   readonly onError: ErrorListener;
+  readonly findTracer: FindTracer;
   start(create: () => BackgroundTask): Runner;
 }
 
@@ -77,16 +90,28 @@ export function queueRecord(topic: string, value: unknown, options: SendOptions,
   return { topic, key: encodeKey(options.key), value: encodeValue(value), headers };
 }
 
+/** Every message of `send` and `sendBulk` passes through here. */
+function store(context: QueueContext, record: OutgoingRecord): Promise<Sent> {
+  return sendRecord(context.producer, record);
+}
+
+function storeTraced(context: QueueContext, record: OutgoingRecord): Promise<Sent> {
+  return context.findTracer()?.send(record, (traced) => store(context, traced)) ?? store(context, record);
+}
+
 function send(context: QueueContext, topic: string, value: unknown, options: SendOptions = {}): Promise<Sent> {
   // Not `async`, which would add a promise for each message.
-  return new Promise((resolve, reject) => {
-    pushRecord(
-      context.producer,
-      queueRecord(topic, value, options, context.kafka.ports.clock.wallNow()),
-      resolve,
-      reject,
-    );
-  });
+  try {
+    return storeTraced(context, queueRecord(topic, value, options, context.kafka.ports.clock.wallNow()));
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+function sendAll(context: QueueContext, topic: string, messages: readonly BulkMessage[]): Promise<Sent[]> {
+  const now = context.kafka.ports.clock.wallNow();
+  const encode = ({ value, options = {} }: BulkMessage): OutgoingRecord => queueRecord(topic, value, options, now);
+  return sendBulk(messages, encode, (record) => storeTraced(context, record));
 }
 
 class SourceHandle implements Receiver {
@@ -105,7 +130,7 @@ class SourceHandle implements Receiver {
 
   work(handler: Handler<QueueMessage>, options: WorkOptions = {}): Runner {
     checkFunction('handler', handler);
-    checkOptions('work', options, ['concurrency', 'prefetch', 'orderBy', 'lock', 'onError']);
+    checkOptions('work', options, ['concurrency', 'prefetch', 'orderBy', 'lock', 'timeout', 'onError']);
     const { concurrency = 1, prefetch, orderBy, onError = this.context.onError } = options;
     checkFunction('onError', onError);
     const plan = {
@@ -114,8 +139,10 @@ class SourceHandle implements Receiver {
       concurrency: integer('concurrency', concurrency, 1, QUEUE_LIMITS.messages),
       prefetch: prefetch === undefined ? undefined : integer('prefetch', prefetch, concurrency, QUEUE_LIMITS.messages),
       lockMs: durationWithin('lock', options.lock),
+      timeoutMs: durationWithin('timeout', options.timeout),
       configs: orderBy === undefined ? {} : policyConfigs({ orderBy: oneOf('orderBy', orderBy, ['key', 'strict']) }),
       onError,
+      findTracer: this.context.findTracer,
     };
     return this.context.start(() => new QueueWorker(this.context.kafka, plan));
   }
@@ -136,28 +163,50 @@ class SourceHandle implements Receiver {
     }
   }
 
-  async cancel(message: string | Sent): Promise<boolean> {
+  async cancel(message: string | Sent, options: CancelOptions = {}): Promise<boolean> {
+    // `ids.map(queue.cancel, queue)` passes an index.
+    if (typeof options !== 'number') checkOptions('cancel', options, ['running']);
     const id = typeof message === 'string' ? message : (message?.id ?? null);
     const place = id === null ? null : parseMessageId(id);
     if (place?.topic !== this.name) throw invalid('message', `the id of a message that was sent to ${this.name}`, id);
-    return new QueueAdmin(this.context.kafka).cancel(this.#source, place);
+    return new QueueAdmin(this.context.kafka).cancel(this.#source, place, flag('running', options.running ?? false));
+  }
+
+  peek(options: PeekOptions = {}): Promise<PeekedMessage[]> {
+    return peek(this.context.kafka, this.#source, options);
+  }
+
+  purge(): Promise<number> {
+    return new QueueAdmin(this.context.kafka).purge(this.#source);
+  }
+
+  redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
+    return redrive(this.context.kafka, this.#source, () => this.#describe(), options);
   }
 
   async counts(): Promise<QueueCounts> {
+    const { ready, delayed, acquired, buried } = await this.#describe();
+    return { ready, delayed, acquired, buried };
+  }
+
+  async #describe(): Promise<SubscriptionCounts> {
     const { subscriptions } = await new QueueAdmin(this.context.kafka).describe(this.name);
     const found = subscriptions.find(({ group }) => group === (this.#source.group ?? null));
     if (found === undefined)
       throw new ClientError('refused', `no subscription to ${sourceName(this.#source)}`, {
         code: 'RESOURCE_NOT_FOUND',
       });
-    const { ready, delayed, acquired, buried } = found;
-    return { ready, delayed, acquired, buried };
+    return found;
   }
 }
 
 export class QueueHandle extends SourceHandle implements Queue {
   send(value: unknown, options?: SendOptions): Promise<Sent> {
     return send(this.context, this.name, value, options);
+  }
+
+  sendBulk(messages: readonly BulkMessage[]): Promise<Sent[]> {
+    return sendAll(this.context, this.name, messages);
   }
 }
 
@@ -185,6 +234,10 @@ export class FanoutHandle implements Fanout {
 
   send(value: unknown, options?: SendOptions): Promise<Sent> {
     return send(this.#context, this.name, value, options);
+  }
+
+  sendBulk(messages: readonly BulkMessage[]): Promise<Sent[]> {
+    return sendAll(this.#context, this.name, messages);
   }
 
   async subscribe(group: string, options: SubscribeOptions = {}): Promise<Subscription> {

@@ -85,8 +85,10 @@ export interface QueueMessage extends Message {
   readonly tag: string | null;
   /** Set on a message from a dead-letter queue. */
   readonly deadLetter: DeadLetter | null;
-  /** A renewal has failed, so another worker may have this message. */
+  /** The lock has ended, so another worker may have this message. */
   readonly lockLost: boolean;
+  /** Aborts with a `JobAbortedError` at the worker's `timeout`, at the timeout of its `stop`, and when the lock is lost. */
+  readonly signal: AbortSignal;
   ack(): Promise<boolean>;
   /** Counts as a failure. Default delay: the next step of the retry schedule. */
   retry(options?: { readonly delay?: Duration }): Promise<boolean>;
@@ -107,6 +109,8 @@ export interface WorkOptions {
   readonly orderBy?: 'key' | 'strict';
   /** Overrides the policy's lock duration for this worker. */
   readonly lock?: Duration;
+  /** A handler that runs for longer has its `signal` aborted, and the attempt fails. Default: none. */
+  readonly timeout?: Duration;
   readonly onError?: ErrorListener;
 }
 
@@ -125,14 +129,55 @@ export interface QueueCounts {
   readonly buried: number;
 }
 
+export interface CancelOptions {
+  /** Also discards a message that a consumer holds. A worker then aborts its `signal`. */
+  readonly running?: boolean;
+}
+
+export interface PeekOptions {
+  /** Default: all four, in this order. */
+  readonly state?: 'ready' | 'delayed' | 'acquired' | 'buried';
+  /** Default: 10. */
+  readonly max?: number;
+}
+
+/** `attempts` counts the deliveries so far. */
+export interface PeekedMessage extends Message, Pick<QueueMessage, 'attempts' | 'priority' | 'tag' | 'deadLetter'> {
+  readonly state: NonNullable<PeekOptions['state']>;
+}
+
+export interface RedriveOptions {
+  /** Default: all. */
+  readonly max?: number;
+  /** Only dead letters whose headers match this SQL-92 condition. */
+  readonly where?: string;
+}
+
+export interface RedriveResult {
+  readonly redriven: number;
+  /** Held by a consumer, not a dead letter, or from a queue that was deleted. */
+  readonly skipped: number;
+}
+
+export interface BulkMessage {
+  readonly value: unknown;
+  readonly options?: SendOptions;
+}
+
 export interface Receiver {
   readonly name: string;
   /** A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered. */
   work(handler: Handler<QueueMessage>, options?: WorkOptions): Runner;
   /** Locks messages for the caller to settle. Their locks are not renewed automatically. */
   receive(options?: ReceiveOptions): Promise<QueueMessage[]>;
-  /** Discards a waiting message, such as a delayed one. False if it is finished or a worker holds it. */
-  cancel(message: string | Sent): Promise<boolean>;
+  /** Discards a waiting message, such as a delayed one. False if it is finished or, without `running`, a worker holds it. */
+  cancel(message: string | Sent, options?: CancelOptions): Promise<boolean>;
+  /** Unfinished messages, without locking them. */
+  peek(options?: PeekOptions): Promise<PeekedMessage[]>;
+  /** Discards the ready, delayed and buried messages, and resolves to their number. */
+  purge(): Promise<number>;
+  /** Brings this queue's dead letters back. On a dead-letter queue, it returns the ones in it to their origins. */
+  redrive(options?: RedriveOptions): Promise<RedriveResult>;
   counts(): Promise<QueueCounts>;
 }
 
@@ -140,6 +185,8 @@ export interface Sender {
   readonly name: string;
   /** Resolves once every in-sync replica has the message. Bytes and strings are sent as they are, other values as JSON. */
   send(value: unknown, options?: SendOptions): Promise<Sent>;
+  /** Sends none if one is invalid. It is not atomic: if the cluster refuses some, it rejects with a `BulkSendError`. */
+  sendBulk(messages: readonly BulkMessage[]): Promise<Sent[]>;
 }
 
 export interface Queue extends Sender, Receiver {}

@@ -8,6 +8,8 @@
  *
  * Long polls have their own connection, so they never delay a settlement. If the node fails, the worker opens a consumer on
  * another one and settles what it holds there: a receipt is valid on every node.
+ *
+ * When the handlers slow down, the next poll lowers the prefetch, and the worker then returns the waiting messages beyond it.
  */
 import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
@@ -22,11 +24,22 @@ import type { ConsumerSession, SettleOutcome } from '../queue/settler.ts';
 import { BackgroundTask } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
+import { JobAbortedError } from './job-aborted-error.ts';
+import { withTimeout } from './job-timeout.ts';
 import { AdaptivePrefetch } from './prefetch.ts';
 import type { QueueMessage } from './queue-types.ts';
 import type { ErrorListener, Handler } from './topic-types.ts';
+import type { FindTracer } from './tracing.ts';
 
 const POLL_WAIT_MS = 2000;
+/** While messages wait for a handler, so that the node soon hears of a lower prefetch. */
+const BACKLOG_POLL_WAIT_MS = 200;
+/** Messages beyond the prefetch are returned once the next one has waited this long. */
+const HOARD_MS = 500;
+/** Handlers that never wait would otherwise keep acknowledgements, renewals and polls from being sent. */
+const YIELD_EVERY_MS = 100;
+/** For handlers to react to their signal, after the timeout of `stop`. */
+const ABORT_GRACE_MS = 1000;
 /** A lock is looked at this often during its duration, and renewed once that fraction has passed. */
 const RENEWALS_PER_LOCK = 4;
 
@@ -36,16 +49,24 @@ export interface WorkerPlan {
   readonly concurrency: number;
   readonly prefetch: number | undefined;
   readonly lockMs: number | undefined;
+  readonly timeoutMs: number | undefined;
   /** Applied before the first message is taken. */
   readonly configs: Readonly<Record<string, string>>;
   readonly onError: ErrorListener;
+  readonly findTracer: FindTracer;
 }
 
 interface Lease {
   readonly received: ReceivedMessage;
   readonly message: HeldMessage;
+  readonly receivedAt: number;
   lockedAt: number;
   isRenewing: boolean;
+}
+
+/** One of the `concurrency` loops that run handlers. */
+interface Slot {
+  message: HeldMessage | null;
 }
 
 interface Session extends ConsumerSession {
@@ -54,13 +75,14 @@ interface Session extends ConsumerSession {
 
 export class QueueWorker extends BackgroundTask {
   readonly #plan: WorkerPlan;
+  readonly #handler: Handler<HeldMessage>;
   readonly #settler: Settler;
   readonly #prefetch: AdaptivePrefetch;
   /** Waiting or running, and not settled yet. */
   readonly #leases = new Map<ReceivedMessage, Lease>();
   #waiting: Lease[] = [];
   #nextWaiting = 0;
-  #running = 0;
+  readonly #slots = new Set<Slot>();
   #settling = 0;
   #session: Session | null = null;
   #failedNode: number | null = null;
@@ -68,10 +90,16 @@ export class QueueWorker extends BackgroundTask {
 
   constructor(parent: KafkaClient, plan: WorkerPlan) {
     super(parent, plan.onError);
+    const { handler, timeoutMs, onError } = plan;
     this.#plan = plan;
+    this.#handler =
+      timeoutMs === undefined ? handler : withTimeout(handler, timeoutMs, this.kafka.ports.clock, onError);
     this.#settler = new Settler(this.kafka, plan.source);
     this.#prefetch = new AdaptivePrefetch(plan.concurrency, this.#now());
-    this.kafka.onClose(() => this.#renewal?.timer.cancel());
+    this.kafka.onClose(() => {
+      this.#renewal?.timer.cancel();
+      this.#abortRunning();
+    });
   }
 
   protected async run(): Promise<void> {
@@ -86,8 +114,24 @@ export class QueueWorker extends BackgroundTask {
     await Promise.allSettled([polling]);
     // The last poll may have brought more.
     if (this.#nextWaiting < this.#waiting.length) await this.#leave();
-    while (this.#running + this.#settling > 0) await this.wakeup.wait();
+    while (!this.#isIdle()) await this.wakeup.wait();
     await polling;
+  }
+
+  protected override async abandon(): Promise<void> {
+    this.#abortRunning();
+    if ([...this.#slots].some(({ message }) => message?.usesSignal))
+      await this.wakeup.until(() => this.#isIdle(), ABORT_GRACE_MS);
+    await super.abandon();
+  }
+
+  #abortRunning(): void {
+    for (const { message } of this.#slots)
+      message?.abort(new JobAbortedError('shutdown', 'the worker was stopped before the handler finished'));
+  }
+
+  #isIdle(): boolean {
+    return this.#slots.size + this.#settling === 0;
   }
 
   #now(): number {
@@ -100,8 +144,16 @@ export class QueueWorker extends BackgroundTask {
     const inherited = this.#session === null ? [...this.#leases.values()] : [];
     const session = this.#session ?? this.#open(await queueNode(this.kafka, source.topic, this.#failedNode));
     try {
-      const request = { consumerId: session.id, max: prefetch, waitMs: POLL_WAIT_MS, lockMs };
-      if (!this.stopping) this.#accept(await receiveMessages(session.poller, session.node, source, request));
+      const mayHoard = this.#plan.prefetch === undefined && this.#nextWaiting < this.#waiting.length;
+      const waitMs = mayHoard ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
+      const request = { consumerId: session.id, max: prefetch, waitMs, lockMs };
+      if (!this.stopping) {
+        const messages = await receiveMessages(session.poller, session.node, source, request);
+        this.#accept(messages);
+        // After an empty response the node has nothing on its way here that could overtake what is returned.
+        if (mayHoard && messages.length === 0) this.#returnSurplus(prefetch);
+        this.#startHandlers();
+      }
       // A renewal makes the new consumer their holder, so they are released at once if this worker dies.
       for (const lease of inherited) if (this.#leases.has(lease.received)) this.#renew(lease);
     } catch (error) {
@@ -152,7 +204,19 @@ export class QueueWorker extends BackgroundTask {
       if (result.status === 'fulfilled' && !result.value.some((each) => each instanceof ClientError)) return;
       session.drop();
     }
-    for (const received of unstarted) this.#settle(received, 'return', undefined, () => undefined);
+    for (const received of unstarted) this.#return(received);
+  }
+
+  #return(received: ReceivedMessage): void {
+    this.#settle(received, 'return', undefined, () => undefined);
+  }
+
+  #returnSurplus(prefetch: number): void {
+    const next = this.#waiting[this.#nextWaiting];
+    if (next === undefined || this.#now() - next.receivedAt < HOARD_MS) return;
+    const surplus = Math.max(0, this.#leases.size - prefetch);
+    for (const { received } of this.#waiting.splice(Math.max(this.#nextWaiting, this.#waiting.length - surplus)))
+      this.#return(received);
   }
 
   #accept(messages: readonly ReceivedMessage[]): void {
@@ -161,39 +225,60 @@ export class QueueWorker extends BackgroundTask {
     [this.#waiting, this.#nextWaiting] = [this.#waiting.slice(this.#nextWaiting), 0];
     for (const received of messages) {
       const message = new HeldMessage(this.#plan.source.topic, received, this.#settle);
-      const lease = { received, message, lockedAt, isRenewing: false };
+      const lease = { received, message, receivedAt: lockedAt, lockedAt, isRenewing: false };
       this.#leases.set(received, lease);
       this.#waiting.push(lease);
       this.#scheduleRenewal(received.lockMs);
     }
-    while (!this.stopping && this.#running < this.#plan.concurrency && this.#nextWaiting < this.#waiting.length)
+  }
+
+  #startHandlers(): void {
+    while (!this.stopping && this.#slots.size < this.#plan.concurrency && this.#nextWaiting < this.#waiting.length)
       void this.#work();
   }
 
   async #work(): Promise<void> {
-    this.#running += 1;
+    const slot: Slot = { message: null };
+    this.#slots.add(slot);
+    let yieldedAt = this.#now();
     while (!this.stopping) {
       const lease = this.#waiting[this.#nextWaiting];
       if (lease === undefined) break;
+      const now = this.#now();
+      if (now - yieldedAt >= YIELD_EVERY_MS) {
+        await this.kafka.sleep(1);
+        yieldedAt = this.#now();
+        continue;
+      }
       this.#nextWaiting += 1;
       const { received, message, lockedAt } = lease;
-      if (message.lockLost || this.#now() - lockedAt >= received.lockMs) {
-        this.#settle(received, 'return', undefined, () => undefined);
+      if (message.lockLost || now - lockedAt >= received.lockMs) {
+        this.#return(received);
         continue;
       }
       let hasFailed = false;
+      slot.message = message;
       try {
-        await this.#plan.handler(message);
+        await this.#handle(message);
       } catch (error) {
         hasFailed = true;
         this.onError(error, message);
       }
+      slot.message = null;
       this.#prefetch.finished(received.value?.length ?? 0);
-      if (this.#leases.has(received))
-        this.#settle(received, hasFailed ? 'retry' : 'ack', undefined, (outcome) => this.#report(outcome, message));
+      if (!this.#leases.has(received)) continue;
+      if (message.wasInterrupted) this.#return(received);
+      else this.#settle(received, hasFailed ? 'retry' : 'ack', undefined, (outcome) => this.#report(outcome, message));
     }
-    this.#running -= 1;
+    this.#slots.delete(slot);
     if (this.stopping) this.wakeup.notify();
+  }
+
+  #handle(message: HeldMessage): unknown {
+    const { source, findTracer } = this.#plan;
+    const handler = this.#handler;
+    const tracer = findTracer();
+    return tracer === null ? handler(message) : tracer.process(source, message, () => handler(message));
   }
 
   readonly #settle: Settle = (receipt, action, durationMs, done) => {
@@ -209,7 +294,8 @@ export class QueueWorker extends BackgroundTask {
 
   #report(outcome: SettleOutcome, message: HeldMessage): void {
     if (outcome === 'ok' || outcome === 'superseded' || this.kafka.closed) return;
-    const lost = 'the lock was lost before the handler finished, so the message may be processed again';
+    const lost =
+      'the lock was lost before the handler finished, so the message may be processed again unless it was cancelled';
     this.onError(
       outcome === 'stale' ? new ClientError('refused', lost, { code: 'INVALID_RECORD_STATE' }) : outcome,
       message,
@@ -224,8 +310,11 @@ export class QueueWorker extends BackgroundTask {
       this.#renewal = null;
       const now = this.#now();
       for (const lease of this.#leases.values()) {
-        if (now - lease.lockedAt >= lease.received.lockMs / RENEWALS_PER_LOCK) this.#renew(lease);
-        this.#scheduleRenewal(lease.received.lockMs);
+        const { message, received, lockedAt } = lease;
+        // No node has confirmed the lock. A handler without a signal runs on anyway, so its worker keeps trying.
+        if (now - lockedAt >= received.lockMs && message.usesSignal) message.loseLock();
+        if (now - lockedAt >= received.lockMs / RENEWALS_PER_LOCK) this.#renew(lease);
+        this.#scheduleRenewal(received.lockMs);
       }
     });
     this.#renewal = { timer, intervalMs };
@@ -237,7 +326,7 @@ export class QueueWorker extends BackgroundTask {
     this.#settle(lease.received, 'renew', undefined, (outcome) => {
       lease.isRenewing = false;
       if (outcome === 'ok') lease.lockedAt = this.#now();
-      else if (!(outcome instanceof ClientError) && this.#leases.has(lease.received)) lease.message.lockLost = true;
+      else if (!(outcome instanceof ClientError) && this.#leases.has(lease.received)) lease.message.loseLock();
     });
   }
 }

@@ -1,5 +1,5 @@
 /** Turns the policy options of the client and the CLI into `queue.*` configs. Throws `TypeError` for a bad value. */
-import { integer, invalid, milliseconds, oneOf, text } from '../api/arguments.ts';
+import { flag, integer, invalid, milliseconds, oneOf, text } from '../api/arguments.ts';
 import type { QueueOptions, SubscribeOptions } from '../api/queue-types.ts';
 
 type Options = Omit<QueueOptions & SubscribeOptions, 'partitions' | 'replicationFactor' | 'config' | 'from'>;
@@ -12,11 +12,6 @@ function list(field: string, value: unknown): readonly unknown[] {
 
 const limit = (field: string, value: unknown): number =>
   value === Infinity ? -1 : integer(field, value, 1, 0x7fff_ffff);
-
-function flag(field: string, value: unknown): boolean {
-  if (typeof value !== 'boolean') throw invalid(field, 'true or false', value);
-  return value;
-}
 
 const CONVERSIONS: { readonly [Name in keyof Options]-?: Conversion } = {
   lock: ['queue.lock.ms', milliseconds],

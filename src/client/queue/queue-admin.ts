@@ -148,9 +148,9 @@ export class QueueAdmin {
     return this.#control(source, { action: 'purge' });
   }
 
-  /** Discards one message. False if it is finished, or a consumer holds it. */
-  async cancel(source: QueueSource, { partition, offset }: MessagePosition): Promise<boolean> {
-    return (await this.#control(source, { action: 'cancel', partition, offset })) > 0;
+  /** Discards one message. False if it is finished or, without `running`, a consumer holds it. */
+  async cancel(source: QueueSource, { partition, offset }: MessagePosition, running = false): Promise<boolean> {
+    return (await this.#control(source, { action: running ? 'cancel-running' : 'cancel', partition, offset })) > 0;
   }
 
   /** Makes up to `max` buried or delayed messages ready, and resolves to their number. */

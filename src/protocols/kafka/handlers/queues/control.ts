@@ -1,4 +1,4 @@
-/** QueueControl: changes to a subscription, and to messages that no consumer holds. */
+/** QueueControl: changes to a subscription, and to its messages. */
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../../kafka-wire/index.ts';
 import { OK, ok, queueError } from '../../../../queue/service/index.ts';
@@ -17,9 +17,12 @@ function kick(state: 'buried' | 'delayed'): Action {
     queues.kick(sourceOf(request), { state, max: request.maxMessages });
 }
 
+const UNFINISHED = ['ready', 'delayed', 'buried', 'acquired'] as const;
+
 const cancel: Action = async (queues, request) => {
   const { topic, group, partition, offset } = request;
-  const cancelled = await queues.cancel(sourceOf(request), { partition, offset });
+  const states = request.action === 'cancel-running' ? UNFINISHED : undefined;
+  const cancelled = await queues.cancel(sourceOf(request), { partition, offset }, states);
   if (cancelled.kind === 'ok') return ok(1);
   if (cancelled.code !== 'not-found') return cancelled;
   const known = group === '' ? queues.describe(topic) : await subscribed(queues, request);
@@ -54,6 +57,7 @@ function misplacedConfigs({ action, configs }: Request): QueueError | null {
 const ACTIONS = new Map<string, Action>([
   ['purge', (queues, request) => queues.purge(sourceOf(request))],
   ['cancel', cancel],
+  ['cancel-running', cancel],
   ['kick-buried', kick('buried')],
   ['kick-delayed', kick('delayed')],
   ['subscribe-earliest', subscribe('earliest')],

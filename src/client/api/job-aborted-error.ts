@@ -1,0 +1,14 @@
+/** The reason of an aborted `job.signal`. */
+
+/** `lock-lost`: the lock expired or could not be renewed in time, or the job was cancelled. */
+export type JobAbortKind = 'timeout' | 'shutdown' | 'lock-lost';
+
+export class JobAbortedError extends Error {
+  override readonly name = 'JobAbortedError';
+  readonly kind: JobAbortKind;
+
+  constructor(kind: JobAbortKind, message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
