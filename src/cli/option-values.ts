@@ -1,4 +1,5 @@
 /** Values of options, checked when the command line is read: a bad one is bad usage, and says what is allowed. */
+import { millisecondsOrNull } from '../platform/units/index.ts';
 import { CliError, EXIT } from './exit-code.ts';
 
 /** A whole number from `least` to `most`. */
@@ -7,6 +8,17 @@ export function wholeNumber(name: string, least: number, most: number): (text: s
     const value = /^-?\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= least && value <= most) return value;
     throw new CliError(EXIT.usage, `${name}: "${text}" is not a whole number from ${least} to ${most}`);
+  };
+}
+
+/** A duration from `least` to `most`. The limits, the result and a number without a unit are all in `unit`. */
+export function duration(name: string, unit: 'ms' | 's', least: number, most: number): (text: string) => number {
+  const unitMs = unit === 's' ? 1000 : 1;
+  return (text) => {
+    const value = (millisecondsOrNull(text, unitMs) ?? Number.NaN) / unitMs;
+    if (value >= least && value <= most) return value;
+    const expected = `a duration from ${least}${unit} to ${most}${unit}, such as 1.5s or 2m`;
+    throw new CliError(EXIT.usage, `${name}: "${text}" is not ${expected}`);
   };
 }
 

@@ -1,7 +1,7 @@
 /** Declares `flotilla explain` and `flotilla doctor`, the commands that diagnose a cluster. */
 import { Command } from 'commander';
 import type { DoctorOptions } from './commands/doctor.ts';
-import { wholeNumber } from './option-values.ts';
+import { duration, wholeNumber } from './option-values.ts';
 import { common, examples } from './program-shared.ts';
 import type { On } from './program-shared.ts';
 
@@ -34,10 +34,10 @@ export function inspectCommands(on: On): readonly Command[] {
     .option(
       '--stuck-after <seconds>',
       'observe groups whose next record is older than this',
-      wholeNumber('--stuck-after', 0, 31_536_000),
+      duration('--stuck-after', 's', 0, 31_536_000),
       60,
     )
-    .option('--observe <seconds>', 'time to wait for such a group to commit', wholeNumber('--observe', 0, 3600), 10);
+    .option('--observe <seconds>', 'time to wait for such a group to commit', duration('--observe', 's', 0, 3600), 10);
   on(doctor, async (context) => (await import('./commands/doctor.ts')).doctor(context, doctor.opts<DoctorOptions>()));
   return [explain, doctor];
 }

@@ -1,7 +1,7 @@
 /** The arguments and options of `flotilla log status`. The command itself is loaded when it runs. */
 import { Command } from 'commander';
 import type { LogStatusOptions } from './commands/log-status.ts';
-import { wholeNumber } from './option-values.ts';
+import { duration } from './option-values.ts';
 import { connectionOptions, examples, withOutput } from './program-shared.ts';
 
 export function logStatusCommand(setExitCode: (code: number) => void): Command {
@@ -11,7 +11,12 @@ export function logStatusCommand(setExitCode: (code: number) => void): Command {
     )
     .argument('<addresses...>', 'host:port or id@host:port of each node to ask')
     .option('--name <name>', 'show only the log with this name')
-    .option('--timeout <milliseconds>', 'time to wait for each node', wholeNumber('--timeout', 1, 3_600_000), 3000);
+    .option(
+      '--timeout <duration>',
+      'time to wait for each node, in milliseconds or such as 5s',
+      duration('--timeout', 'ms', 1, 3_600_000),
+      3000,
+    );
   for (const option of connectionOptions())
     if (/^--tls-(ca|cert|key)$/.test(option.long ?? '')) status.addOption(option);
   return examples(status, [

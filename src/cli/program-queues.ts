@@ -46,9 +46,10 @@ function addQueueAdmin(queue: Command, on: On): void {
     .option('--if-not-exists', 'succeed if the queue already exists');
   examples(create, ['queue create emails', 'queue create payments --retry 1s,10s,1m --order-by key']);
   on(create, async (context, [name = ''], options) => (await load()).createQueue(context, name, options));
-  on(common(queue.command('list').description('list queues and subscriptions with their counts')), async (context) =>
-    (await load()).listQueues(context),
-  );
+  const list = common(queue.command('list').description('list queues and subscriptions with their counts'))
+    .option('--search <text>', 'only queues whose name contains this text')
+    .option('--vhost <name>', 'only this virtual host');
+  on(list, async (context, _args, options) => (await load()).listQueues(context, options));
   on(
     onQueue(queue, 'describe', 'show the policy and counts of a queue, and where its messages went'),
     async (context, [name = '']) => (await load()).describeQueue(context, name),
@@ -94,6 +95,11 @@ function addQueueMessages(queue: Command, on: On): void {
   const load = () => import('./commands/queue-messages.ts');
   const send = onQueue(queue, 'send', 'send a message, or each line of standard input')
     .argument('[message]')
+    .option(
+      '-i, --input <format>',
+      'lines (default: each line is a message) or jsonl (records, such as the output of queue peek -o jsonl)',
+      choice('--input', ['lines', 'jsonl']),
+    )
     .option('-k, --key <key>', 'key for partitioning, ordering and lookup')
     .option('--delay <duration>', 'deliver after this time, such as 10m')
     .option('--deliver-at <time>', 'deliver at this time, such as 2030-01-31T12:00:00Z')
@@ -104,6 +110,7 @@ function addQueueMessages(queue: Command, on: On): void {
   examples(send, [
     `queue send emails '{"to":"a@example.org"}' --delay 10m --priority 1`,
     'queue send emails < lines.txt',
+    'queue send emails --input jsonl < saved.jsonl',
   ]);
   on(send, async (context, [name = '', message], options) =>
     (await load()).sendToQueue(context, name, message ?? process.stdin, options),
@@ -138,18 +145,16 @@ function addDeadLetterCommands(dlq: Command, on: On): void {
   on(common(dlq.command('list').description('list dead-letter queues')), async (context) =>
     (await load()).listDeadLetterQueues(context),
   );
-  const show = onQueue(dlq, 'show', 'show dead letters with their origin and reason').option(
-    '-n, --max <count>',
-    'most messages to show (default 10)',
-    wholeNumber('--max', 1, MESSAGES_MAX),
-  );
+  const show = withGroup(
+    onQueue(dlq, 'show', 'show the dead letters of a queue, or those in a dead-letter queue'),
+  ).option('-n, --max <count>', 'most messages to show (default 10)', wholeNumber('--max', 1, MESSAGES_MAX));
   on(show, async (context, [name = ''], options) => (await load()).showDeadLetters(context, name, options));
-  const redrive = onQueue(dlq, 'redrive', 'move dead letters back to where they came from')
+  const redrive = withGroup(onQueue(dlq, 'redrive', 'move dead letters back to where they came from'))
     .option('--rate <count>', 'messages per second (default 100)', wholeNumber('--rate', 1, 1_000_000))
     .option('-n, --max <count>', 'stop after this many messages', wholeNumber('--max', 1, INT32_MAX))
     .option('--id <id>', 'only this message (repeatable)', gather)
     .option('--where <condition>', 'only messages whose headers match this SQL-92 condition');
-  examples(redrive, ['dlq redrive emails.dlq --rate 50', `dlq redrive emails.dlq --where "region = 'eu'"`]);
+  examples(redrive, ['dlq redrive emails --rate 50', `dlq redrive emails.dlq --where "region = 'eu'"`]);
   on(redrive, async (context, [name = ''], options) => (await load()).redriveDeadLetters(context, name, options));
 }
 

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { Option } from 'commander';
 import type { CliContext } from './context.ts';
-import { choice, wholeNumber } from './option-values.ts';
+import { choice, duration } from './option-values.ts';
 import { FORMATS } from './output.ts';
 import type { Format } from './output.ts';
 
@@ -29,9 +29,9 @@ export function common(command: Command): Command {
       'table' satisfies Format,
     )
     .option(
-      '--timeout <milliseconds>',
-      'timeout for each request, including retries',
-      wholeNumber('--timeout', 1, 3_600_000),
+      '--timeout <duration>',
+      'timeout for each request, including retries, in milliseconds or such as 5s',
+      duration('--timeout', 'ms', 1, 3_600_000),
       DEFAULT_TIMEOUT_MS,
     )
     .option('--tls', 'use TLS; implied by the other --tls options')
@@ -51,6 +51,24 @@ export function common(command: Command): Command {
       choice('--sasl-mechanism', ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']),
     )
     .option('--sasl-token-file <file>', 'file with an OAUTHBEARER token');
+}
+
+/**
+ * Lets a command take a queue by its own name: `work` gets the stored name. It applies to the arguments `<queue>` and `<message-id>`,
+ * which also get --vhost, and to those that name an existing topic.
+ */
+export function withQueueNames(command: Command, work: Work): Work {
+  const first = command.registeredArguments[0]?.name();
+  const isTopic = first === 'topic' || (command.parent?.name() === 'topic' && command.name() !== 'create');
+  if (first === undefined || (first !== 'queue' && first !== 'message-id' && !isTopic)) return work;
+  if (!isTopic) command.option('--vhost <name>', 'the virtual host of the queue (default /)');
+  return async (context, [given = '', ...rest], options) => {
+    const names = await import('./stored-names.ts');
+    const stored = isTopic
+      ? names.storedTopic(context, given)
+      : (first === 'queue' ? names.storedQueue : names.storedMessageId)(context, given, options['vhost']);
+    return work(context, [await stored, ...rest], options);
+  };
 }
 
 export function examples(command: Command, lines: readonly string[]): Command {

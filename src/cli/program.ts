@@ -3,7 +3,7 @@
  */
 import { Command, Option } from 'commander';
 import { VERSION } from '../version.ts';
-import { choice, gather, wholeNumber } from './option-values.ts';
+import { choice, duration, gather, wholeNumber } from './option-values.ts';
 import { FORMATS } from './output.ts';
 import type { Format } from './output.ts';
 import { addAccessCommands } from './program-access.ts';
@@ -12,7 +12,7 @@ import { inspectCommands } from './program-inspect.ts';
 import { localCommands, recoverCommand } from './program-local.ts';
 import type { SetExitCode } from './program-local.ts';
 import { placementCommands, replicationFactorOptions } from './program-placement.ts';
-import { common, examples, PARTITIONS_MAX, subcommand } from './program-shared.ts';
+import { common, examples, PARTITIONS_MAX, subcommand, withQueueNames } from './program-shared.ts';
 import type { Options, Work } from './program-shared.ts';
 import { addShellCommands } from './program-shell.ts';
 import { addQueueCommands } from './program-queues.ts';
@@ -156,7 +156,7 @@ function clusterCommands(on: (command: Command, work: Work) => void): readonly C
   const cluster = new Command('cluster').description('inspect and manage the cluster');
   const status = common(
     cluster.command('status').description('show cluster health; exits with 10 if the cluster is not healthy'),
-  ).option('-w, --watch [seconds]', 'refresh every N seconds (default 1)', wholeNumber('--watch', 1, 3600));
+  ).option('-w, --watch [seconds]', 'refresh every N seconds (default 1)', duration('--watch', 's', 0.1, 3600));
   status.addOption(
     new Option('--at <time>', 'show the state at a past time, such as 2026-01-31T12:00:00Z or -2h').conflicts('watch'),
   );
@@ -252,9 +252,11 @@ function groupCommands(on: (command: Command, work: Work) => void): readonly Com
       .argument('[name]'),
   );
   examples(shown, ['config show topic orders', 'config show node 1', 'config show cluster']);
-  on(shown, async (context, [what = '', name]) =>
-    (await import('./commands/config.ts')).showConfig(context, what, name),
-  );
+  on(shown, async (context, [what = '', given]) => {
+    const isTopic = what === 'topic' && given !== undefined;
+    const name = isTopic ? await (await import('./stored-names.ts')).storedTopic(context, given) : given;
+    return (await import('./commands/config.ts')).showConfig(context, what, name);
+  });
   config
     .command('describe')
     .description('describe node settings, their defaults and allowed values')
@@ -301,7 +303,7 @@ function membershipCommands(program: Command, on: (command: Command, work: Work)
     'check that a node can be replaced, then wait until its replacement is in sync',
   )
     .option('--dry-run', 'only check')
-    .option('--wait <seconds>', 'give up after this time (default: no limit)', wholeNumber('--wait', 1, 604_800));
+    .option('--wait <seconds>', 'give up after this time (default: no limit)', duration('--wait', 's', 0.001, 604_800));
   on(replace, async (context, [id], options) => (await load()).replaceNode(context, Number(id), options));
   on(onNode(parent('node'), 'unregister', 'remove a stopped node from the cluster'), async (context, [id]) =>
     (await load()).unregisterNode(context, Number(id)),
@@ -310,7 +312,8 @@ function membershipCommands(program: Command, on: (command: Command, work: Work)
 
 /** The whole program; `setExitCode` hears of codes other than failures. */
 export function buildProgram(setExitCode: SetExitCode): Command {
-  const on = (command: Command, work: Work): void => {
+  const on = (command: Command, given: Work): void => {
+    const work = withQueueNames(command, given);
     command.action(async (...all: unknown[]) => {
       const { openContext } = await import('./open-context.ts');
       const options = command.opts();

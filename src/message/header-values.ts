@@ -1,5 +1,5 @@
 /** The text format of each header value. A parser returns null for text that is malformed or beyond its limit. */
-import { durationOrNull } from '../platform/units/index.ts';
+import { millisecondsOrNull } from '../platform/units/index.ts';
 import { DELAY_LEVELS_MS, DURATION_MAX_MS, HEADER_LIMITS } from './header-names.ts';
 import { isoTime } from './iso-time.ts';
 
@@ -7,10 +7,15 @@ export interface ValueFormat<T> {
   /** Completes "expected …". */
   readonly expected: string;
   readonly parse: (text: string) => T | null;
+  /** The same value in a form that nodes of every release can read. */
+  readonly portable?: (text: string) => string;
 }
 
 /** Early 1973. A smaller timestamp is almost certainly in seconds. */
 const TIMESTAMP_MIN = 1e11;
+
+/** Nodes below feature level 3 read neither a fraction without a unit nor more than nine decimals. */
+const FINE_FRACTION = /^\d+\.\d+$|\.\d{10}/;
 
 function wholeNumber(text: string): number | null {
   return /^\d{1,15}$/.test(text) ? Number(text) : null;
@@ -27,7 +32,8 @@ function fits(text: string, bytesMax: number): boolean {
 function duration(min: number): ValueFormat<number> {
   return {
     expected: `milliseconds or a duration such as 30s or 1h30m, from ${min} ms to ${HEADER_LIMITS.durationDays} days`,
-    parse: (text) => within(wholeNumber(text) ?? durationOrNull(text), min, DURATION_MAX_MS),
+    parse: (text) => within(millisecondsOrNull(text), min, DURATION_MAX_MS),
+    portable: (text) => (FINE_FRACTION.test(text) ? String(millisecondsOrNull(text) ?? text) : text),
   };
 }
 

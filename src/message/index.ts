@@ -14,6 +14,7 @@ export {
   withoutAsserted,
 } from './header-names.ts';
 export { dueTime, headerText, invalidHeaders, optionHeaders, readOptions, textHeader } from './message-options.ts';
+export { unportableHeader } from './message-options.ts';
 export type { MessageOptions } from './message-options.ts';
 export { deadLetterHeaders, originHeaders, readDeadLetter, readOrigin } from './origin.ts';
 export type { Origin } from './origin.ts';

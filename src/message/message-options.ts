@@ -129,6 +129,18 @@ export function invalidHeaders(headers: readonly RecordHeader[], now: number): s
   return null;
 }
 
+/** Why nodes below feature level 3 would misread these headers; null if they would not. */
+export function unportableHeader(headers: readonly RecordHeader[]): string | null {
+  for (const { key, value } of headers) {
+    const name = OPTION_OF_HEADER.get(key);
+    const portable = name === undefined ? undefined : FORMATS[name].portable;
+    if (portable === undefined || value === null) continue;
+    const text = decodeHeader(value);
+    if (portable(text) !== text) return `${key}: ${quote(text)} needs feature level 3; send ${portable(text)}`;
+  }
+  return null;
+}
+
 function optionText(value: NonNullable<MessageOptions[OptionName]>): string {
   if (typeof value !== 'object') return String(value);
   return 'getTime' in value ? String(value.getTime()) : value.join(' ');
@@ -138,6 +150,8 @@ function optionText(value: NonNullable<MessageOptions[OptionName]>): string {
 export function optionHeaders(options: MessageOptions): RecordHeader[] {
   return OPTION_NAMES.flatMap((name) => {
     const value = options[name];
-    return value === undefined ? [] : [textHeader(HEADERS[name], optionText(value))];
+    if (value === undefined) return [];
+    const text = optionText(value);
+    return [textHeader(HEADERS[name], FORMATS[name].portable?.(text) ?? text)];
   });
 }

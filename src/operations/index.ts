@@ -3,7 +3,7 @@ export { bySeverity, checkClocks, checkFeatureLevel, checkHealth, finding } from
 export type { ClockOffset } from './cluster-checks.ts';
 export { checkConsumers, COPY_GROUP_PREFIX } from './consumer-checks.ts';
 export type { StuckLimits } from './consumer-checks.ts';
-export { deadLetterQueuesAmong } from './dead-letter-queues.ts';
+export { deadLetterNotes, deadLetterQueuesAmong, originFilter } from './dead-letter-queues.ts';
 export type { Finding } from './finding.ts';
 export { InvalidInput } from './invalid-input.ts';
 export { readPlacement } from './placement.ts';
@@ -12,6 +12,8 @@ export { offsetsAt, positionOrNull, rangesOf, WHOLE_LOG } from './positions.ts';
 export type { Bounds, Isolation, OffsetRange, Position } from './positions.ts';
 export { queueAccounting } from './queue-accounting.ts';
 export type { QueueAccounting } from './queue-accounting.ts';
+export { matchesQueue, queueLabel, queueNames } from './queue-names.ts';
+export type { QueueFilter, QueueNames } from './queue-names.ts';
 export { GROUP_REASONS, PARTITION_REASONS } from './reasons.ts';
 export { recordFromJson, recordJson } from './record-json.ts';
 export { planSeek } from './seek.ts';

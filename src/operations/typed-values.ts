@@ -1,10 +1,18 @@
 /** Parses config values and times in the forms that users type, such as 7d, 1GB and -2h. */
-import { durationOrNull, sizeOrNull } from '../platform/units/index.ts';
+import { durationsOf } from '../cluster/metadata/index.ts';
+import { durationOrNull, millisecondsOrNull, sizeOrNull } from '../platform/units/index.ts';
 import { InvalidInput } from './invalid-input.ts';
+
+/** The broker takes only a whole number of one unit. */
+function retryStep(step: string): string {
+  return durationsOf(step) === null ? String(millisecondsOrNull(step.trim()) ?? step) : step;
+}
 
 /** Converts `7d` or `1GB` to the unit in the config's name. The broker validates all other values. */
 export function configValue(key: string, text: string): string {
+  if (key === 'queue.retry.schedule') return text.split(',').map(retryStep).join(',');
   const isDuration = key.endsWith('.ms');
+  if (isDuration && /^\d+\.\d+$/.test(text)) return String(millisecondsOrNull(text) ?? text);
   if (!(isDuration || /\.(bytes|buffer\.size|throttled\.rate)(\.|$)/.test(key)) || !/^\d.*[a-z]$/i.test(text))
     return text;
   // Durations are case-sensitive: reading a retention of 1M as one minute would delete a month of data.

@@ -180,6 +180,7 @@ describe('documents', () => {
     const header = '| option | meaning |';
     const [start = '', ...sections] = read('docs/cli.md').split(/^### /m);
     const shared = rowsUnder(start, header);
+    const inherited = [...shared, ...rowsUnder(start, '| option of a queue | meaning |')];
     const documented = sections.map((section) => ({
       usage: section.slice(0, section.indexOf('\n')).replaceAll('`', ''),
       options: rowsUnder(section, header),
@@ -190,7 +191,7 @@ describe('documents', () => {
     );
     expect(documented.toSorted(byUsage)).toEqual(
       all
-        .map(({ usage, options }) => ({ usage, options: options.filter((each) => !shared.includes(each)) }))
+        .map(({ usage, options }) => ({ usage, options: options.filter((each) => !inherited.includes(each)) }))
         .toSorted(byUsage),
     );
     expect(all.find(({ usage }) => usage === 'flotilla cluster quorum')?.options).toEqual(shared);

@@ -1,5 +1,5 @@
 /** Reads and checks the JSON body of one action. Each error names the field and what it allows. */
-import { durationOrNull } from '../../../src/platform/units/index.ts';
+import { durationOrNull, millisecondsOrNull } from '../../../src/platform/units/index.ts';
 import { CLIENTS } from '../links.ts';
 
 /** A request that cannot be carried out. The message is for the user. */
@@ -71,7 +71,7 @@ export class Parameters {
   /** Milliseconds, from a number or a text such as `7d`. */
   duration(name: string, most: string, fallback?: number): number {
     const given = this.#body[name] ?? fallback;
-    const value = typeof given === 'string' ? durationOrNull(given) : given;
+    const value = typeof given === 'string' ? millisecondsOrNull(given) : given;
     const fits = typeof value === 'number' && value >= 0 && value <= (durationOrNull(most) ?? 0);
     return fits
       ? Math.round(value)

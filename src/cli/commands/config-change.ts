@@ -9,6 +9,7 @@ import { show } from '../context.ts';
 import { CliError, cliErrorOf, EXIT } from '../exit-code.ts';
 import { choice } from '../option-values.ts';
 import { printable } from '../output.ts';
+import { storedTopic } from '../stored-names.ts';
 import { configValues } from '../units.ts';
 
 const LOG_LEVEL = 'log.level';
@@ -84,7 +85,7 @@ export async function changeConfig(
   words: readonly string[],
 ): Promise<void> {
   const scope = choice(`config ${action}`, ['topic', 'group', 'node', 'cluster'])(what);
-  const [name = '', ...entries] = scope === 'cluster' ? ['', ...words] : words;
+  const [given = '', ...entries] = scope === 'cluster' ? ['', ...words] : words;
   if (entries.length === 0)
     throw new CliError(
       EXIT.usage,
@@ -97,6 +98,7 @@ export async function changeConfig(
   requireConfigKeys(scope, keysOf(changes));
   const level = changes.find(({ key }) => key === LOG_LEVEL)?.value;
   if (typeof level === 'string') choice(LOG_LEVEL, SETTINGS[LOG_LEVEL].kind.choices)(level.toLowerCase());
+  const name = scope === 'topic' ? await storedTopic(context, given) : given;
   const resource = await resourceOf(context, scope, name);
   const stored = changes.filter(({ key }) => key !== LOG_LEVEL);
   if (stored.length > 0) await context.access.admin.alterConfigs(resource, stored);

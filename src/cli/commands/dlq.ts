@@ -1,17 +1,21 @@
 /** `flotilla dlq list | show | redrive`: inspect dead letters, and send them back to where they came from. */
-import { MessageAdmin, messageId, QueueAdmin } from '../../client/index.ts';
-import { MESSAGE_BATCH_MAX } from '../../kafka-wire/index.ts';
+import { ClientError, MessageAdmin, messageId, QueueAdmin } from '../../client/index.ts';
+import type { PeekedMessage } from '../../client/index.ts';
+import { MESSAGE_BATCH_MAX, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import { readDeadLetter } from '../../message/index.ts';
-import { deadLetterQueuesAmong } from '../../operations/index.ts';
+import { deadLetterQueuesAmong, originFilter, queueLabel, queueNames } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, listing } from '../output.ts';
+import { parsed } from '../invalid-data.ts';
+import { counted, listing, printable } from '../output.ts';
+import { deadLetterPlaces, placeOf } from './dead-letter-places.ts';
+import type { Place } from './dead-letter-places.ts';
 import { peekStates } from './queue-messages.ts';
 import { durationText, messageIdOption, messageJson, preview } from './queue-output.ts';
-import { requireSource } from './queue.ts';
+import type { GroupOption } from './queue.ts';
 
-export interface RedriveOptions {
+export interface RedriveOptions extends GroupOption {
   readonly rate?: number;
   readonly max?: number;
   readonly id?: readonly string[];
@@ -24,37 +28,99 @@ const PROGRESS_INTERVAL_MS = 2000;
 
 export async function listDeadLetterQueues(context: CliContext): Promise<void> {
   const queues = await new QueueAdmin(context.access.kafka).list();
-  const items = deadLetterQueuesAmong(queues).map(({ name, subscriptions: [counts] }) => ({
-    name,
-    messages: counts === undefined ? null : counts.ready + counts.delayed + counts.acquired + counts.buried,
-    oldestAgeMs: counts?.oldestAgeMs ?? null,
+  const items = deadLetterQueuesAmong(queues).map((queue) => ({
+    ...placeOf(queue),
+    mode: queue.mode,
+    oldestAgeMs: (queue.mode === 'queue' ? queue.subscriptions[0]?.oldestAgeMs : null) ?? null,
   }));
-  const rows = items.map(({ name, messages, oldestAgeMs }) => [name, messages, durationText(oldestAgeMs)]);
+  const rows = items.map((each) => [queueLabel(each), each.messages, durationText(each.oldestAgeMs)]);
   await show(context, listing(items, 'no dead-letter queues', ['queue', 'messages', 'oldest'], rows));
+}
+
+/** One forbidden queue behind a dead-letter exchange must not hide the others. */
+async function inEach(
+  context: CliContext,
+  queues: readonly Place[],
+  work: (queue: Place) => Promise<void>,
+): Promise<void> {
+  let denied = 0;
+  for (const queue of queues)
+    await work(queue).catch((error: unknown) => {
+      if (!(error instanceof ClientError) || error.code !== 'TOPIC_AUTHORIZATION_FAILED' || ++denied === queues.length)
+        throw error;
+      context.note(printable(`flotilla: skipped ${queueLabel(queue)}: ${error.message}`));
+    });
+}
+
+/** A dead-letter queue can be shared, so the wanted ones need not be its first. */
+async function lettersFrom(
+  context: CliContext,
+  queue: Place,
+  origin: string,
+  group: string | undefined,
+  max: number,
+): Promise<readonly PeekedMessage[]> {
+  const isWanted = ({ headers }: PeekedMessage): boolean => {
+    const letter = readDeadLetter(headers);
+    return letter?.origin.topic === origin && letter.group === (group ?? letter.group);
+  };
+  const first = await peekStates(context, { topic: queue.name }, { max });
+  const read = first.every(isWanted)
+    ? first
+    : await peekStates(context, { topic: queue.name }, { max: QUEUE_LIMITS.messages });
+  const found = read.filter(isWanted).slice(0, max);
+  if (found.length < max && read.length < (queue.messages ?? 0))
+    context.note(
+      printable(
+        `flotilla: searched only the first ${read.length} of ${queue.messages} messages in ${queueLabel(queue)}`,
+      ),
+    );
+  return found;
 }
 
 export async function showDeadLetters(
   context: CliContext,
   name: string,
-  options: { readonly max?: number },
+  { max = 10, group }: GroupOption & { readonly max?: number },
 ): Promise<void> {
-  const messages = await peekStates(context, await requireSource(context, name, {}), options);
-  const items = messages.map((message) => ({
-    ...messageJson(name, message),
-    deadLetter: readDeadLetter(message.headers),
-  }));
+  const { queues, origin } = await deadLetterPlaces(context, name, group);
+  const messages: (PeekedMessage & { readonly topic: string })[] = [];
+  await inEach(context, queues, async (queue) => {
+    const left = max - messages.length;
+    if (left === 0) return;
+    const found = await (origin === null
+      ? peekStates(context, { topic: name }, { max })
+      : lettersFrom(context, queue, origin, group, left));
+    messages.push(...found.map((message) => ({ ...message, topic: queue.name })));
+  });
+  const items = messages.map((message) => {
+    const letter = readDeadLetter(message.headers);
+    const deadLetter = letter && { ...letter, origin: { ...letter.origin, ...queueNames(letter.origin.topic) } };
+    return { ...messageJson(message.topic, message), deadLetter };
+  });
   if (items.length > 0 && items.every(({ deadLetter }) => deadLetter === null))
     context.note(`flotilla: these are not dead letters; see \`flotilla dlq list\` for the dead-letter queues`);
   const rows = items.map(({ id, deadLetter }, at) => [
     id,
-    deadLetter === null ? null : messageId(deadLetter.origin),
+    deadLetter === null ? null : messageId({ ...deadLetter.origin, topic: deadLetter.origin.displayName }),
     deadLetter?.group ?? null,
     deadLetter?.reason ?? null,
     deadLetter?.attempts ?? null,
     preview(messages[at]?.value ?? null),
   ]);
   const headers = ['id', 'origin', 'group', 'reason', 'attempts', 'value'];
-  await show(context, listing(items, 'no messages', headers, rows));
+  const empty =
+    origin === null
+      ? 'no messages'
+      : `found no dead letters${queues.length === 0 ? '' : ` from it in ${labelsOf(queues)}`}`;
+  await show(context, listing(items, empty, headers, rows));
+}
+
+function labelsOf(queues: readonly Place[]): string {
+  return (
+    printable(queues.slice(0, 5).map(queueLabel).join(', ')) +
+    (queues.length > 5 ? ` and ${queues.length - 5} more` : '')
+  );
 }
 
 /** Resolves to an exit code if Ctrl-C stopped it. Running it again continues with what is left. */
@@ -63,22 +129,28 @@ export async function redriveDeadLetters(
   name: string,
   options: RedriveOptions,
 ): Promise<number | void> {
-  const { rate = DEFAULT_RATE, max = Infinity, where: filter } = options;
-  const only = options.id?.map(messageIdOption);
-  if (only?.some(({ topic }) => topic !== name) === true)
-    throw new CliError(EXIT.usage, `--id must name messages of ${name}`, `see \`flotilla dlq show ${name}\``);
-  await requireSource(context, name, {});
+  const { rate = DEFAULT_RATE, max = Infinity, where, group } = options;
+  const ids = options.id?.map(messageIdOption);
+  const { queues, origin, ...names } = await deadLetterPlaces(context, name, group);
+  if (ids?.some(({ topic }) => !queues.some((queue) => queue.name === topic)) === true)
+    throw new CliError(
+      EXIT.usage,
+      `--id must name messages of ${queues.map((queue) => queue.name).join(' or ') || 'its dead-letter queue'}`,
+      `see \`flotilla dlq show ${name}\``,
+    );
+  const filter = origin === null ? where : parsed(() => originFilter(origin, group, where));
   const { kafka } = context.access;
   const { clock } = kafka.ports;
-  const total = (await new QueueAdmin(kafka).describe(name)).subscriptions[0]?.ready ?? 0;
+  const total = queues.reduce((sum, { messages }) => sum + (messages ?? 0), 0);
   const step = Math.min(MESSAGE_BATCH_MAX, Math.ceil(rate / STEPS_PER_SECOND));
   let [redriven, skipped, interrupted, notedAt] = [0, 0, false, clock.now()];
-  let cursor: string | null = null;
   context.onInterrupt(() => (interrupted = true));
-  try {
-    while (!interrupted) {
+  const redriveFrom = async (queue: Place): Promise<void> => {
+    const only = ids?.filter(({ topic }) => topic === queue.name);
+    let cursor: string | null = null;
+    while (!interrupted && redriven < max && only?.length !== 0) {
       const startedAt = clock.now();
-      const progress = await new MessageAdmin(kafka).redrive(name, {
+      const progress = await new MessageAdmin(kafka).redrive(queue.name, {
         max: Math.min(step, max - redriven),
         only,
         filter,
@@ -87,22 +159,27 @@ export async function redriveDeadLetters(
       redriven += progress.redriven;
       skipped += progress.skipped;
       cursor = progress.cursor;
-      if (cursor === null || redriven >= max) break;
-      const line = `redriven ${redriven} of ${total}, skipped ${skipped}`;
+      if (redriven >= max || (cursor === null && queue === queues.at(-1))) return;
+      const line = `redriven ${redriven} of ${origin === null ? '' : 'at most '}${total}, skipped ${skipped}`;
       context.progress?.(line);
       if (context.progress === undefined && clock.now() - notedAt >= PROGRESS_INTERVAL_MS) {
         context.note(line);
         notedAt = clock.now();
       }
       await kafka.sleep(Math.max(0, startedAt + (progress.redriven * 1000) / rate - clock.now()));
+      if (cursor === null) return;
     }
+  };
+  try {
+    await inEach(context, queues, redriveFrom);
   } finally {
     context.progress?.('');
     const why =
       skipped === 0 ? '' : `; skipped ${skipped} (held by a consumer, not a dead letter, or its origin was deleted)`;
     await show(context, {
-      value: { name, redriven, skipped },
-      table: () => `redrove ${counted(redriven, 'message')} from ${name}${why}`,
+      value: { name, ...names, deadLetterQueues: queues.map((queue) => queue.name), redriven, skipped },
+      table: () =>
+        `redrove ${counted(redriven, 'message')}${queues.length === 0 ? '' : ` from ${labelsOf(queues)}`}${why}`,
     });
   }
   if (interrupted) return EXIT.interrupted;

@@ -5,11 +5,13 @@ import type { OutgoingRecord } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { keyValuePairs } from '../option-values.ts';
-import { parseRecordJson } from './record-json.ts';
+import { parseMessageJson, parseRecordJson } from './record-json.ts';
 
 export interface RecordOptions {
   readonly input?: 'lines' | 'jsonl';
   readonly repartition?: boolean;
+  /** Set by `queue send`. */
+  readonly toQueue?: boolean;
   readonly key?: string;
   readonly keySeparator?: string;
   readonly partition?: number;
@@ -48,7 +50,7 @@ export function recordParser(topic: string, options: RecordOptions): (line: Buff
   if (options.input === 'jsonl') {
     if (separator !== null) throw new CliError(EXIT.usage, '--key-separator cannot be used with --input jsonl');
     return (line) => {
-      const { partition, ...record } = parseRecordJson(line);
+      const { partition, ...record } = options.toQueue === true ? parseMessageJson(line) : parseRecordJson(line);
       const placed = partition === undefined || options.repartition === true ? record : { ...record, partition };
       return { ...placed, ...common, key: key ?? record.key, headers: [...(record.headers ?? []), ...headers] };
     };

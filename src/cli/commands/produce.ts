@@ -4,6 +4,7 @@
  */
 import { ClientError, Producer } from '../../client/index.ts';
 import type { Delivery } from '../../client/index.ts';
+import { invalidHeaders } from '../../message/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, cliErrorOf, EXIT } from '../exit-code.ts';
@@ -16,7 +17,7 @@ import type { RecordOptions } from './produce-records.ts';
 const SPACE = 32;
 const TAB = 9;
 const BATCH_BYTES = 256 * 1024;
-const CONSUME_OUTPUT = /^\{"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":/;
+const CONSUME_OUTPUT = /^\{("id":"[^"]+",)?"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":/;
 
 export interface ProduceOptions extends RecordOptions {
   readonly encoding?: InputEncoding;
@@ -76,6 +77,8 @@ class Deliveries {
   }
 }
 
+const isBlank = (line: Buffer): boolean => line.every((byte) => byte === SPACE || byte === TAB);
+
 function resultLine(line: number, result: Delivery | ClientError): string {
   const outcome = result instanceof ClientError ? { error: result.code ?? result.kind } : result;
   return `${JSON.stringify({ line, ...outcome })}\n`;
@@ -85,13 +88,21 @@ function resultLine(line: number, result: Delivery | ClientError): string {
 function inputChecker(
   context: CliContext,
   options: ProduceOptions,
+  isQueue: boolean,
 ): (index: number, line: Buffer, hasKey: boolean) => void {
   let expectKey = options.keySeparator !== undefined;
+  let expectText = isQueue;
   return (index, line, hasKey) => {
+    if (expectText && isBlank(line)) {
+      expectText = false;
+      context.note(`flotilla: line ${index + 1} is blank; each blank line becomes an empty message`);
+    }
     const warning = index === 0 && (options.encoding ?? 'auto') === 'auto' ? formatWarning(line) : null;
     if (warning !== null) context.note(`flotilla: ${warning}`);
     if (index === 0 && options.input !== 'jsonl' && CONSUME_OUTPUT.test(line.toString('latin1', 0, 400)))
-      context.note('flotilla: each line is sent as a value; use --input jsonl to restore the output of consume');
+      context.note(
+        `flotilla: each line is sent as a value; use --input jsonl to restore the output of ${options.toQueue === true ? 'a queue command' : 'consume'}`,
+      );
     if (hasKey || !expectKey) return;
     expectKey = false;
     context.note(`flotilla: line ${index + 1} does not contain the key separator; such lines get a null key`);
@@ -121,20 +132,25 @@ export async function produce(
     if (result instanceof ClientError) producer.abort(result);
     if (context.format === 'jsonl') context.write(resultLine(index, result));
   };
-  const check = inputChecker(context, options);
+  const check = inputChecker(context, options, rules.isQueue || options.toQueue === true);
   const started = context.now();
   let count = 0;
   try {
     for await (const line of lines) {
       const index = count;
-      const record =
-        options.input === 'jsonl' && line.every((byte) => byte === SPACE || byte === TAB) ? null : parse(line);
+      const record = options.input === 'jsonl' && isBlank(line) ? null : parse(line);
       if (options.partition === undefined && (record?.partition ?? 0) >= partitions.length)
         throw new CliError(
           EXIT.data,
           `topic ${topic} has no partition ${record?.partition}`,
           'all earlier lines were sent; add partitions, or use --repartition',
         );
+      // The broker would fail the valid messages of the same batch too.
+      const fault =
+        options.toQueue === true && options.input === 'jsonl'
+          ? invalidHeaders(record?.headers ?? [], context.now())
+          : null;
+      if (fault !== null) throw new CliError(EXIT.data, fault, 'all earlier lines were sent');
       count += 1;
       if (record === null) {
         deliveries.blankLines.push(index);

@@ -17,10 +17,11 @@ import type {
   SettleOutcome,
 } from '../../client/index.ts';
 import { invalidHeaders, optionHeaders } from '../../message/index.ts';
+import { queueLabel } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { counted, listing } from '../output.ts';
+import { counted, listing, printable } from '../output.ts';
 import { recordParser } from './produce-records.ts';
 import { produceInput } from './produce.ts';
 import { durationOption, durationText, messageJson, preview } from './queue-output.ts';
@@ -28,6 +29,7 @@ import { requireQueue, requireSource } from './queue.ts';
 import type { GroupOption } from './queue.ts';
 
 export interface SendOptions {
+  readonly input?: 'lines' | 'jsonl';
   readonly key?: string;
   readonly delay?: string;
   readonly deliverAt?: string;
@@ -56,14 +58,17 @@ export async function sendToQueue(
   options: SendOptions,
 ): Promise<number | void> {
   const delivery = optionHeaders(options).map(({ key, value }) => `${key}=${Buffer.from(value ?? []).toString()}`);
-  const recordOptions = { ...options, header: [...(options.header ?? []), ...delivery] };
-  const record = recordParser(name, recordOptions)(Buffer.from(typeof input === 'string' ? input : ''));
+  const recordOptions = { ...options, header: [...(options.header ?? []), ...delivery], toQueue: true };
+  const record =
+    typeof input === 'string'
+      ? recordParser(name, recordOptions)(Buffer.from(input))
+      : recordParser(name, { ...recordOptions, input: 'lines' })(Buffer.alloc(0));
   const fault = invalidHeaders(record.headers ?? [], context.now());
   if (fault !== null) throw new CliError(EXIT.usage, fault);
-  await requireQueue(context, name);
+  const queue = await requireQueue(context, name);
   if (typeof input !== 'string') return produceInput(context, name, recordOptions, input);
   const sent = await sendRecord(new Producer(context.access.kafka, { deliveryTimeoutMs: context.timeoutMs }), record);
-  await show(context, { value: sent, table: () => `sent ${sent.id ?? `to ${name}`}` });
+  await show(context, { value: sent, table: () => printable(`sent ${sent.id ?? `to ${queueLabel(queue)}`}`) });
 }
 
 async function settleAll(

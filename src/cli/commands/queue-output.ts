@@ -1,7 +1,7 @@
 /** How the queue commands read durations, and show durations and messages. */
 import { messageId, parseMessageId } from '../../client/index.ts';
 import type { StoredRecord } from '../../client/index.ts';
-import { durationOrNull } from '../../platform/units/index.ts';
+import { millisecondsOrNull } from '../../platform/units/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { recordJson } from './record-json.ts';
 
@@ -14,7 +14,7 @@ const UNITS = [
 ] as const;
 
 export function durationOption(option: string, text: string): number {
-  const duration = /^\d{1,15}$/.test(text) ? Number(text) : durationOrNull(text);
+  const duration = millisecondsOrNull(text);
   if (duration === null)
     throw new CliError(EXIT.usage, `${option}: "${text}" is not a duration such as 500ms, 30s or 1h30m`);
   return duration;

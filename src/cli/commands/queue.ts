@@ -9,14 +9,16 @@ import {
   sourceName,
 } from '../../client/index.ts';
 import type { QueueDescription, QueueSource, SubscriptionCounts } from '../../client/index.ts';
-import { queueAccounting } from '../../operations/index.ts';
-import type { QueueAccounting } from '../../operations/index.ts';
-import { unknownName } from '../cluster-access.ts';
+import { invalidTopicName } from '../../cluster/metadata/index.ts';
+import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
+import { matchesQueue, queueAccounting, queueLabel, queueNames } from '../../operations/index.ts';
+import type { QueueAccounting, QueueFilter, QueueNames } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { bytesText, counted, facts, listing, printable } from '../output.ts';
 import type { Cell } from '../output.ts';
+import { namesOfQueue, unknownQueue } from '../stored-names.ts';
 import { configValues } from '../units.ts';
 import { requireConfigKeys } from './config-change.ts';
 import { durationOption, durationText } from './queue-output.ts';
@@ -51,33 +53,29 @@ export interface SubscribeOptions extends PolicyFlags, GroupOption {
 const COUNT_HEADERS = ['ready', 'delayed', 'acquired', 'buried', 'consumers', 'oldest'];
 
 /** Refuses a name that is not a queue or a topic with subscriptions. */
-export async function requireQueue({ access }: CliContext, name: string): Promise<QueueDescription> {
-  const admin = new QueueAdmin(access.kafka);
-  if (!(await access.topicNames()).includes(name)) {
-    // The listing omits forbidden topics. Asking by name reports the denial.
-    await access.kafka.refresh([name]);
-    throw unknownName(
-      'queue',
-      name,
-      (await admin.list({ counts: false })).map((each) => each.name),
-    );
-  }
-  const found = await admin.describe(name, { counts: false });
+export async function requireQueue(context: CliContext, name: string): Promise<QueueDescription & QueueNames> {
+  if (!(await context.access.topicNames()).includes(name)) throw await unknownQueue(context, name, queueNames(name));
+  const found = await new QueueAdmin(context.access.kafka).describe(name, { counts: false });
   if (found.mode === 'none')
     throw new CliError(
       EXIT.data,
       `${name} is a plain topic, not a queue`,
       'use `flotilla topic`, `produce` and `consume` for it',
     );
-  return found;
+  return { ...found, ...namesOfQueue(found) };
 }
 
-export async function requireSource(context: CliContext, topic: string, { group }: GroupOption): Promise<QueueSource> {
-  const { mode } = await requireQueue(context, topic);
-  if (mode === 'queue' && group !== undefined) throw new CliError(EXIT.usage, `${topic} is a queue: leave out --group`);
+export async function requireSource(
+  context: CliContext,
+  topic: string,
+  { group }: GroupOption,
+): Promise<QueueSource & QueueNames> {
+  const { mode, displayName, vhost } = await requireQueue(context, topic);
+  const label = queueLabel({ displayName, vhost });
+  if (mode === 'queue' && group !== undefined) throw new CliError(EXIT.usage, `${label} is a queue: leave out --group`);
   if (mode !== 'queue' && (group ?? '') === '')
-    throw new CliError(EXIT.usage, `${topic} has subscriptions: name one with --group`);
-  return { topic, group };
+    throw new CliError(EXIT.usage, `${label} has subscriptions: name one with --group`);
+  return { topic, group, displayName, vhost };
 }
 
 function policyOf({ retry, maxAttempts, lock, ttl, orderBy }: PolicyFlags): Record<string, string> {
@@ -95,6 +93,8 @@ export async function createQueue(context: CliContext, name: string, options: Cr
   const [policy, given] = [policyOf(options), configValues(options.config ?? [], '--config')];
   const configs = { ...policy, ...given, 'queue.mode': mode };
   requireConfigKeys('topic', Object.keys(configs));
+  const invalid = invalidTopicName(name);
+  if (invalid !== null) throw new CliError(EXIT.data, `cannot create the queue: ${invalid}`);
   const { kafka } = context.access;
   const topic = {
     name,
@@ -126,7 +126,7 @@ export async function createQueue(context: CliContext, name: string, options: Cr
   ];
   for (const warning of warnings) context.note(`flotilla: ${printable(warning)}`);
   await show(context, {
-    value: { name, mode, partitions: found.partitions, configs: found.configs, created },
+    value: { name, ...namesOfQueue(found), mode, partitions: found.partitions, configs: found.configs, created },
     table: () => (created ? `created queue ${name}` : `queue ${name} already exists`),
   });
 }
@@ -135,16 +135,23 @@ function countCells({ ready, delayed, acquired, buried, consumers, oldestAgeMs }
   return [ready, delayed, acquired, buried, consumers, durationText(oldestAgeMs)];
 }
 
-export async function listQueues(context: CliContext): Promise<void> {
-  const items = await new QueueAdmin(context.access.kafka).list();
-  for (const { name, problem } of items)
-    if (problem !== null) context.note(`flotilla: no counts for ${name}: ${printable(problem)}`);
-  const rows = items.flatMap(({ name, partitions, subscriptions }) =>
-    subscriptions.length === 0
-      ? [[name, null, partitions, ...COUNT_HEADERS.map(() => null)]]
-      : subscriptions.map((each) => [name, each.group, partitions, ...countCells(each)]),
+export async function listQueues(context: CliContext, filter: QueueFilter = {}): Promise<void> {
+  const all = (await new QueueAdmin(context.access.kafka).list()).map((each) => ({ ...each, ...namesOfQueue(each) }));
+  const items = all.filter((each) => matchesQueue(each.name, each, { search: filter.search, vhost: filter.vhost }));
+  for (const each of items)
+    if (each.problem !== null) context.note(printable(`flotilla: no counts for ${queueLabel(each)}: ${each.problem}`));
+  const hasVhosts = items.some(({ vhost }) => vhost !== DEFAULT_VHOST);
+  const rows = items.flatMap(({ displayName, vhost, partitions, subscriptions }) => {
+    const names = hasVhosts ? [displayName, vhost] : [displayName];
+    return subscriptions.length === 0
+      ? [[...names, null, partitions, ...COUNT_HEADERS.map(() => null)]]
+      : subscriptions.map((each) => [...names, each.group, partitions, ...countCells(each)]);
+  });
+  const headers = ['queue', ...(hasVhosts ? ['vhost'] : []), 'group', 'partitions', ...COUNT_HEADERS];
+  await show(
+    context,
+    listing(items, all.length === 0 ? 'no queues' : `no match among ${counted(all.length, 'queue')}`, headers, rows),
   );
-  await show(context, listing(items, 'no queues', ['queue', 'group', 'partitions', ...COUNT_HEADERS], rows));
 }
 
 function accountingOf(counts: SubscriptionCounts): QueueAccounting {
@@ -153,7 +160,11 @@ function accountingOf(counts: SubscriptionCounts): QueueAccounting {
 }
 
 function withAccounting(found: QueueDescription): object {
-  return { ...found, subscriptions: found.subscriptions.map((each) => ({ ...each, accounting: accountingOf(each) })) };
+  return {
+    ...found,
+    ...namesOfQueue(found),
+    subscriptions: found.subscriptions.map((each) => ({ ...each, accounting: accountingOf(each) })),
+  };
 }
 
 function accountingFacts(accounting: QueueAccounting): readonly (readonly [string, Cell])[] {
@@ -193,7 +204,7 @@ async function subscriptionText(context: CliContext, counts: SubscriptionCounts)
     ...(await groupDefaults(context, counts)),
     ...COUNT_HEADERS.map((header, at) => [header, cells[at] ?? null] as const),
     ['forwarding', counts.forwarding],
-    ...counts.deadLetterQueues.map((name) => ['dead letters', name] as const),
+    ...counts.deadLetterQueues.map((name) => ['dead letters', queueLabel(queueNames(name))] as const),
     ['size', bytesText(counts.bytes)],
     ['deliveries', counts.events['delivered'] ?? 0],
     ...accountingFacts(accountingOf(counts)),
@@ -201,10 +212,12 @@ async function subscriptionText(context: CliContext, counts: SubscriptionCounts)
 }
 
 export async function describeQueue(context: CliContext, name: string): Promise<void> {
-  await requireQueue(context, name);
+  const { displayName, vhost } = await requireQueue(context, name);
   const found = await new QueueAdmin(context.access.kafka).describe(name);
   const head = facts([
-    ['queue', name],
+    ['queue', displayName],
+    ...(vhost === DEFAULT_VHOST ? [] : [['vhost', vhost] as const]),
+    ...(displayName === name ? [] : [['stored as', name] as const]),
     ['mode', found.mode],
     ['partitions', found.partitions],
     ...Object.entries(found.configs),
@@ -213,10 +226,16 @@ export async function describeQueue(context: CliContext, name: string): Promise<
   await show(context, { value: withAccounting(found), table: () => [head, ...subscriptions].join('\n\n') });
 }
 
-function showChange(context: CliContext, source: QueueSource, value: object, text: string): Promise<void> {
+function showChange(context: CliContext, source: QueueSource & QueueNames, value: object, text: string): Promise<void> {
   return show(context, {
-    value: { name: source.topic, group: source.group ?? null, ...value },
-    table: () => printable(`${text} ${sourceName(source)}`),
+    value: {
+      name: source.topic,
+      displayName: source.displayName,
+      vhost: source.vhost,
+      group: source.group ?? null,
+      ...value,
+    },
+    table: () => printable(`${text} ${sourceName({ ...source, topic: queueLabel(source) })}`),
   });
 }
 
@@ -254,9 +273,8 @@ export async function kickQueue(
 
 export async function deleteQueue(context: CliContext, name: string, options: GroupOption): Promise<void> {
   const { kafka, admin } = context.access;
-  if (options.group === undefined) {
-    await requireQueue(context, name);
-    await admin.deleteTopic(name);
-  } else await new QueueAdmin(kafka).unsubscribe(await requireSource(context, name, options));
-  await showChange(context, { topic: name, group: options.group }, { deleted: true }, 'deleted');
+  const { displayName, vhost } = await requireQueue(context, name);
+  if (options.group === undefined) await admin.deleteTopic(name);
+  else await new QueueAdmin(kafka).unsubscribe(await requireSource(context, name, options));
+  await showChange(context, { topic: name, group: options.group, displayName, vhost }, { deleted: true }, 'deleted');
 }

@@ -22,3 +22,13 @@ export function parseRecordJson(line: Buffer): Omit<OutgoingRecord, 'topic'> {
     'all earlier lines were sent; each line must be a record such as {"key":"k","value":"v"}',
   );
 }
+
+/** A line that a queue command printed is sent as a new message: its id, position, time and state are left out. */
+export function parseMessageJson(line: Buffer): Omit<OutgoingRecord, 'topic'> {
+  return parsed(() => {
+    const json = parseLine(line);
+    if (typeof json !== 'object' || json === null || !('id' in json && 'offset' in json)) return recordFromJson(json);
+    const { key, value, headers } = json as Readonly<Record<string, unknown>>;
+    return recordFromJson({ key, value, headers });
+  }, 'all earlier lines were sent; each line must be a record such as {"key":"k","value":"v"}; without --input, each line is sent as it is');
+}

@@ -2,11 +2,13 @@
 import type { HostedReplica } from '../../protocols/http/index.ts';
 import { ClientError } from '../../client/index.ts';
 import type { TopicDescription } from '../../client/index.ts';
+import { queueLabel } from '../../operations/index.ts';
 import { unknownName } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { bytesText, counted, facts, listing, table } from '../output.ts';
+import { namesOfTopics } from '../stored-names.ts';
 import { configValues } from '../units.ts';
 import type { MoveOptions } from '../placement/moves.ts';
 
@@ -55,10 +57,12 @@ export async function createTopic(context: CliContext, name: string, options: Cr
 export async function listTopics(context: CliContext, options: { readonly internal?: boolean }): Promise<void> {
   const { kafka } = context.access;
   const { topics } = await kafka.refresh(null);
+  const namesOf = await namesOfTopics(context, [...topics.keys()]);
   const items = [...topics.values()]
     .filter(({ internal }) => !internal || options.internal === true)
     .map(({ name, id, partitions, internal }) => ({
       topic: name,
+      ...namesOf(name),
       topicId: id,
       partitions: partitions.length,
       replicationFactor: partitions.reduce((most, { replicas }) => Math.max(most, replicas.length), 0),
@@ -67,14 +71,23 @@ export async function listTopics(context: CliContext, options: { readonly intern
       leaderless: partitions.filter(({ leader }) => leader === null).length,
     }))
     .sort((left, right) => (left.topic < right.topic ? -1 : 1));
+  const hasOwnNames = items.some((each) => queueLabel(each) !== each.topic);
   const rows = items.map((each) => [
     each.topic,
     each.partitions,
     each.replicationFactor,
     each.underReplicated,
     each.leaderless,
+    ...(hasOwnNames ? [queueLabel(each) === each.topic ? null : queueLabel(each)] : []),
   ]);
-  const headers = ['topic', 'partitions', 'replicas', 'under-replicated', 'leaderless'];
+  const headers = [
+    'topic',
+    'partitions',
+    'replicas',
+    'under-replicated',
+    'leaderless',
+    ...(hasOwnNames ? ['known as'] : []),
+  ];
   await show(context, listing(items, 'no topics; create one with `flotilla topic create <name>`', headers, rows));
 }
 
@@ -162,8 +175,10 @@ export async function describeTopic(context: CliContext, name: string): Promise<
       skew: skewOf(partition.partition),
     };
   });
+  const names = (await namesOfTopics(context, [name]))(name);
   const value = {
     topic: name,
+    ...names,
     topicId: described.topicId,
     internal: described.internal,
     replication,
@@ -198,6 +213,7 @@ export async function describeTopic(context: CliContext, name: string): Promise<
   const configText = Object.entries(configs).map(([key, setting]) => `${key}=${setting ?? ''}`);
   const head = facts([
     ['topic', name],
+    ...(queueLabel(names) === name ? [] : [['known as', queueLabel(names)] as const]),
     ['id', described.topicId],
     ['replication', replication],
     ['size', bytesText(bytes)],

@@ -23,3 +23,8 @@ export function defaultDeadLetterTopic(topic: string, group: string): string {
   const stem = group === '' ? topic : `${topic}.${group.replace(/[^\w.-]/g, '-')}`;
   return `${stem.slice(0, 245)}.dlq`;
 }
+
+/** True for a default name, and for RocketMQ's `%DLQ%GROUP`. */
+export function hasDeadLetterName(topic: string): boolean {
+  return topic.endsWith('.dlq') || topic.startsWith('q---25DLQ-25');
+}

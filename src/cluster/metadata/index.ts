@@ -69,7 +69,13 @@ export type {
   SecurityImage,
 } from './security-image.ts';
 export * from './acl-codes.ts';
-export { defaultDeadLetterTopic, HALF_TOPIC_PREFIX, HOLDING_BYTES_MAX, isHalfTopic } from './forwarding-topics.ts';
+export {
+  defaultDeadLetterTopic,
+  HALF_TOPIC_PREFIX,
+  hasDeadLetterName,
+  HOLDING_BYTES_MAX,
+  isHalfTopic,
+} from './forwarding-topics.ts';
 export {
   durationsOf,
   invalidQueueConfigs,
@@ -88,6 +94,7 @@ export {
   subscriptionsOf,
 } from './subscriptions.ts';
 export type { SubscriptionStart, TopicSubscription } from './image.ts';
+export { queueNameOfTopic, queueOfTopic, topicOfQueue, topicOfQueueName } from './queue-name.ts';
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';

@@ -3,13 +3,18 @@ import { millis } from '../../../raft/index.ts';
 import { queueMode, subscriptionConfigs } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
-import { QUEUE_GROUP, subscriptionPolicy } from '../../queue/index.ts';
+import { QUEUE_GROUP } from '../../queue/index.ts';
 import type { RoutingService } from '../../queue/routing/index.ts';
 import { ok, queueError } from '../../queue/service/index.ts';
 import type { Counts, Queues, Result } from '../../queue/service/index.ts';
+import { configuredTarget } from './dead-letter-sources.ts';
+
+export { queueNames } from '../queue-names.ts';
+export { deadLetterSources, isDeadLetterQueue } from './dead-letter-sources.ts';
 
 /** One queue without a leader must not make a whole list time out. */
 const TIMEOUT = millis(2000);
+const COUNTED_QUEUES_MAX = 20;
 
 type Counters = Readonly<Record<string, number>>;
 
@@ -47,13 +52,17 @@ function sum(partitions: readonly Counts[], field: 'counts' | 'events' | 'finish
   return sums;
 }
 
-function stateOf(view: QueueView, topic: Topic, group: string, partitions: readonly Counts[]): SubscriptionState {
+/** Those that exist and that the caller may describe. `group` is empty for a queue. */
+export function deadLetterQueuesOf(view: QueueView, name: string, group: string): readonly string[] {
   const image = view.image();
+  const topic = image.topicsByName.get(name);
+  const targets =
+    topic === undefined ? [] : [...(view.routing.deadLetterTargets(name) ?? []), configuredTarget(image, topic, group)];
+  return [...new Set(targets)].filter((target) => image.topicsByName.has(target) && view.mayDescribe(target));
+}
+
+function stateOf(view: QueueView, topic: Topic, group: string, partitions: readonly Counts[]): SubscriptionState {
   const oldest = partitions.reduce((least, each) => Math.min(least, each.oldest?.appendedAt ?? Infinity), Infinity);
-  const targets = [
-    ...(view.routing.deadLetterTargets(topic.name) ?? []),
-    subscriptionPolicy(image, topic, group).deadLetterTopic,
-  ];
   return {
     group,
     states: sum(partitions, 'counts'),
@@ -64,7 +73,7 @@ function stateOf(view: QueueView, topic: Topic, group: string, partitions: reado
     // A consumer attaches to every partition.
     consumers: partitions.reduce((most, { consumers }) => Math.max(most, consumers), 0),
     oldestTime: oldest === Infinity ? null : oldest,
-    deadLetterQueues: [...new Set(targets)].filter((name) => image.topicsByName.has(name) && view.mayDescribe(name)),
+    deadLetterQueues: deadLetterQueuesOf(view, topic.name, group),
     configs: subscriptionConfigs(topic, group),
   };
 }
@@ -97,4 +106,25 @@ export function subscriptionStates(
     );
   });
   return Promise.race([readStates(view, topic, max), late]).finally(() => timer?.cancel());
+}
+
+/** Resolves to the unfinished messages in these queues. Null if there are too many queues, or one is a topic or does not respond. */
+export type DeadLetterCounter = (queues: readonly string[]) => Promise<number | null>;
+
+/** Asks each queue once, however many subscriptions share it. */
+export function deadLetterCounter(view: QueueView): DeadLetterCounter {
+  const counts = new Map<string, Promise<number>>();
+  const count = async (name: string): Promise<number> => {
+    const topic = view.image().topicsByName.get(name);
+    const states = topic !== undefined && queueMode(topic) === 'queue' ? await subscriptionStates(view, topic) : null;
+    if (states?.kind !== 'ok') return Number.NaN;
+    const { ready = 0, delayed = 0, acquired = 0, buried = 0 } = states.value[0]?.states ?? {};
+    return ready + delayed + acquired + buried;
+  };
+  return async (queues) => {
+    if (queues.length > COUNTED_QUEUES_MAX) return null;
+    for (const name of queues) if (!counts.has(name)) counts.set(name, count(name));
+    const all = await Promise.all(queues.map(async (name) => (await counts.get(name)) ?? 0));
+    return all.some(Number.isNaN) ? null : all.reduce((total, each) => total + each, 0);
+  };
 }

@@ -3,7 +3,8 @@ import type { Caller } from '../../security/index.ts';
 import type { RedriveOptions, RedriveProgress } from '../forwarding/index.ts';
 import type { CheckBack, CheckOptions, Decision, PrepareOptions } from '../half/index.ts';
 import type { FoundMessage, TraceEvent } from '../lookup/index.ts';
-import type { MessageId, NewMessage, Result } from '../service/index.ts';
+import type { MessageId, NewMessage, Result, Source } from '../service/index.ts';
+import type { BrowsedPage, BrowseOptions } from './browse.ts';
 
 export interface MessageService {
   /** Every call is authorized for `caller`, and denials are audited under `request`. */
@@ -16,6 +17,8 @@ export interface Messages {
    * with the returned cursor, at the rate you want. Needs READ on the queue and WRITE on each origin.
    */
   redrive(queue: string, options: RedriveOptions): Promise<Result<RedriveProgress>>;
+  /** A page of unfinished messages, by partition and offset. Needs READ and feature level 3. */
+  browse(source: Source, options: BrowseOptions): Promise<Result<BrowsedPage>>;
 
   /**
    * Stores a message that reaches `topic` only if it is committed, and returns its id. Needs WRITE on the topic. The three calls

@@ -1,4 +1,5 @@
 /** Public API of the node-wide service for redrive, half messages, lookup and trace. */
 export type { CheckBack } from '../half/index.ts';
 export type { Messages, MessageService } from './api.ts';
+export type { BrowseOptions } from './browse.ts';
 export { NodeMessages } from './node-messages.ts';

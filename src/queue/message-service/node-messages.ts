@@ -9,6 +9,7 @@ import type { ForwardingContext } from '../forwarding/index.ts';
 import { HalfMessages } from '../half/index.ts';
 import { Lookup, TraceStore } from '../lookup/index.ts';
 import type { Messages, MessageService } from './api.ts';
+import { Browser } from './browse.ts';
 
 const TRACE_BYTES_MAX = 256 << 20;
 
@@ -22,6 +23,7 @@ export class NodeMessages implements MessageService {
   readonly #security: Security;
   readonly #forwarding: Forwarding;
   readonly #redrive: Redrive;
+  readonly #browser: Browser;
   readonly #half: HalfMessages;
   readonly #traces: TraceStore;
   readonly #lookup: Lookup;
@@ -31,6 +33,7 @@ export class NodeMessages implements MessageService {
     this.#security = security;
     this.#forwarding = new Forwarding(context);
     this.#redrive = new Redrive(context);
+    this.#browser = new Browser(context);
     this.#half = new HalfMessages(context, security.authorizer);
     const path = `${dataDirectory}/${QUEUE_TRACE_DIRECTORY}`;
     this.#traces = new TraceStore({ clock, log, disk, keyValues, path, bytesMax: TRACE_BYTES_MAX });
@@ -47,6 +50,7 @@ export class NodeMessages implements MessageService {
           audit.change(caller, request, { change: `redrive ${result.value.redriven} messages from queue ${queue}` });
         return result;
       },
+      browse: (source, options) => this.#browser.page(access, source, options),
       prepare: (group, topic, message, options = {}) => this.#half.prepare(access, group, topic, message, options),
       decide: (group, id, decision) => this.#half.decide(access, group, id, decision),
       checkBacks: (group, options) => this.#half.checkBacks(access, group, options),

@@ -1,7 +1,7 @@
 /** What a queue partition checks in a published batch, beyond the checks of every topic. */
 import { BATCH_HEADER_SIZE, stampUnverified, walkRawRecords } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
-import { dueTime, invalidHeaders, isAsserted, readOptions } from '../../message/index.ts';
+import { dueTime, invalidHeaders, isAsserted, readOptions, unportableHeader } from '../../message/index.ts';
 import type { BatchFit } from '../../message/index.ts';
 import type { PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -22,6 +22,7 @@ export function refuseMessages(
   settings: PartitionSettings,
   wallNow: number,
   marksAsserted: boolean,
+  isBelowLevel3 = false,
 ): PartitionRefusal | null {
   const batch = new MessageBatch(bytes);
   const oversized =
@@ -37,7 +38,7 @@ export function refuseMessages(
     if (delta !== index)
       return { kind: 'invalid-record', reason: `record ${index} has offset delta ${delta}`, records: [index] };
     if (headers.length === 0) continue;
-    let reason = invalidHeaders(headers, wallNow);
+    let reason = invalidHeaders(headers, wallNow) ?? (isBelowLevel3 ? unportableHeader(headers) : null);
     if (reason === null && settings.log.delete)
       reason = delayBeyondRetention(settings, (dueTime(readOptions(headers).options, wallNow) ?? wallNow) - wallNow);
     if (reason === null) continue;

@@ -156,9 +156,10 @@ export class QueuePartition implements QueueHooks {
       return this.#refuseUnserved();
     }
     if (this.#leader === null) this.#readTail();
-    const marksAsserted = origin.isVerified !== true && this.#options.featureLevel() >= FeatureLevel.V3;
+    const isBelowLevel3 = this.#options.featureLevel() < FeatureLevel.V3;
+    const marksAsserted = origin.isVerified !== true && !isBelowLevel3;
     return (
-      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted) ??
+      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, isBelowLevel3) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
       this.#refuseLength(batch, offsets) ??

@@ -68,6 +68,8 @@ export class Routes {
   /** By virtual host, exchange and key. */
   readonly #cache = new Map<string, Map<string, Map<string, Route>>>();
   readonly #targets = new Map<string, Target>();
+  /** The targets of dead letters. Queues with the same exchange and key share one array. */
+  readonly #reachable = new Map<string, readonly string[]>();
   #cached = 0;
 
   constructor(context: Pick<RoutingContext, 'image' | 'ports'>) {
@@ -110,13 +112,30 @@ export class Routes {
     if (queue === undefined) return null;
     const { deadLetterExchange: exchange, deadLetterRoutingKey: routingKey } = queueSettings(table, queue);
     if (exchange === null) return null;
-    const { vhost } = queue;
-    const found =
-      routingKey === null
-        ? table.bySource.get(exchangeKey(vhost, exchange))?.values()
-        : this.resolve({ vhost, exchange, routingKey, otherKeys: [], headers: [], delayed: false })?.targets;
-    const topics = new Set([...(found ?? [])].flatMap((each) => each.topic ?? []));
-    return [...topics].filter((name) => this.#context.image().topicsByName.has(name));
+    this.#refresh();
+    const id = JSON.stringify([queue.vhost, exchange, routingKey]);
+    const topics = this.#reachable.get(id) ?? this.#reachableTopics(queue.vhost, exchange, routingKey);
+    this.#reachable.set(id, topics);
+    return topics;
+  }
+
+  /** The topics that a message can reach, whatever its headers are, and whatever its key is if `key` is null. */
+  #reachableTopics(vhost: string, first: string, key: string | null): readonly string[] {
+    const { routing: table, topicsByName } = this.#image;
+    const topics = new Set<string>();
+    const names = new Set([first]);
+    for (const name of names) {
+      const exchange = findExchange(table, vhost, name);
+      if (name === '' && key !== null) topics.add(topicOfQueue(this.#context.ports.crypto, vhost, key));
+      if (name === '' || exchange === undefined) continue;
+      const matcher = this.#matcherOf(exchange);
+      const certain = key === null || matcher.readsHeaders ? null : matcher.match([key], []);
+      for (const { topic, destination } of certain ?? table.bySource.get(exchangeKey(vhost, name))?.values() ?? [])
+        if (topic === null) names.add(destination);
+        else topics.add(topic);
+      if (certain === null || certain.length === 0) names.add(exchangeSettings(table, exchange).alternate ?? name);
+    }
+    return [...topics].filter((topic) => topicsByName.has(topic)).sort();
   }
 
   /** Null if the queue does not exist or its node is fenced. */
@@ -196,6 +215,7 @@ export class Routes {
   #forget(): void {
     this.#cache.clear();
     this.#targets.clear();
+    this.#reachable.clear();
     this.#cached = 0;
   }
 

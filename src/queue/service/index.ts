@@ -1,10 +1,11 @@
 /** Public API of the node-wide queue service. */
 export type * from './messages.ts';
 export { failuresOf } from './messages.ts';
+export { peekOffsets, withSubscription } from './leader-calls.ts';
 export { payloadBytes } from './leader-read.ts';
 export { changeTopic } from './queue-admin.ts';
 export type { TopicCommand } from './queue-admin.ts';
-export { queueNameOfTopic, topicOfQueueName } from './queue-name.ts';
+export { queueNameOfTopic, topicOfQueueName } from '../../cluster/metadata/index.ts';
 export type * from './queue-service.ts';
 export { OK, ok, queueError } from './result.ts';
 export type { QueueError, QueueErrorCode, Result } from './result.ts';

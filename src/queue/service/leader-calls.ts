@@ -115,9 +115,17 @@ async function kick(subscription: engine.Subscription, which: Selection): Promis
   return outcomes && outcomes.filter((outcome) => outcome === 'ok').length;
 }
 
-async function peek(subscription: engine.Subscription, which: Selection): Promise<PeekedMessage[] | null> {
+function peek(subscription: engine.Subscription, which: Selection): Promise<PeekedMessage[] | null> {
   const offsets =
     'state' in which ? subscription.next(which.state, which.max).map(({ offset }) => offset) : [which.offset];
+  return peekOffsets(subscription, offsets);
+}
+
+/** Those that are unfinished and fit into one response. Null if leadership was lost. */
+export async function peekOffsets(
+  subscription: engine.Subscription,
+  offsets: readonly number[],
+): Promise<PeekedMessage[] | null> {
   const peeked = await subscription.peek(offsets, RESPONSE_BYTES_MAX);
   const partition = subscription.partition.id.index;
   return (

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { invalidTopicName } from '../../../src/cluster/metadata/index.ts';
-import { queueNameOfTopic, topicOfQueueName } from '../../../src/queue/service/queue-name.ts';
+import { queueNameOfTopic, topicOfQueueName } from '../../../src/cluster/metadata/queue-name.ts';
 import { decodeValues, ValueWriter } from '../../../src/replication/rpc/value-codec.ts';
 
 it('values survive the relay, and truncated input is rejected', () => {

@@ -1,5 +1,8 @@
 /** Calls the node's queue service as the HTTP caller: within its quotas, and with errors as HTTP statuses. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
+import { queueNames } from '../../../operations/index.ts';
+import type { QueueNames } from '../../../operations/index.ts';
+import type { QueueView } from '../../../operations/queue-state/index.ts';
 import type { RoutingErrorCode, RoutingResult } from '../../../queue/routing/index.ts';
 import { ok } from '../../../queue/service/index.ts';
 import type { Queues, Source } from '../../../queue/service/index.ts';
@@ -42,6 +45,15 @@ export function requireQueue(call: ApiCall, queues: Queues): void {
   const name = call.param('topic');
   const topic = call.node.image().topicsByName.get(name);
   if (topic === undefined || queueMode(topic) !== 'subscriptions') valueOf(queues.describe(name));
+}
+
+export function namesOf({ node }: ApiCall, topic: string): QueueNames & { readonly topic: string } {
+  return { topic, ...queueNames(topic, node.image().routing) };
+}
+
+export function viewOf({ node, allows }: ApiCall, queues: Queues): QueueView {
+  const mayDescribe = (topic: string): boolean => allows('describe', 'topic', topic);
+  return { clock: node.options.ports.clock, image: () => node.image(), routing: node.routing, queues, mayDescribe };
 }
 
 export type QuotaCall = Pick<ApiCall, 'node' | 'caller'>;

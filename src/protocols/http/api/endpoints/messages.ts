@@ -2,16 +2,27 @@
 import { Buffer } from 'node:buffer';
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
-import { HEADERS, readDeadLetter, textHeader } from '../../../../message/index.ts';
-import { recordFromJson, recordJson } from '../../../../operations/index.ts';
-import { durationOrNull } from '../../../../platform/units/index.ts';
+import { optionHeaders, readDeadLetter } from '../../../../message/index.ts';
+import { originFilter, recordFromJson, recordJson } from '../../../../operations/index.ts';
+import { deadLetterQueuesOf, isDeadLetterQueue } from '../../../../operations/queue-state/index.ts';
+import { millisecondsOrNull } from '../../../../platform/units/index.ts';
 import type { Messages } from '../../../../queue/message-service/index.ts';
-import type { Receipt, Settlement, StoredMessage } from '../../../../queue/service/index.ts';
+import type { PeekedMessage, Receipt, Settlement, StoredMessage } from '../../../../queue/service/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { accountOf, QUEUE_STATUS, queuesOf, requestName, requireQueue, sourceOf, valueOf } from '../queue-calls.ts';
+import {
+  accountOf,
+  namesOf,
+  QUEUE_STATUS,
+  queuesOf,
+  requestName,
+  requireQueue,
+  sourceOf,
+  valueOf,
+  viewOf,
+} from '../queue-calls.ts';
 import * as schemas from '../schemas/index.ts';
 import { Count, Done, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
 import { hasEnded } from '../sessions.ts';
@@ -20,10 +31,10 @@ import { asConsumer, parseEach, produceAll, rawRecord } from './records.ts';
 const WAIT_MS_MAX = 60_000;
 const IN_GROUP = input({ group: SubscriptionGroup });
 
-function milliseconds(field: string, text: string): number {
-  const value = /^\d{1,15}$/.test(text) ? Number(text) : durationOrNull(text);
+export function milliseconds(field: string, given: string | number): number {
+  const value = typeof given === 'number' ? Math.ceil(given) : millisecondsOrNull(given);
   if (value === null)
-    throw new ApiError(400, `${field}: "${text.slice(0, 100)}" is not a duration such as 500ms, 30s or 1h30m`);
+    throw new ApiError(400, `${field}: "${String(given).slice(0, 100)}" is not a duration such as 500ms, 30s or 1h30m`);
   return value;
 }
 
@@ -39,6 +50,7 @@ function shown<Message extends StoredMessage, More>(
   call: ApiCall,
   messages: readonly Message[],
   more: (message: Message) => More,
+  topic = call.param('topic'),
 ) {
   accountOf(call).charge(
     'consumer_byte_rate',
@@ -46,7 +58,7 @@ function shown<Message extends StoredMessage, More>(
   );
   return {
     messages: messages.map((message) => ({
-      ...recordJson(call.param('topic'), message.partition, {
+      ...recordJson(topic, message.partition, {
         ...message,
         storedTimestamp: message.timestamp,
         sequence: -1,
@@ -54,6 +66,15 @@ function shown<Message extends StoredMessage, More>(
       ...more(message),
     })),
   };
+}
+
+export function shownPeeked(call: ApiCall, messages: readonly PeekedMessage[], topic?: string) {
+  const more = ({ state, cause, attempts, priority, dueAt, lockLeftMs, headers }: PeekedMessage) => {
+    const letter = readDeadLetter(headers);
+    const deadLetter = letter && { ...letter, origin: { ...letter.origin, ...namesOf(call, letter.origin.topic) } };
+    return { state, cause, attempts, priority, dueAt, lockLeftMs, deadLetter };
+  };
+  return shown(call, messages, more, topic);
 }
 
 async function messagesOf(call: ApiCall): Promise<Messages> {
@@ -80,9 +101,7 @@ const publish = endpoint({
   handle(call) {
     const { key = null, ...options } = call.query;
     requireQueue(call, call.node.queues.as(call.caller, requestName(call)));
-    const headers = Object.entries(options).map(([name, value]) =>
-      textHeader(HEADERS[name as keyof typeof options], value),
-    );
+    const headers = optionHeaders(options);
     const records = parseEach('records', call.body.records, (record) => recordFromJson({ key, ...record }));
     return produceAll(
       call,
@@ -170,9 +189,7 @@ const peek = endpoint({
   async handle(call) {
     const queues = await queuesOf(call, ['consumer_byte_rate', 0]);
     const messages = valueOf(await queues.peek(sourceOf(call), { state: call.query.state, max: call.query.limit }));
-    return shown(call, messages, ({ state, cause, attempts, priority, dueAt, lockLeftMs, headers }) => {
-      return { state, cause, attempts, priority, dueAt, lockLeftMs, deadLetter: readDeadLetter(headers) };
-    });
+    return shownPeeked(call, messages);
   },
 });
 
@@ -212,8 +229,19 @@ const redrive = endpoint({
   audited: true,
   body: schemas.Redrive,
   returns: schemas.Redriven,
-  handle: async (call) =>
-    valueOf(await (await messagesOf(call)).redrive(call.param('topic'), { max: 1000, ...call.body })),
+  async handle(call) {
+    const [topic, { origin, group, ...options }] = [call.param('topic'), call.body];
+    if (origin === undefined && group !== undefined) throw new ApiError(400, 'group applies only together with origin');
+    const filter = origin === undefined ? options.filter : originFilter(origin, group, options.filter);
+    const progress = valueOf(await (await messagesOf(call)).redrive(topic, { max: 1000, ...options, filter }));
+    const view = viewOf(call, call.node.queues.as(call.caller, requestName(call)));
+    const others = progress.redriven > 0 || isDeadLetterQueue(view, topic) ? [] : deadLetterQueuesOf(view, topic, '');
+    if (others.length === 0) return progress;
+    return {
+      ...progress,
+      note: `${topic} is not a dead-letter queue: redrive ${others.join(', ')} with origin=${topic}`,
+    };
+  },
 });
 
 const find = endpoint({

@@ -3,14 +3,20 @@ import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
-import { configValue, queueAccounting } from '../../../../operations/index.ts';
-import { subscriptionStates } from '../../../../operations/queue-state/index.ts';
-import type { SubscriptionState } from '../../../../operations/queue-state/index.ts';
-import type { Queues as QueueService } from '../../../../queue/service/index.ts';
+import { configValue, matchesQueue, queueAccounting, queueNames } from '../../../../operations/index.ts';
+import {
+  deadLetterCounter,
+  deadLetterSources,
+  isDeadLetterQueue,
+  subscriptionStates,
+} from '../../../../operations/queue-state/index.ts';
+import type { DeadLetterCounter, QueueView, SubscriptionState } from '../../../../operations/queue-state/index.ts';
+import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import { onTopic } from '../../route.ts';
+import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { queuesOf, requireQueue, sourceOf, valueOf } from '../queue-calls.ts';
+import { namesOf, queuesOf, requireQueue, sourceOf, valueOf, viewOf } from '../queue-calls.ts';
 import {
   Count,
   Done,
@@ -28,14 +34,19 @@ import type { Subscription } from '../schemas/index.ts';
 import { CreatedTopic, createTopic, liveLeader, topicOf } from './topics.ts';
 
 const SUBSCRIPTIONS_MAX = 125;
+const SOURCES_MAX = 100;
 
-function subscriptionJson(state: SubscriptionState): Static<typeof Subscription> {
-  const { group, bytes, consumers, oldestTime, finished, deadLetterQueues } = state;
+async function subscriptionJson(
+  state: SubscriptionState,
+  countIn: DeadLetterCounter,
+): Promise<Static<typeof Subscription>> {
+  const { group, bytes, consumers, oldestTime, events, finished, deadLetterQueues } = state;
   const { ready = 0, delayed = 0, acquired = 0, buried = 0, forwarding = 0 } = state.states;
   return {
     group: group === '' ? null : group,
-    ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, finished },
+    ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, events, finished },
     accounting: queueAccounting(state),
+    deadLetters: await countIn(deadLetterQueues),
     deadLetterQueue: deadLetterQueues[0] ?? null,
     deadLetterQueues: [...deadLetterQueues],
     configs: Object.fromEntries(state.configs),
@@ -44,31 +55,33 @@ function subscriptionJson(state: SubscriptionState): Static<typeof Subscription>
 
 /** A queue whose leaders do not respond in time gets an error instead of counts. */
 async function describeQueue(
-  { node, allows }: ApiCall,
-  queues: QueueService,
+  call: ApiCall,
+  view: QueueView,
   topic: Topic,
+  countIn: DeadLetterCounter = deadLetterCounter(view),
 ): Promise<Static<typeof Queue>> {
   const { name, partitions, configs } = topic;
   const facts = {
-    topic: name,
+    ...namesOf(call, name),
     mode: queueMode(topic) ?? 'queue',
     partitions: partitions.length,
     traced: configs.get('queue.trace') === 'true',
+    isDeadLetterQueue: isDeadLetterQueue(view, name),
+    deadLetterSources: deadLetterSources(view, name)
+      .filter(view.mayDescribe)
+      .slice(0, SOURCES_MAX)
+      .map((source) => namesOf(call, source)),
   };
-  const leaderless = partitions.find((each) => liveLeader(node.image(), each) === null);
+  const leaderless = partitions.find((each) => liveLeader(view.image(), each) === null);
   if (leaderless !== undefined)
     return { ...facts, subscriptions: [], error: `partition ${leaderless.index} has no leader` };
-  const mayDescribe = (other: string): boolean => allows('describe', 'topic', other);
-  const view = {
-    clock: node.options.ports.clock,
-    image: () => node.image(),
-    routing: node.routing,
-    queues,
-    mayDescribe,
-  };
   const states = await subscriptionStates(view, topic, SUBSCRIPTIONS_MAX);
   return states.kind === 'ok'
-    ? { ...facts, subscriptions: states.value.map(subscriptionJson), error: null }
+    ? {
+        ...facts,
+        subscriptions: await Promise.all(states.value.map((each) => subscriptionJson(each, countIn))),
+        error: null,
+      }
     : { ...facts, subscriptions: [], error: states.message };
 }
 
@@ -78,18 +91,27 @@ const list = endpoint({
   summary: 'List queues and topics with subscriptions, with their counts by state',
   requires: 'filtered',
   needs: 'nothing; it lists the queues with describe',
-  query: input({ search: Search, ...Page }),
+  query: input({
+    search: { ...Search, description: 'Only those whose own or stored name contains this text.' },
+    name: Type.Optional({ ...Name, description: 'Only those with exactly this displayName.' }),
+    vhost: Type.Optional({ ...Name, description: 'Default: all virtual hosts.' }),
+    ...Page,
+  }),
   returns: Queues,
   async handle(call) {
-    const queues = await queuesOf(call);
-    const search = call.query.search.toLowerCase();
-    const all = [...call.node.image().topicsByName.values()]
-      .filter((topic) => queueMode(topic) !== null && topic.name.toLowerCase().includes(search))
-      .filter(({ name }) => call.allows('describe', 'topic', name))
-      .sort((left, right) => (left.name < right.name ? -1 : 1));
+    const view = viewOf(call, await queuesOf(call));
+    const [{ topicsByName, routing }, { vhost }] = [view.image(), call.query];
+    if (vhost !== undefined && !routing.vhosts.has(vhost) && call.allows('describe', 'cluster', CLUSTER_RESOURCE))
+      throw new ApiError(404, `vhost ${vhost} not found`);
+    const all = [...topicsByName.values()]
+      .filter((topic) => queueMode(topic) !== null && view.mayDescribe(topic.name))
+      .map((topic) => ({ topic, ...queueNames(topic.name, routing) }))
+      .filter((each) => matchesQueue(each.topic.name, each, call.query))
+      .sort((left, right) => (left.topic.name < right.topic.name ? -1 : 1));
+    const countIn = deadLetterCounter(view);
     return {
       total: all.length,
-      queues: await Promise.all(pageOf(all, call.query).map((topic) => describeQueue(call, queues, topic))),
+      queues: await Promise.all(pageOf(all, call.query).map(({ topic }) => describeQueue(call, view, topic, countIn))),
     };
   },
 });
@@ -103,7 +125,7 @@ const describe = endpoint({
   async handle(call) {
     const queues = await queuesOf(call);
     requireQueue(call, queues);
-    return describeQueue(call, queues, topicOf(call));
+    return describeQueue(call, viewOf(call, queues), topicOf(call));
   },
 });
 

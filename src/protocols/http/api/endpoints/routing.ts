@@ -44,14 +44,14 @@ const listVhosts = endpoint({
   ...LISTS,
   path: '/vhosts',
   summary: 'List virtual hosts',
-  query: input(Page),
+  query: input({ search: Search, ...Page }),
   returns: schemas.Vhosts,
   handle(call) {
     const routing = routingOf(call);
     const perVhost = (rows: readonly { readonly vhost: string }[]) => counter(rows, ({ vhost }) => vhost);
     const [exchanges, queues] = [perVhost(routing.exchanges()), perVhost(routing.queues())];
     const [bindings, policies] = [perVhost(routing.bindings()), perVhost(routing.policies())];
-    const names = routing.vhosts();
+    const names = routing.vhosts().filter((name) => name.includes(call.query.search));
     const vhosts = pageOf(names, call.query).map((name) => ({
       name,
       exchanges: exchanges(name),

@@ -9,7 +9,7 @@ import {
   topicReplicationFactor,
 } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../../../cluster/metadata/index.ts';
-import { configValue } from '../../../../operations/index.ts';
+import { configValue, matchesQueue, queueNames } from '../../../../operations/index.ts';
 import { onTopic } from '../../route.ts';
 import { gather } from '../gather.ts';
 import { REPORTS } from '../../peer-methods.ts';
@@ -23,7 +23,7 @@ import { addRates, NO_RATE } from '../topic-rates.ts';
 
 type Summary = Static<typeof schemas.TopicSummary>;
 
-const APPLY_TIMEOUT_MS = 2000;
+export const APPLY_TIMEOUT_MS = 2000;
 const ORDERS = {
   name: () => 0,
   bytes: ({ bytes }: Summary) => bytes,
@@ -78,6 +78,7 @@ function summarize(image: MetadataImage, topic: Topic, usage: readonly TopicUsag
   const largest = Math.max(0, ...usage.map(({ largestBytes }) => largestBytes));
   return {
     topic: name,
+    ...queueNames(name, image.routing),
     internal,
     queueMode: queueMode(topic) ?? 'none',
     partitions: partitions.length,
@@ -111,9 +112,12 @@ const list = endpoint({
     const usage = new Map<string, TopicUsage[]>();
     for (const row of rows) usage.set(row.topic, [...(usage.get(row.topic) ?? []), row]);
     const image = node.image();
-    const [search, weight] = [query.search.toLowerCase(), ORDERS[query.sort]];
+    const weight = ORDERS[query.sort];
     const topics = [...image.topicsByName.values()]
-      .filter(({ name, internal }) => (query.internal || !internal) && name.toLowerCase().includes(search))
+      .filter(
+        ({ name, internal }) =>
+          (query.internal || !internal) && matchesQueue(name, queueNames(name, image.routing), query),
+      )
       .filter(({ name }) => allows('describe', 'topic', name))
       .map((topic) => summarize(image, topic, usage.get(topic.name) ?? []))
       .sort((left, right) => weight(right) - weight(left) || (left.topic < right.topic ? -1 : 1));

@@ -1,11 +1,11 @@
 /** Schemas of queues, their counts, messages, settlements and traces. */
 import { Type } from '@sinclair/typebox';
 import { ConfigChanges, Count, input, Name, nullable, oneOf, Time } from './parts.ts';
-import { StoredRecord } from './topics.ts';
+import { QueueName, StoredRecord } from './topics.ts';
 
 export const PEEK_STATES = ['ready', 'delayed', 'acquired', 'buried'] as const;
 
-export const Duration = Type.String({ description: 'Such as 500ms, 30s or 1h30m.' });
+export const Duration = Type.String({ description: 'Milliseconds, or with units, such as 1.5s or 1h30m.' });
 export const SubscriptionGroup = Type.Optional(
   Type.String({ description: 'The subscription, on a topic with queue.mode=subscriptions.' }),
 );
@@ -35,6 +35,8 @@ export const Subscription = Type.Object({
   consumers: Count,
   oldestTime: nullable(Time, 'When the oldest unfinished message was appended.'),
   finished: Type.Record(Type.String(), Count, { description: 'Totals by cause.' }),
+  events: Type.Record(Type.String(), Count, { description: 'Totals of state changes by cause, such as delivered.' }),
+  deadLetters: nullable(Count, 'Messages in its dead-letter queues, also from other origins. Null if unknown.'),
   deadLetterQueue: nullable(Type.String(), 'Null until it exists.'),
   deadLetterQueues: Type.Array(Type.String(), { description: 'A dead-letter exchange can have several.' }),
   accounting: Accounting,
@@ -42,10 +44,12 @@ export const Subscription = Type.Object({
 });
 
 export const Queue = Type.Object({
-  topic: Type.String(),
+  ...QueueName.properties,
   mode: oneOf(['queue', 'subscriptions']),
   partitions: Count,
   traced: Type.Boolean(),
+  isDeadLetterQueue: Type.Boolean(),
+  deadLetterSources: Type.Array(QueueName, { description: 'The first 100 queues whose dead letters can arrive here.' }),
   subscriptions: Type.Array(Subscription),
   error: nullable(Type.String(), 'Why the counts are missing.'),
 });
@@ -70,7 +74,7 @@ export const Peeked = Type.Object({
       lockLeftMs: nullable(Type.Number()),
       deadLetter: nullable(
         Type.Object({
-          origin: Type.Object({ topic: Type.String(), partition: Count, offset: Count }),
+          origin: Type.Object({ ...QueueName.properties, partition: Count, offset: Count }),
           group: nullable(Type.String()),
           reason: Type.String(),
           attempts: Count,
@@ -80,10 +84,34 @@ export const Peeked = Type.Object({
   ),
 });
 
+const Next = nullable(
+  Type.String(),
+  'Send it as `cursor` to continue. Null at the end; a page can be short or empty before that.',
+);
+
+export const Browsed = Type.Object({ ...Peeked.properties, next: Next });
+
+export const DeadLetters = Type.Object({
+  ...Browsed.properties,
+  queues: Type.Array(
+    Type.Object({
+      ...QueueName.properties,
+      mode: oneOf(['queue', 'subscriptions', 'none'], { description: 'Only the messages of a queue are listed.' }),
+      own: Type.Boolean({ description: 'The queue in the path, which is a dead-letter queue itself.' }),
+    }),
+  ),
+  notes: Type.Array(Type.String(), { description: 'Where failed messages are that the list does not show.' }),
+});
+
 export const Settle = input({
   receipts: Type.Array(Type.String(), { minItems: 1, maxItems: 1000 }),
   action: Type.Optional(oneOf(['ack', 'retry', 'reject', 'bury', 'renew'], { description: 'Default: ack.' })),
-  duration: Type.Optional(Type.String({ description: 'The delay of a retry, or the lock of a renew, such as 30s.' })),
+  duration: Type.Optional(
+    Type.Union([Type.String(), Type.Number({ minimum: 0 })], {
+      'x-expected': 'milliseconds or a duration such as 30s',
+      description: 'The delay of a retry, or the lock of a renew, such as 30s.',
+    }),
+  ),
 });
 
 export const Settled = Type.Object({ results: Type.Array(Type.String(), { description: '`ok` for each receipt.' }) });
@@ -91,6 +119,16 @@ export const Settled = Type.Object({ results: Type.Array(Type.String(), { descri
 export const Redrive = input({
   ids: Type.Optional(Type.Array(MessageId, { minItems: 1, maxItems: 1000 })),
   filter: Type.Optional(Type.String({ description: 'An SQL filter on the headers.' })),
+  origin: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: 1024,
+      description: 'Only the dead letters of this queue or topic, by its stored name.',
+    }),
+  ),
+  group: Type.Optional(
+    Type.String({ minLength: 1, maxLength: 1024, description: 'With origin: only those of this subscription.' }),
+  ),
   max: Type.Optional(Type.Integer({ minimum: 1, maximum: 1000, description: 'Default: 1000.' })),
   cursor: Type.Optional(Type.String()),
 });
@@ -99,6 +137,9 @@ export const Redriven = Type.Object({
   redriven: Count,
   skipped: Count,
   cursor: nullable(Type.String(), 'Send it to continue. Null at the end.'),
+  note: Type.Optional(
+    Type.String({ description: "If nothing was redriven: where this queue's own dead letters are." }),
+  ),
 });
 
 export const Subscribe = input({

@@ -2,8 +2,14 @@
 import { Type } from '@sinclair/typebox';
 import { Configs, Count, input, MissingNodes, Name, Nodes, nullable, Rates } from './parts.ts';
 
+export const QueueName = Type.Object({
+  topic: Type.String({ description: 'The stored name, which routes and ACLs use.' }),
+  displayName: Type.String({ description: 'The name that AMQP, STOMP, RocketMQ and beanstalkd clients use.' }),
+  vhost: Type.String(),
+});
+
 export const TopicSummary = Type.Object({
-  topic: Type.String(),
+  ...QueueName.properties,
   internal: Type.Boolean(),
   queueMode: Type.String({ description: 'The config queue.mode.' }),
   partitions: Count,

@@ -1,0 +1,72 @@
+/** Finds the topic behind a name that a user typed. A stored name always means itself. */
+import { QueueAdmin } from '../client/index.ts';
+import { invalidTopicName, queueOfTopic, topicOfQueue, topicOfQueueName } from '../cluster/metadata/index.ts';
+import { DEFAULT_VHOST } from '../cluster/metadata/routing/index.ts';
+import { queueNames } from '../operations/index.ts';
+import type { QueueNames } from '../operations/index.ts';
+import { NodeCrypto } from '../platform/runtime/index.ts';
+import { unknownName } from './cluster-access.ts';
+import type { CliContext } from './context.ts';
+import { CliError, EXIT } from './exit-code.ts';
+
+const topicOf = (vhost: string, name: string): string => topicOfQueue(new NodeCrypto(), vhost, name);
+
+/** The name as it was given if no topic is behind it, so that the command reports it. */
+export async function storedTopic({ access }: CliContext, name: string): Promise<string> {
+  if (topicOfQueueName(name) === name) return name;
+  const topics = await access.topicNames();
+  return [name, topicOf(DEFAULT_VHOST, name)].find((topic) => topics.includes(topic)) ?? name;
+}
+
+/** Never looks in another virtual host than the one that was asked for: the command may be a purge. */
+export async function storedQueue(context: CliContext, name: string, vhost: string | undefined): Promise<string> {
+  if (vhost === undefined) {
+    const stored = await storedTopic(context, name);
+    if (invalidTopicName(stored) === null) return stored;
+  }
+  const topics = await context.access.topicNames();
+  if (topics.includes(name) && (await namesOfTopics(context, [name]))(name).vhost === vhost) return name;
+  const topic = topicOf(vhost ?? DEFAULT_VHOST, name);
+  if (topics.includes(topic)) return topic;
+  throw await unknownQueue(context, topic, { displayName: name, vhost: vhost ?? DEFAULT_VHOST });
+}
+
+/** `mail:failed:0:17` becomes `q--mail-3afailed:0:17`. What is not an id stays as it is, so that the command reports it. */
+export async function storedMessageId(context: CliContext, id: string, vhost: string | undefined): Promise<string> {
+  const [, name, position] = /^(.+)(:\d+:\d+)$/s.exec(id) ?? [];
+  return name === undefined ? id : `${await storedQueue(context, name, vhost)}${position}`;
+}
+
+/** The error for a queue that is not among the caller's topics. Rejects with a `ClientError` if an ACL hides it. */
+export async function unknownQueue({ access }: CliContext, topic: string, wanted: QueueNames): Promise<CliError> {
+  if (invalidTopicName(topic) === null) await access.kafka.refresh([topic]);
+  const queues = await new QueueAdmin(access.kafka).list({ counts: false });
+  const all = queues.map(namesOfQueue);
+  const elsewhere = all.filter(({ displayName }) => displayName === wanted.displayName).map(({ vhost }) => vhost);
+  const neighbours = all.filter(({ vhost }) => vhost === wanted.vhost).map(({ displayName }) => displayName);
+  const next =
+    elsewhere.length > 0
+      ? `it exists in another virtual host: use ${elsewhere
+          .slice(0, 10)
+          .map((vhost) => `--vhost ${vhost}`)
+          .join(' or ')}`
+      : unknownName('queue', wanted.displayName, neighbours).next;
+  const where = wanted.vhost === DEFAULT_VHOST ? '' : ` in vhost ${wanted.vhost}`;
+  return new CliError(EXIT.data, `unknown queue "${wanted.displayName}"${where}`, next);
+}
+
+export function namesOfQueue({ name }: { readonly name: string }): QueueNames {
+  return queueNames(name);
+}
+
+/** Asks a node only if one of the names cannot be read from its topic. */
+export async function namesOfTopics(
+  { access }: CliContext,
+  topics: readonly string[],
+): Promise<(topic: string) => QueueNames> {
+  const queues = topics.some((topic) => queueOfTopic(topic) === null)
+    ? await new QueueAdmin(access.kafka).list({ counts: false })
+    : [];
+  const known = new Map(queues.map((queue) => [queue.name, namesOfQueue(queue)]));
+  return (topic) => known.get(topic) ?? queueNames(topic);
+}
