@@ -20,6 +20,8 @@ export type { DeduplicateOptions, DeduplicationStore } from './api/deduplicate.t
 export { JobAbortedError } from './api/job-aborted-error.ts';
 export type { JobAbortKind } from './api/job-aborted-error.ts';
 export type * from './api/queue-types.ts';
+export { JobError } from './api/job-results.ts';
+export type * from './api/result-types.ts';
 export { BulkSendError } from './api/bulk-send-error.ts';
 export type * from './api/topic-types.ts';
 export type * from './api/transaction-types.ts';

@@ -73,3 +73,5 @@ export { resultOrNull } from './leader-requests.ts';
 export { listOffsets } from './log-offsets.ts';
 export { decideHalf, pollCheckBacks, prepareHalf } from './queue/half-requests.ts';
 export { MessageAdmin } from './queue/message-admin.ts';
+export { getJob, JobError } from './api/job-results.ts';
+export type { Job } from './api/result-types.ts';

@@ -16,6 +16,7 @@ import {
   messageTrace,
   queueRedrive,
 } from './schema/message-requests.ts';
+import { messageGet } from './schema/job-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
 import {
   addOffsetsToTxn,
@@ -173,6 +174,7 @@ export const API_TABLE = {
   halfPrepare: whole(halfPrepare),
   halfDecide: whole(halfDecide),
   halfCheckBacks: whole(halfCheckBacks),
+  messageGet: whole(messageGet),
 } as const satisfies { readonly [name: string]: ServedApi };
 
 export type ApiName = keyof typeof API_TABLE;

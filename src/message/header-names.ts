@@ -31,6 +31,9 @@ export const HEADERS = {
   originGroup: 'flotilla-origin-group',
   deadLetterReason: 'flotilla-dead-letter-reason',
   deadLetterAttempts: 'flotilla-dead-letter-attempts',
+  /** The last error on one line, and those of the last attempts as a JSON list. */
+  deadLetterError: 'flotilla-dead-letter-error',
+  deadLetterErrors: 'flotilla-dead-letter-errors',
   /** On a redriven message: every other group skips it. */
   onlyGroup: 'flotilla-only-group',
   /** The topics that a message has left since a consumer last failed it, separated by spaces. Detects cycles. */
@@ -61,6 +64,8 @@ export const HISTORY_HEADERS: readonly string[] = [
   HEADERS.originGroup,
   HEADERS.deadLetterReason,
   HEADERS.deadLetterAttempts,
+  HEADERS.deadLetterError,
+  HEADERS.deadLetterErrors,
 ];
 
 /** The publisher, as AMQP's `user_id` names it. */

@@ -27,3 +27,16 @@ export type { ForwardId, ForwardSequence } from './forward-id.ts';
 export { fromJmsPriority, JMS_DEFAULT_PRIORITY, toJmsPriority } from './jms-fields.ts';
 export { describeBatchFit, readBatchFit } from './batch-fit.ts';
 export type { BatchFit } from './batch-fit.ts';
+export {
+  boundedErrors,
+  decodeReport,
+  DEFAULT_RESULTS_MS,
+  droppedReport,
+  encodeReport,
+  errorDetails,
+  errorSummary,
+  readErrorReport,
+  readErrors,
+  REPORT_LIMITS,
+} from './job-reports.ts';
+export type { AttemptError, ErrorDetails } from './job-reports.ts';

@@ -1,6 +1,8 @@
 /** The headers that say where a forwarded message came from and, for a dead letter, why. */
 import type { RecordHeader } from '../../storage/batch/index.ts';
 import { HEADERS } from './header-names.ts';
+import { errorSummary, readErrors } from './job-reports.ts';
+import type { AttemptError } from './job-reports.ts';
 import { headerText, textHeader } from './message-options.ts';
 
 export interface Origin {
@@ -16,6 +18,9 @@ export interface DeadLetter {
   /** `rejected`, `attempts`, `expired` or `overflow`. */
   readonly reason: string;
   readonly attempts: number;
+  /** The last of `errors`, which are oldest first. */
+  readonly error: AttemptError | null;
+  readonly errors: readonly AttemptError[];
 }
 
 function headerNumber(headers: readonly RecordHeader[], name: string): number | null {
@@ -38,12 +43,25 @@ export function readOrigin(headers: readonly RecordHeader[]): Origin | null {
   return topic === null || partition === null || offset === null ? null : { topic, partition, offset };
 }
 
-export function deadLetterHeaders({ origin, group, reason, attempts }: DeadLetter): RecordHeader[] {
+export function deadLetterHeaders({
+  origin,
+  group,
+  reason,
+  attempts,
+  errors,
+}: Omit<DeadLetter, 'error'>): RecordHeader[] {
+  const last = errors.at(-1);
   return [
     ...originHeaders(origin),
     ...(group === null ? [] : [textHeader(HEADERS.originGroup, group)]),
     textHeader(HEADERS.deadLetterReason, reason),
     textHeader(HEADERS.deadLetterAttempts, attempts),
+    ...(last === undefined
+      ? []
+      : [
+          textHeader(HEADERS.deadLetterError, errorSummary(last)),
+          textHeader(HEADERS.deadLetterErrors, JSON.stringify(errors)),
+        ]),
   ];
 }
 
@@ -53,5 +71,13 @@ export function readDeadLetter(headers: readonly RecordHeader[]): DeadLetter | n
   const reason = headerText(headers, HEADERS.deadLetterReason);
   const attempts = headerNumber(headers, HEADERS.deadLetterAttempts);
   if (origin === null || reason === null || attempts === null) return null;
-  return { origin, group: headerText(headers, HEADERS.originGroup), reason, attempts };
+  const errors = readErrors(headerText(headers, HEADERS.deadLetterErrors));
+  return {
+    origin,
+    group: headerText(headers, HEADERS.originGroup),
+    reason,
+    attempts,
+    error: errors.at(-1) ?? null,
+    errors,
+  };
 }

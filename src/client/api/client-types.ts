@@ -53,9 +53,9 @@ export interface Client {
   /** Resolves once the start position is fixed. A message whose handler throws is retried in place. */
   consume(topic: string, handler: Handler, options?: ConsumeOptions): Promise<Runner>;
   /** Creates the queue if it is missing, and applies the policy in `options`. */
-  queue(name: string, options?: QueueOptions): Promise<Queue>;
+  queue<Data = unknown, Result = unknown>(name: string, options?: QueueOptions): Promise<Queue<Data, Result>>;
   /** Like `queue`, for a topic whose messages go to every subscribed group. */
-  fanout(name: string, options?: QueueOptions): Promise<Fanout>;
+  fanout<Data = unknown, Result = unknown>(name: string, options?: QueueOptions): Promise<Fanout<Data, Result>>;
   /** Joins a producer group, to send transactionally and to answer the group's check-backs. */
   transactions(group: string, options: TransactionOptions): Transactions;
   /** Stops consumers and workers gracefully, waits for pending sends and disconnects. */

@@ -86,14 +86,14 @@ class ClusterClient implements Client {
     return createIfMissing(this.#kafka, newTopic(name, options));
   }
 
-  async queue(name: string, options: QueueOptions = {}): Promise<Queue> {
+  async queue<Data, Result>(name: string, options: QueueOptions = {}): Promise<Queue<Data, Result>> {
     await this.#declare('queue', name, options);
-    return new QueueHandle(this.#queues, { topic: name });
+    return new QueueHandle(this.#queues, { topic: name }) as Queue<Data, Result>;
   }
 
-  async fanout(name: string, options: QueueOptions = {}): Promise<Fanout> {
+  async fanout<Data, Result>(name: string, options: QueueOptions = {}): Promise<Fanout<Data, Result>> {
     await this.#declare('subscriptions', name, options);
-    return new FanoutHandle(this.#queues, name);
+    return new FanoutHandle(this.#queues, name) as Fanout<Data, Result>;
   }
 
   async produce(topic: string, value: unknown, options: ProduceOptions = {}): Promise<Sent> {

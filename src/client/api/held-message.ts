@@ -1,8 +1,9 @@
 /** The messages of queues. One that this client has locked has a signal and the calls that settle it. */
-import { HEADERS, headerText, readDeadLetter } from '../../message/index.ts';
+import { encodeReport, HEADERS, headerText, readDeadLetter } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { ReceivedMessage, SettleAction } from '../queue/queue-requests.ts';
 import type { SettleOutcome } from '../queue/settler.ts';
+import { errorReport } from '../queue/worker-results.ts';
 import { checkOptions, milliseconds } from './arguments.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
 import { RecordMessage } from './message.ts';
@@ -14,7 +15,18 @@ export type Settle = (
   action: SettleAction,
   durationMs: number | undefined,
   done: (outcome: SettleOutcome) => void,
+  report?: Uint8Array,
 ) => void;
+
+/** `messages.map(ack)` and `then(ack)` pass anything, so only an object with this field counts. */
+function optionOf(options: unknown, field: 'result' | 'error'): unknown {
+  return typeof options === 'object' && options !== null ? (options as Record<string, unknown>)[field] : undefined;
+}
+
+function reportedError(options: unknown): Uint8Array | undefined {
+  const error = optionOf(options, 'error');
+  return error === undefined ? undefined : errorReport(error);
+}
 
 export class QueuedMessage extends RecordMessage {
   readonly attempts: number;
@@ -51,6 +63,8 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
   readonly #received: ReceivedMessage;
   readonly #settle: Settle;
   #result: Promise<boolean> | null = null;
+  /** One report is sent at a time. The next takes the latest value. */
+  #progress: { report: Uint8Array; isSent: boolean; readonly stored: Promise<boolean> } | null = null;
   /** Made on first use, since most handlers never ask for it. */
   #controller: AbortController | null = null;
   #abortReason: JobAbortedError | null = null;
@@ -87,22 +101,24 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     this.abort(new JobAbortedError('lock-lost', 'the lock of the job expired, or the job was cancelled'));
   }
 
-  ack(): Promise<boolean> {
-    return (this.#result ??= this.#send('ack'));
+  ack(options?: { readonly result?: unknown }): Promise<boolean> {
+    const result = optionOf(options, 'result');
+    const report = result === undefined ? undefined : encodeReport('result', result);
+    return (this.#result ??= this.#send('ack', undefined, report));
   }
 
-  retry(options: { readonly delay?: Duration } = {}): Promise<boolean> {
-    checkOptions('retry', options, ['delay']);
+  retry(options: { readonly delay?: Duration; readonly error?: unknown } = {}): Promise<boolean> {
+    checkOptions('retry', options, ['delay', 'error']);
     const delayMs = options.delay === undefined ? undefined : milliseconds('delay', options.delay);
-    return (this.#result ??= this.#send('retry', delayMs));
+    return (this.#result ??= this.#send('retry', delayMs, reportedError(options)));
   }
 
-  reject(): Promise<boolean> {
-    return (this.#result ??= this.#send('reject'));
+  reject(options?: { readonly error?: unknown }): Promise<boolean> {
+    return (this.#result ??= this.#send('reject', undefined, reportedError(options)));
   }
 
-  bury(): Promise<boolean> {
-    return (this.#result ??= this.#send('bury'));
+  bury(options?: { readonly error?: unknown }): Promise<boolean> {
+    return (this.#result ??= this.#send('bury', undefined, reportedError(options)));
   }
 
   async renew(): Promise<boolean> {
@@ -111,10 +127,31 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     return isRenewed;
   }
 
-  #send(action: SettleAction, durationMs?: number): Promise<boolean> {
+  progress(value: unknown): Promise<boolean> {
+    const report = encodeReport('progress', value);
+    const earlier = this.#progress;
+    if (earlier?.isSent === false) return Object.assign(earlier, { report }).stored;
+    const send = async (): Promise<boolean> => {
+      next.isSent = true;
+      if (this.#result !== null) return false;
+      // Callers often do not wait, and a node that is briefly away must not end their process.
+      const [sent] = await Promise.allSettled([this.#send('renew', undefined, next.report)]);
+      if (sent.status === 'rejected' && (sent.reason as ClientError).code === 'UNSUPPORTED_VERSION') throw sent.reason;
+      return sent.status === 'fulfilled' && sent.value;
+    };
+    const next = { report, isSent: false, stored: (earlier?.stored ?? Promise.resolve()).then(send, send) };
+    this.#progress = next;
+    return next.stored;
+  }
+
+  #send(action: SettleAction, durationMs?: number, report?: Uint8Array): Promise<boolean> {
     return new Promise((resolve, reject) => {
-      this.#settle(this.#received, action, durationMs, (outcome) =>
-        outcome instanceof ClientError ? reject(outcome) : resolve(outcome === 'ok'),
+      this.#settle(
+        this.#received,
+        action,
+        durationMs,
+        (outcome) => (outcome instanceof ClientError ? reject(outcome) : resolve(outcome === 'ok')),
+        report,
       );
     });
   }

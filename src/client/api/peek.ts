@@ -1,5 +1,7 @@
 /** `queue.peek`: unfinished messages, without a lock. */
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
+import { readErrors } from '../../message/index.ts';
+import type { AttemptError } from '../../message/index.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { PEEK_STATES, QueueAdmin } from '../queue/queue-admin.ts';
 import type { PeekedMessage as PeekedRecord, PeekState } from '../queue/queue-admin.ts';
@@ -10,10 +12,12 @@ import type { PeekedMessage, PeekOptions } from './queue-types.ts';
 
 class UnlockedMessage extends QueuedMessage implements PeekedMessage {
   readonly state: PeekState;
+  readonly errors: readonly AttemptError[];
 
   constructor(topic: string, record: PeekedRecord, state: PeekState) {
     super(topic, record);
     this.state = state;
+    this.errors = readErrors(record.errors);
   }
 
   protected override shownFields(): object {

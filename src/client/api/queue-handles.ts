@@ -26,6 +26,8 @@ import {
 import type { BackgroundTask } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
+import { getJob, ResultWaiter } from './job-results.ts';
+import type { MessagePlace } from './message.ts';
 import { encodeHeaders, encodeKey, encodeValue, parseMessageId, sendRecord } from './message.ts';
 import { peek } from './peek.ts';
 import type {
@@ -47,6 +49,7 @@ import type {
   WorkOptions,
 } from './queue-types.ts';
 import { redrive } from './redrive.ts';
+import type { Job, ResultOptions } from './result-types.ts';
 import { sendBulk } from './send-bulk.ts';
 import type { ErrorListener, Handler, Runner, Sent } from './topic-types.ts';
 import type { FindTracer } from './tracing.ts';
@@ -119,13 +122,15 @@ class SourceHandle implements Receiver {
   protected readonly context: QueueContext;
   readonly #source: QueueSource;
   readonly #settle: Settle;
+  #waiter: ResultWaiter | null = null;
 
   constructor(context: QueueContext, source: QueueSource) {
     this.name = source.topic;
     this.context = context;
     this.#source = source;
     const settler = new Settler(context.kafka, source);
-    this.#settle = (receipt, action, durationMs, done) => settler.push({ receipt, action, durationMs, done });
+    this.#settle = (receipt, action, durationMs, done, report) =>
+      settler.push({ receipt, action, durationMs, report, done });
   }
 
   work(handler: Handler<QueueMessage>, options: WorkOptions = {}): Runner {
@@ -149,14 +154,34 @@ class SourceHandle implements Receiver {
 
   async receive(options: ReceiveOptions = {}): Promise<QueueMessage[]> {
     checkOptions('receive', options, ['max', 'wait', 'lock']);
-    const { kafka, idlePollers } = this.context;
     const max = integer('max', options.max ?? 1, 1, QUEUE_LIMITS.messages);
     const lockMs = durationWithin('lock', options.lock);
     const waitMs = milliseconds('wait', options.wait ?? 0);
+    const received = await this.#withPoller((poller) => receiveWithin(poller, this.#source, { max, waitMs, lockMs }));
+    return received.map((each) => new HeldMessage(this.name, each, this.#settle));
+  }
+
+  async get(job: string | Sent): Promise<Job | null> {
+    return getJob(this.context.kafka, this.#source, this.#placeOf('job', job));
+  }
+
+  async result(job: string | Sent, options: ResultOptions = {}): Promise<unknown> {
+    this.#waiter ??= new ResultWaiter(this.context.kafka, this.#source, (poll) => this.#withPoller(poll));
+    return this.#waiter.wait(this.#placeOf('job', job), options);
+  }
+
+  #placeOf(field: string, message: string | Sent): MessagePlace {
+    const id = typeof message === 'string' ? message : (message?.id ?? null);
+    const place = id === null ? null : parseMessageId(id);
+    if (place?.topic !== this.name) throw invalid(field, `the id of a message that was sent to ${this.name}`, id);
+    return place;
+  }
+
+  async #withPoller<T>(poll: (poller: KafkaClient) => Promise<T>): Promise<T> {
+    const { kafka, idlePollers } = this.context;
     const poller = idlePollers.pop() ?? kafka.fork();
     try {
-      const received = await receiveWithin(poller, this.#source, { max, waitMs, lockMs });
-      return received.map((each) => new HeldMessage(this.name, each, this.#settle));
+      return await poll(poller);
     } finally {
       if (idlePollers.length < IDLE_POLLERS_MAX) idlePollers.push(poller);
       else poller.close();
@@ -166,9 +191,7 @@ class SourceHandle implements Receiver {
   async cancel(message: string | Sent, options: CancelOptions = {}): Promise<boolean> {
     // `ids.map(queue.cancel, queue)` passes an index.
     if (typeof options !== 'number') checkOptions('cancel', options, ['running']);
-    const id = typeof message === 'string' ? message : (message?.id ?? null);
-    const place = id === null ? null : parseMessageId(id);
-    if (place?.topic !== this.name) throw invalid('message', `the id of a message that was sent to ${this.name}`, id);
+    const place = this.#placeOf('message', message);
     return new QueueAdmin(this.context.kafka).cancel(this.#source, place, flag('running', options.running ?? false));
   }
 

@@ -1,14 +1,6 @@
 /** The public types of `flotilla/client` for queues, subscriptions and workers. */
-import type {
-  Duration,
-  ErrorListener,
-  Handler,
-  Message,
-  MessageHeaders,
-  Runner,
-  Sent,
-  TopicOptions,
-} from './topic-types.ts';
+import type { AttemptError, Results } from './result-types.ts';
+import type { Duration, ErrorListener, Message, MessageHeaders, Runner, Sent, TopicOptions } from './topic-types.ts';
 
 /** What happens to the messages of a queue or subscription. Options that are left out keep their current value. */
 export interface PolicyOptions {
@@ -28,6 +20,8 @@ export interface PolicyOptions {
   readonly orderBy?: 'none' | 'key' | 'strict';
   /** Only one worker gets the messages of a partition. The others stand by. */
   readonly singleActiveConsumer?: boolean;
+  /** How long a finished job's result and errors are kept; 0 means never. Default: none until the first `result()`, then 1 hour. */
+  readonly keepResults?: Duration;
 }
 
 export interface QueueOptions extends PolicyOptions, TopicOptions {
@@ -72,13 +66,18 @@ export interface DeadLetter {
   /** `rejected`, `attempts`, `expired` or `overflow`. */
   readonly reason: string;
   readonly attempts: number;
+  /** The last of `errors`. Null if no attempt failed before it was rejected, expired or overflowed. */
+  readonly error: AttemptError | null;
+  /** Of the last ten attempts, oldest first. */
+  readonly errors: readonly AttemptError[];
 }
 
 /**
  * A locked message. `ack`, `retry`, `reject` and `bury` resolve to true once committed, and only the first of them counts.
  * False means that this is not confirmed, usually because the lock had expired: the message may be delivered again.
  */
-export interface QueueMessage extends Message {
+export interface QueueMessage<Data = unknown, Result = unknown> extends Message {
+  json<T = Data>(): T;
   /** 1 on the first delivery. */
   readonly attempts: number;
   readonly priority: number;
@@ -89,15 +88,17 @@ export interface QueueMessage extends Message {
   readonly lockLost: boolean;
   /** Aborts with a `JobAbortedError` at the worker's `timeout`, at the timeout of its `stop`, and when the lock is lost. */
   readonly signal: AbortSignal;
-  ack(): Promise<boolean>;
+  ack(options?: { readonly result?: Result }): Promise<boolean>;
   /** Counts as a failure. Default delay: the next step of the retry schedule. */
-  retry(options?: { readonly delay?: Duration }): Promise<boolean>;
+  retry(options?: { readonly delay?: Duration; readonly error?: unknown }): Promise<boolean>;
   /** Dead-letters it without further attempts. */
-  reject(): Promise<boolean>;
+  reject(options?: { readonly error?: unknown }): Promise<boolean>;
   /** Keeps it in the queue, undelivered, until it is kicked. */
-  bury(): Promise<boolean>;
+  bury(options?: { readonly error?: unknown }): Promise<boolean>;
   /** Restarts the lock. A worker does this by itself. */
   renew(): Promise<boolean>;
+  /** Stores a JSON value for `get`, and restarts the lock. False if that is not confirmed. */
+  progress(value: unknown): Promise<boolean>;
 }
 
 export interface WorkOptions {
@@ -143,6 +144,8 @@ export interface PeekOptions {
 
 /** `attempts` counts the deliveries so far. */
 export interface PeekedMessage extends Message, Pick<QueueMessage, 'attempts' | 'priority' | 'tag' | 'deadLetter'> {
+  /** Of its last ten attempts in this queue, oldest first. */
+  readonly errors: readonly AttemptError[];
   readonly state: NonNullable<PeekOptions['state']>;
 }
 
@@ -159,17 +162,17 @@ export interface RedriveResult {
   readonly skipped: number;
 }
 
-export interface BulkMessage {
-  readonly value: unknown;
+export interface BulkMessage<Data = unknown> {
+  readonly value: Data;
   readonly options?: SendOptions;
 }
 
-export interface Receiver {
+export interface Receiver<Data = unknown, Result = unknown> extends Results<Data, Result> {
   readonly name: string;
   /** A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered. */
-  work(handler: Handler<QueueMessage>, options?: WorkOptions): Runner;
+  work(handler: (job: QueueMessage<Data, Result>) => Result | PromiseLike<Result>, options?: WorkOptions): Runner;
   /** Locks messages for the caller to settle. Their locks are not renewed automatically. */
-  receive(options?: ReceiveOptions): Promise<QueueMessage[]>;
+  receive(options?: ReceiveOptions): Promise<QueueMessage<Data, Result>[]>;
   /** Discards a waiting message, such as a delayed one. False if it is finished or, without `running`, a worker holds it. */
   cancel(message: string | Sent, options?: CancelOptions): Promise<boolean>;
   /** Unfinished messages, without locking them. */
@@ -181,24 +184,24 @@ export interface Receiver {
   counts(): Promise<QueueCounts>;
 }
 
-export interface Sender {
+export interface Sender<Data = unknown> {
   readonly name: string;
   /** Resolves once every in-sync replica has the message. Bytes and strings are sent as they are, other values as JSON. */
-  send(value: unknown, options?: SendOptions): Promise<Sent>;
+  send(value: Data, options?: SendOptions): Promise<Sent>;
   /** Sends none if one is invalid. It is not atomic: if the cluster refuses some, it rejects with a `BulkSendError`. */
-  sendBulk(messages: readonly BulkMessage[]): Promise<Sent[]>;
+  sendBulk(messages: readonly BulkMessage<Data>[]): Promise<Sent[]>;
 }
 
-export interface Queue extends Sender, Receiver {}
+export interface Queue<Data = unknown, Result = unknown> extends Sender<Data>, Receiver<Data, Result> {}
 
-export interface Subscription extends Receiver {
+export interface Subscription<Data = unknown, Result = unknown> extends Receiver<Data, Result> {
   readonly group: string;
   /** Deletes the subscription with its unfinished messages and its options. */
   unsubscribe(): Promise<void>;
 }
 
 /** A topic on which each subscribed group has its own queue. */
-export interface Fanout extends Sender {
+export interface Fanout<Data = unknown, Result = unknown> extends Sender<Data> {
   /** Creates the group's subscription if it is missing, and applies `options` to it alone. It covers partitions added later. */
-  subscribe(group: string, options?: SubscribeOptions): Promise<Subscription>;
+  subscribe(group: string, options?: SubscribeOptions): Promise<Subscription<Data, Result>>;
 }

@@ -21,6 +21,7 @@ import type { QueueSource, ReceivedMessage } from '../queue/queue-requests.ts';
 import { queueNode } from '../queue/queue-route.ts';
 import { Settler } from '../queue/settler.ts';
 import type { ConsumerSession, SettleOutcome } from '../queue/settler.ts';
+import { errorReport, WorkerResults } from '../queue/worker-results.ts';
 import { BackgroundTask } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
@@ -77,6 +78,7 @@ export class QueueWorker extends BackgroundTask {
   readonly #plan: WorkerPlan;
   readonly #handler: Handler<HeldMessage>;
   readonly #settler: Settler;
+  readonly #results: WorkerResults;
   readonly #prefetch: AdaptivePrefetch;
   /** Waiting or running, and not settled yet. */
   readonly #leases = new Map<ReceivedMessage, Lease>();
@@ -95,6 +97,8 @@ export class QueueWorker extends BackgroundTask {
     this.#handler =
       timeoutMs === undefined ? handler : withTimeout(handler, timeoutMs, this.kafka.ports.clock, onError);
     this.#settler = new Settler(this.kafka, plan.source);
+    this.#results = new WorkerResults(this.#settler, () => this.#now());
+    this.#settler.results = this.#results;
     this.#prefetch = new AdaptivePrefetch(plan.concurrency, this.#now());
     this.kafka.onClose(() => {
       this.#renewal?.timer.cancel();
@@ -146,7 +150,7 @@ export class QueueWorker extends BackgroundTask {
     try {
       const mayHoard = this.#plan.prefetch === undefined && this.#nextWaiting < this.#waiting.length;
       const waitMs = mayHoard ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
-      const request = { consumerId: session.id, max: prefetch, waitMs, lockMs };
+      const request = { consumerId: session.id, max: prefetch, waitMs, lockMs, results: this.#results };
       if (!this.stopping) {
         const messages = await receiveMessages(session.poller, session.node, source, request);
         this.#accept(messages);
@@ -224,7 +228,7 @@ export class QueueWorker extends BackgroundTask {
     const lockedAt = this.#now();
     [this.#waiting, this.#nextWaiting] = [this.#waiting.slice(this.#nextWaiting), 0];
     for (const received of messages) {
-      const message = new HeldMessage(this.#plan.source.topic, received, this.#settle);
+      const message = new HeldMessage(this.#plan.source.topic, received, this.#settleHeld);
       const lease = { received, message, receivedAt: lockedAt, lockedAt, isRenewing: false };
       this.#leases.set(received, lease);
       this.#waiting.push(lease);
@@ -257,18 +261,29 @@ export class QueueWorker extends BackgroundTask {
         continue;
       }
       let hasFailed = false;
+      let value: unknown;
       slot.message = message;
       try {
-        await this.#handle(message);
+        value = await this.#handle(message);
       } catch (error) {
         hasFailed = true;
+        value = error;
         this.onError(error, message);
       }
       slot.message = null;
       this.#prefetch.finished(received.value?.length ?? 0);
       if (!this.#leases.has(received)) continue;
       if (message.wasInterrupted) this.#return(received);
-      else this.#settle(received, hasFailed ? 'retry' : 'ack', undefined, (outcome) => this.#report(outcome, message));
+      else {
+        const report = hasFailed ? errorReport(value) : this.#results.report(received, value);
+        this.#settle(
+          received,
+          hasFailed ? 'retry' : 'ack',
+          undefined,
+          (outcome) => this.#report(outcome, message),
+          report,
+        );
+      }
     }
     this.#slots.delete(slot);
     if (this.stopping) this.wakeup.notify();
@@ -281,7 +296,19 @@ export class QueueWorker extends BackgroundTask {
     return tracer === null ? handler(message) : tracer.process(source, message, () => handler(message));
   }
 
-  readonly #settle: Settle = (receipt, action, durationMs, done) => {
+  /** For the calls of a handler, which may also come after its job was settled. */
+  readonly #settleHeld: Settle = (receipt, action, durationMs, done, report) => {
+    if (action === 'renew' && report !== undefined && !this.#leases.has(receipt)) return done('stale');
+    this.#settle(
+      receipt,
+      action,
+      durationMs,
+      done,
+      report ?? (action === 'ack' ? this.#results.report(receipt, undefined) : undefined),
+    );
+  };
+
+  readonly #settle: Settle = (receipt, action, durationMs, done, report) => {
     if (action !== 'renew') this.#leases.delete(receipt);
     this.#settling += 1;
     const settled = (outcome: SettleOutcome): void => {
@@ -289,7 +316,7 @@ export class QueueWorker extends BackgroundTask {
       done(outcome);
       if (this.stopping) this.wakeup.notify();
     };
-    this.#settler.push({ receipt, action, durationMs, done: settled });
+    this.#settler.push({ receipt, action, durationMs, report, done: settled });
   };
 
   #report(outcome: SettleOutcome, message: HeldMessage): void {

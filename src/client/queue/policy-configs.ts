@@ -28,6 +28,7 @@ const CONVERSIONS: { readonly [Name in keyof Options]-?: Conversion } = {
   ttl: ['queue.ttl.ms', milliseconds],
   orderBy: ['queue.order', (field, value) => oneOf(field, value, ['none', 'key', 'strict'])],
   singleActiveConsumer: ['queue.single.active.consumer', flag],
+  keepResults: ['queue.results.ms', milliseconds],
   maxLength: ['queue.max.length', limit],
   overflow: ['queue.overflow', (field, value) => oneOf(field, value, ['reject', 'drop-head'])],
   tags: [
@@ -49,6 +50,7 @@ const SHARED = [
   'ttl',
   'orderBy',
   'singleActiveConsumer',
+  'keepResults',
 ];
 export const QUEUE_OPTIONS = [...SHARED, 'maxLength', 'overflow', 'partitions', 'replicationFactor', 'config'];
 export const SUBSCRIBE_OPTIONS = [...SHARED, 'from', 'tags', 'where'];

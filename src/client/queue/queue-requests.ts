@@ -1,5 +1,5 @@
 /** Receives and settles queue messages. Each call is one request to one node and is never retried, so its outcome is visible. */
-import { API_TABLE, errorCode, QUEUE_LIMITS, SETTLE_ACTIONS } from '../../kafka-wire/index.ts';
+import { API_TABLE, errorCode, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../kafka-wire/index.ts';
 import type { Decoded } from '../../kafka-wire/index.ts';
 import { ClientError, refusal, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
@@ -19,6 +19,13 @@ export interface Settlement {
   readonly action: SettleAction;
   /** The delay of a `retry` or the lock of a `renew`. */
   readonly durationMs?: number | undefined;
+  /** The result of an `ack`, the progress of a `renew`, or an error. */
+  readonly report?: Uint8Array | undefined;
+}
+
+/** Is told with each response whether the queue keeps results. */
+export interface ResultsListener {
+  setKept(areKept: boolean): void;
 }
 
 /** `stale`: the receipt no longer holds the message. After a retriable error the settlement may have been applied. */
@@ -30,6 +37,7 @@ export interface ReceiveRequest {
   readonly max: number;
   readonly waitMs: number;
   readonly lockMs?: number | undefined;
+  readonly results?: ResultsListener | null;
 }
 
 export interface SettleOptions {
@@ -37,6 +45,8 @@ export interface SettleOptions {
   /** Ends that consumer. What it holds stays locked; with `untilDisconnect` only while its connection is open. */
   readonly close?: boolean;
   readonly untilDisconnect?: boolean;
+  /** Set by a worker, whose acks carry results only while the queue keeps them. */
+  readonly results?: ResultsListener | null;
 }
 
 const STALE = errorCode('INVALID_RECORD_STATE');
@@ -50,12 +60,13 @@ export async function receiveMessages(
   kafka: KafkaClient,
   node: number,
   source: QueueSource,
-  { consumerId = '', max, waitMs, lockMs = 0 }: ReceiveRequest,
+  { consumerId = '', max, waitMs, lockMs = 0, results }: ReceiveRequest,
 ): Promise<readonly ReceivedMessage[]> {
   const { topic, group = '' } = source;
   const request = { topic, group, consumerId, maxMessages: max, maxBytes: QUEUE_LIMITS.bytes, waitMs, lockMs };
   const response = await kafka.on(node, API_TABLE.queueReceive.schema, request, waitMs + kafka.requestTimeoutMs);
   refuseUnlessOk(response.errorCode, `receive from ${sourceName(source)}`, response.errorMessage);
+  results?.setKept(response.reports === REPORT_SUPPORT.results);
   return response.messages;
 }
 
@@ -65,7 +76,7 @@ export async function settleMessages(
   node: number,
   source: QueueSource,
   settlements: readonly Settlement[],
-  { consumerId = '', close = false, untilDisconnect = false }: SettleOptions = {},
+  { consumerId = '', close = false, untilDisconnect = false, results = null }: SettleOptions = {},
 ): Promise<readonly SettleResult[]> {
   const response = await kafka.on(node, API_TABLE.queueSettle.schema, {
     topic: source.topic,
@@ -73,18 +84,33 @@ export async function settleMessages(
     consumerId,
     close,
     untilDisconnect,
-    settlements: settlements.map(({ receipt: { partition, offset, token }, action, durationMs = -1 }) => ({
-      partition,
-      offset,
-      token,
-      action: SETTLE_ACTIONS.indexOf(action),
-      durationMs,
-    })),
+    withholdsResults: results !== null,
+    settlements: settlements.map(
+      ({ receipt: { partition, offset, token }, action, durationMs = -1, report = null }) => ({
+        partition,
+        offset,
+        token,
+        action: SETTLE_ACTIONS.indexOf(action),
+        durationMs,
+        report,
+      }),
+    ),
   });
   const what = `settle in ${sourceName(source)}`;
   refuseUnlessOk(response.errorCode, what, response.errorMessage);
   if (response.results.length !== settlements.length) throw new ClientError('protocol', `${what}: results are missing`);
-  return response.results.map((code) =>
-    code === 0 ? 'ok' : code === STALE ? 'stale' : refusal(code, what, response.errorMessage),
-  );
+  // Only a delivery turns them off. A node that does not know the topic yet responds here too.
+  if (response.reports === REPORT_SUPPORT.results) results?.setKept(true);
+  return response.results.map((code, at) => {
+    if (code !== 0) return code === STALE ? 'stale' : refusal(code, what, response.errorMessage);
+    return (response.reports === REPORT_SUPPORT.none ? unsupportedReport(settlements[at]) : null) ?? 'ok';
+  });
+}
+
+/** An error that could not be stored is no reason to fail its settlement. */
+function unsupportedReport(settlement: Settlement | undefined): ClientError | null {
+  if (settlement?.report === undefined || (settlement.action !== 'ack' && settlement.action !== 'renew')) return null;
+  const what = settlement.action === 'ack' ? 'the message was acknowledged, but its result' : 'progress';
+  const message = `${what} needs feature level 3: upgrade the nodes and run \`flotilla cluster upgrade\``;
+  return new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
 }

@@ -1,9 +1,10 @@
 /** Sends the settlements of one turn in one request, and retries those without a definite result on other nodes. */
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
+import { REPORT_LIMITS } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { settleMessages } from './queue-requests.ts';
-import type { QueueSource, Settlement, SettleResult } from './queue-requests.ts';
+import type { QueueSource, ResultsListener, Settlement, SettleResult } from './queue-requests.ts';
 import { queueNode } from './queue-route.ts';
 
 /** `superseded`: a retry found the receipt stale, most likely because the first attempt was applied. */
@@ -25,6 +26,7 @@ const IN_FLIGHT_MAX = 4;
 
 export class Settler {
   session: ConsumerSession | null = null;
+  results: ResultsListener | null = null;
   /** Moving average of the successful requests. */
   roundTripMs = 0;
   readonly #kafka: KafkaClient;
@@ -48,9 +50,17 @@ export class Settler {
     this.#isScheduled = true;
     this.#kafka.ports.clock.defer(() => {
       this.#isScheduled = false;
-      void this.#send(this.#waiting.splice(0, QUEUE_LIMITS.messages));
+      void this.#send(this.#waiting.splice(0, this.#countThatFits()));
       this.#schedule();
     });
+  }
+
+  #countThatFits(): number {
+    let bytes = 0;
+    const over = this.#waiting.findIndex(
+      ({ report }, at) => at === QUEUE_LIMITS.messages || (bytes += report?.length ?? 0) > REPORT_LIMITS.request,
+    );
+    return over < 0 ? this.#waiting.length : over;
   }
 
   async #send(batch: readonly PendingSettlement[]): Promise<void> {
@@ -89,7 +99,10 @@ export class Settler {
     const { clock } = this.#kafka.ports;
     const sentAt = clock.now();
     try {
-      const results = await settleMessages(this.#kafka, node, this.#source, settlements, { consumerId: session?.id });
+      const results = await settleMessages(this.#kafka, node, this.#source, settlements, {
+        consumerId: session?.id,
+        results: this.results,
+      });
       this.roundTripMs += (clock.now() - sentAt - this.roundTripMs) / 4;
       return results;
     } catch (error) {

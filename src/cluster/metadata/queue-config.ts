@@ -112,6 +112,12 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
     'Hold a message back while an earlier one with its key (key) or any earlier one (strict) is unfinished. group: like key, but one consumer gets all messages of a key and may prefetch them.',
   ),
   config(
+    'queue.results.ms',
+    { kind: 'integer', min: -1, max: DURATION_MAX_MS },
+    '-1',
+    "How long a finished message's outcome, result and errors are kept; 0 means never, and -1 not until a client first waits for a result.",
+  ),
+  config(
     'queue.retry.schedule',
     schedule,
     '10s,30s,1m,2m,3m,4m,5m,6m,7m,8m,9m,10m,20m,30m,1h,2h',
@@ -179,6 +185,7 @@ export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, lev
     const isNew =
       key.startsWith('queue.delayed.retry') ||
       key === 'queue.max.bytes.counted' ||
+      key === 'queue.results.ms' ||
       (key === 'queue.order' && value === 'group') ||
       (key === 'queue.lock.ms' && Number(value) > INT32_MAX);
     if (isNew) return `${key}=${value} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;

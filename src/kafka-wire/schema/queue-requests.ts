@@ -17,6 +17,10 @@ export const QUEUE_LIMITS = {
 /** The position is the code on the wire. `retry` follows the retry schedule; `return` does not count as an attempt. */
 export const SETTLE_ACTIONS = ['ack', 'retry', 'return', 'reject', 'bury', 'renew'] as const;
 
+/** Which reports a node wants with settlements. `errors` includes progress. Older nodes leave the field out, which reads as `none`. */
+export const REPORT_SUPPORT = { none: 0, errors: 1, results: 2 } as const;
+const REPORTS = { reports: 'int8 0+ tag 0 = 0' } as const;
+
 export const FIRST = { versions: [0, 0], flexible: 0 } as const;
 export const STATUS = { throttleTimeMs: 'int32 = 0', errorCode: 'int16', errorMessage: 'string? = null' } as const;
 export const POSITION = { partition: 'int32', offset: 'int64' } as const;
@@ -53,7 +57,7 @@ export const queueReceive = {
     /** 0: as the policy says. */
     lockMs: 'int32',
   },
-  response: { ...STATUS, messages: struct('[]', { ...MESSAGE, token: 'int64', lockMs: 'int64' }) },
+  response: { ...STATUS, ...REPORTS, messages: struct('[]', { ...MESSAGE, token: 'int64', lockMs: 'int64' }) },
 } as const satisfies ApiSchema;
 
 /** Settles or renews acquired messages, on any node. Responds once that is committed. */
@@ -69,11 +73,20 @@ export const queueSettle = {
     close: 'bool',
     /** With `close`: only deliveries end. What the consumer holds is released when its connection closes. */
     untilDisconnect: 'bool 0+ tag 0 = false',
-    /** `durationMs` is the delay of a retry or the lock of a renewal; -1 means the default. */
-    settlements: struct('[]', { ...POSITION, token: 'int64', action: 'int8', durationMs: 'int64' }),
+    /** An ack without a report has a result that the worker did not send. */
+    withholdsResults: 'bool 0+ tag 1 = false',
+    settlements: struct('[]', {
+      ...POSITION,
+      token: 'int64',
+      action: 'int8',
+      /** The delay of a retry or the lock of a renewal; -1 means the default. */
+      durationMs: 'int64',
+      /** The result of an ack, the progress of a renewal, or an error as JSON. */
+      report: 'bytes? 0+ tag 0 = null',
+    }),
   },
   /** One error code for each settlement. INVALID_RECORD_STATE: the token no longer holds the message. */
-  response: { ...STATUS, results: 'int16[]' },
+  response: { ...STATUS, ...REPORTS, results: 'int16[]' },
 } as const satisfies ApiSchema;
 
 export const queueDescribe = {
@@ -117,7 +130,16 @@ export const queuePeek = {
   name: 'QueuePeek',
   ...FIRST,
   request: { ...SOURCE, state: 'string', maxMessages: 'int32', maxBytes: 'int32', ...POSITION },
-  response: { ...STATUS, messages: struct('[]', { ...MESSAGE, state: 'string', timeLeftMs: 'int64' }) },
+  response: {
+    ...STATUS,
+    messages: struct('[]', {
+      ...MESSAGE,
+      state: 'string',
+      timeLeftMs: 'int64',
+      /** A JSON list. */
+      errors: 'string? 0+ tag 0 = null',
+    }),
+  },
 } as const satisfies ApiSchema;
 
 /** Changes a subscription, or messages that no consumer holds. Each action reads only the fields that it needs. */

@@ -36,6 +36,7 @@ const HIDDEN: ReadonlySet<string> = new Set([
     'message-id',
     HEADERS.priority,
     HEADERS.ttl,
+    HEADERS.deadLetterErrors,
     HEADERS.delay,
     HEADERS.deliverAt,
   ],

@@ -12,7 +12,7 @@ import {
   textHeader,
   withoutAsserted,
 } from '../../message/index.ts';
-import type { Origin } from '../../message/index.ts';
+import type { AttemptError, Origin } from '../../message/index.ts';
 import { unwrapHalf } from '../half/half-record.ts';
 import { PATH_MAX, QUEUE_GROUP } from '../index.ts';
 import type { MessageInfo, SubscriptionPolicy } from '../machine/index.ts';
@@ -27,6 +27,7 @@ export interface ForwardSource {
 export interface ForwardedMessage extends Pick<MessageInfo, 'cause' | 'attempts' | 'expiresAt'> {
   readonly record: LogRecord;
   readonly batch: Uint8Array;
+  readonly errors?: readonly AttemptError[] | undefined;
 }
 
 export interface Destination {
@@ -119,7 +120,7 @@ function headersByCause(source: ForwardSource, message: ForwardedMessage, now: n
     return [...own, ...ttl, ...(letter === null ? originHeaders(origin) : deadLetterHeaders(letter))];
   }
   const group = source.group === QUEUE_GROUP ? null : source.group;
-  return [...own, ...deadLetterHeaders({ origin, group, reason: cause, attempts })];
+  return [...own, ...deadLetterHeaders({ origin, group, reason: cause, attempts, errors: message.errors ?? [] })];
 }
 
 export function forwardedHeaders(

@@ -22,3 +22,4 @@ export type { Grant, Head } from './subscription-machine.ts';
 export type { HeaderTest } from './selection.ts';
 export { readTotals, SubscriptionState, writeTotals } from './subscription-state.ts';
 export type { Totals } from './subscription-state.ts';
+export type { TransitionObserver } from './transitions.ts';

@@ -4,7 +4,7 @@ import { historyOf } from './run.ts';
 import type { Run } from './run.ts';
 import { FORWARDED_BASE } from './subscription-state.ts';
 import type { SubscriptionState } from './subscription-state.ts';
-import type { MachineClock, Transitions } from './transitions.ts';
+import type { MachineClock, TransitionObserver, Transitions } from './transitions.ts';
 import { CAUSES, MESSAGE_STATES } from './types.ts';
 import type {
   CauseCounts,
@@ -37,6 +37,10 @@ export abstract class SubscriptionView {
 
   get policy(): SubscriptionPolicy {
     return this.#transitions.policy;
+  }
+
+  observe(observer: TransitionObserver): void {
+    this.#transitions.observer = observer;
   }
 
   stats(): SubscriptionStats {

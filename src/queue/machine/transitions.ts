@@ -33,6 +33,13 @@ export interface MachineClock {
   readonly incarnation?: number;
 }
 
+/** Is told before the state changes. */
+export interface TransitionObserver {
+  /** The current delivery of these messages has failed or was interrupted. */
+  onFailure(run: Run, cause: Cause): void;
+  onFinishing(change: Change): void;
+}
+
 type Range = Pick<Run, 'first' | 'last'>;
 export type Target = Change['state'];
 
@@ -48,6 +55,7 @@ export class Transitions {
   readonly state: SubscriptionState;
   readonly locks = new Locks();
   policy: SubscriptionPolicy;
+  observer: TransitionObserver | null = null;
   readonly #clock: MachineClock;
   #changes: Change[] = [];
   #revoked = new Map<MachineConsumer, Receipt[]>();
@@ -76,6 +84,7 @@ export class Transitions {
   }
 
   record(change: Change): void {
+    if (change.state === 'done') this.observer?.onFinishing(change);
     this.state.apply(change);
     const previous = this.#changes.at(-1);
     const continues =
@@ -200,6 +209,7 @@ export class Transitions {
     const release = settlement.kind === 'release' ? settlement : null;
     for (const run of this.state.runs(range.first, range.last)) {
       const count = countDelivery(run, policy, release?.failed === false ? 'requeued' : ending);
+      if (count !== 'requeued') this.observer?.onFailure(run, cause);
       if (count === 'exhausted') {
         this.deadLetter(run, 'attempts');
         continue;

@@ -1,4 +1,5 @@
 /** The vocabulary of the queue state machine. Everything here is plain data. Wall times are milliseconds since 1970. */
+import type { ErrorDetails } from '../../message/index.ts';
 
 /** States of an unfinished message. A finished message has no state: it is forgotten. Positions are stored on disk. */
 export const MESSAGE_STATES = ['ready', 'delayed', 'acquired', 'buried', 'forwarding', 'uncommitted'] as const;
@@ -62,6 +63,8 @@ export interface SubscriptionPolicy {
   };
   /** Whether {@link UNCOUNTED} deliveries may be stored, which needs feature level 3. */
   readonly hasRequeues?: boolean;
+  /** How long the outcomes of finished messages are kept; null: not set. */
+  readonly resultsMs?: number | null;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
   /** Used when `deadLetter` is `topic`. */
   readonly deadLetterTopic: string;
@@ -87,12 +90,21 @@ export interface SubscriptionPolicy {
 export interface Receipt {
   readonly offset: number;
   readonly token: number;
+  /** Stored with its settlement: the result of an ack, the progress of a renewal, or an error. Needs feature level 3. */
+  readonly report?: Uint8Array | ErrorDetails | undefined;
 }
 
 /** What a holder does with a message. */
 export type Settlement =
   /** `mayLinger`: the commit may wait up to 5 ms for other changes. `endsGroup`: its message group may move on. */
-  | { readonly kind: 'ack'; readonly mayLinger?: boolean; readonly endsGroup?: boolean; readonly filtered?: boolean }
+  | {
+      readonly kind: 'ack';
+      /** A receipt without a report has a result that the worker did not send. */
+      readonly withholdsResult?: boolean;
+      readonly mayLinger?: boolean;
+      readonly endsGroup?: boolean;
+      readonly filtered?: boolean;
+    }
   /** Available again after `delayMs` (default 0). Unless `failed` is false, it is dead-lettered at the delivery limit. */
   | {
       readonly kind: 'release';

@@ -5,6 +5,7 @@
  * this node lost the partition first; the effect may then have been committed or not. No promise rejects.
  */
 import type { LogRecord } from '../../../storage/batch/index.ts';
+import type { AttemptError } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type {
   Change,
@@ -21,6 +22,7 @@ import type {
   SubscriptionState,
   SubscriptionStats,
 } from '../machine/index.ts';
+import type { JobQuery, JobStatus } from './report-reader.ts';
 import type { SealableLeader } from './seal.ts';
 import type { ForwardCheck } from './forward-check.ts';
 
@@ -47,7 +49,10 @@ export interface Delivery extends Receipt, StoredMessage {
   readonly opensGroup: boolean;
 }
 
-export interface PeekedMessage extends MessageInfo, StoredMessage {}
+export interface PeekedMessage extends MessageInfo, StoredMessage {
+  /** Of its last failed attempts, oldest first. */
+  readonly errors?: readonly AttemptError[] | undefined;
+}
 
 export interface ConsumerOptions extends MachineConsumerOptions {
   /** Pushed messages, once their acquisition is committed. */
@@ -124,6 +129,8 @@ export interface Subscription {
   list(state: MessageState | null, from: number, count: number): readonly MessageInfo[];
   /** The unfinished ones among `offsets` with their records, in the same order. The first may exceed `bytesMax`. */
   peek(offsets: readonly number[], bytesMax?: number): Promise<readonly PeekedMessage[] | null>;
+  /** The committed state and reports of messages, finished or not. It may stop early, after 4 MiB. */
+  jobs(query: JobQuery): Promise<readonly JobStatus[] | null>;
   /** Calls `listener` after each turn that changed the state, and when the subscription closes. Returns the undo. */
   watch(listener: () => void): () => void;
 

@@ -16,6 +16,8 @@ import {
   writeTotals,
 } from '../machine/index.ts';
 import type { Change, Run, Totals } from '../machine/index.ts';
+import { readReports, writeReports } from './report-record.ts';
+import type { Report } from './report-record.ts';
 
 /** Version 0 and type 1000. Kafka's own types are below 10, and its clients skip those that they do not know. */
 const KEY = Buffer.from([0, 0, 0x03, 0xe8]);
@@ -27,10 +29,12 @@ export type ControlEntry =
   | { readonly kind: 'subscribe'; readonly id: number; readonly group: string; readonly start: number }
   | { readonly kind: 'unsubscribe'; readonly id: number }
   | { readonly kind: 'totals'; readonly id: number; readonly totals: Totals }
+  /** From feature level 3. */
+  | { readonly kind: 'reports'; readonly id: number; readonly reports: readonly Report[] }
   /** Unfinished messages that were copied forward: their batch, without the finished records, and their state. */
   | { readonly kind: 'copy'; readonly id: number; readonly batch: Uint8Array; readonly runs: readonly Run[] };
 
-const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy'] as const;
+const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy', 'reports'] as const;
 const TARGETS: readonly Change['state'][] = ['done', ...MESSAGE_STATES];
 /** From feature level 3, a multiple of this is added to the cause of a delivery that does not count. */
 const UNCOUNTED_UNIT = 128;
@@ -103,6 +107,8 @@ function writeEntry(encoder: Encoder, entry: ControlEntry): void {
       return;
     case 'totals':
       return writeTotals(encoder, entry.totals);
+    case 'reports':
+      return writeReports(encoder, entry.reports);
     case 'copy':
       encoder.bytes(entry.batch);
       encoder.number(entry.runs.length);
@@ -124,6 +130,8 @@ function readEntry(decoder: Decoder): ControlEntry {
       return { kind, id };
     case 'totals':
       return { kind, id, totals: readTotals(decoder) };
+    case 'reports':
+      return { kind, id, reports: readReports(decoder) };
     case 'copy':
       return { kind, id, batch: decoder.bytes(), runs: decoder.list(() => runOf(decoder.numbers())) };
   }

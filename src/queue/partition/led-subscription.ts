@@ -31,16 +31,22 @@ import { Location } from './message-reader.ts';
 import type { MessageReader } from './message-reader.ts';
 import { applyEntry } from './partition-state.ts';
 import type { StoredSubscription } from './partition-state.ts';
+import { ReportReader } from './report-reader.ts';
+import type { JobQuery, JobStatus } from './report-reader.ts';
+import { ReportWriter } from './report-writer.ts';
 
 /** What a subscription needs from the partition's leader. */
 export interface SubscriptionHost {
   readonly partition: Partition;
+  readonly state: { readonly applied: number };
   readonly clock: Clock;
   readonly term: number;
   readonly reader: MessageReader;
   /** Asks for a turn. */
   schedule(): void;
   commit(mayLinger?: boolean): Promise<boolean>;
+  /** Appends everything decided so far. False if the log takes no writes. */
+  flush(): boolean;
   /** Like `commit`, but appends a record even if nothing has changed. */
   confirmLeadership(id: number): Promise<boolean>;
   onDamage(error: IndexDamaged): void;
@@ -69,6 +75,8 @@ export class LedSubscription implements Subscription {
   readonly #consumers = new Map<string, { readonly state: MachineConsumer; readonly options: ConsumerOptions }>();
   readonly #watchers = new Set<() => void>();
   readonly #pipeline: DeliveryPipeline;
+  readonly #reportWriter: ReportWriter;
+  readonly #reportReader: ReportReader;
   #machine: SubscriptionMachine;
   #noteEntries: ControlEntry[] = [];
   /** A batch that is being read for a filter or selector. */
@@ -91,6 +99,9 @@ export class LedSubscription implements Subscription {
       giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
     });
     this.#machine = this.#newMachine(stored.state, policy);
+    this.#reportWriter = new ReportWriter({ clock: host.clock, policy: () => this.policy }, stored);
+    this.#reportReader = new ReportReader(host, stored);
+    this.#machine.observe(this.#reportWriter);
     this.configure(policy);
     const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
     const reattachMs = hadConsumers ? Math.min(policy.graceMs, REATTACH_MS) : 0;
@@ -164,7 +175,13 @@ export class LedSubscription implements Subscription {
   }
 
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null> {
-    const outcomes = this.#change((machine) => machine.settle(receipts, settlement));
+    const writer = this.#reportWriter;
+    const hasReports = receipts.some(({ report }) => report !== undefined);
+    if (hasReports && writer.isFull && !this.#host.flush()) return Promise.resolve(null);
+    const outcomes = this.#change((machine) => writer.settle(machine, receipts, settlement));
+    if (hasReports && settlement.kind === 'ack' && !this.#addLateResults(receipts, outcomes))
+      return Promise.resolve(null);
+    if (hasReports && writer.isFull) this.#host.flush();
     return this.#reported(outcomes, settlement.kind === 'ack' && settlement.mayLinger === true);
   }
 
@@ -228,24 +245,38 @@ export class LedSubscription implements Subscription {
   }
 
   async peek(offsets: readonly number[], bytesMax = Infinity): Promise<readonly PeekedMessage[] | null> {
+    if (this.#reportWriter.hasUnwrittenErrors && !(await this.commit())) return null;
     const messages: PeekedMessage[] = [];
     let bytes = 0;
     for (const [index, offset] of offsets.entries()) {
       const located = this.#locate(offset);
       if (located instanceof Promise) this.#readAhead(offsets.slice(index + 1, index + READ_AHEAD_MESSAGES));
       const location = located instanceof Promise ? await located : located;
+      const failed = this.#reportReader.errors(offset);
+      const errors = failed === null ? undefined : await failed;
       const info = this.info(offset);
       if (info === null) continue;
-      if (location === null) return null;
+      if (location === null || errors === null) return null;
       const { record, batch } = location.message(offset);
       bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+      if (errors !== undefined) bytes += JSON.stringify(errors).length;
       if (bytes > bytesMax && messages.length > 0) break;
-      messages.push(Object.assign(info, { record, batch: batch.bytes }));
+      messages.push(Object.assign(info, { record, batch: batch.bytes, errors }));
     }
     // Only committed records are shown.
     const newest = messages.reduce((highest, { offset }) => Math.max(highest, offset), -1);
     if (newest >= this.partition.highWatermark) return this.#committed(messages);
     return this.#closed ? null : messages;
+  }
+
+  async jobs(query: JobQuery): Promise<readonly JobStatus[] | null> {
+    await this.#reportReader.untilOutcome(query.offsets, query.waitMs ?? 0);
+    const isIndexed = query.offsets.every(
+      (offset) => offset < this.#host.state.applied || offset >= this.partition.logEnd,
+    );
+    const statuses = !this.#closed && isIndexed && this.#host.flush() ? await this.#reportReader.read(query) : null;
+    if (statuses === null) return null;
+    return statuses.some(({ state }) => state === 'unknown') ? this.#confirmed(statuses) : this.#committed(statuses);
   }
 
   watch(listener: () => void): () => void {
@@ -316,11 +347,17 @@ export class LedSubscription implements Subscription {
 
   /** Moves what has to be replicated into `entries`. */
   drainEntries(entries: ControlEntry[]): void {
+    this.#reportWriter.drain(entries);
     const changes = this.#machine.takeChanges();
     if (changes.length > 0) entries.push({ kind: 'changes', id: this.id, changes });
     if (changes.length > 0) this.#changed = true;
     for (const entry of this.#noteEntries) entries.push(entry);
     this.#noteEntries = [];
+  }
+
+  /** Everything that was drained is in the log. */
+  onWritten(): void {
+    this.#reportWriter.onWritten();
   }
 
   /** Calls consumers and watchers back, at the end of a turn. */
@@ -341,6 +378,7 @@ export class LedSubscription implements Subscription {
   close(reason: 'not-leader' | 'deleted'): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#reportReader.close();
     this.stored.state.onReady = null;
     this.stored.state.onKeyed = null;
     this.#machine = this.#newMachine(SubscriptionState.inMemory(), this.policy);
@@ -349,6 +387,19 @@ export class LedSubscription implements Subscription {
       for (const { options } of [...this.#consumers.values()]) options.onClosed?.(reason);
       for (const watcher of [...this.#watchers]) watcher();
     });
+  }
+
+  /** Keeps the results of repeated acks whose messages were finished without an outcome. False if the log takes no writes. */
+  #addLateResults(receipts: readonly Receipt[], outcomes: readonly Outcome[]): boolean {
+    if (this.#closed || !outcomes.includes('finished')) return true;
+    if (!this.#host.flush()) return false;
+    const finished = receipts.filter(
+      ({ offset }, at) => outcomes[at] === 'finished' && offset < this.#host.state.applied,
+    );
+    for (const [offset, report] of new Map(finished.map(({ offset, report }) => [offset, report])))
+      if (report instanceof Uint8Array && !this.#reportReader.hasOutcome(offset))
+        this.#reportWriter.addLateResult(offset, report);
+    return true;
   }
 
   #newMachine(state: SubscriptionState, policy: SubscriptionPolicy): SubscriptionMachine {

@@ -6,6 +6,8 @@ import { failureOf } from '../../../storage/index.ts';
 import type { BatchRun, ReplicaLog } from '../../../storage/index.ts';
 import { readQueueControl } from './control-record.ts';
 import { batchesOf, MessageBatch } from './message-batch.ts';
+import { reportKey } from './report-record.ts';
+import type { Report } from './report-record.ts';
 
 const READ_BYTES_MIN = 4096;
 const READ_BYTES_MAX = 1 << 20;
@@ -19,11 +21,12 @@ export interface FoundMessage {
   readonly batch: MessageBatch;
 }
 
-/** One batch of the log: published messages, or a control record with copies. */
+/** One batch of the log: published messages, or a control record with copies or reports. */
 export class Location {
   readonly #bytes: Uint8Array;
   #published: MessageBatch | null = null;
   #copies: Map<number, FoundMessage> | null = null;
+  #reports: Map<string, Uint8Array> | null = null;
   readonly #onDecoded: (bytes: number) => void;
 
   constructor(bytes: Uint8Array, onDecoded: (bytes: number) => void) {
@@ -36,6 +39,18 @@ export class Location {
     const batch = this.#published;
     if (batch === null) return present(this.#copies?.get(offset), 'a copied message');
     return { batch, record: batch.record(offset - batch.header.baseOffset) };
+  }
+
+  /** The data of a report of the subscription `id`. */
+  report(id: number, { last, slot }: Pick<Report, 'last' | 'slot'>): Uint8Array {
+    if (this.#reports === null) {
+      this.#reports = new Map();
+      for (const entry of readQueueControl(this.#bytes))
+        for (const each of entry.kind === 'reports' ? entry.reports : [])
+          this.#reports.set(`${entry.id} ${reportKey(each.last, each.slot)}`, each.data);
+      this.#onDecoded(this.#reports.size * OBJECT_BYTES);
+    }
+    return present(this.#reports.get(`${id} ${reportKey(last, slot)}`), 'a report');
   }
 
   #decode(): void {

@@ -286,12 +286,13 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
       this.#nextCommit = commit;
       return false;
     }
+    for (const subscription of this.#served.values()) subscription.onWritten();
     if (commit !== null)
       this.partition.whenCommitted(this.partition.logEnd, (result) => commit.resolve(result === 'reached'));
     return true;
   }
 
-  /** Appends one control record at the log end. The caller applies it to the state. */
+  /** Appends one control record at the log end. The caller applies it to the state, except to the index of reports. */
   append(entries: readonly ControlEntry[]): boolean {
     const bytes = buildQueueControl(entries, this.clock.wallNow());
     const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }]);
@@ -300,7 +301,10 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.state.term = proposed.term;
     this.#appendedAt = this.clock.now();
     for (const { stored } of this.#served.values()) stored.writtenEnd = proposed.end;
-    return true;
+    unlessDamaged(() => {
+      for (const entry of entries) this.state.subscriptions.get(entry.id)?.reports.apply(entry, proposed.end - 1);
+    }, this.onDamage);
+    return !this.#closed;
   }
 
   close(): void {

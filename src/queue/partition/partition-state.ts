@@ -14,9 +14,10 @@ import { readQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
+import { ReportIndex } from './report-index.ts';
 
 /** Checkpoints of another format are discarded. */
-const CHECKPOINT_FORMAT = 1;
+const CHECKPOINT_FORMAT = 2;
 
 export interface StoredSubscription {
   readonly id: number;
@@ -25,6 +26,7 @@ export interface StoredSubscription {
   readonly start: number;
   readonly shape: IndexShape;
   readonly state: SubscriptionState;
+  readonly reports: ReportIndex;
   readonly notes: Map<string, Uint8Array>;
   /** How far it has read the log on its own; null once it has caught up with `applied`. */
   cursor: number | null;
@@ -89,6 +91,7 @@ export class PartitionState {
       cursor: optional(),
       writtenEnd: decoder.number(),
       state: new SubscriptionState(loaded.pager, decoder),
+      reports: new ReportIndex(loaded.pager, decoder),
       notes: new Map(decoder.list(() => [decoder.text(), Uint8Array.from(decoder.bytes())] as const)),
     }));
     for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
@@ -105,11 +108,12 @@ export class PartitionState {
     const encoder = new Encoder();
     const head = [CHECKPOINT_FORMAT, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
     for (const value of [...head, this.subscriptions.size]) encoder.number(value);
-    for (const { id, group, start, shape, cursor, writtenEnd, state, notes } of this.subscriptions.values()) {
+    for (const { id, group, start, shape, cursor, writtenEnd, state, reports, notes } of this.subscriptions.values()) {
       encoder.number(id);
       encoder.text(group);
       for (const value of [start, flagsOf(shape), shape.ttlMs ?? -1, cursor ?? -1, writtenEnd]) encoder.number(value);
       state.save(encoder);
+      reports.save(encoder);
       encoder.number(notes.size);
       for (const [key, value] of notes) {
         encoder.text(key);
@@ -129,6 +133,7 @@ export class PartitionState {
       start,
       shape: this.#options.shapeOf(group),
       state: new SubscriptionState(this.pager),
+      reports: new ReportIndex(this.pager),
       notes: new Map(),
       cursor: from,
       writtenEnd: 0,
@@ -137,6 +142,7 @@ export class PartitionState {
 
   unsubscribe(id: number): void {
     this.subscriptions.get(id)?.state.destroy();
+    this.subscriptions.get(id)?.reports.destroy();
     this.subscriptions.delete(id);
   }
 
@@ -167,6 +173,8 @@ export class PartitionState {
       const open = targets.filter(({ writtenEnd }) => baseOffset >= writtenEnd);
       const managed = lagging === null && baseOffset >= this.writtenEnd;
       if (managed || open.length > 0) this.#applyEntries(readQueueControl(bytes), baseOffset, open, managed);
+      for (const { reports } of targets)
+        if (!reports.isEmpty) reports.expire(header.maxTimestamp, this.#options.logStart());
     }
     const end = baseOffset + header.lastOffsetDelta + 1;
     if (lagging !== null) lagging.cursor = end;
@@ -208,6 +216,7 @@ function publish({ state, shape, group, start }: StoredSubscription, batch: Mess
 /** Applies an entry of the control record at `position` to its subscription. */
 export function applyEntry(subscription: StoredSubscription, entry: ControlEntry, position: number): void {
   const { state, notes } = subscription;
+  subscription.reports.apply(entry, position);
   if (entry.kind === 'changes') for (const change of entry.changes) state.apply(change);
   else if (entry.kind === 'totals') state.totals = entry.totals;
   else if (entry.kind === 'copy') applyCopy(subscription, entry.batch, entry.runs, position);

@@ -11,6 +11,20 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 
+/** `queue.results.ms` alone, for callers that ask with every request. Null: it is not set. */
+export function resultsMsOf(
+  image: MetadataImage,
+  topic: Pick<Topic, 'configs' | 'subscriptions'>,
+  group: string,
+): number | null {
+  const key = 'queue.results.ms';
+  const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
+  const value = integerOf(
+    subscriptionConfigs(topic, group).get(key) ?? overrides?.get(key) ?? topic.configs.get(key) ?? '-1',
+  );
+  return value < 0 ? null : value;
+}
+
 /** `defaults` replaces built-in defaults, by config key. */
 export function subscriptionPolicy(
   image: MetadataImage,
@@ -53,6 +67,7 @@ export function subscriptionPolicy(
       minMs: retryMinMs,
       maxMs: limit('queue.delayed.retry.max.ms') ?? retryMinMs,
     },
+    resultsMs: resultsMsOf(image, topic, group),
     hasRequeues: image.featureLevel >= FeatureLevel.V3,
   };
 }

@@ -17,6 +17,8 @@ import { deadLetterDelayed } from './overtaken-delays.ts';
 import type { PartitionLeader } from './partition-leader.ts';
 import { applyEntry } from './partition-state.ts';
 import type { StoredSubscription } from './partition-state.ts';
+import { reportRetainer } from './report-retainer.ts';
+import type { Retainer } from './retainer.ts';
 
 /** Delay of a check after activity. */
 const CHECK_MS = 250;
@@ -101,20 +103,31 @@ export class Reclaimer {
     });
   }
 
+  #retainers(stored: StoredSubscription): readonly Retainer[] {
+    return [reportRetainer(this.#leader, stored)];
+  }
+
   /** Resolves to whether it made progress. */
   #reclaimStep(): Promise<boolean> | null {
     const { log } = this.#leader.partition.replica;
     const stored = this.#leader.subscriptions()[0]?.stored;
-    const limit = Math.min(this.#limit(), this.#leader.state.applied);
+    if (stored === undefined) return null;
+    // The commit spreads the work over turns.
+    if (stored.reports.expire(this.#leader.clock.wallNow(), log.logStart)) return this.#leader.commit();
+    const retainers = this.#retainers(stored);
+    const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
+    const limit = Math.min(this.#limit(), this.#leader.state.applied, ...held);
     const ends = log.closedSegmentEnds().filter((end) => end > log.logStart && end <= limit);
     const [firstEnd] = ends;
-    if (stored === undefined || firstEnd === undefined) return null;
+    if (firstEnd === undefined) return null;
     const oldest = Math.min(this.#firstOriginal(stored.state)?.location ?? Infinity, stored.state.lowest('copied'));
-    if (firstEnd <= oldest) return this.#advance(ends.findLast((end) => end <= oldest) ?? firstEnd);
-    const live = stored.state.bytes();
+    const needed = Math.min(oldest, ...retainers.map((each) => each.neededFrom()));
+    if (firstEnd <= needed) return this.#advance(ends.findLast((end) => end <= needed) ?? firstEnd);
+    const live = retainers.reduce((sum, each) => sum + each.bytes(), stored.state.bytes());
+    const behind = retainers.find((each) => each.neededFrom() < firstEnd);
     const finished = log.sizeBytes - live;
     return finished > Math.max(live, SLACK_SEGMENTS * log.settings.segmentBytesMax)
-      ? this.#copy(stored, firstEnd)
+      ? (behind?.repeat?.(firstEnd) ?? this.#copy(stored, firstEnd))
       : null;
   }
 

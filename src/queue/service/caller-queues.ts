@@ -14,6 +14,7 @@ import { deniedForwarding, permittedSubscriptionConfigs } from '../../security/i
 import type { Operation, RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import { denied, deniedCreation } from './denials.ts';
+import { refuseQuery } from './job-calls.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';
 import { MESSAGES_MAX, outOfRange } from './limits.ts';
 import type * as messages from './messages.ts';
@@ -24,7 +25,7 @@ import type { Publisher } from './publisher.ts';
 import { createQueue, deleteQueue, registerSubscription } from './queue-admin.ts';
 import type { AdminContext } from './queue-admin.ts';
 import type * as api from './queue-service.ts';
-import { NEEDS_UPGRADE } from './relay/router.ts';
+import { NEEDS_UPGRADE, REQUEST_TIMEOUT_MS } from './relay/router.ts';
 import { OK, ok, queueError } from './result.ts';
 import type { QueueError, Result } from './result.ts';
 
@@ -294,6 +295,17 @@ export class CallerQueues implements api.Queues {
     const max = Math.min(which.max, MESSAGES_MAX);
     const peeked = await this.#onAll(topic, source, (at, ref) => peek(at, { ...ref, state: which.state, max }));
     return map(peeked, (all) => (all.length === 1 ? all.flat() : all.flat().sort(leavingOrder).slice(0, max)));
+  }
+
+  async jobs(...[source, partition, query]: Parameters<api.Queues['jobs']>): ReturnType<api.Queues['jobs']> {
+    const topic = refuseQuery(this.#parts.image(), query) ?? this.#source(source, 'read');
+    if (topic.kind === 'error') return topic;
+    const request = { group: source.group ?? QUEUE_GROUP, ...query };
+    return this.#parts.calls.jobs(
+      { topicId: topic.value.id, partition },
+      request,
+      REQUEST_TIMEOUT_MS + (query.waitMs ?? 0),
+    );
   }
 
   async read(name: string, partition: number, range: api.ReadOptions): Promise<Result<messages.RecordRange>> {

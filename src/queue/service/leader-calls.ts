@@ -3,6 +3,8 @@ import type { Partition } from '../../partition/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type * as engine from '../index.ts';
 import { QUEUE_GROUP } from '../index.ts';
+import { readJobs } from './job-calls.ts';
+import type { Jobs } from './job-calls.ts';
 import { readRange, RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
 import { outOfRange } from './limits.ts';
 import type { MessageState, PeekedMessage, RecordRange, StartPosition } from './messages.ts';
@@ -43,6 +45,7 @@ export interface SubscriptionCalls {
   readonly kick: Call<SubscriptionRef & Selection, number>;
   readonly purge: Call<SubscriptionRef, number>;
   readonly pause: Call<SubscriptionRef & { readonly durationMs: number }, boolean>;
+  readonly jobs: Call<SubscriptionRef & engine.JobQuery, Jobs>;
   readonly peek: Call<SubscriptionRef & Selection, readonly PeekedMessage[]>;
 }
 
@@ -180,6 +183,7 @@ export function defineSubscriptionCalls(leaders: LeaderCalls, queues: () => engi
       subscription.pause(durationMs);
       return Promise.resolve(true);
     }),
+    jobs: onSubscription<SubscriptionRef & engine.JobQuery, Jobs>('jobs', readJobs),
     peek: onSubscription<SubscriptionRef & Selection, PeekedMessage[]>('peek', peek),
   };
 }

@@ -1,5 +1,6 @@
 /** Messages as the queue service accepts, delivers and reports them. All of it is plain data that can cross the relay. */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
+import type { AttemptError, ErrorDetails } from '../../message/index.ts';
 import type { MessageInfo, MessageState, SubscriptionStats } from '../index.ts';
 
 export type { MessageState };
@@ -27,6 +28,8 @@ export interface MessageId {
 /** Proof of one acquisition. It is valid on every node. */
 export interface Receipt extends MessageId {
   readonly token: number;
+  /** Stored with its settlement: the result of an ack, the progress of a renewal, or an error. Needs feature level 3. */
+  readonly report?: Uint8Array | ErrorDetails | undefined;
 }
 
 export interface StoredMessage extends MessageId {
@@ -62,6 +65,8 @@ export type Settlement =
   | {
       readonly kind: 'ack';
       readonly mayLinger?: boolean;
+      /** With `mayLinger`: a receipt without a report has a result that the worker did not send. */
+      readonly withholdsResult?: boolean;
       /** With `queue.order=group`: the next message of the group may go to another consumer. */
       readonly endsGroup?: boolean;
       /** The subscription's own filter has skipped it: it is counted as `filtered`, not as `acked`. */
@@ -86,6 +91,8 @@ export type Settlement =
 export interface PeekedMessage extends StoredMessage, Omit<MessageInfo, 'lock'> {
   /** Set while it is acquired. */
   readonly lockLeftMs: number | null;
+  /** Of its last failed attempts, oldest first. */
+  readonly errors?: readonly AttemptError[] | undefined;
 }
 
 /** Of one partition. */

@@ -235,9 +235,9 @@ export class NodeConsumer implements Consumer, LaneOwner {
     return this.#context.settler.settle(topic.value.id, receipt.source.group ?? QUEUE_GROUP, receipt, settlement);
   }
 
-  #settle(lane: ConsumerLane, { offset, token }: engine.Receipt, settlement: Settlement): Promise<Result> {
+  #settle(lane: ConsumerLane, { offset, token, report }: engine.Receipt, settlement: Settlement): Promise<Result> {
     const { topicId, partition } = lane.target;
-    const receipt = { partition, offset, token };
+    const receipt = { partition, offset, token, report };
     const { settler } = this.#context;
     const group = lane.source.group ?? QUEUE_GROUP;
     if (settlement.kind === 'renew') return settler.settle(topicId, group, receipt, settlement);

@@ -5,6 +5,8 @@
 import type { Partition } from '../../partition/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import type { Caller } from '../../security/index.ts';
+import type { JobQuery } from '../index.ts';
+import type { Jobs } from './job-calls.ts';
 import type {
   Counts,
   Delivery,
@@ -106,6 +108,8 @@ export interface Queues {
     source: Source,
     which: MessageId | { readonly state: MessageState; readonly max: number },
   ): Promise<Result<readonly PeekedMessage[]>>;
+  /** The state, errors, progress and result of messages of one partition, finished or not. Needs feature level 3. */
+  jobs(source: Source, partition: number, query: JobQuery): Promise<Result<Jobs>>;
   /** Committed records of any topic, without control records. */
   read(topic: string, partition: number, range: ReadOptions): Promise<Result<RecordRange>>;
 }

@@ -1,4 +1,5 @@
 /** Collects the settlements of one turn into one call per subscription and partition. */
+import { REPORT_LIMITS } from '../../message/index.ts';
 import { Phase } from '../../replication/rpc/index.ts';
 import type { EndOfTurn } from '../../replication/rpc/index.ts';
 import type * as engine from '../index.ts';
@@ -9,6 +10,9 @@ import type { Result } from './result.ts';
 
 const ACK: engine.Settlement = { kind: 'ack' };
 const LINGERING_ACK: engine.Settlement = { kind: 'ack', mayLinger: true };
+const WITHHOLDING_ACK: engine.Settlement = { ...LINGERING_ACK, withholdsResult: true };
+/** An upper estimate of an error between nodes. */
+const ERROR_BYTES = 6 << 10;
 const NONE: readonly engine.Receipt[] = [];
 const STALE = queueError('stale', 'the receipt no longer holds the message: its lock has expired, or it is finished');
 
@@ -28,10 +32,12 @@ interface Waiting {
   /** One for each receipt of `runs`. */
   readonly callers: ((result: Result) => void)[];
   readonly owners: Map<SettlementOwner, engine.Receipt[]>;
+  reportBytes: number;
 }
 
 function engineSettlement(settlement: Settlement): engine.Settlement {
   if (settlement.kind === 'ack' && (settlement.endsGroup === true || settlement.filtered === true)) return settlement;
+  if (settlement.kind === 'ack' && settlement.withholdsResult === true) return WITHHOLDING_ACK;
   if (settlement.kind === 'ack') return settlement.mayLinger === true ? LINGERING_ACK : ACK;
   if (settlement.kind !== 'release') return settlement;
   if (settlement.uncounted === true) return { kind: 'return' };
@@ -53,13 +59,14 @@ export class Settler {
   settle(
     topicId: string,
     group: string,
-    { partition, offset, token }: Receipt,
+    { partition, offset, token, report }: Receipt,
     how: Settlement,
     owner?: SettlementOwner,
   ): Promise<Result> {
+    if (report !== undefined) this.#makeRoom(this.#waitingFor(topicId, partition, group), report);
     const { runs, callers, owners } = this.#waitingFor(topicId, partition, group);
     const settlement = engineSettlement(how);
-    const receipt = { offset, token };
+    const receipt = report === undefined ? { offset, token } : { offset, token, report };
     const run = runs.at(-1);
     if (run?.settlement === settlement) run.receipts.push(receipt);
     else runs.push({ settlement, receipts: [receipt] });
@@ -71,11 +78,25 @@ export class Settler {
     return new Promise((resolve) => callers.push(resolve));
   }
 
+  /** Keeps a call within the relay's size limit. */
+  #makeRoom(waiting: Waiting, report: NonNullable<Receipt['report']>): void {
+    waiting.reportBytes += report instanceof Uint8Array ? report.length : ERROR_BYTES;
+    if (waiting.reportBytes > REPORT_LIMITS.request) this.#flush();
+  }
+
   #waitingFor(topicId: string, partition: number, group: string): Waiting {
     const last = this.#last;
     if (last?.topicId === topicId && last.partition === partition && last.group === group) return last;
     const key = `${topicId}:${partition}:${group}`;
-    this.#last = this.#waiting.get(key) ?? { topicId, partition, group, runs: [], callers: [], owners: new Map() };
+    this.#last = this.#waiting.get(key) ?? {
+      topicId,
+      partition,
+      group,
+      runs: [],
+      callers: [],
+      owners: new Map(),
+      reportBytes: 0,
+    };
     this.#waiting.set(key, this.#last);
     this.#turn.add(Phase.Requests, this.#flush);
     return this.#last;

@@ -37,6 +37,7 @@ export const QUEUE_RULES = {
   queueReceive: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
   queueSettle: whole(checkRead, (denial) => ({ ...denial, results: [] })),
   queuePeek: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
+  messageGet: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
   /** A list leaves out the topics and groups that the caller may not describe. */
   queueDescribe: whole(
     ({ topic }, access) => (topic === null ? null : check(access, 'describe', 'topic', topic)),

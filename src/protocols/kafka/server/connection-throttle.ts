@@ -22,6 +22,7 @@ const FETCHES: ReadonlySet<number> = new Set(
     API_TABLE.queueReceive,
     API_TABLE.queuePeek,
     API_TABLE.messageFind,
+    API_TABLE.messageGet,
     API_TABLE.halfCheckBacks,
   ].map(({ schema }) => schema.key),
 );

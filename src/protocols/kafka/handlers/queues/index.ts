@@ -3,6 +3,7 @@ import type { MessageService } from '../../../../queue/message-service/index.ts'
 import type { ApiHandler } from '../../server/index.ts';
 import { controlHandler } from './control.ts';
 import { inspectHandlers } from './inspect.ts';
+import { messageGetHandler } from './job-reports.ts';
 import { halfMessageHandlers, lookupHandlers } from './message-handlers.ts';
 import type { QueueBroker } from './queue-responses.ts';
 import { receiveAndSettleHandlers } from './receive-and-settle.ts';
@@ -11,6 +12,7 @@ export function queueHandlers(broker: QueueBroker, messages: MessageService): re
   return [
     ...receiveAndSettleHandlers(broker),
     ...inspectHandlers(broker),
+    messageGetHandler(broker),
     controlHandler(broker),
     ...lookupHandlers(broker, messages),
     ...halfMessageHandlers(broker, messages),

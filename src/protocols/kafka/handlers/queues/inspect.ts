@@ -82,6 +82,7 @@ function peekHandler(broker: QueueBroker): ApiHandler {
     const now = broker.clock.wallNow();
     const messages = peeked.value.slice(0, countThatFits(broker, peeked.value, request.maxBytes)).map((message) => ({
       ...message,
+      errors: message.errors === undefined ? null : JSON.stringify(message.errors),
       timeLeftMs: Math.max(0, Math.ceil(message.lockLeftMs ?? (message.dueAt ?? now) - now)),
     }));
     return respond({ ...NO_ERROR, messages });

@@ -1,12 +1,13 @@
 /** QueueReceive and QueueSettle: acquire messages, then acknowledge, retry, reject, bury or renew them. */
 import { DURATION_MAX_MS } from '../../../../message/index.ts';
-import { API_TABLE, QUEUE_LIMITS, SETTLE_ACTIONS } from '../../../../kafka-wire/index.ts';
+import { API_TABLE, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Delivery, Result, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler, RequestContext } from '../../server/index.ts';
 import { ConsumerSession } from './consumer-session.ts';
+import { checkedReport, reportSupport } from './job-reports.ts';
 import { countThatFits, NO_ERROR, outOfRange, RETURN, sourceOf, statusOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
@@ -17,6 +18,7 @@ type SettleResponse = Encodable<typeof API_TABLE.queueSettle.schema.response>;
 const SESSIONS_MAX = 20_000;
 const INT32_MAX = 0x7fff_ffff;
 const WORKER_ACK: Settlement = { kind: 'ack', mayLinger: true };
+const WITHHOLDING_ACK: Settlement = { ...WORKER_ACK, withholdsResult: true };
 
 /** Null for an unknown action or a duration out of range. */
 function settlementOf({ action, durationMs }: SettleRequest['settlements'][number]): Settlement | null {
@@ -65,6 +67,7 @@ class QueueConsumers {
     if (request.close) session?.drain();
     const consumer = session?.consumer ?? null;
     const queues = this.#broker.queues.as(context.caller, 'QueueSettle');
+    const takesReports = reportSupport(this.#broker, request) !== REPORT_SUPPORT.none;
     const outcomes = await Promise.all(
       settlements.map((each) => {
         const settlement = settlementOf(each);
@@ -72,14 +75,21 @@ class QueueConsumers {
           return Promise.resolve(
             queueError('invalid', `action ${each.action} with durationMs ${each.durationMs} is not valid`),
           );
-        const { partition, offset, token } = each;
-        if (consumer === null) return queues.settle(source, each, settlement);
+        const checked = takesReports && each.report !== null ? checkedReport(each.report, settlement, context) : null;
+        if (checked?.kind === 'error') return Promise.resolve(checked);
+        const receipt = {
+          source,
+          partition: each.partition,
+          offset: each.offset,
+          token: each.token,
+          report: checked?.value,
+        };
+        if (settlement.kind === 'ack' && request.withholdsResults)
+          return consumer?.settle(receipt, WITHHOLDING_ACK) ?? queues.settle(source, receipt, WITHHOLDING_ACK);
+        if (consumer === null) return queues.settle(source, receipt, settlement);
         // A worker that has moved here from another node renews what it still works on.
-        if (settlement.kind === 'renew') consumer.adopt({ source, partition, offset, token });
-        return consumer.settle(
-          { source, partition, offset, token },
-          settlement.kind === 'ack' ? WORKER_ACK : settlement,
-        );
+        if (settlement.kind === 'renew') consumer.adopt(receipt);
+        return consumer.settle(receipt, settlement.kind === 'ack' ? WORKER_ACK : settlement);
       }),
     );
     if (request.close && !request.untilDisconnect) session?.close('keep');
@@ -87,7 +97,12 @@ class QueueConsumers {
       outcome.kind === 'ok' ? NO_ERROR : statusOf(this.#broker, topic, outcome),
     );
     const errorMessage = statuses.find((status) => status !== NO_ERROR)?.errorMessage ?? null;
-    return { errorCode: 0, errorMessage, results: statuses.map(({ errorCode }) => errorCode) };
+    return {
+      errorCode: 0,
+      errorMessage,
+      reports: takesReports ? reportSupport(this.#broker, request) : REPORT_SUPPORT.none,
+      results: statuses.map(({ errorCode }) => errorCode),
+    };
   }
 
   async #receiveOnce(request: ReceiveRequest, context: RequestContext): Promise<Result<readonly Delivery[]>> {
@@ -144,7 +159,7 @@ export function receiveAndSettleHandlers(broker: QueueBroker): readonly ApiHandl
     apiHandler(API_TABLE.queueReceive, async (request, context) => {
       const received = broker.fencedError() ?? (await consumers.receive(request, context));
       if (received.kind === 'error') return respond({ ...statusOf(broker, request.topic, received), messages: [] });
-      return respond({ errorCode: 0, messages: received.value });
+      return respond({ errorCode: 0, reports: reportSupport(broker, request), messages: received.value });
     }),
     apiHandler(API_TABLE.queueSettle, async (request, context) => respond(await consumers.settle(request, context)), {
       pipelined: true,

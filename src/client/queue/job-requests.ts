@@ -1,0 +1,37 @@
+/** Looks up messages by id, finished or not, with retries. */
+import { API_TABLE } from '../../kafka-wire/index.ts';
+import type { Decoded } from '../../kafka-wire/index.ts';
+import { ClientError, refuseUnlessOk } from '../client-error.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+import { sourceName } from './queue-requests.ts';
+import type { QueueSource } from './queue-requests.ts';
+import { onQueueNode } from './queue-route.ts';
+
+export type JobsResponse = Decoded<typeof API_TABLE.messageGet.schema.response>;
+export type FoundJob = JobsResponse['messages'][number];
+
+/** With `waitMs` of at least 0 it is a long poll, which needs a {@link KafkaClient.fork}. */
+export function getJobs(
+  kafka: KafkaClient,
+  source: QueueSource,
+  partition: number,
+  offsets: readonly number[],
+  waitMs = -1,
+): Promise<JobsResponse> {
+  const { topic, group = '' } = source;
+  const { schema } = API_TABLE.messageGet;
+  return onQueueNode(kafka, topic, async (node) => {
+    if ((await kafka.link(node)).version(schema) === null) {
+      const message = `node ${node} is too old to look up jobs and their results: upgrade the cluster`;
+      throw new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
+    }
+    const response = await kafka.on(
+      node,
+      schema,
+      { topic, group, partition, offsets, waitMs },
+      waitMs + kafka.requestTimeoutMs,
+    );
+    refuseUnlessOk(response.errorCode, `look up a job of ${sourceName(source)}`, response.errorMessage);
+    return response;
+  });
+}

@@ -1,0 +1,117 @@
+/**
+ * Decides what a worker reports about its jobs.
+ *
+ * A handler's value leaves the process only while the queue keeps results, which each response from a node tells. The first
+ * `result()` turns that on, and its job may finish before the worker hears of it. So the worker remembers the small values of its
+ * last jobs, without serializing them, and then acknowledges those jobs again with their results.
+ */
+import { droppedReport, encodeReport, errorDetails } from '../../message/index.ts';
+import type { Receipt } from './queue-requests.ts';
+import type { Settler } from './settler.ts';
+
+const RECENT_JOBS = 1024;
+const RECENT_MS = 10_000;
+/** A remembered value has about this many bytes at most, counting {@link FIELD_BYTES} for each field. */
+const RECENT_BYTES = 8192;
+const FIELD_BYTES = 64;
+/** Partition, offset, token and time. */
+const FIELDS = 4;
+
+/** Takes whatever was thrown. */
+function describeError(error: unknown): ReturnType<typeof errorDetails> {
+  try {
+    if (typeof error !== 'object' || error === null) return errorDetails({ message: String(error) });
+    const { name, message, stack } = error as Partial<Error>;
+    return errorDetails({ name, message: message ?? JSON.stringify(error), stack });
+  } catch {
+    return errorDetails({ message: 'the thrown value cannot be read' });
+  }
+}
+
+export const errorReport = (error: unknown): Uint8Array => Buffer.from(JSON.stringify(describeError(error)));
+
+/** A job does not fail because of its value. The caller of `result()` gets the reason instead. */
+function resultReport(value: unknown): Uint8Array {
+  try {
+    return encodeReport('result', value);
+  } catch (error) {
+    return droppedReport(describeError(error).message);
+  }
+}
+
+/** Subtracts the size of a value from `room`. It stops below 0, so a huge or circular value costs no more than a small one. */
+function roomAfter(value: unknown, room: number): number {
+  if (typeof value === 'string') return room - value.length;
+  if (typeof value === 'function') return -1;
+  if (typeof value !== 'object' || value === null || value instanceof Date) return room;
+  if (ArrayBuffer.isView(value)) return room - value.byteLength;
+  let left = room;
+  if (Array.isArray(value)) {
+    for (let at = 0; at < value.length && left >= 0; at += 1) left = roomAfter(value[at], left - FIELD_BYTES);
+    return left;
+  }
+  if (value instanceof Map || value instanceof Set || value instanceof ArrayBuffer) return -1;
+  for (const key in value) {
+    // Reading through the descriptor runs no getter.
+    left = left < FIELD_BYTES ? -1 : roomAfter(Object.getOwnPropertyDescriptor(value, key)?.value, left - FIELD_BYTES);
+    if (left < 0) break;
+  }
+  return left;
+}
+
+function isSmall(value: unknown): boolean {
+  try {
+    return roomAfter(value, RECENT_BYTES) >= 0;
+  } catch {
+    return false;
+  }
+}
+
+export class WorkerResults {
+  readonly #settler: Settler;
+  readonly #now: () => number;
+  /** A ring. Receipts are copied, because they hold on to their messages. */
+  readonly #receipts = new Float64Array(RECENT_JOBS * FIELDS);
+  readonly #values: unknown[] = [];
+  #next = 0;
+  #areKept = false;
+
+  constructor(settler: Settler, now: () => number) {
+    this.#settler = settler;
+    this.#now = now;
+  }
+
+  /** Undefined while the queue keeps no results. */
+  report({ partition, offset, token }: Receipt, value: unknown): Uint8Array | undefined {
+    if (this.#areKept) return resultReport(value);
+    if (value !== undefined && !isSmall(value)) return undefined;
+    const at = this.#next * FIELDS;
+    this.#receipts[at] = partition;
+    this.#receipts[at + 1] = offset;
+    this.#receipts[at + 2] = token;
+    this.#receipts[at + 3] = this.#now();
+    this.#values[this.#next] = value;
+    this.#next = (this.#next + 1) % RECENT_JOBS;
+    return undefined;
+  }
+
+  setKept(areKept: boolean): void {
+    this.#areKept = areKept;
+    if (!areKept || this.#values.length === 0) return;
+    this.#next = 0;
+    for (const [index, value] of this.#values.splice(0).entries()) {
+      const [partition = 0, offset = 0, token = 0, time = 0] = this.#receipts.subarray(
+        index * FIELDS,
+        (index + 1) * FIELDS,
+      );
+      // If this fails, the caller of `result()` learns that the result was not kept.
+      if (this.#now() - time < RECENT_MS)
+        this.#settler.push({
+          receipt: { partition, offset, token },
+          action: 'ack',
+          report: resultReport(value),
+          done: () => undefined,
+        });
+    }
+  }
+}

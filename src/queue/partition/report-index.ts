@@ -1,0 +1,162 @@
+/**
+ * Where the reports of one subscription are in the log, on every replica. The reports themselves stay there.
+ *
+ * Errors and progress go when their message is finished. An outcome, which precedes that change, passes its expiry on to the
+ * errors. Expiry is not logged: each replica removes expired rows at its own pace, and readers check the time.
+ */
+import { Table } from '../index-store/index.ts';
+import type { Decoder, Encoder, Pager, Row, TableRoot } from '../index-store/index.ts';
+import type { ControlEntry } from './control-record.ts';
+import { FIRST_ERROR_SLOT, OUTCOME_SLOT, reportKey, SLOTS } from './report-record.ts';
+import type { Report } from './report-record.ts';
+
+export interface StoredReport extends Omit<Report, 'data'> {
+  /** The offset of its control record. */
+  readonly location: number;
+  readonly size: number;
+}
+
+/** The first column of a row. */
+const OUTCOMES = 0;
+const ATTEMPTS = 1;
+const ROW_WIDTH = 6;
+/** An upper estimate of a report without its data. Counting it keeps repeated reports from looking like finished messages. */
+const REPORT_BYTES = 32;
+const EXPIRE_ROWS_MAX = 512;
+
+const kindOf = (key: number): number => (key % SLOTS === OUTCOME_SLOT ? OUTCOMES : ATTEMPTS);
+
+function storedOf([, key = 0, span = 0, expiresAt = 0, location = 0, size = 0]: Row): StoredReport {
+  const last = Math.floor(key / SLOTS);
+  return { first: last - span, last, slot: key % SLOTS, expiresAt, location, size };
+}
+
+export class ReportIndex {
+  /** Called for each outcome that is added or repeated. */
+  onOutcome: ((first: number, last: number) => void) | null = null;
+  readonly #rows: Table;
+  /** Of (location, key) and (expiry, key). */
+  readonly #byLocation: Table;
+  readonly #byExpiry: Table;
+  #bytes: number;
+
+  /** `saved` reads what {@link save} wrote. */
+  constructor(pager: Pager, saved?: Decoder) {
+    const root = (): TableRoot => [saved?.number() ?? 0, saved?.number() ?? 0];
+    this.#rows = new Table(pager, ROW_WIDTH, root());
+    this.#byLocation = new Table(pager, 2, root());
+    this.#byExpiry = new Table(pager, 2, root());
+    this.#bytes = saved?.number() ?? 0;
+  }
+
+  get isEmpty(): boolean {
+    return this.#bytes === 0;
+  }
+
+  /** Of the log. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get firstLocation(): number {
+    return this.#byLocation.seek()?.[0] ?? Infinity;
+  }
+
+  save(encoder: Encoder): void {
+    for (const table of this.#tables()) for (const part of table.root) encoder.number(part);
+    encoder.number(this.#bytes);
+  }
+
+  /** Frees all pages. The index must not be used afterwards. */
+  destroy(): void {
+    for (const table of this.#tables()) table.clear();
+  }
+
+  /** Applies an entry of the control record at `location`. */
+  apply(entry: ControlEntry, location: number): void {
+    if (entry.kind === 'reports') for (const report of entry.reports) this.#add(report, location);
+    else if (entry.kind === 'changes' && !this.isEmpty)
+      for (const { state, first, last } of entry.changes) if (state === 'done') this.#finish(first, last);
+  }
+
+  /** May have expired. */
+  outcome(offset: number): StoredReport | null {
+    const row = this.#rows.seek(OUTCOMES, reportKey(offset, OUTCOME_SLOT));
+    const report = row?.[0] === OUTCOMES ? storedOf(row) : null;
+    return report !== null && report.first <= offset ? report : null;
+  }
+
+  /** The errors and progress of these messages. The index may be changed while iterating. */
+  *attempts(first: number, last = first): Generator<StoredReport> {
+    for (let row = this.#rows.seek(ATTEMPTS, reportKey(first, 0)); row !== null;) {
+      const report = storedOf(row);
+      if (report.last > last) return;
+      yield report;
+      row = this.#rows.seek(ATTEMPTS, reportKey(report.last, report.slot) + 1);
+    }
+  }
+
+  find(key: number): StoredReport | null {
+    const row = this.#rows.seek(kindOf(key), key);
+    return row?.[1] === key ? storedOf(row) : null;
+  }
+
+  /** The reports that are stored below `end`, oldest first. */
+  *below(end: number): Generator<StoredReport> {
+    for (let line = this.#byLocation.seek(); line !== null;) {
+      const [location = 0, key = 0] = line;
+      const report = location < end ? this.find(key) : null;
+      if (report === null) return;
+      yield report;
+      line = this.#byLocation.seek(location, key + 1);
+    }
+  }
+
+  /** Removes some of the reports that have expired or left the log. Returns whether there may be more. */
+  expire(wallNow: number, logStart: number): boolean {
+    const first = (line: Table, below: number): number | undefined => {
+      const [value = Infinity, key] = line.seek() ?? [];
+      return value < below ? key : undefined;
+    };
+    for (let left = EXPIRE_ROWS_MAX; left > 0; left -= 1) {
+      const key = first(this.#byExpiry, wallNow) ?? first(this.#byLocation, logStart);
+      if (key === undefined) return false;
+      this.#remove(key);
+    }
+    return true;
+  }
+
+  #tables(): readonly Table[] {
+    return [this.#rows, this.#byLocation, this.#byExpiry];
+  }
+
+  #add({ first, last, slot, expiresAt, data }: Report, location: number): void {
+    this.#put({ first, last, slot, expiresAt, location, size: data.length + REPORT_BYTES });
+    if (slot !== OUTCOME_SLOT) return;
+    for (const each of this.attempts(first, last)) if (each.slot >= FIRST_ERROR_SLOT) this.#put({ ...each, expiresAt });
+    this.onOutcome?.(first, last);
+  }
+
+  #finish(first: number, last: number): void {
+    for (const each of this.attempts(first, last))
+      if (each.expiresAt === 0) this.#remove(reportKey(each.last, each.slot));
+  }
+
+  #put({ first, last, slot, expiresAt, location, size }: StoredReport): void {
+    const key = reportKey(last, slot);
+    this.#remove(key);
+    this.#rows.put([kindOf(key), key, last - first, expiresAt, location, size]);
+    this.#byLocation.put([location, key]);
+    if (expiresAt !== 0) this.#byExpiry.put([expiresAt, key]);
+    this.#bytes += size;
+  }
+
+  #remove(key: number): void {
+    const report = this.find(key);
+    if (report === null) return;
+    this.#rows.delete(kindOf(key), key);
+    this.#byLocation.delete(report.location, key);
+    if (report.expiresAt !== 0) this.#byExpiry.delete(report.expiresAt, key);
+    this.#bytes -= report.size;
+  }
+}

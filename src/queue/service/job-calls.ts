@@ -1,0 +1,44 @@
+/** Looks up messages by id at their leader, whether they are finished or not. */
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type * as engine from '../index.ts';
+import { RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
+import { outOfRange } from './limits.ts';
+import type { StoredMessage } from './messages.ts';
+import { queueError } from './result.ts';
+import type { QueueError } from './result.ts';
+
+interface Job extends engine.JobStatus {
+  /** Set for an unfinished message, unless the query waits. */
+  readonly message: StoredMessage | null;
+  readonly dueAt: number | null;
+}
+
+export interface Jobs {
+  /** The leader's `queue.results.ms`; null if it is not set. */
+  readonly resultsMs: number | null;
+  readonly jobs: readonly Job[];
+}
+
+export function refuseQuery(image: MetadataImage, { offsets }: engine.JobQuery): QueueError | null {
+  if (image.featureLevel < FeatureLevel.V3)
+    return queueError(
+      'unsupported',
+      'looking up jobs and their results needs feature level 3: run `flotilla cluster upgrade`',
+    );
+  return offsets.map((offset) => outOfRange({ offset })).find((error) => error !== null) ?? null;
+}
+
+/** Null if leadership was lost. */
+export async function readJobs(subscription: engine.Subscription, query: engine.JobQuery): Promise<Jobs | null> {
+  const peeked = query.waitMs === null ? await subscription.peek(query.offsets, RESPONSE_BYTES_MAX) : [];
+  const statuses = peeked && (await subscription.jobs(query));
+  const partition = subscription.partition.id.index;
+  if (statuses === null) return null;
+  const jobs = statuses.map((status) => {
+    const found = status.finishedAt === null ? peeked?.find(({ offset }) => offset === status.offset) : undefined;
+    const dueAt = status.state === 'delayed' ? (found?.dueAt ?? null) : null;
+    return { ...status, dueAt, message: found === undefined ? null : storedMessage(partition, found.record) };
+  });
+  return { resultsMs: subscription.policy.resultsMs ?? null, jobs };
+}
