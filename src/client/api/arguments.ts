@@ -1,5 +1,5 @@
 /** Checks the arguments of the public API, which JavaScript callers pass without a compiler's help. */
-import { durationOrNull } from '../../platform/units/index.ts';
+import { millisecondsOrNull } from '../../platform/units/index.ts';
 
 function shown(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 80));
@@ -43,7 +43,7 @@ export function checkFunction(field: string, value: unknown): void {
 }
 
 export function milliseconds(field: string, value: unknown): number {
-  const amount = typeof value === 'string' ? durationOrNull(value) : value;
+  const amount = typeof value === 'string' ? millisecondsOrNull(value) : value;
   if (typeof amount === 'number' && amount >= 0 && amount <= Number.MAX_SAFE_INTEGER) return Math.ceil(amount);
   throw invalid(field, 'a number of milliseconds or a duration such as "90s", "10m" or "1h30m"', value);
 }

@@ -16,8 +16,8 @@ import type { Timer } from '../../platform/ports/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { applyConfigs } from '../queue/declare.ts';
-import { receiveMessages, settleMessages } from '../queue/queue-requests.ts';
-import type { QueueSource, ReceivedMessage } from '../queue/queue-requests.ts';
+import { pollMessages, settleMessages } from '../queue/queue-requests.ts';
+import type { QueueSource, Receipt, ReceivedMessage } from '../queue/queue-requests.ts';
 import { queueNode } from '../queue/queue-route.ts';
 import { Settler } from '../queue/settler.ts';
 import type { ConsumerSession, SettleOutcome } from '../queue/settler.ts';
@@ -152,8 +152,9 @@ export class QueueWorker extends BackgroundTask {
       const waitMs = mayHoard ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
       const request = { consumerId: session.id, max: prefetch, waitMs, lockMs, results: this.#results };
       if (!this.stopping) {
-        const messages = await receiveMessages(session.poller, session.node, source, request);
+        const { messages, revoked } = await pollMessages(session.poller, session.node, source, request);
         this.#accept(messages);
+        if (revoked.length > 0) this.#revoke(revoked);
         // After an empty response the node has nothing on its way here that could overtake what is returned.
         if (mayHoard && messages.length === 0) this.#returnSurplus(prefetch);
         this.#startHandlers();
@@ -221,6 +222,12 @@ export class QueueWorker extends BackgroundTask {
     const surplus = Math.max(0, this.#leases.size - prefetch);
     for (const { received } of this.#waiting.splice(Math.max(this.#nextWaiting, this.#waiting.length - surplus)))
       this.#return(received);
+  }
+
+  #revoke(receipts: readonly Receipt[]): void {
+    const keyOf = ({ partition, offset, token }: Receipt): string => `${partition}:${offset}:${token}`;
+    const revoked = new Set(receipts.map(keyOf));
+    for (const { received, message } of this.#leases.values()) if (revoked.has(keyOf(received))) message.loseLock();
   }
 
   #accept(messages: readonly ReceivedMessage[]): void {

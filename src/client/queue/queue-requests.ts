@@ -1,6 +1,6 @@
 /** Receives and settles queue messages. Each call is one request to one node and is never retried, so its outcome is visible. */
 import { API_TABLE, errorCode, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../kafka-wire/index.ts';
-import type { Decoded } from '../../kafka-wire/index.ts';
+import type { Decoded, QueueReceiveResponse } from '../../kafka-wire/index.ts';
 import { ClientError, refusal, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 
@@ -56,18 +56,28 @@ export function sourceName({ topic, group = '' }: QueueSource): string {
 }
 
 /** While it waits, it delays every later request of `kafka` to that node: give it a {@link KafkaClient.fork}. */
-export async function receiveMessages(
+export async function pollMessages(
   kafka: KafkaClient,
   node: number,
   source: QueueSource,
   { consumerId = '', max, waitMs, lockMs = 0, results }: ReceiveRequest,
-): Promise<readonly ReceivedMessage[]> {
+): Promise<QueueReceiveResponse> {
   const { topic, group = '' } = source;
   const request = { topic, group, consumerId, maxMessages: max, maxBytes: QUEUE_LIMITS.bytes, waitMs, lockMs };
   const response = await kafka.on(node, API_TABLE.queueReceive.schema, request, waitMs + kafka.requestTimeoutMs);
   refuseUnlessOk(response.errorCode, `receive from ${sourceName(source)}`, response.errorMessage);
   results?.setKept(response.reports === REPORT_SUPPORT.results);
-  return response.messages;
+  return response;
+}
+
+/** Like {@link pollMessages}, for a caller that needs only the messages. */
+export async function receiveMessages(
+  kafka: KafkaClient,
+  node: number,
+  source: QueueSource,
+  request: ReceiveRequest,
+): Promise<readonly ReceivedMessage[]> {
+  return (await pollMessages(kafka, node, source, request)).messages;
 }
 
 /** Any node takes any receipt. The results are in the order of `settlements`. */

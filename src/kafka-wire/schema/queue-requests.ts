@@ -57,7 +57,13 @@ export const queueReceive = {
     /** 0: as the policy says. */
     lockMs: 'int32',
   },
-  response: { ...STATUS, ...REPORTS, messages: struct('[]', { ...MESSAGE, token: 'int64', lockMs: 'int64' }) },
+  response: {
+    ...STATUS,
+    ...REPORTS,
+    messages: struct('[]', { ...MESSAGE, token: 'int64', lockMs: 'int64' }),
+    /** Deliveries to this consumer whose locks have ended. They occupy its prefetch until they are settled. */
+    revoked: struct('[] 0+ tag 1', { ...POSITION, token: 'int64' }),
+  },
 } as const satisfies ApiSchema;
 
 /** Settles or renews acquired messages, on any node. Responds once that is committed. */

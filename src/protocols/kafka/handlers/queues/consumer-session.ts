@@ -8,7 +8,15 @@ import { millis } from '../../../../../raft/index.ts';
 import { messageBytes, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Timer } from '../../../../platform/ports/index.ts';
 import { OK, ok } from '../../../../queue/service/index.ts';
-import type { Consumer, Delivery, QueueError, Queues, Result, Source } from '../../../../queue/service/index.ts';
+import type {
+  Consumer,
+  Delivery,
+  QueueError,
+  Queues,
+  Receipt,
+  Result,
+  Source,
+} from '../../../../queue/service/index.ts';
 import type { Principal } from '../../../../security/index.ts';
 import { countThatFits, RETURN } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
@@ -20,6 +28,12 @@ const IDLE_MS = 10_000;
 /** Of the session memory. Beyond it, a consumer gets messages only while it polls. */
 const MEMORY_SHARE = 0.5;
 
+export interface Polled {
+  readonly messages: readonly Delivery[];
+  /** Deliveries of this or an earlier response whose locks have ended. */
+  readonly revoked: readonly Receipt[];
+}
+
 export class ConsumerSession {
   readonly #broker: QueueBroker;
   readonly #user: Principal;
@@ -27,6 +41,7 @@ export class ConsumerSession {
   #consumer: Consumer | null = null;
   #prefetch = 0;
   #buffer: Delivery[] = [];
+  readonly #revoked: Receipt[] = [];
   #bufferedBytes = 0;
   #chargedBytes = 0;
   #hasCredit = true;
@@ -55,6 +70,7 @@ export class ConsumerSession {
       prefetch,
       ...(lockMs > 0 && { lockMs }),
       onDeliveries: (deliveries) => this.#onDeliveries(deliveries),
+      onRevoked: (receipts) => this.#onRevoked(receipts),
       onEnd: (error) => {
         this.#error = error;
         this.close('keep');
@@ -67,20 +83,20 @@ export class ConsumerSession {
     return OK;
   }
 
-  poll(prefetch: number, maxBytes: number, waitMs: number): Promise<Result<readonly Delivery[]>> {
+  poll(prefetch: number, maxBytes: number, waitMs: number): Promise<Result<Polled>> {
     const resumed = this.#state === 'idle' ? this.#resume() : OK;
     if (resumed.kind === 'error') return Promise.resolve(resumed);
-    if (this.#state !== 'open') return Promise.resolve(ok([]));
+    if (this.#state !== 'open') return Promise.resolve(ok({ messages: [], revoked: [] }));
     if (prefetch !== this.#prefetch) this.#consumer?.setPrefetch(prefetch);
     this.#prefetch = prefetch;
     return new Promise((resolve) => {
       const respond = (): void => {
         this.#respond = null;
         this.#setTimer(IDLE_MS, () => (this.#state === 'open' ? this.#pause('idle') : undefined));
-        resolve(this.#error ?? ok(this.#take(maxBytes)));
+        resolve(this.#error ?? ok({ messages: this.#take(maxBytes), revoked: this.#takeRevoked() }));
         this.#adjustCredit();
       };
-      if (this.#buffer.length > 0 || waitMs === 0) return respond();
+      if (this.#buffer.length + this.#revoked.length > 0 || waitMs === 0) return respond();
       this.#respond = respond;
       this.#adjustCredit();
       this.#setTimer(waitMs, respond);
@@ -131,6 +147,17 @@ export class ConsumerSession {
     if (this.#state !== 'open') this.#dropBuffer();
     else if (this.#respond === null) this.#adjustCredit();
     else this.#respond();
+  }
+
+  /** A client that is not told still finds out when it renews. */
+  #onRevoked(receipts: readonly Receipt[]): void {
+    for (const receipt of receipts) if (this.#revoked.length < QUEUE_LIMITS.messages) this.#revoked.push(receipt);
+    this.#respond?.();
+  }
+
+  /** Not before the deliveries that they may refer to. */
+  #takeRevoked(): readonly Receipt[] {
+    return this.#buffer.length > 0 ? [] : this.#revoked.splice(0);
   }
 
   #take(maxBytes: number): readonly Delivery[] {

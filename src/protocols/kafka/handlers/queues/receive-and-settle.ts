@@ -3,10 +3,11 @@ import { DURATION_MAX_MS } from '../../../../message/index.ts';
 import { API_TABLE, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
-import type { Delivery, Result, Settlement } from '../../../../queue/service/index.ts';
+import type { Result, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler, RequestContext } from '../../server/index.ts';
 import { ConsumerSession } from './consumer-session.ts';
+import type { Polled } from './consumer-session.ts';
 import { checkedReport, reportSupport } from './job-reports.ts';
 import { countThatFits, NO_ERROR, outOfRange, RETURN, sourceOf, statusOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
@@ -45,7 +46,7 @@ class QueueConsumers {
     this.#broker = broker;
   }
 
-  async receive(request: ReceiveRequest, context: RequestContext): Promise<Result<readonly Delivery[]>> {
+  async receive(request: ReceiveRequest, context: RequestContext): Promise<Result<Polled>> {
     const { consumerId, maxMessages, maxBytes, waitMs, lockMs } = request;
     const invalid =
       outOfRange('maxMessages', maxMessages, 1, QUEUE_LIMITS.messages) ??
@@ -105,7 +106,7 @@ class QueueConsumers {
     };
   }
 
-  async #receiveOnce(request: ReceiveRequest, context: RequestContext): Promise<Result<readonly Delivery[]>> {
+  async #receiveOnce(request: ReceiveRequest, context: RequestContext): Promise<Result<Polled>> {
     const { maxMessages: max, waitMs, lockMs } = request;
     const source = sourceOf(request);
     const queues = this.#broker.queues.as(context.caller, 'QueueReceive');
@@ -117,7 +118,7 @@ class QueueConsumers {
     const count = isGone ? 0 : countThatFits(this.#broker, received.value, request.maxBytes);
     // If this fails, their locks expire instead.
     for (const surplus of received.value.slice(count)) void queues.settle(source, surplus, RETURN);
-    return ok(received.value.slice(0, count));
+    return ok({ messages: received.value.slice(0, count), revoked: [] });
   }
 
   #session(request: ReceiveRequest, context: RequestContext): Result<ConsumerSession> {
@@ -159,7 +160,7 @@ export function receiveAndSettleHandlers(broker: QueueBroker): readonly ApiHandl
     apiHandler(API_TABLE.queueReceive, async (request, context) => {
       const received = broker.fencedError() ?? (await consumers.receive(request, context));
       if (received.kind === 'error') return respond({ ...statusOf(broker, request.topic, received), messages: [] });
-      return respond({ errorCode: 0, reports: reportSupport(broker, request), messages: received.value });
+      return respond({ errorCode: 0, reports: reportSupport(broker, request), ...received.value });
     }),
     apiHandler(API_TABLE.queueSettle, async (request, context) => respond(await consumers.settle(request, context)), {
       pipelined: true,
