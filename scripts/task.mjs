@@ -28,6 +28,7 @@ const TASKS = {
   'interop:rocketmq': ['bin', 'interop/rocketmq/main.ts', 'compare the RocketMQ clients'],
   'interop:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/main.ts', 'compare the RocketMQ gRPC clients'],
   'interop:stomp': ['bin', 'interop/stomp/main.ts', 'compare the STOMP clients'],
+  'jobs:speed': ['bin', 'bench/jobs/main.ts', 'compare jobs a second with BullMQ on Redis'],
   'log:open': ['all', 'bench/log-open.ts', 'time and size of opening flotilla/log from the tarball'],
   'log:fixture': ['none', 'test/e2e/compatibility/write-log-fixture.ts', 'archive the directories of embedded logs'],
   'log:speed': ['none', 'bench/log/main.ts', 'compare flotilla/log with etcd and DLedger'],

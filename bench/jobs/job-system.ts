@@ -1,0 +1,26 @@
+/** What the comparison needs from a job queue. */
+
+export interface Email {
+  readonly to: string;
+  readonly subject: string;
+  readonly number: number;
+}
+
+export interface Receipt {
+  readonly delivered: number;
+}
+
+export interface JobQueue {
+  /** Resolves to the ids, once the jobs are synced to disk. */
+  sendBulk(emails: readonly Email[]): Promise<readonly string[]>;
+  /** Returns a function that stops the worker, and resolves once its jobs are recorded as finished. */
+  work(handler: (email: Email) => Receipt | undefined, concurrency: number): () => Promise<void>;
+  result(id: string): Promise<unknown>;
+  unfinished(): Promise<number>;
+}
+
+export interface JobSystem {
+  readonly name: string;
+  queue(name: string, keepsResults: boolean): Promise<JobQueue>;
+  close(): Promise<void>;
+}

@@ -1,0 +1,111 @@
+/**
+ * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla and of BullMQ, without and with
+ * results. One process sends in bulks and runs one worker. A round lasts from the first send until the last job is recorded as finished.
+ */
+import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { Figures, figureTable, percentile, rounded } from '../figure.ts';
+import type { Figure } from '../figure.ts';
+import { startBullMq } from './bullmq.ts';
+import { startFlotilla } from './flotilla.ts';
+import type { Email, JobQueue, JobSystem } from './job-system.ts';
+
+/** Sends in flight are so many bulks of so many jobs. */
+const [LANES, BULK] = [8, 500];
+
+interface Load {
+  readonly jobs: number;
+  readonly rounds: number;
+  readonly concurrency: number;
+}
+
+const emailOf = (number: number): Email => ({
+  to: `user-${number}@example.org`,
+  subject: 'Your order has shipped',
+  number,
+});
+
+/** Resolves to the id of the first job. */
+async function sendAll(queue: JobQueue, jobs: number): Promise<string> {
+  let [next, firstId] = [0, ''];
+  const lane = async (): Promise<void> => {
+    while (next < jobs) {
+      const first = next;
+      next = Math.min(jobs, first + BULK);
+      const [id = ''] = await queue.sendBulk(
+        Array.from({ length: next - first }, (_, index) => emailOf(first + index)),
+      );
+      if (first === 0) firstId = id;
+    }
+  };
+  await Promise.all(Array.from({ length: LANES }, lane));
+  return firstId;
+}
+
+async function jobsPerSecond(queue: JobQueue, { jobs, concurrency }: Load, keepsResults: boolean): Promise<number> {
+  const seen = new Uint8Array(jobs);
+  let left = jobs;
+  let finish = (): void => undefined;
+  const finished = new Promise<void>((resolve) => (finish = resolve));
+  const started = performance.now();
+  const stop = queue.work(({ number }) => {
+    if (seen[number] === 0) left -= 1;
+    seen[number] = 1;
+    if (left === 0) finish();
+    return keepsResults ? { delivered: number } : undefined;
+  }, concurrency);
+  const firstId = await sendAll(queue, jobs);
+  await finished;
+  await stop();
+  const seconds = (performance.now() - started) / 1000;
+  const unfinished = await queue.unfinished();
+  if (unfinished > 0) throw new Error(`${unfinished} jobs were handled but are not finished`);
+  if (keepsResults && !isDeepStrictEqual(await queue.result(firstId), { delivered: 0 }))
+    throw new Error('a result was not kept');
+  return jobs / seconds;
+}
+
+/** The systems take turns, so that a change in the machine's speed affects both. The first round is a warm-up. */
+async function compare(
+  systems: readonly JobSystem[],
+  load: Load,
+  keepsResults: boolean,
+  figures: Figures,
+): Promise<void> {
+  const rates = systems.map((): number[] => []);
+  for (let round = 0; round <= load.rounds; round += 1)
+    for (const [index, system] of systems.entries()) {
+      const queue = await system.queue(`${keepsResults ? 'results' : 'plain'}-${round}`, keepsResults);
+      const rate = await jobsPerSecond(queue, load, keepsResults);
+      console.error(`${system.name}, ${round === 0 ? 'warm-up' : `round ${round}`}: ${rounded(rate)} jobs/s`);
+      if (round > 0) rates[index]?.push(rate);
+    }
+  const medians = rates.map((each) => percentile(each, 0.5));
+  for (const [index, { name }] of systems.entries())
+    figures.add(name, medians[index] ?? Number.NaN, '/s', `median of ${rates[index]?.map(rounded).join(', ')}`);
+  figures.add('ratio', (medians[0] ?? Number.NaN) / (medians[1] ?? Number.NaN), 'x');
+}
+
+async function main(): Promise<number> {
+  const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
+  const { values } = parseArgs({ options: { jobs: option(100_000), rounds: option(3), concurrency: option(256) } });
+  const load = { jobs: Number(values.jobs), rounds: Number(values.rounds), concurrency: Number(values.concurrency) };
+  if (!Object.values(load).every((value) => Number.isInteger(value) && value > 0)) {
+    console.error('--jobs, --rounds and --concurrency must be positive integers');
+    return 64;
+  }
+  const all: Figure[] = [];
+  const systems: JobSystem[] = [];
+  try {
+    for (const start of [startFlotilla, startBullMq]) systems.push(await start());
+    for (const keepsResults of [false, true]) {
+      const figures = new Figures(keepsResults ? 'with results' : 'no results', 'always', (figure) => all.push(figure));
+      await compare(systems, load, keepsResults, figures);
+    }
+  } finally {
+    for (const system of systems) await system.close();
+  }
+  console.log(figureTable(all));
+  return 0;
+}
+
+process.exitCode = await main();
