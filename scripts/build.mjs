@@ -93,9 +93,10 @@ const apart = {
       yaml: './yaml.js',
       re2js: './re2js.js',
       jose: './jose.js',
+      croner: './croner.js',
     };
     bundler.onResolve(
-      { filter: /(\/node\/entry\/index\.ts|\/commands\/tools\.ts|\/issue\.ts|^winston|^yaml|^re2js|^jose)$/ },
+      { filter: /(\/node\/entry\/index\.ts|\/commands\/tools\.ts|\/issue\.ts|^winston|^yaml|^re2js|^jose|^croner)$/ },
       (found) => {
         const path = found.kind === 'dynamic-import' ? files[found.path.split('/').at(-1)] : undefined;
         return path === undefined ? undefined : { path, external: true };
@@ -157,7 +158,7 @@ async function buildBundles() {
   await build({
     ...common,
     outdir: target,
-    entryPoints: { winston: 'winston', yaml: 'yaml', re2js: 're2js', jose: 'jose' },
+    entryPoints: { winston: 'winston', yaml: 'yaml', re2js: 're2js', jose: 'jose', croner: 'croner' },
   });
   for (const [name, entry] of Object.entries(entries)) await buildEntry(target, name, entry, plugins);
   await buildConsole(join(target, 'console'));

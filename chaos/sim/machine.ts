@@ -23,6 +23,7 @@ import type { SilentDamage } from './sim-key-value.ts';
 import { MachineLog, SimLogSink } from './sim-log-sink.ts';
 import type { NetworkMachine, SimNetwork } from './sim-network.ts';
 import { SimPatterns } from './sim-patterns.ts';
+import { SimCron } from './sim-cron.ts';
 import { SimCrypto } from './sim-crypto.ts';
 
 const LONG_PAUSE_MS = 10_000;
@@ -126,6 +127,7 @@ export class Machine implements NetworkMachine {
       host: new SimHost(life, `${this.name}-boot-${this.#boots}`, (code, reason) => this.#exited(label, code, reason)),
       log: new SimLogSink(life, this.log, {}),
       patterns: new SimPatterns(),
+      cron: new SimCron(),
       crypto: new SimCrypto(label),
     };
   }

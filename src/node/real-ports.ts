@@ -6,6 +6,7 @@ import { NodeDisk } from '../../storage/node-disk.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import {
   NodeClock,
+  NodeCron,
   NodeCrypto,
   NodeHost,
   NodeLog,
@@ -40,6 +41,7 @@ export function realPorts(log: NodeLogOptions): RealPorts {
       host,
       log: sink,
       patterns: new NodePatterns(),
+      cron: new NodeCron(),
       crypto: new NodeCrypto(),
     },
     log: sink,

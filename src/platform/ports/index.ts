@@ -4,6 +4,7 @@
  */
 export type { Random } from '../../../raft/index.ts';
 export type { Clock, Disk, KeyValueOpener, Timer } from '../../../storage/index.ts';
+export type { CronCompiler, CronPort, Timetable } from './cron.ts';
 export { HASH_BYTES } from './crypto-port.ts';
 export type { CryptoPort, HashName, TokenResult, TokenRules, TokenVerifier } from './crypto-port.ts';
 export type { Endpoint } from './endpoint.ts';
@@ -28,6 +29,7 @@ export type {
 
 import type { Random } from '../../../raft/index.ts';
 import type { Clock, Disk, KeyValueOpener } from '../../../storage/index.ts';
+import type { CronPort } from './cron.ts';
 import type { Host } from './host.ts';
 import type { Http2 } from './http2-port.ts';
 import type { LogSink } from './log-sink.ts';
@@ -50,6 +52,7 @@ export interface Ports {
   readonly host: Host;
   readonly log: LogSink;
   readonly patterns: TopicPatterns;
+  readonly cron: CronPort;
   readonly crypto: CryptoPort;
 }
 export { limitedLog } from './limited-log.ts';

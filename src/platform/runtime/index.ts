@@ -9,6 +9,7 @@ export { NodeHttp } from './node-http.ts';
 export { NodeLog } from './node-log.ts';
 export type { NodeLogOptions } from './node-log.ts';
 export { NodeNetwork } from './node-network.ts';
+export { NodeCron } from './node-cron.ts';
 export { NodePatterns } from './node-patterns.ts';
 export { nodeRandom } from './node-random.ts';
 export { openFileLimit } from './open-file-limit.ts';

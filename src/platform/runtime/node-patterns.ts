@@ -2,9 +2,9 @@
  * The real `TopicPatterns`: re2js, a port of RE2 to JavaScript, loaded with the first expression (its 260 KB are nothing for the
  * start). A process that has no file handle left cannot load it: who asks waits until it can.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import type { TopicPatterns } from '../ports/index.ts';
 import { compilePattern } from './compile-pattern.ts';
+import { loadModule } from './load-module.ts';
 
 type Engine = Parameters<typeof compilePattern>[0];
 
@@ -25,16 +25,6 @@ export class NodePatterns implements TopicPatterns {
   }
 
   async compile(pattern: string): Promise<((name: string) => boolean) | null> {
-    return compilePattern(await this.#engine(), pattern);
-  }
-
-  async #engine(): Promise<Engine> {
-    for (;;) {
-      try {
-        return await this.#load();
-      } catch {
-        await pause(this.#againMs, undefined, { ref: false });
-      }
-    }
+    return compilePattern(await loadModule(this.#load, this.#againMs), pattern);
   }
 }
