@@ -17,6 +17,7 @@ import {
   queueRedrive,
 } from './schema/message-requests.ts';
 import { messageGet } from './schema/job-requests.ts';
+import { queueDuplicates } from './schema/dedupe-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
 import {
   addOffsetsToTxn,
@@ -175,6 +176,7 @@ export const API_TABLE = {
   halfDecide: whole(halfDecide),
   halfCheckBacks: whole(halfCheckBacks),
   messageGet: whole(messageGet),
+  queueDuplicates: whole(queueDuplicates),
 } as const satisfies { readonly [name: string]: ServedApi };
 
 export type ApiName = keyof typeof API_TABLE;

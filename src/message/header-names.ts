@@ -22,6 +22,12 @@ export const HEADERS = {
   orderKey: 'flotilla-order-key',
   /** Lookup keys, separated by spaces. The record key is always one. */
   keys: 'flotilla-keys',
+  /** Later messages with this id are dropped for a time. */
+  dedupeId: 'flotilla-dedupe-id',
+  /** A duration. Counts from the append. */
+  dedupeWindow: 'flotilla-dedupe-window',
+  /** A duration: a delay, during which a later message with the same id replaces this one. */
+  debounce: 'flotilla-debounce',
 
   // The broker sets the rest.
   /** Where a forwarded message came from. */
@@ -100,7 +106,7 @@ export const HEADER_LIMITS = {
   durationDays: 3650,
   priority: 2 ** 32 - 1,
   tagBytes: 128,
-  /** Of an ordering key and of each lookup key. */
+  /** Of an ordering key, a deduplication id and each lookup key. */
   keyBytes: 256,
   lookupKeys: 16,
 } as const;

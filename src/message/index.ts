@@ -18,6 +18,13 @@ export { unportableHeader } from './message-options.ts';
 export type { MessageOptions } from './message-options.ts';
 export { deadLetterHeaders, originHeaders, readDeadLetter, readOrigin } from './origin.ts';
 export type { Origin } from './origin.ts';
+export {
+  DEDUPE_HEADERS,
+  DEFAULT_DEDUPE_WINDOW_MS,
+  isDedupeId,
+  SPENT_DEDUPE_ID,
+  spendDedupeId,
+} from './dedupe-headers.ts';
 export { FILTER_LIMITS } from './filter/filter.ts';
 export type { Filter, InvalidFilter } from './filter/filter.ts';
 export { compileSqlFilter } from './filter/sql-filter.ts';

@@ -5,6 +5,7 @@
  * stored records ignores it, because a topic may opt in after the record was written.
  */
 import type { RecordHeader } from '../../storage/batch/index.ts';
+import { invalidDedupe } from './dedupe-headers.ts';
 import { DURATION_MAX_MS, HEADER_LIMITS, HEADER_PREFIX, HEADERS } from './header-names.ts';
 import { DELAY, DELAY_LEVEL, INSTANT, KEY, KEYS, POSITIVE_DURATION, PRIORITY, TAG } from './header-values.ts';
 import type { ValueFormat } from './header-values.ts';
@@ -23,6 +24,9 @@ export interface MessageOptions {
   readonly tag?: string | undefined;
   readonly orderKey?: string | undefined;
   readonly keys?: readonly string[] | undefined;
+  readonly dedupeId?: string | undefined;
+  readonly dedupeWindow?: Duration | undefined;
+  readonly debounce?: Duration | undefined;
 }
 
 /** Times and durations are in milliseconds, `delayLevel` too. */
@@ -36,6 +40,9 @@ export interface ParsedOptions {
   tag?: string;
   orderKey?: string;
   keys?: readonly string[];
+  dedupeId?: string;
+  dedupeWindow?: number;
+  debounce?: number;
 }
 
 export interface ReadOptions {
@@ -56,10 +63,15 @@ const FORMATS: { readonly [Name in OptionName]-?: ValueFormat<NonNullable<Parsed
   tag: TAG,
   orderKey: KEY,
   keys: KEYS,
+  dedupeId: KEY,
+  dedupeWindow: POSITIVE_DURATION,
+  debounce: POSITIVE_DURATION,
 };
 const OPTION_NAMES = Object.keys(FORMATS) as readonly OptionName[];
 const OPTION_OF_HEADER = new Map<string, OptionName>(OPTION_NAMES.map((name) => [HEADERS[name], name]));
 const KNOWN_HEADERS = new Set<string>(Object.values(HEADERS));
+/** Older nodes would not act on these. */
+const LEVEL_3_HEADERS: readonly string[] = [HEADERS.dedupeId];
 /** No valid value is longer. */
 const VALUE_BYTES_MAX = HEADER_LIMITS.lookupKeys * (HEADER_LIMITS.keyBytes + 1);
 const QUOTED_MAX = 48;
@@ -110,8 +122,9 @@ export function readOptions(headers: readonly RecordHeader[]): ReadOptions {
 }
 
 /** When a message that was appended at `appendTime` is due; null if it has no delay. */
-export function dueTime({ deliverAt, delay, delayLevel }: Readonly<ParsedOptions>, appendTime: number): number | null {
-  const due = deliverAt ?? appendTime + (delay ?? delayLevel ?? 0);
+export function dueTime(options: Readonly<ParsedOptions>, appendTime: number): number | null {
+  const { deliverAt, delay, delayLevel, debounce } = options;
+  const due = deliverAt ?? appendTime + (delay ?? delayLevel ?? debounce ?? 0);
   return due > appendTime ? due : null;
 }
 
@@ -119,19 +132,22 @@ export function dueTime({ deliverAt, delay, delayLevel }: Readonly<ParsedOptions
 export function invalidHeaders(headers: readonly RecordHeader[], now: number): string | null {
   const { options, fault } = readOptions(headers);
   if (fault !== null) return fault;
-  const delays = (['deliverAt', 'delay', 'delayLevel'] as const).filter((name) => options[name] !== undefined);
+  const delays = (['deliverAt', 'delay', 'delayLevel', 'debounce'] as const).filter(
+    (name) => options[name] !== undefined,
+  );
   if (delays.length > 1) return `${delays.map((name) => HEADERS[name]).join(' and ')}: set only one of them`;
   const delay = (dueTime(options, now) ?? now) - now;
   if (delay > DURATION_MAX_MS)
     return `${HEADERS.deliverAt}: ${options.deliverAt} is more than ${HEADER_LIMITS.durationDays} days ahead`;
   if (options.ttl !== undefined && options.ttl <= delay)
     return `${HEADERS.ttl}: the message would expire after ${options.ttl} ms, before its delay of ${Math.ceil(delay)} ms is over`;
-  return null;
+  return invalidDedupe(options);
 }
 
 /** Why nodes below feature level 3 would misread these headers; null if they would not. */
 export function unportableHeader(headers: readonly RecordHeader[]): string | null {
   for (const { key, value } of headers) {
+    if (LEVEL_3_HEADERS.includes(key)) return `${key} needs feature level 3: run \`flotilla cluster upgrade\``;
     const name = OPTION_OF_HEADER.get(key);
     const portable = name === undefined ? undefined : FORMATS[name].portable;
     if (portable === undefined || value === null) continue;

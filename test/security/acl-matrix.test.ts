@@ -25,6 +25,7 @@ const CASES = [
   ['queueControl', 'read topic, delete group', { action: 'purge' }],
   ['queueControl', 'describe topic, delete group, describe group', { action: 'unsubscribe' }],
   ['queueRedrive messageFind messageTrace', 'read topic'],
+  ['queueDuplicates', 'write topic'],
   ['halfPrepare', 'write transactional-id, write topic'],
   ['halfDecide halfCheckBacks', 'write transactional-id'],
   ['queueDescribe', 'describe topic'],

@@ -10,6 +10,7 @@ import { checkFunction, checkOptions, instant, integer, oneOf, text } from './ar
 import { stopTimeout } from './background-task.ts';
 import type { BackgroundTask } from './background-task.ts';
 import type { Client } from './client-types.ts';
+import { DedupeSender } from './dedupe-sender.ts';
 import { encodeHeaders, encodeKey, encodeValue, sendRecord } from './message.ts';
 import { FanoutHandle, QueueHandle } from './queue-handles.ts';
 import type { QueueContext } from './queue-handles.ts';
@@ -71,9 +72,11 @@ class ClusterClient implements Client {
     this.#onWarning = onWarning;
     const sending = { deliveryTimeoutMs: kafka.callTimeoutMs, batchBytesMax: BATCH_BYTES_MAX, splitsBatches: true };
     this.#producer = new Producer(kafka.fork(), { ...sending, createTopics: true });
+    const producer = new Producer(kafka.fork(), sending);
     this.#queues = {
       kafka,
-      producer: new Producer(kafka.fork(), sending),
+      producer,
+      dedupe: new DedupeSender(kafka, producer),
       idlePollers: [],
       onError,
       findTracer,
@@ -134,6 +137,7 @@ class ClusterClient implements Client {
   async #close(timeout: number): Promise<void> {
     await Promise.all([...this.#tasks].map((task) => task.stop({ timeout })));
     await Promise.all([this.#producer.close(), this.#queues.producer.close()]);
+    await this.#queues.dedupe.flush();
     this.#kafka.close();
   }
 

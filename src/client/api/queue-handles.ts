@@ -1,6 +1,6 @@
 /** The objects that `client.queue`, `client.fanout` and `subscribe` return. */
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
-import { invalidHeaders, optionHeaders } from '../../message/index.ts';
+import { invalidHeaders, isDedupeId, optionHeaders } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
@@ -24,6 +24,8 @@ import {
   text,
 } from './arguments.ts';
 import type { BackgroundTask } from './background-task.ts';
+import { onlyIdHeaders } from './dedupe-sender.ts';
+import type { DedupeSender } from './dedupe-sender.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
 import { getJob, ResultWaiter } from './job-results.ts';
@@ -60,6 +62,7 @@ export interface QueueContext {
   readonly kafka: KafkaClient;
   /** Never creates a topic: a deleted queue must not come back as a plain one. */
   readonly producer: Producer;
+  readonly dedupe: DedupeSender;
   /** Connections that no long poll is using. */
   readonly idlePollers: KafkaClient[];
   readonly onError: ErrorListener;
@@ -79,12 +82,17 @@ const SEND_OPTIONS = [
   'tag',
   'orderKey',
   'keys',
+  'dedupeId',
+  'dedupeWindow',
+  'debounce',
 ];
 const IDLE_POLLERS_MAX = 4;
 
 /** Throws for options that the broker would refuse, which would also fail the other messages of the batch. */
 export function queueRecord(topic: string, value: unknown, options: SendOptions, now: number): OutgoingRecord {
   checkOptions('send', options, SEND_OPTIONS);
+  const onlyId = onlyIdHeaders(options);
+  if (onlyId !== null) return { topic, key: encodeKey(options.key), value: encodeValue(value), headers: onlyId };
   const headers = encodeHeaders(options.headers);
   if (Object.keys(options).some((name) => name !== 'key' && name !== 'headers'))
     headers.push(...optionHeaders(options));
@@ -95,7 +103,7 @@ export function queueRecord(topic: string, value: unknown, options: SendOptions,
 
 /** Every message of `send` and `sendBulk` passes through here. */
 function store(context: QueueContext, record: OutgoingRecord): Promise<Sent> {
-  return sendRecord(context.producer, record);
+  return record.headers?.some(isDedupeId) === true ? context.dedupe.send(record) : sendRecord(context.producer, record);
 }
 
 function storeTraced(context: QueueContext, record: OutgoingRecord): Promise<Sent> {

@@ -1,4 +1,5 @@
 /** The public types of `flotilla/client` for queues, subscriptions and workers. */
+import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
 import type { AttemptError, Results } from './result-types.ts';
 import type { Duration, ErrorListener, Message, MessageHeaders, Runner, Sent, TopicOptions } from './topic-types.ts';
 
@@ -24,7 +25,7 @@ export interface PolicyOptions {
   readonly keepResults?: Duration;
 }
 
-export interface QueueOptions extends PolicyOptions, TopicOptions {
+export interface QueueOptions extends PolicyOptions, QueueDedupeOptions, TopicOptions {
   /** Most ready and delayed messages per partition. */
   readonly maxLength?: number;
   /** At `maxLength`, refuse new messages (default) or dead-letter the next ready ones. */
@@ -40,7 +41,7 @@ export interface SubscribeOptions extends PolicyOptions {
   readonly where?: string;
 }
 
-export interface SendOptions {
+export interface SendOptions extends DedupeOptions {
   /** Chooses the partition, and is the key for `orderBy: 'key'` and for lookups. */
   readonly key?: string | Uint8Array | null;
   readonly headers?: MessageHeaders;

@@ -30,6 +30,7 @@ const CONVERSIONS: { readonly [Name in keyof Options]-?: Conversion } = {
   singleActiveConsumer: ['queue.single.active.consumer', flag],
   keepResults: ['queue.results.ms', milliseconds],
   maxLength: ['queue.max.length', limit],
+  dedupeWindow: ['queue.dedupe.window.ms', milliseconds],
   overflow: ['queue.overflow', (field, value) => oneOf(field, value, ['reject', 'drop-head'])],
   tags: [
     'queue.filter.tags',
@@ -52,7 +53,15 @@ const SHARED = [
   'singleActiveConsumer',
   'keepResults',
 ];
-export const QUEUE_OPTIONS = [...SHARED, 'maxLength', 'overflow', 'partitions', 'replicationFactor', 'config'];
+export const QUEUE_OPTIONS = [
+  ...SHARED,
+  'maxLength',
+  'overflow',
+  'dedupeWindow',
+  'partitions',
+  'replicationFactor',
+  'config',
+];
 export const SUBSCRIBE_OPTIONS = [...SHARED, 'from', 'tags', 'where'];
 
 export function policyConfigs(options: Options): Record<string, string> {

@@ -1,5 +1,5 @@
 /** The `queue.*` configs. A topic sets them for all of its subscriptions, and a group can override most of them. */
-import { compileSqlFilter, compileTagFilter, DURATION_MAX_MS } from '../../message/index.ts';
+import { compileSqlFilter, compileTagFilter, DEFAULT_DEDUPE_WINDOW_MS, DURATION_MAX_MS } from '../../message/index.ts';
 import type { Filter, InvalidFilter } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { INT32_MAX, LONG_MAX } from './config-definition.ts';
@@ -139,6 +139,12 @@ export const QUEUE_CONFIGS: readonly ConfigDefinition[] = [
     'none',
     'queue: one subscription, and messages stay until finished. subscriptions: one per group, with normal retention. Fixed at creation.',
   ),
+  config(
+    'queue.dedupe.window.ms',
+    { kind: 'integer', min: 1, max: DURATION_MAX_MS },
+    String(DEFAULT_DEDUPE_WINDOW_MS),
+    'Time for which a message with a deduplication id suppresses later ones, unless it has a window of its own.',
+  ),
   config('queue.forward.topic', topicName, '', 'Forward due messages to this topic instead of delivering them.'),
   config(
     'queue.max.bytes',
@@ -184,6 +190,7 @@ export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, lev
   for (const [key, value] of configs) {
     const isNew =
       key.startsWith('queue.delayed.retry') ||
+      key === 'queue.dedupe.window.ms' ||
       key === 'queue.max.bytes.counted' ||
       key === 'queue.results.ms' ||
       (key === 'queue.order' && value === 'group') ||

@@ -9,7 +9,14 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import { DEFAULT_PRIORITY, HEADER_PREFIX, HEADERS, readOptions, textHeader } from '../../message/index.ts';
+import {
+  DEDUPE_HEADERS,
+  DEFAULT_PRIORITY,
+  HEADER_PREFIX,
+  HEADERS,
+  readOptions,
+  textHeader,
+} from '../../message/index.ts';
 import type { StoredMessage } from '../../queue/service/index.ts';
 
 /** RocketMQ's limit for all properties of a message, as they are encoded. */
@@ -90,7 +97,7 @@ function headerOf(name: string, value: string): RecordHeader {
   const mapped = HEADER_OF_PROPERTY.get(name);
   if (mapped === undefined) {
     const isReserved = PROPERTY_OF_HEADER.has(name) || name.startsWith('rocketmq-') || name.startsWith(HEADER_PREFIX);
-    return textHeader(isReserved ? ESCAPE + name : name, value);
+    return textHeader(isReserved && !DEDUPE_HEADERS.includes(name) ? ESCAPE + name : name, value);
   }
   // RocketMQ allows longer tags and sharding keys than the queue engine does.
   const header = textHeader(mapped, value);

@@ -7,9 +7,15 @@
  * ```
  * A check-back is an ordinary delivery, so it reaches any member of the group on any node, and counts only if one is connected.
  */
-import { HALF_TOPIC_PREFIX, hasRoomFor, HOLDING_BYTES_MAX, invalidTopicName } from '../../cluster/metadata/index.ts';
+import {
+  HALF_TOPIC_PREFIX,
+  hasRoomFor,
+  HOLDING_BYTES_MAX,
+  invalidTopicName,
+  queueMode,
+} from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { DURATION_MAX_MS, invalidHeaders, optionHeaders } from '../../message/index.ts';
+import { DURATION_MAX_MS, invalidHeaders, optionHeaders, unportableHeader } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { Authorizer, RequestAccess } from '../../security/index.ts';
@@ -127,6 +133,8 @@ export class HalfMessages {
     if (target.kind === 'error') return target;
     const invalid = invalidMessage(target.value, message, options, clock.wallNow());
     if (invalid !== null) return invalid;
+    const unportable = image().featureLevel < FeatureLevel.V3 ? unportableHeader(message.headers ?? []) : null;
+    if (unportable !== null && queueMode(target.value) !== null) return queueError('invalid', unportable);
     const payload = { ...message, key: message.key ?? null };
     const refusal =
       engine.forwardCheck.refuseMessage(topic, payload) ??

@@ -1,10 +1,12 @@
 /** The operations on messages that span topics or outlive a message: redrive, half messages, lookup and trace. Any node serves them. */
 import type { Caller } from '../../security/index.ts';
+import type { KnownDuplicates } from '../dedupe/index.ts';
 import type { RedriveOptions, RedriveProgress } from '../forwarding/index.ts';
 import type { CheckBack, CheckOptions, Decision, PrepareOptions } from '../half/index.ts';
 import type { FoundMessage, TraceEvent } from '../lookup/index.ts';
 import type { MessageId, NewMessage, Result, Source } from '../service/index.ts';
 import type { BrowsedPage, BrowseOptions } from './browse.ts';
+import type { SentRange } from './deduplication.ts';
 
 export interface MessageService {
   /** Every call is authorized for `caller`, and denials are audited under `request`. */
@@ -29,6 +31,9 @@ export interface Messages {
   decide(group: string, id: string, decision: Decision): Promise<Result<Decision | null>>;
   /** Waits for undecided messages of the group. Respond with `decide`, or not at all if the outcome is still unknown. */
   checkBacks(group: string, options: CheckOptions): Promise<Result<readonly CheckBack[]>>;
+
+  /** Which of these messages were duplicates, once their verdicts are committed. Needs WRITE. */
+  duplicates(topic: string, range: SentRange): Promise<Result<KnownDuplicates>>;
 
   /** The messages with this record key or lookup key, newest first. Needs `queue.trace=true` and READ. */
   find(topic: string, key: Uint8Array, max: number): Promise<Result<readonly FoundMessage[]>>;

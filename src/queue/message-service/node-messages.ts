@@ -9,6 +9,7 @@ import type { ForwardingContext } from '../forwarding/index.ts';
 import { HalfMessages } from '../half/index.ts';
 import { Lookup, TraceStore } from '../lookup/index.ts';
 import type { Messages, MessageService } from './api.ts';
+import { Deduplication } from './deduplication.ts';
 import { Browser } from './browse.ts';
 
 const TRACE_BYTES_MAX = 256 << 20;
@@ -25,6 +26,7 @@ export class NodeMessages implements MessageService {
   readonly #redrive: Redrive;
   readonly #browser: Browser;
   readonly #half: HalfMessages;
+  readonly #dedupe: Deduplication;
   readonly #traces: TraceStore;
   readonly #lookup: Lookup;
 
@@ -33,6 +35,7 @@ export class NodeMessages implements MessageService {
     this.#security = security;
     this.#forwarding = new Forwarding(context);
     this.#redrive = new Redrive(context);
+    this.#dedupe = new Deduplication(context);
     this.#browser = new Browser(context);
     this.#half = new HalfMessages(context, security.authorizer);
     const path = `${dataDirectory}/${QUEUE_TRACE_DIRECTORY}`;
@@ -54,6 +57,7 @@ export class NodeMessages implements MessageService {
       prepare: (group, topic, message, options = {}) => this.#half.prepare(access, group, topic, message, options),
       decide: (group, id, decision) => this.#half.decide(access, group, id, decision),
       checkBacks: (group, options) => this.#half.checkBacks(access, group, options),
+      duplicates: (topic, range) => this.#dedupe.duplicates(access, topic, range),
       find: (topic, key, max) => this.#lookup.find(access, topic, key, max),
       trace: (topic, id) => this.#lookup.trace(access, topic, id),
     };

@@ -7,6 +7,7 @@
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import type { AttemptError } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import type {
   Change,
   ConsumerStatus,
@@ -163,6 +164,11 @@ export interface Subscription {
 /** A queue partition that this node leads. */
 export interface QueueLeader extends SealableLeader {
   readonly partition: Partition;
+  /** Null until a message has had a deduplication id. */
+  readonly dedupe: Deduplicator | null;
+  /** Call it before the leader's first turn. */
+  linkDedupe(link: DedupeLink): void;
+  startDedupe(): Deduplicator;
   /** Null if the group has no subscription, or while its index is being built. */
   subscription(group: string): Subscription | null;
   subscriptions(): readonly Subscription[];

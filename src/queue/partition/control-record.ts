@@ -4,6 +4,8 @@
  */
 import { assert, present } from '../../../raft/index.ts';
 import { buildBatch, readRecords, refuseCompressed, SYNC_BARRIER } from '../../../storage/batch/index.ts';
+import { readDedupeEvent, writeDedupeEvent } from '../dedupe/index.ts';
+import type { DedupeEntry } from '../dedupe/index.ts';
 import { Decoder, Encoder } from '../index-store/index.ts';
 import {
   CAUSE_CODES,
@@ -24,6 +26,7 @@ const KEY = Buffer.from([0, 0, 0x03, 0xe8]);
 
 /** `id` names the subscription. */
 export type ControlEntry =
+  | DedupeEntry
   | { readonly kind: 'changes'; readonly id: number; readonly changes: readonly Change[] }
   | { readonly kind: 'note'; readonly id: number; readonly key: string; readonly value: Uint8Array | null }
   | { readonly kind: 'subscribe'; readonly id: number; readonly group: string; readonly start: number }
@@ -34,7 +37,7 @@ export type ControlEntry =
   /** Unfinished messages that were copied forward: their batch, without the finished records, and their state. */
   | { readonly kind: 'copy'; readonly id: number; readonly batch: Uint8Array; readonly runs: readonly Run[] };
 
-const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy', 'reports'] as const;
+const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy', 'reports', 'dedupe'] as const;
 const TARGETS: readonly Change['state'][] = ['done', ...MESSAGE_STATES];
 /** From feature level 3, a multiple of this is added to the cause of a delivery that does not count. */
 const UNCOUNTED_UNIT = 128;
@@ -105,6 +108,8 @@ function writeEntry(encoder: Encoder, entry: ControlEntry): void {
       return encoder.number(entry.start);
     case 'unsubscribe':
       return;
+    case 'dedupe':
+      return writeDedupeEvent(encoder, entry.event);
     case 'totals':
       return writeTotals(encoder, entry.totals);
     case 'reports':
@@ -128,6 +133,8 @@ function readEntry(decoder: Decoder): ControlEntry {
       return { kind, id, group: decoder.text(), start: decoder.number() };
     case 'unsubscribe':
       return { kind, id };
+    case 'dedupe':
+      return { kind, id, event: readDedupeEvent(decoder) };
     case 'totals':
       return { kind, id, totals: readTotals(decoder) };
     case 'reports':

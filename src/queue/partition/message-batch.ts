@@ -13,7 +13,9 @@ import {
 import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
 import type { BatchRun } from '../../../storage/index.ts';
-import { isForwardedBatch, withoutAsserted } from '../../message/index.ts';
+import { isDedupeId, isForwardedBatch, withoutAsserted } from '../../message/index.ts';
+import { idUseOf, UNDECIDED_OWNER } from '../dedupe/index.ts';
+import type { IdUse } from '../dedupe/index.ts';
 import { hashOf, plainRun } from '../machine/index.ts';
 import type { Run } from '../machine/index.ts';
 import { orderKeyOf, readAttributes } from '../message/index.ts';
@@ -43,6 +45,7 @@ export function batchesOf({ buffers, positions }: BatchRun): Uint8Array[] {
 function canMerge(run: Run, next: Run): boolean {
   return (
     run.last + 1 === next.first &&
+    run.state === next.state &&
     run.key === 0 &&
     next.key === 0 &&
     run.mark === next.mark &&
@@ -51,6 +54,12 @@ function canMerge(run: Run, next: Run): boolean {
     run.lockMs === next.lockMs &&
     run.valueSize === next.valueSize
   );
+}
+
+function undecided(run: Run): Run {
+  run.state = 'uncommitted';
+  run.owner = UNDECIDED_OWNER;
+  return run;
 }
 
 function recordPositions(cursor: VarintCursor, count: number): Uint32Array {
@@ -69,6 +78,7 @@ export class MessageBatch {
   readonly bytes: Uint8Array;
   readonly header: BatchHeader;
   #body: Uint8Array | null = null;
+  #isPlain: boolean | null = null;
   #records: readonly LogRecord[] | null = null;
   /** Where each record starts in the body. */
   #positions: Uint32Array | null = null;
@@ -105,6 +115,14 @@ export class MessageBatch {
 
   /** Whether the records have no headers and fill the batch's offsets in order. Allocates nothing per record. */
   isPlain(): boolean {
+    return (this.#isPlain ??= this.#scanPlain());
+  }
+
+  idUse(): IdUse {
+    return this.isPlain() ? 'none' : idUseOf(this);
+  }
+
+  #scanPlain(): boolean {
     const cursor = new VarintCursor(this.body, 0, this.body.length);
     for (let index = 0; index <= this.header.lastOffsetDelta; index += 1) {
       cursor.varint();
@@ -119,7 +137,7 @@ export class MessageBatch {
   }
 
   /** The messages as they enter a subscription. A `group` skips those that were redriven to another one. */
-  runs(shape: IndexShape, group: string | null): Run[] {
+  runs(shape: IndexShape, group: string | null, ids: IdUse = 'none'): Run[] {
     const { baseOffset, lastOffsetDelta, maxTimestamp, recordCount } = this.header;
     const size = Math.ceil(this.bytes.length / Math.max(recordCount, 1));
     const appendedAt = Math.max(maxTimestamp, 0);
@@ -133,6 +151,8 @@ export class MessageBatch {
     };
     if (!shape.keyed && shape.sized !== true && this.isPlain())
       return [newRun(baseOffset, baseOffset + lastOffsetDelta, expiry)];
+    if (!shape.keyed && shape.sized !== true && ids === 'only')
+      return [undecided(newRun(baseOffset, baseOffset + lastOffsetDelta, expiry))];
     const runs: Run[] = [];
     for (const record of this.records) {
       const { dueAt, priority, expiresAt, lockMs, onlyGroup } = readAttributes(record.headers, appendedAt);
@@ -147,6 +167,7 @@ export class MessageBatch {
         run.state = 'delayed';
         run.mark = Math.ceil(dueAt);
       }
+      if (ids !== 'none' && record.headers.some(isDedupeId)) undecided(run);
       const previous = runs.at(-1);
       if (previous !== undefined && canMerge(previous, run)) previous.last = run.last;
       else runs.push(run);

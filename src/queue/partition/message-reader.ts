@@ -4,6 +4,7 @@ import { readBatchHeader } from '../../../storage/batch/index.ts';
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import { failureOf } from '../../../storage/index.ts';
 import type { BatchRun, ReplicaLog } from '../../../storage/index.ts';
+import { spendDedupeId } from '../../message/index.ts';
 import { readQueueControl } from './control-record.ts';
 import { batchesOf, MessageBatch } from './message-batch.ts';
 import { reportKey } from './report-record.ts';
@@ -28,13 +29,22 @@ export class Location {
   #copies: Map<number, FoundMessage> | null = null;
   #reports: Map<string, Uint8Array> | null = null;
   readonly #onDecoded: (bytes: number) => void;
+  readonly #spendsIds: boolean;
 
-  constructor(bytes: Uint8Array, onDecoded: (bytes: number) => void) {
+  constructor(bytes: Uint8Array, spendsIds: boolean, onDecoded: (bytes: number) => void) {
+    this.#spendsIds = spendsIds;
     this.#bytes = bytes;
     this.#onDecoded = onDecoded;
   }
 
   message(offset: number): FoundMessage {
+    const found = this.#stored(offset);
+    const { record, batch } = found;
+    const headers = this.#spendsIds && record.headers.length > 0 ? spendDedupeId(record.headers) : record.headers;
+    return headers === record.headers ? found : { batch, record: { ...record, headers } };
+  }
+
+  #stored(offset: number): FoundMessage {
     if (this.#published === null && this.#copies === null) this.#decode();
     const batch = this.#published;
     if (batch === null) return present(this.#copies?.get(offset), 'a copied message');
@@ -113,13 +123,16 @@ export class MessageCache {
 export class MessageReader {
   readonly #log: ReplicaLog;
   readonly #cache: MessageCache;
+  readonly #spendsIds: boolean;
   readonly #cached = new Map<number, Cached>();
   readonly #reading = new Map<number, Promise<Location | null>>();
   #readEnd = 0;
   #readBytes = READ_BYTES_MIN;
   #closed = false;
 
-  constructor(log: ReplicaLog, cache: MessageCache) {
+  /** With `spendsIds`, records come without their deduplication headers, so that no copy of them is suppressed. */
+  constructor(log: ReplicaLog, cache: MessageCache, spendsIds: boolean) {
+    this.#spendsIds = spendsIds;
     this.#log = log;
     this.#cache = cache;
   }
@@ -176,7 +189,7 @@ export class MessageReader {
   }
 
   #add(base: number, bytes: Uint8Array): Cached {
-    const location = new Location(bytes, (decoded) => this.#cache.grow(entry, decoded));
+    const location = new Location(bytes, this.#spendsIds, (decoded) => this.#cache.grow(entry, decoded));
     const entry: Cached = { owner: this.#cached, base, location, bytes: bytes.length + OBJECT_BYTES };
     this.#cache.add(entry);
     return entry;

@@ -112,6 +112,7 @@ export class NodeQueueEngine implements QueueEngine {
       observers: () => this.#observers.filter(([wants]) => wants(partition)).map(([, observer]) => observer),
       featureLevel: () => image().featureLevel,
       retentionCheckMs: config.timing.retentionCheck,
+      deduplicates: image().topicsById.get(partition.id.topicId)?.internal !== true,
       pageCells: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_PAGE_CELLS : undefined,
       cachedPages: () => this.#cachedPages(),
       policyOf: (group) => {

@@ -4,9 +4,10 @@
  * Decisions are applied to the state at once. Everything decided in a turn is then appended as one control record, and
  * callers wait for its commit. On a busy partition, decisions that nobody is waiting for join a later record instead.
  */
-import { assert, millis } from '../../../raft/index.ts';
+import { assert, millis, present } from '../../../raft/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
@@ -14,6 +15,7 @@ import { QUEUE_GROUP } from './api.ts';
 import type { QueueLeader, Subscription } from './api.ts';
 import { buildQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
+import { hostDeduplicator } from './dedupe-host.ts';
 import { LedSubscription } from './led-subscription.ts';
 import type { SubscriptionHost } from './led-subscription.ts';
 import { MessageReader } from './message-reader.ts';
@@ -75,6 +77,8 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   #waiting: (() => void)[] = [];
   readonly #waits = new Set<Wait>();
   #seal: Uint8Array | null;
+  #dedupeLink: DedupeLink | null = null;
+  #dedupe: Deduplicator | null = null;
   #closed = false;
 
   constructor(options: LeaderOptions) {
@@ -85,7 +89,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.term = options.term;
     this.schedule = options.schedule;
     this.onDamage = options.onDamage;
-    this.reader = new MessageReader(options.partition.replica.log, options.cache);
+    this.reader = new MessageReader(options.partition.replica.log, options.cache, options.state.deduplicates);
     this.#seal = options.state.subscriptions.get(QUEUE_ID)?.notes.get(SEAL_NOTE) ?? null;
   }
 
@@ -108,6 +112,22 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   get isCurrent(): boolean {
     return this.state.applied === this.partition.logEnd && this.isServingAll;
+  }
+
+  get dedupe(): Deduplicator | null {
+    return this.state.dedupe === null || this.#closed ? null : this.startDedupe();
+  }
+
+  linkDedupe(link: DedupeLink): void {
+    this.#dedupeLink = link;
+  }
+
+  startDedupe(): Deduplicator {
+    return (this.#dedupe ??= hostDeduplicator(this, present(this.#dedupeLink, 'the link to the ids'), (entry) => {
+      this.#drain();
+      this.#unwritten.push(entry);
+      void this.commit();
+    }));
   }
 
   subscription(group: string): LedSubscription | null {
@@ -259,7 +279,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   turn(throttled: boolean): number {
     if (this.#writeFailed && !this.flush()) return RETRY_WRITE_MS;
     if (!this.isServingAll) this.#serve();
-    let nextMs = Infinity;
+    let nextMs = throttled ? Infinity : (this.dedupe?.turn() ?? Infinity);
     if (!throttled) for (const subscription of this.#served.values()) nextMs = Math.min(nextMs, subscription.turn());
     const lingerMs = this.#isUrgent ? 0 : this.#appendedAt + LINGER_MS - this.clock.now();
     if (lingerMs > 0) {
@@ -313,6 +333,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     this.#nextCommit?.resolve(false);
     for (const { check } of this.#waits) check();
     this.#wakeWaiting();
+    this.#dedupe?.close();
     this.reader.close();
   }
 

@@ -5,6 +5,8 @@
  * the leader repeats whatever is still needed before it moves the log start (reclaimer.ts).
  */
 import { readBatchHeader, readControlBatch } from '../../../storage/batch/index.ts';
+import { applyToMessages, DedupeState } from '../dedupe/index.ts';
+import type { IdUse } from '../dedupe/index.ts';
 import { Decoder, Encoder, Pager } from '../index-store/index.ts';
 import type { PagerPosition, PageWrites } from '../index-store/index.ts';
 import { SubscriptionState } from '../machine/index.ts';
@@ -39,6 +41,8 @@ export interface PartitionStateOptions {
   readonly pageCells: number | undefined;
   readonly shapeOf: (group: string) => IndexShape;
   readonly logStart: () => number;
+  /** False in an internal queue, whose messages carry their ids on to their targets. */
+  readonly deduplicates: boolean;
 }
 
 export interface Checkpoint {
@@ -63,10 +67,14 @@ export class PartitionState {
   writtenEnd = 0;
   /** The term of the last record that the state reflects; null if there is none. */
   term: number | null = null;
+  /** Null until the first message with a deduplication id. */
+  dedupe: DedupeState | null = null;
+  readonly deduplicates: boolean;
   readonly #options: PartitionStateOptions;
 
   constructor(options: PartitionStateOptions, position?: PagerPosition) {
     this.#options = options;
+    this.deduplicates = options.deduplicates;
     this.pager = new Pager(options.readPage, position, options.pageCells);
     this.applied = options.logStart();
   }
@@ -83,6 +91,7 @@ export class PartitionState {
     loaded.applied = decoder.number();
     loaded.writtenEnd = decoder.number();
     loaded.term = optional();
+    if (decoder.number() === 1) loaded.dedupe = new DedupeState(loaded.pager, decoder);
     const subscriptions = decoder.list((): StoredSubscription => ({
       id: decoder.number(),
       group: decoder.text(),
@@ -107,7 +116,9 @@ export class PartitionState {
     const { position, writes } = this.pager.checkpoint();
     const encoder = new Encoder();
     const head = [CHECKPOINT_FORMAT, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
-    for (const value of [...head, this.subscriptions.size]) encoder.number(value);
+    for (const value of [...head, Number(this.dedupe !== null)]) encoder.number(value);
+    this.dedupe?.save(encoder);
+    encoder.number(this.subscriptions.size);
     for (const { id, group, start, shape, cursor, writtenEnd, state, reports, notes } of this.subscriptions.values()) {
       encoder.number(id);
       encoder.text(group);
@@ -121,6 +132,10 @@ export class PartitionState {
       }
     }
     return { bytes: encoder.finish(), position, writes };
+  }
+
+  startDedupe(offset: number): DedupeState {
+    return (this.dedupe ??= new DedupeState(this.pager, offset));
   }
 
   /** Adds an empty subscription that reads the log from `start`. It replaces one with the same id. */
@@ -165,7 +180,10 @@ export class PartitionState {
       lagging === null ? [...this.subscriptions.values()].filter(({ cursor }) => cursor === null) : [lagging];
     if (!header.control) {
       const batch = new MessageBatch(bytes, header);
-      for (const subscription of targets) publish(subscription, batch);
+      const ids = this.deduplicates ? batch.idUse() : 'none';
+      if (ids !== 'none' && lagging === null)
+        this.startDedupe(baseOffset).addBatch(baseOffset, baseOffset + header.lastOffsetDelta + 1);
+      for (const subscription of targets) publish(subscription, batch, ids);
     } else if (header.transactional) {
       const committed = readControlBatch(bytes)?.[0]?.type === 'commit';
       for (const { state } of targets) state.endTransaction(header.producerId, committed);
@@ -193,6 +211,9 @@ export class PartitionState {
       const subscription = this.subscriptions.get(entry.id);
       if (entry.kind === 'subscribe') {
         if (managed && subscription === undefined) this.subscribe(entry.id, entry.group, entry.start);
+      } else if (entry.kind === 'dedupe') {
+        if (managed) this.startDedupe(position).apply(entry.event, position);
+        for (const { state } of targets) applyToMessages(state, entry.event);
       } else if (entry.kind === 'unsubscribe') {
         if (managed) this.unsubscribe(entry.id);
       } else if (subscription !== undefined && targets.includes(subscription))
@@ -201,8 +222,8 @@ export class PartitionState {
   }
 }
 
-function publish({ state, shape, group, start }: StoredSubscription, batch: MessageBatch): void {
-  for (const run of batch.runs(shape, group === QUEUE_GROUP ? null : group)) {
+function publish({ state, shape, group, start }: StoredSubscription, batch: MessageBatch, ids: IdUse): void {
+  for (const run of batch.runs(shape, group === QUEUE_GROUP ? null : group, ids)) {
     if (run.last < start) continue;
     run.first = Math.max(run.first, start);
     if (batch.header.transactional) {

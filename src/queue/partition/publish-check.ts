@@ -1,7 +1,7 @@
 /** What a queue partition checks in a published batch, beyond the checks of every topic. */
 import { BATCH_HEADER_SIZE, stampUnverified, walkRawRecords } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
-import { dueTime, invalidHeaders, isAsserted, readOptions, unportableHeader } from '../../message/index.ts';
+import { dueTime, HEADERS, invalidHeaders, isAsserted, readOptions, unportableHeader } from '../../message/index.ts';
 import type { BatchFit } from '../../message/index.ts';
 import type { PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -32,6 +32,10 @@ export function refuseMessages(
     return { kind: 'too-large', reason };
   }
   if (batch.isPlain()) return null;
+  const ids = batch.idUse();
+  if (ids !== 'none' && batch.header.transactional)
+    return { kind: 'invalid-record', reason: `${HEADERS.dedupeId} cannot be used in a Kafka transaction`, records: [] };
+  if (ids === 'only' && !isBelowLevel3) return null;
   let refusal: { readonly reason: string; readonly records: number[] } | null = null;
   for (const [index, { offset, headers }] of batch.records.entries()) {
     const delta = offset - batch.header.baseOffset;

@@ -13,6 +13,7 @@ import { queueReserveBytes } from '../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../partition/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
+import { duplicateChanges } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexFile, IndexStore } from '../index-store/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
@@ -56,6 +57,7 @@ export interface QueuePartitionOptions {
   readonly observers: () => readonly QueueObserver[];
   readonly featureLevel: () => number;
   readonly retentionCheckMs: number;
+  readonly deduplicates: boolean;
   readonly pageCells: number | undefined;
   /** This partition's share of the page cache. */
   readonly cachedPages: () => number;
@@ -217,9 +219,13 @@ export class QueuePartition implements QueueHooks {
     const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
     const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
     // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
-    const fullAt = (messages: number, bytes: number): LedSubscription | undefined =>
+    const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
+        // Messages that wait for the verdict on their ids are about to be ready.
+        const hasIds = this.#loaded?.state.dedupe != null;
+        const messages = added + (hasIds ? state.count('uncommitted') : 0);
+        const bytes = addedBytes + (hasIds && !countsValues ? state.bytes(['uncommitted']) : 0);
         const leaving = state.count('forwarding');
         return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
           ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))
@@ -308,6 +314,7 @@ export class QueuePartition implements QueueHooks {
     const optionsFor = (file: IndexFile): PartitionStateOptions => ({
       readPage: (page) => store.readPage(file, page),
       pageCells,
+      deduplicates: this.#options.deduplicates,
       shapeOf: (group) => this.#shapeOf(group),
       logStart: () => this.#partition.logStart,
     });
@@ -444,6 +451,10 @@ export class QueuePartition implements QueueHooks {
       for (const observer of observers) {
         if (!header.control) observer.onMessages?.(partition, new MessageBatch(bytes, header).records);
         for (const entry of entries) {
+          if (entry.kind === 'dedupe' && entry.event.type === 'verdict' && entry.event.duplicates.length > 0) {
+            const changes = duplicateChanges(entry.event.duplicates);
+            observer.onChanges?.(partition, QUEUE_GROUP, changes, header.baseOffset, header.maxTimestamp);
+          }
           const group = state.subscriptions.get(entry.id)?.group;
           if (entry.kind === 'changes' && group !== undefined)
             observer.onChanges?.(partition, group, entry.changes, header.baseOffset, header.maxTimestamp);

@@ -81,22 +81,28 @@ export class Reclaimer {
     });
   }
 
-  /** Records from here on may be needed for a transaction or a forwarded batch. */
+  /** Records from here on may be needed for a transaction, a forwarded batch or the verdict on an id. */
   #limit(): number {
-    const { partition } = this.#leader;
-    return Math.min(partition.lastStableOffset() ?? 0, partition.forwardPin ?? Infinity);
+    const { partition, dedupe } = this.#leader;
+    const undecided = dedupe?.undecidedFrom() ?? Infinity;
+    return Math.min(partition.lastStableOffset() ?? 0, partition.forwardPin ?? Infinity, undecided);
   }
 
   async #applyRetention(): Promise<void> {
     const { partition, clock } = this.#leader;
     const target = partition.replica.log.retentionTarget(clock.wallNow(), partition.highWatermark);
-    let end = Math.min(target ?? 0, this.#limit());
+    let end = Math.min(target ?? 0, this.#guard(() => this.#limit()) ?? 0);
     if (end <= partition.logStart) return;
     for (const subscription of this.#leader.subscriptions()) {
       await deadLetterDelayed(this.#leader, subscription, end);
       await subscription.discard(end, MESSAGE_STATES, 'retention');
     }
+    // Ids are repeated only while that frees as much as it writes.
+    const { dedupe } = this.#leader;
+    const { log } = partition.replica;
+    while (dedupe !== null && log.sizeBytes > 2 * dedupe.bytes() && (await this.#guard(() => dedupe.repeat(end))));
     await this.#guard(() => {
+      end = Math.min(end, dedupe?.neededFrom() ?? end);
       // What is left is being forwarded.
       for (const { stored } of this.#leader.subscriptions()) end = Math.min(end, stored.state.from(0)?.location ?? end);
       return this.#advance(end);
@@ -104,7 +110,8 @@ export class Reclaimer {
   }
 
   #retainers(stored: StoredSubscription): readonly Retainer[] {
-    return [reportRetainer(this.#leader, stored)];
+    const { dedupe } = this.#leader;
+    return [reportRetainer(this.#leader, stored), ...(dedupe === null ? [] : [dedupe])];
   }
 
   /** Resolves to whether it made progress. */

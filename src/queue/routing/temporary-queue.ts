@@ -4,9 +4,10 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { QueueSettings } from '../../cluster/metadata/routing/index.ts';
-import { invalidHeaders } from '../../message/index.ts';
+import { invalidHeaders, isDedupeId, spendDedupeId } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { RecentIds } from '../dedupe/index.ts';
 import { readAttributes } from '../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
 import type { Delivery, NewMessage, Result, Settlement, Source } from '../service/index.ts';
@@ -94,6 +95,7 @@ export class TemporaryQueue {
   /** Of the bodies of ready messages. */
   #readyBytes = 0;
   #nextOffset = 0;
+  #ids: RecentIds | null = null;
   #usedAt: number;
   #timer: Timer | null = null;
   #timerAt = Infinity;
@@ -142,6 +144,7 @@ export class TemporaryQueue {
     if (this.#exceedsLimit(1, bodyBytes)) this.#share(this.#able());
     const refusal = this.#refuse(bytes, bodyBytes);
     if (refusal !== null) return refusal;
+    if (given.some(isDedupeId) && this.#isDuplicate(given, timestamp)) return OK;
     const { dueAt, priority, expiresAt } = readAttributes(given, timestamp);
     this.#account(bytes);
     this.#add({
@@ -149,7 +152,7 @@ export class TemporaryQueue {
       timestamp,
       key: copy(message.key),
       value: copy(message.value),
-      headers: given.map(({ key, value }) => ({ key, value: copy(value) })),
+      headers: spendDedupeId(given).map(({ key, value }) => ({ key, value: copy(value) })),
       priority,
       bytes,
       expiresAt: Math.min(expiresAt ?? Infinity, timestamp + (this.#settings?.ttlMs ?? Infinity)),
@@ -229,6 +232,18 @@ export class TemporaryQueue {
     if (this.#scheduled) return;
     this.#scheduled = true;
     this.#host.clock.defer(() => this.#dispatch());
+  }
+
+  /** For the next message. If it is debounced, it replaces the one that waits with its id. */
+  #isDuplicate(headers: Kept['headers'], now: number): boolean {
+    const earlier = (this.#ids ??= new RecentIds()).claim(headers, this.#nextOffset, now);
+    if (earlier === 'duplicate') this.#host.totals.discard('duplicate');
+    const at = typeof earlier === 'number' ? this.#delayed.findIndex(({ offset }) => offset === earlier) : -1;
+    for (const { bytes } of at < 0 ? [] : this.#delayed.splice(at, 1)) {
+      this.#account(-bytes);
+      this.#host.totals.discard('debounced');
+    }
+    return earlier === 'duplicate';
   }
 
   #refuse(bytes: number, bodyBytes: number): Result | null {

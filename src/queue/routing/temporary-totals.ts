@@ -4,7 +4,14 @@ import { UserBytes } from '../service/user-bytes.ts';
 import type { Death } from './envelope.ts';
 
 /** `deleted`: its queue ended. `undeliverable`: its queue or node was gone, or it was a dead letter and a target refused it. */
-export type DiscardReason = Death['reason'] | 'memory' | 'purged' | 'deleted' | 'undeliverable';
+export type DiscardReason =
+  | Death['reason']
+  | 'memory'
+  | 'purged'
+  | 'deleted'
+  | 'undeliverable'
+  | 'duplicate'
+  | 'debounced';
 
 /** Heap that a waiting message and each of its headers take besides their bytes. */
 const MESSAGE_OVERHEAD = 384;

@@ -5,6 +5,7 @@
  * other partitions. A late acquisition goes to the next fetch, and one that was never sent does not count as an attempt.
  */
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
+import { SPENT_DEDUPE_ID } from '../../message/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { among, IDLE_STATUS } from '../machine/index.ts';
 import type { Receipt } from '../machine/index.ts';
@@ -158,7 +159,8 @@ export function acquisitionOf(
 /** The stored batch if it holds exactly `records`. Otherwise a new one, because stored copies of one batch may interleave. */
 function batchOf(records: readonly Delivery['record'][], stored: Uint8Array): Uint8Array {
   const header = readBatchHeader(stored);
-  if (header.recordCount === records.length && header.lastOffsetDelta === records.length - 1) return stored;
+  const isWhole = header.recordCount === records.length && header.lastOffsetDelta === records.length - 1;
+  if (isWhole && !records.some(({ headers }) => headers.at(-1)?.key === SPENT_DEDUPE_ID)) return stored;
   const baseOffset = records[0]?.offset ?? header.baseOffset;
   return buildBatch({
     baseOffset,

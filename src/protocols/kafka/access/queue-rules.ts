@@ -48,6 +48,10 @@ export const QUEUE_RULES = {
   queueRedrive: whole(checkTopic, (denial) => denial),
   messageFind: whole(checkTopic, (denial) => ({ ...denial, messages: [] })),
   messageTrace: whole(checkTopic, (denial) => ({ ...denial, events: [] })),
+  queueDuplicates: whole(
+    ({ topic }, access) => check(access, 'write', 'topic', topic),
+    (denial) => ({ ...denial, duplicates: [] }),
+  ),
   halfPrepare: whole(
     (request, access) => checkProducerGroup(request, access) ?? check(access, 'write', 'topic', request.topic),
     (denial) => denial,

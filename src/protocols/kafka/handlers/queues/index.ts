@@ -2,6 +2,7 @@
 import type { MessageService } from '../../../../queue/message-service/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { controlHandler } from './control.ts';
+import { duplicatesHandler } from './duplicates.ts';
 import { inspectHandlers } from './inspect.ts';
 import { messageGetHandler } from './job-reports.ts';
 import { halfMessageHandlers, lookupHandlers } from './message-handlers.ts';
@@ -14,6 +15,7 @@ export function queueHandlers(broker: QueueBroker, messages: MessageService): re
     ...inspectHandlers(broker),
     messageGetHandler(broker),
     controlHandler(broker),
+    duplicatesHandler(broker, messages),
     ...lookupHandlers(broker, messages),
     ...halfMessageHandlers(broker, messages),
   ];

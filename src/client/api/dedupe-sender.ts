@@ -1,0 +1,127 @@
+/** Sends messages that have a deduplication id, and asks for their verdicts: one request for those that were confirmed together. */
+import { API_TABLE, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
+import type { Decoded } from '../../kafka-wire/index.ts';
+import { HEADER_LIMITS, HEADERS } from '../../message/index.ts';
+import type { RecordHeader } from '../../../storage/batch/index.ts';
+import { ClientError, refuseUnlessOk } from '../client-error.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+import type { OutgoingRecord, Producer } from '../producer.ts';
+import { onQueueNode } from '../queue/queue-route.ts';
+import { text } from './arguments.ts';
+import type { DedupeOptions } from './dedupe-types.ts';
+import { messageId } from './message.ts';
+import type { Sent } from './topic-types.ts';
+
+/** The broker waits this long for a verdict. */
+const VERDICT_WAIT_MS = 5000;
+/** An id of this many characters is within the limit, whatever they are. */
+const SHORT_ID = Math.floor(HEADER_LIMITS.keyBytes / 3);
+
+type Verdicts = Decoded<typeof API_TABLE.queueDuplicates.schema.response>;
+
+interface Stored {
+  readonly offset: number;
+  readonly resolve: (sent: Sent) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** Messages of one partition, by rising offset. */
+interface Question {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  end: number;
+  readonly messages: Stored[];
+}
+
+/** The headers of a message that has only a key and a short id. That is the usual case, and needs no parser. Otherwise null. */
+export function onlyIdHeaders(options: DedupeOptions): RecordHeader[] | null {
+  if (options.dedupeId === undefined) return null;
+  const id = text('dedupeId', options.dedupeId);
+  for (const name in options) if (name !== 'dedupeId' && name !== 'key') return null;
+  return id.length > SHORT_ID ? null : [{ key: HEADERS.dedupeId, value: Buffer.from(id) }];
+}
+
+const forgotten = (topic: string, partition: number): Sent => ({ id: null, topic, partition, offset: null });
+
+function sent(topic: string, partition: number, offset: number, duplicate: boolean): Sent {
+  return { id: messageId({ topic, partition, offset }), topic, partition, offset, duplicate };
+}
+
+export class DedupeSender {
+  readonly #kafka: KafkaClient;
+  readonly #producer: Producer;
+  readonly #asking = new Set<Promise<void>>();
+  /** Its own connections, because a question may wait. */
+  #fork: KafkaClient | null = null;
+  #open: Question | null = null;
+
+  constructor(kafka: KafkaClient, producer: Producer) {
+    this.#kafka = kafka;
+    this.#producer = producer;
+  }
+
+  send(record: OutgoingRecord): Promise<Sent> {
+    return new Promise((resolve, reject) => {
+      this.#producer.push(record, (result) => {
+        if (result instanceof ClientError) return reject(result);
+        const { topic, partition, offset } = result;
+        if (offset === null) resolve(forgotten(topic, partition));
+        else this.#questionFor(topic, partition, offset).messages.push({ offset, resolve, reject });
+      });
+    });
+  }
+
+  /** Resolves once every message that the producer has confirmed has its verdict. */
+  async flush(): Promise<void> {
+    await Promise.all(this.#asking);
+  }
+
+  #questionFor(topic: string, partition: number, offset: number): Question {
+    const open = this.#open;
+    const isSame = open?.topic === topic && open.partition === partition;
+    if (isSame && offset >= open.end && offset - open.offset < QUEUE_LIMITS.messages) {
+      open.end = offset + 1;
+      return open;
+    }
+    const question: Question = { topic, partition, offset, end: offset + 1, messages: [] };
+    this.#open = question;
+    const asking: Promise<void> = Promise.resolve()
+      .then(() => this.#ask(question))
+      .then(() => void this.#asking.delete(asking));
+    this.#asking.add(asking);
+    return question;
+  }
+
+  #ask(question: Question): Promise<void> {
+    if (this.#open === question) this.#open = null;
+    const { topic, partition, offset, end, messages } = question;
+    const kafka = (this.#fork ??= this.#kafka.fork());
+    const request = async (node: number): Promise<Verdicts> => {
+      const body = { topic, partition, offset, count: end - offset };
+      const timeoutMs = VERDICT_WAIT_MS + kafka.requestTimeoutMs;
+      const response = await kafka.on(node, API_TABLE.queueDuplicates.schema, body, timeoutMs);
+      refuseUnlessOk(response.errorCode, `deduplicate in ${topic}`, response.errorMessage);
+      return response;
+    };
+    return onQueueNode(kafka, topic, request).then(
+      (verdicts) => this.#resolve(question, verdicts),
+      (cause: unknown) => {
+        // Not `refused`, which would say that the message is not stored.
+        const what = 'the message is stored, but it is not known whether it is a duplicate';
+        const error =
+          cause instanceof ClientError ? new ClientError('timeout', `${what}: ${cause.message}`, { cause }) : cause;
+        for (const { reject } of messages) reject(error);
+      },
+    );
+  }
+
+  #resolve({ topic, partition, messages }: Question, { knownFrom, duplicates }: Verdicts): void {
+    const firsts = new Map(duplicates.map((duplicate) => [duplicate.offset, duplicate]));
+    for (const { offset, resolve } of messages) {
+      const first = firsts.get(offset);
+      if (first !== undefined) resolve(sent(topic, first.firstPartition, first.firstOffset, true));
+      else resolve(offset < knownFrom ? forgotten(topic, partition) : sent(topic, partition, offset, false));
+    }
+  }
+}

@@ -1,0 +1,304 @@
+/**
+ * Deduplication at a partition's leader, for one term: claims the ids of its undecided messages and logs the verdicts.
+ *
+ * Partition 0 owns the ids, so its verdict commits with the id. Any other partition asks it once the message is committed: an id
+ * must not suppress the retry of a message that was lost. Messages are changed only in `turn`, in the order of the log.
+ */
+import { millis, offset as toOffset } from '../../../raft/index.ts';
+import type { Clock } from '../../../storage/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import { DUPLICATE_WIDTH } from './dedupe-entry.ts';
+import type { DedupeEvent, Duplicates } from './dedupe-entry.ts';
+import type { DedupeState, KnownDuplicates } from './dedupe-state.ts';
+import { IdHash } from './id-hash.ts';
+import { IdOwner } from './id-owner.ts';
+import type { IdRows } from './id-rows.ts';
+import { appendClaims } from './id-scanner.ts';
+import type { ScannedBatch } from './id-scanner.ts';
+
+/** Messages that one turn or one call decides. */
+const CLAIMS_MAX = 4096;
+const SWEEP_MS = 1000;
+const RETRY_MS = millis(100);
+
+/** What it needs from the node. The calls resolve to null or false if they failed, and may be repeated. */
+export interface DedupeLink {
+  windowMs(): number;
+  claim(rows: IdRows): Promise<Duplicates | null>;
+  replace(partition: number, offsets: readonly number[]): Promise<boolean>;
+  onEvicted(): void;
+}
+
+/** What it needs from the partition's leader. */
+export interface DedupeHost {
+  readonly partition: Partition;
+  readonly clock: Clock;
+  readonly state: DedupeState;
+  /** The offset up to which the state reflects the log. */
+  applied(): number;
+  /** Null if the log has failed. */
+  read(base: number): ScannedBatch | Promise<ScannedBatch | null> | null;
+  /** Applies the event, and appends it in this turn or the next. */
+  write(event: DedupeEvent): void;
+  commit(): Promise<boolean>;
+  schedule(): void;
+  /** Null if the index turned out to be damaged. */
+  guard<T>(action: () => T): T | null;
+}
+
+interface Claims {
+  readonly rows: IdRows;
+  /** The parts of batches that the rows come from. */
+  readonly parts: readonly { readonly base: number; readonly end: number }[];
+}
+
+/** Null: this node lost the partition first. */
+type Reply<T> = (result: T | null | Promise<T | null>) => void;
+
+export class Deduplicator {
+  readonly #host: DedupeHost;
+  readonly #link: DedupeLink;
+  readonly #hash: IdHash;
+  #owner: IdOwner | null = null;
+  /** Calls that wait for the next turn. */
+  #claims: { readonly rows: IdRows; readonly reply: Reply<Duplicates> }[] = [];
+  #replacements: { readonly offsets: readonly number[]; readonly reply: Reply<true> }[] = [];
+  /** At the owner: replaced messages whose partition has yet to confirm. */
+  readonly #owed = new Map<number, number[]>();
+  /** At the owner: its own replaced messages. They are finished in the same record as the replacing row. */
+  readonly #replacedHere: number[] = [];
+  #answered: { readonly claims: Claims; readonly duplicates: Duplicates } | null = null;
+  /** For a read, a commit or the owner's answer. */
+  #isWaiting = false;
+  #loaded: { readonly base: number; readonly batch: ScannedBatch } | null = null;
+  /** Every message below this offset has a committed verdict, or needs none. */
+  #committedBelow = 0;
+  /** What `#committedBelow` will be once the commits that are awaited have happened. */
+  #confirming = 0;
+  #questions: (() => void)[] = [];
+  #sweepAt = 0;
+  #closed = false;
+
+  constructor(host: DedupeHost, link: DedupeLink) {
+    this.#host = host;
+    this.#link = link;
+    this.#hash = new IdHash(host.partition.id.topicId);
+  }
+
+  /** Ids that this partition remembers for its topic. */
+  get idCount(): number {
+    return this.#owner?.count ?? 0;
+  }
+
+  /** At the owner. Resolves once the answer is committed. */
+  claim(rows: IdRows): Promise<Duplicates | null> {
+    if (this.#closed) return Promise.resolve(null);
+    this.#host.schedule();
+    return new Promise((reply) => this.#claims.push({ rows, reply }));
+  }
+
+  /** Finishes these debounced messages, unless they have been delivered. */
+  replace(offsets: readonly number[]): Promise<true | null> {
+    if (this.#closed) return Promise.resolve(null);
+    this.#host.schedule();
+    return new Promise((reply) => this.#replacements.push({ offsets, reply }));
+  }
+
+  /** Waits until the verdicts of these messages are committed. They must be in the log. */
+  async duplicates(from: number, end: number): Promise<KnownDuplicates | null> {
+    while (end > this.#committedBelow && !this.#closed) {
+      const decided = this.#host.guard(() => this.#decidedBelow());
+      if (decided === null) return null;
+      if (end > decided || end <= this.#confirming) await new Promise<void>((wake) => this.#questions.push(wake));
+      else if (!(await this.#confirm(decided))) return null;
+    }
+    return this.#closed ? null : this.#host.guard(() => this.#host.state.duplicates(from, end));
+  }
+
+  /** The lowest log offset of a message without a verdict. */
+  undecidedFrom(): number {
+    return this.#host.state.undecided()?.base ?? Infinity;
+  }
+
+  /** The lowest log offset at which ids are stored. */
+  neededFrom(): number {
+    return this.#host.state.ids.chunk()?.location ?? Infinity;
+  }
+
+  bytes(): number {
+    return this.#owner?.bytes ?? 0;
+  }
+
+  /** Logs some of the ids that are stored below `end` again. Resolves to whether it did. */
+  repeat(end: number): Promise<boolean> {
+    const wallNow = this.#host.clock.wallNow();
+    if (this.#owner?.isLoaded !== true || this.#owner.isAhead(wallNow)) return Promise.resolve(false);
+    // A replaced row is not repeated, and the next leader needs it to pass the replacement on.
+    if (this.#owed.size > 0 || this.neededFrom() >= end) return Promise.resolve(false);
+    this.#owner.repeat(end, wallNow);
+    return this.#host.commit();
+  }
+
+  /** Returns the milliseconds until the next turn is needed. */
+  turn(): number {
+    const { partition, clock } = this.#host;
+    if (this.#owner?.isAhead(clock.wallNow()) === true) this.#owner = null;
+    const owner = partition.id.index === 0 ? (this.#owner ??= this.#newOwner()) : null;
+    if (owner?.isLoaded === false) {
+      owner.load(clock.wallNow());
+      this.#replacedHere.length = 0;
+    }
+    if (owner?.isLoaded === false) return 0;
+    const before = this.#decidedBelow();
+    if (owner === null) this.#ask();
+    const hasMore = owner !== null && this.#decide(owner);
+    for (const { offsets, reply } of this.#replacements.splice(0)) {
+      this.#host.write({ type: 'replaced', offsets });
+      reply(this.#onceCommitted(true));
+    }
+    const decided = this.#decidedBelow();
+    if (decided > before || (this.#questions.length > 0 && decided > this.#confirming)) void this.#confirm(decided);
+    if (hasMore) return 0;
+    return owner === null ? Infinity : this.#sweep(owner);
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const { reply } of [...this.#claims.splice(0), ...this.#replacements.splice(0)]) reply(null);
+    for (const wake of this.#questions.splice(0)) wake();
+  }
+
+  #decidedBelow(): number {
+    return this.#host.state.undecided()?.next ?? this.#host.applied();
+  }
+
+  async #confirm(decided: number): Promise<boolean> {
+    this.#confirming = decided;
+    if (!(await this.#host.commit())) return false;
+    this.#committedBelow = Math.max(this.#committedBelow, decided);
+    for (const wake of this.#questions.splice(0)) wake();
+    return true;
+  }
+
+  async #onceCommitted<T>(result: T): Promise<T | null> {
+    return (await this.#host.commit()) ? result : null;
+  }
+
+  /** On partition 0. Returns whether work is left. */
+  #decide(owner: IdOwner): boolean {
+    const claims = this.#gather(Infinity);
+    if (claims !== null) this.#writeVerdicts(claims, owner.claim(claims.rows));
+    const [asked] = this.#claims;
+    if (asked !== undefined) asked.reply(this.#onceCommitted(owner.claim(asked.rows)));
+    this.#claims.shift();
+    if (this.#replacedHere.length > 0) this.#host.write({ type: 'replaced', offsets: this.#replacedHere.splice(0) });
+    return this.#claims.length > 0 || (claims !== null && this.#host.state.undecided() !== null);
+  }
+
+  /** On the other partitions. */
+  #ask(): void {
+    if (this.#answered !== null) this.#writeVerdicts(this.#answered.claims, this.#answered.duplicates);
+    this.#answered = null;
+    const claims = this.#gather(this.#host.partition.highWatermark);
+    if (claims !== null) this.#waitFor(this.#untilAnswered(claims));
+  }
+
+  async #untilAnswered(claims: Claims): Promise<void> {
+    const duplicates = await this.#link.claim(claims.rows);
+    if (duplicates === null) await this.#pause();
+    else this.#answered = { claims, duplicates };
+  }
+
+  /** The next claims of messages below `limit`. If there are none yet, it asks for a turn when there are. */
+  #gather(limit: number): Claims | null {
+    const { state, partition } = this.#host;
+    let batch = this.#isWaiting ? null : state.undecided();
+    if (batch === null) return null;
+    const source = { hash: this.#hash, partition: partition.id.index, windowMs: this.#link.windowMs() };
+    const rows: number[] = [];
+    const parts: Claims['parts'][number][] = [];
+    for (let room = CLAIMS_MAX; batch !== null && room > 0; batch = state.undecided(batch.end)) {
+      const { base, next, end: batchEnd } = batch;
+      const read = batchEnd > limit ? null : this.#loaded?.base === base ? this.#loaded.batch : this.#host.read(base);
+      if (read === null || read instanceof Promise) {
+        if (parts.length > 0) break;
+        this.#waitFor(batchEnd > limit ? this.#untilCommitted(batchEnd) : this.#untilRead(base, read));
+        return null;
+      }
+      const end = Math.min(batchEnd, next + room);
+      this.#loaded = end < batchEnd ? { base, batch: read } : null;
+      appendClaims(read, next, end, source, rows);
+      parts.push({ base, end });
+      room -= end - next;
+    }
+    return { rows, parts };
+  }
+
+  async #untilCommitted(end: number): Promise<void> {
+    const result = await new Promise((done) => this.#host.partition.whenCommitted(toOffset(end), done));
+    if (result !== 'reached') await this.#pause();
+  }
+
+  async #untilRead(base: number, read: Promise<ScannedBatch | null> | null): Promise<void> {
+    const batch = await read;
+    if (batch === null) await this.#pause();
+    else this.#loaded = { base, batch };
+  }
+
+  #waitFor(work: Promise<void>): void {
+    this.#isWaiting = true;
+    void work.then(() => {
+      this.#isWaiting = false;
+      if (!this.#closed) this.#host.schedule();
+    });
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => (this.#closed ? resolve() : void this.#host.clock.setTimer(RETRY_MS, resolve)));
+  }
+
+  #writeVerdicts({ parts }: Claims, all: Duplicates): void {
+    const time = Math.floor(this.#host.clock.wallNow());
+    let at = 0;
+    for (const { base, end } of parts) {
+      const from = at;
+      while ((all[at] ?? Infinity) < end) at += DUPLICATE_WIDTH;
+      this.#host.write({ type: 'verdict', base, end, time, duplicates: all.slice(from, at) });
+    }
+  }
+
+  #sweep(owner: IdOwner): number {
+    const { clock, state } = this.#host;
+    // An undecided message may be old enough to need the rows that would be dropped.
+    if (clock.now() >= this.#sweepAt && state.undecided() === null) {
+      const result = owner.sweep(clock.wallNow(), this.#owed.size === 0);
+      if (result === 'evicted') this.#link.onEvicted();
+      if (result !== 'done') return 0;
+      this.#sweepAt = clock.now() + SWEEP_MS;
+    }
+    return state.ids.chunk() === null ? Infinity : SWEEP_MS;
+  }
+
+  #newOwner(): IdOwner {
+    return new IdOwner(this.#host.state.ids, {
+      write: (event) => this.#host.write(event),
+      onReplaced: (partition, offset) => {
+        const owed = this.#owed.get(partition);
+        if (partition === 0) this.#replacedHere.push(offset);
+        else if (owed === undefined) void this.#passOn(partition, [offset]);
+        else owed.push(offset);
+      },
+    });
+  }
+
+  /** Another partition hears of a replacement only once the replacing message and its row are committed. */
+  async #passOn(partition: number, owed: number[]): Promise<void> {
+    this.#owed.set(partition, owed);
+    while (owed.length > 0 && !this.#closed) {
+      const offsets = owed.slice(0, CLAIMS_MAX);
+      if ((await this.#host.commit()) && (await this.#link.replace(partition, offsets))) owed.splice(0, offsets.length);
+      else await this.#pause();
+    }
+    this.#owed.delete(partition);
+  }
+}

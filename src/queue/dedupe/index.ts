@@ -1,0 +1,12 @@
+/** Public API of deduplication and debounce. See docs/internals/deduplication.md. */
+export { readDedupeEvent, writeDedupeEvent } from './dedupe-entry.ts';
+export type { DedupeEntry, DedupeEvent, Duplicates } from './dedupe-entry.ts';
+export { applyToMessages, DedupeState, duplicateChanges, UNDECIDED_OWNER } from './dedupe-state.ts';
+export type { KnownDuplicates } from './dedupe-state.ts';
+export { Deduplicator } from './deduplicator.ts';
+export type { DedupeLink } from './deduplicator.ts';
+export { IDS_MAX } from './id-owner.ts';
+export type { IdRows } from './id-rows.ts';
+export { idUseOf } from './id-scanner.ts';
+export type { IdUse } from './id-scanner.ts';
+export { RecentIds } from './recent-ids.ts';
