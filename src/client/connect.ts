@@ -19,6 +19,7 @@ export { deduplicate } from './api/deduplicate.ts';
 export type { DeduplicateOptions, DeduplicationStore } from './api/deduplicate.ts';
 export { JobAbortedError } from './api/job-aborted-error.ts';
 export type { JobAbortKind } from './api/job-aborted-error.ts';
+export type * from './api/history-types.ts';
 export type * from './api/queue-types.ts';
 export { JobError } from './api/job-results.ts';
 export type * from './api/result-types.ts';

@@ -75,3 +75,5 @@ export { decideHalf, pollCheckBacks, prepareHalf } from './queue/half-requests.t
 export { MessageAdmin } from './queue/message-admin.ts';
 export { getJob, JobError } from './api/job-results.ts';
 export type { Job } from './api/result-types.ts';
+export { HistoryAdmin } from './queue/history-admin.ts';
+export type { HistoryRange } from './queue/history-admin.ts';

@@ -8,6 +8,7 @@
  * A server shows and accepts those APIs of the table for which it has a handler.
  */
 import type { ApiSchema } from './schema/field.ts';
+import { queueEraseHistory, queueHistory, queueReplay } from './schema/history-requests.ts';
 import {
   halfCheckBacks,
   halfDecide,
@@ -175,6 +176,9 @@ export const API_TABLE = {
   halfPrepare: whole(halfPrepare),
   halfDecide: whole(halfDecide),
   halfCheckBacks: whole(halfCheckBacks),
+  queueHistory: whole(queueHistory),
+  queueReplay: whole(queueReplay),
+  queueEraseHistory: whole(queueEraseHistory),
   messageGet: whole(messageGet),
   queueDuplicates: whole(queueDuplicates),
 } as const satisfies { readonly [name: string]: ServedApi };

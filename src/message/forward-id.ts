@@ -26,7 +26,7 @@ export interface ForwardId extends ForwardSequence {
 }
 
 /** A sync barrier, because the source forgets its messages once the batch is committed. */
-const FORWARDER = { ...SYNC_BARRIER, id: Number.MAX_SAFE_INTEGER, epoch: 0 } as const;
+export const FORWARDER = { ...SYNC_BARRIER, id: Number.MAX_SAFE_INTEGER, epoch: 0 } as const;
 const FORMAT = /^([^:]+):(\d+):(\d+):(\d+):(\d+):(.*)$/s;
 
 export function forwardSource({ topicId, partition, group }: ForwardId): string {

@@ -47,3 +47,5 @@ export {
   REPORT_LIMITS,
 } from './job-reports.ts';
 export type { AttemptError, ErrorDetails } from './job-reports.ts';
+export { buildReplayBatch, HISTORY_CAUSES, isReplayBatch, REPLAY_HEADER, replayedOffset } from './history.ts';
+export { isoTime } from './iso-time.ts';

@@ -6,6 +6,7 @@ import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
 import { declareSubscription } from '../queue/declare.ts';
 import { policyConfigs, SUBSCRIBE_OPTIONS } from '../queue/policy-configs.ts';
+import { HistoryAdmin } from '../queue/history-admin.ts';
 import { QueueAdmin } from '../queue/queue-admin.ts';
 import type { SubscriptionCounts } from '../queue/queue-admin.ts';
 import { sourceName } from '../queue/queue-requests.ts';
@@ -28,6 +29,8 @@ import { onlyIdHeaders } from './dedupe-sender.ts';
 import type { DedupeSender } from './dedupe-sender.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
+import type { FinishedMessage, HistoryOptions, Replayed, ReplayOptions } from './history-types.ts';
+import { readHistory, replayHistory } from './history.ts';
 import { getJob, ResultWaiter } from './job-results.ts';
 import type { MessagePlace } from './message.ts';
 import { encodeHeaders, encodeKey, encodeValue, parseMessageId, sendRecord } from './message.ts';
@@ -207,8 +210,20 @@ class SourceHandle implements Receiver {
     return peek(this.context.kafka, this.#source, options);
   }
 
-  purge(): Promise<number> {
-    return new QueueAdmin(this.context.kafka).purge(this.#source);
+  async purge(options: { readonly eraseHistory?: boolean } = {}): Promise<number> {
+    checkOptions('purge', options, ['eraseHistory']);
+    const { kafka } = this.context;
+    return flag('eraseHistory', options.eraseHistory ?? false)
+      ? new HistoryAdmin(kafka, this.#source).purgeAndErase()
+      : new QueueAdmin(kafka).purge(this.#source);
+  }
+
+  history(options?: HistoryOptions): Promise<FinishedMessage[]> {
+    return readHistory(this.context.kafka, this.#source, options);
+  }
+
+  replay(options: ReplayOptions): Promise<Replayed> {
+    return replayHistory(this.context.kafka, this.#source, options);
   }
 
   redrive(options: RedriveOptions = {}): Promise<RedriveResult> {

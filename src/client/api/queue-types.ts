@@ -1,4 +1,5 @@
 /** The public types of `flotilla/client` for queues, subscriptions and workers. */
+import type { HistoryCalls } from './history-types.ts';
 import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
 import type { AttemptError, Results } from './result-types.ts';
 import type { Duration, ErrorListener, Message, MessageHeaders, Runner, Sent, TopicOptions } from './topic-types.ts';
@@ -21,6 +22,8 @@ export interface PolicyOptions {
   readonly orderBy?: 'none' | 'key' | 'strict';
   /** Only one worker gets the messages of a partition. The others stand by. */
   readonly singleActiveConsumer?: boolean;
+  /** Keeps finished and purged messages this long, for `history()` and `replay()`. Default: 0. */
+  readonly history?: Duration;
   /** How long a finished job's result and errors are kept; 0 means never. Default: none until the first `result()`, then 1 hour. */
   readonly keepResults?: Duration;
 }
@@ -168,7 +171,7 @@ export interface BulkMessage<Data = unknown> {
   readonly options?: SendOptions;
 }
 
-export interface Receiver<Data = unknown, Result = unknown> extends Results<Data, Result> {
+export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls, Results<Data, Result> {
   readonly name: string;
   /** A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered. */
   work(handler: (job: QueueMessage<Data, Result>) => Result | PromiseLike<Result>, options?: WorkOptions): Runner;
@@ -178,8 +181,8 @@ export interface Receiver<Data = unknown, Result = unknown> extends Results<Data
   cancel(message: string | Sent, options?: CancelOptions): Promise<boolean>;
   /** Unfinished messages, without locking them. */
   peek(options?: PeekOptions): Promise<PeekedMessage[]>;
-  /** Discards the ready, delayed and buried messages, and resolves to their number. */
-  purge(): Promise<number>;
+  /** Discards the ready, delayed and buried messages, and resolves to their number. `eraseHistory` makes all finished ones unreadable. */
+  purge(options?: { readonly eraseHistory?: boolean }): Promise<number>;
   /** Brings this queue's dead letters back. On a dead-letter queue, it returns the ones in it to their origins. */
   redrive(options?: RedriveOptions): Promise<RedriveResult>;
   counts(): Promise<QueueCounts>;

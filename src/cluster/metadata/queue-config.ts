@@ -2,6 +2,7 @@
 import { compileSqlFilter, compileTagFilter, DEFAULT_DEDUPE_WINDOW_MS, DURATION_MAX_MS } from '../../message/index.ts';
 import type { Filter, InvalidFilter } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { millisecondsOrNull } from '../../platform/units/index.ts';
 import { INT32_MAX, LONG_MAX } from './config-definition.ts';
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
 import type { Topic } from './image.ts';
@@ -32,6 +33,14 @@ const schedule: ConfigType = {
   check: (text) =>
     durationsOf(text) === null
       ? `expected up to ${STEPS_MAX} durations of at most 365d, such as 500ms,10s,1m,2h`
+      : null,
+};
+
+const history: ConfigType = {
+  kind: 'text',
+  check: (text) =>
+    (millisecondsOrNull(text) ?? Infinity) > STEP_MS_MAX
+      ? 'expected 0 or a duration of at most 365d, such as 2h'
       : null,
 };
 
@@ -93,6 +102,12 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
   ),
   config('queue.filter.sql', filter(compileSqlFilter), '', 'SQL-92 condition on headers. Other messages are skipped.'),
   config('queue.filter.tags', filter(compileTagFilter), '', 'Tags to deliver. Other messages are skipped.'),
+  config(
+    'queue.history',
+    history,
+    '0',
+    'Time for which finished and purged messages can be read and replayed, such as 2h; 0 means none.',
+  ),
   config(
     'queue.lock.ms',
     { kind: 'integer', min: 1, max: DURATION_MAX_MS },
@@ -191,6 +206,7 @@ export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, lev
     const isNew =
       key.startsWith('queue.delayed.retry') ||
       key === 'queue.dedupe.window.ms' ||
+      key === 'queue.history' ||
       key === 'queue.max.bytes.counted' ||
       key === 'queue.results.ms' ||
       (key === 'queue.order' && value === 'group') ||

@@ -9,6 +9,7 @@ import {
   isForwardedBatch,
   originHeaders,
   readDeadLetter,
+  REPLAY_HEADER,
   textHeader,
   withoutAsserted,
 } from '../../message/index.ts';
@@ -62,7 +63,7 @@ export type ExchangeRouter = (
 const AUTOMATIC: readonly string[] = ['expired', 'overflow', 'due'];
 
 const SPENT: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEADERS.delayLevel, HEADERS.ttl];
-const PER_HOP: readonly string[] = [HEADERS.forwardId, HEADERS.forwardPath, HEADERS.onlyGroup];
+export const PER_HOP: readonly string[] = [HEADERS.forwardId, HEADERS.forwardPath, HEADERS.onlyGroup, REPLAY_HEADER];
 
 function without(headers: readonly RecordHeader[], ...names: readonly (readonly string[])[]): RecordHeader[] {
   return headers.filter(({ key }) => !names.some((list) => list.includes(key)));

@@ -56,6 +56,11 @@ export class Table {
     return this.#rootId === 0 ? null : this.#seek(this.#rootPage(), a, b);
   }
 
+  /** A copy of the last row whose key is below (a, b). */
+  seekBefore(a: number, b: number): Row | null {
+    return this.#rootId === 0 ? null : this.#seekBefore(this.#rootPage(), a, b);
+  }
+
   /** Inserts the row, or replaces the one with its key. */
   put(row: Row): void {
     if (this.#rootId === 0) return this.#setRoot(this.#pager.create(true, this.#width, [...row]));
@@ -103,6 +108,18 @@ export class Table {
     }
     for (let at = childPosition(page, a, b); at < page.cells.length; at += INNER_WIDTH) {
       const row = this.#seek(this.#child(page, at), a, b);
+      if (row !== null) return row;
+    }
+    return null;
+  }
+
+  #seekBefore(page: Page, a: number, b: number): Row | null {
+    if (page.leaf) {
+      const at = lowerBound(page, a, b);
+      return at > 0 ? page.cells.slice(at - page.width, at) : null;
+    }
+    for (let at = childPosition(page, a, b); at >= 0; at -= INNER_WIDTH) {
+      const row = this.#seekBefore(this.#child(page, at), a, b);
       if (row !== null) return row;
     }
     return null;

@@ -23,3 +23,4 @@ export type { HeaderTest } from './selection.ts';
 export { readTotals, SubscriptionState, writeTotals } from './subscription-state.ts';
 export type { Totals } from './subscription-state.ts';
 export type { TransitionObserver } from './transitions.ts';
+export type { FinishedRun, History, HistoryPosition } from './history.ts';

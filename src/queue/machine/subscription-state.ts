@@ -7,6 +7,7 @@
 import { present } from '../../../raft/index.ts';
 import { Pager, Table } from '../index-store/index.ts';
 import type { Decoder, Encoder, TableRoot } from '../index-store/index.ts';
+import { History } from './history.ts';
 import {
   CAUSE_CODES,
   hashOf,
@@ -77,6 +78,7 @@ function countAttempt(run: Run, { state, cause, uncounted }: Change): void {
 
 export class SubscriptionState {
   totals: Totals;
+  readonly history: History;
   /** Called when messages join the `ready` line. */
   onReady: ((run: Run) => void) | null = null;
   /** Called after a message with a key was added (from null) or changed. */
@@ -95,6 +97,7 @@ export class SubscriptionState {
   /** `saved` reads what {@link save} wrote. */
   constructor(pager: Pager, saved?: Decoder) {
     const root = (): TableRoot => [saved?.number() ?? 0, saved?.number() ?? 0];
+    this.history = new History(pager, saved);
     this.#runs = new Table(pager, RUN_WIDTH, root());
     this.#lines = Object.fromEntries(LINES.map((line) => [line, new Table(pager, 2, root())])) as Record<Line, Table>;
     this.#counts = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);
@@ -107,6 +110,7 @@ export class SubscriptionState {
   }
 
   save(encoder: Encoder): void {
+    this.history.save(encoder);
     for (const table of this.#tables()) for (const part of table.root) encoder.number(part);
     encoder.numbers(this.#counts);
     encoder.numbers(this.#bytes);
@@ -117,6 +121,7 @@ export class SubscriptionState {
   /** Frees all pages. The state must not be used afterwards. */
   destroy(): void {
     for (const table of this.#tables()) table.clear();
+    this.history.destroy();
   }
 
   count(state: MessageState): number {
@@ -202,7 +207,7 @@ export class SubscriptionState {
   /** Changes are applied to the messages that are present; others are ignored. */
   apply(change: Change): void {
     const { state, cause, mark } = change;
-    if (state !== 'delayed' && mark > this.totals.sequence) this.totals.sequence = mark;
+    if (state !== 'delayed' && state !== 'done' && mark > this.totals.sequence) this.totals.sequence = mark;
     const owner = change.holder === null ? 0 : hashOf(change.holder);
     for (let next = change.first; next <= change.last;) {
       const run = this.#extract(next, change.last, state === 'done');
@@ -221,6 +226,7 @@ export class SubscriptionState {
         increase(this.totals.finished, CAUSE_CODES[cause], next - run.first);
         if (cause === 'forwarded')
           increase(this.totals.finished, FORWARDED_BASE + CAUSE_CODES[run.cause], next - run.first);
+        if (mark !== 0) this.history.add(run, cause, mark);
         this.#leaveKey(run);
       } else {
         countAttempt(run, change);

@@ -3,6 +3,7 @@
  *
  * Each decision is a {@link Change}. It is applied to the state at once and collected for the host to replicate.
  */
+import { HISTORY_CAUSES } from '../../message/index.ts';
 import { backoffDelay, countDelivery, scheduledDelay } from './attempts.ts';
 import type { Ending } from './attempts.ts';
 import type { MachineConsumer } from './consumers.ts';
@@ -222,6 +223,12 @@ export class Transitions {
     }
   }
 
+  /** Not 0 if the message enters the history. */
+  #finishMark(cause: Cause): number {
+    const isKept = (this.policy.historyMs ?? 0) > 0 && (HISTORY_CAUSES as readonly Cause[]).includes(cause);
+    return isKept ? Math.max(1, Math.floor(this.#clock.wallNow())) : 0;
+  }
+
   #move(
     { first, last }: Range,
     state: Target,
@@ -230,7 +237,12 @@ export class Transitions {
     dueAt = 0,
     uncounted?: Uncounted,
   ): void {
-    const mark = state === 'buried' || state === 'forwarding' ? this.nextMark() : dueAt;
+    const mark =
+      state === 'buried' || state === 'forwarding'
+        ? this.nextMark()
+        : state === 'done'
+          ? this.#finishMark(cause)
+          : dueAt;
     const priority = newPriority === undefined ? null : clamp(newPriority, PRIORITY_MAX);
     this.record({ first, last, state, cause, mark, priority, holder: null, uncounted });
   }

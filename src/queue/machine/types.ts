@@ -73,6 +73,8 @@ export interface SubscriptionPolicy {
   /** If set, due messages are forwarded there instead of being delivered. */
   readonly forwardTopic: string | null;
   readonly ttlMs: number | null;
+  /** How long finished messages are kept; 0: not at all. */
+  readonly historyMs?: number;
   /** Limits on the ready and delayed messages of one partition. */
   readonly lengthMax: number | null;
   readonly bytesMax: number | null;
@@ -181,7 +183,7 @@ export interface Change {
   readonly last: number;
   readonly state: MessageState | 'done';
   readonly cause: Cause;
-  /** The token (acquired), the due time (delayed) or the position in line (buried, forwarding); otherwise 0. */
+  /** The token (acquired), the due time (delayed), the position in line (buried, forwarding) or the finish time (history.ts); otherwise 0. */
   readonly mark: number;
   /** The new priority, or null to keep it. */
   readonly priority: number | null;

@@ -3,6 +3,7 @@ import type { Caller } from '../../security/index.ts';
 import type { KnownDuplicates } from '../dedupe/index.ts';
 import type { RedriveOptions, RedriveProgress } from '../forwarding/index.ts';
 import type { CheckBack, CheckOptions, Decision, PrepareOptions } from '../half/index.ts';
+import type { HistoryListing, HistoryOptions, ReplayOptions, ReplayProgress } from '../history/index.ts';
 import type { FoundMessage, TraceEvent } from '../lookup/index.ts';
 import type { MessageId, NewMessage, Result, Source } from '../service/index.ts';
 import type { BrowsedPage, BrowseOptions } from './browse.ts';
@@ -19,6 +20,13 @@ export interface Messages {
    * with the returned cursor, at the rate you want. Needs READ on the queue and WRITE on each origin.
    */
   redrive(queue: string, options: RedriveOptions): Promise<Result<RedriveProgress>>;
+
+  /** Finished and purged messages, newest first. Repeat it with the returned cursor. Needs `queue.history` and READ. */
+  history(source: Source, options: HistoryOptions): Promise<Result<HistoryListing>>;
+  /** Moves messages from the history back into the queue, each exactly once. Repeat it with the returned cursor. Also needs WRITE. */
+  replay(source: Source, options: ReplayOptions): Promise<Result<ReplayProgress>>;
+  /** Makes the finished messages unreadable. Needs what a purge needs. */
+  eraseHistory(source: Source, validateOnly?: boolean): Promise<Result>;
   /** A page of unfinished messages, by partition and offset. Needs READ and feature level 3. */
   browse(source: Source, options: BrowseOptions): Promise<Result<BrowsedPage>>;
 

@@ -7,6 +7,7 @@ import type { Caller, Security } from '../../security/index.ts';
 import { Forwarding, Redrive } from '../forwarding/index.ts';
 import type { ForwardingContext } from '../forwarding/index.ts';
 import { HalfMessages } from '../half/index.ts';
+import { HistoryService } from '../history/index.ts';
 import { Lookup, TraceStore } from '../lookup/index.ts';
 import type { Messages, MessageService } from './api.ts';
 import { Deduplication } from './deduplication.ts';
@@ -24,6 +25,7 @@ export class NodeMessages implements MessageService {
   readonly #security: Security;
   readonly #forwarding: Forwarding;
   readonly #redrive: Redrive;
+  readonly #history: HistoryService;
   readonly #browser: Browser;
   readonly #half: HalfMessages;
   readonly #dedupe: Deduplication;
@@ -35,6 +37,7 @@ export class NodeMessages implements MessageService {
     this.#security = security;
     this.#forwarding = new Forwarding(context);
     this.#redrive = new Redrive(context);
+    this.#history = new HistoryService(context);
     this.#dedupe = new Deduplication(context);
     this.#browser = new Browser(context);
     this.#half = new HalfMessages(context, security.authorizer);
@@ -54,6 +57,21 @@ export class NodeMessages implements MessageService {
         return result;
       },
       browse: (source, options) => this.#browser.page(access, source, options),
+      history: (source, options) => this.#history.list(access, source, options),
+      replay: async (source, options) => {
+        const result = await this.#history.replay(access, source, options);
+        if (result.kind === 'ok' && result.value.replayed > 0 && options.dryRun !== true)
+          audit.change(caller, request, {
+            change: `replay ${result.value.replayed} messages to queue ${source.topic}`,
+          });
+        return result;
+      },
+      eraseHistory: async (source, validateOnly = false) => {
+        const result = await this.#history.erase(access, source, validateOnly);
+        if (result.kind === 'ok' && !validateOnly)
+          audit.change(caller, request, { change: `erase the history of queue ${source.topic}` });
+        return result;
+      },
       prepare: (group, topic, message, options = {}) => this.#half.prepare(access, group, topic, message, options),
       decide: (group, id, decision) => this.#half.decide(access, group, id, decision),
       checkBacks: (group, options) => this.#half.checkBacks(access, group, options),

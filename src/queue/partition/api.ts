@@ -26,6 +26,7 @@ import type {
 import type { JobQuery, JobStatus } from './report-reader.ts';
 import type { SealableLeader } from './seal.ts';
 import type { ForwardCheck } from './forward-check.ts';
+import type { PartitionHistory } from './history-api.ts';
 
 /** The group name of a queue's only subscription. */
 export const QUEUE_GROUP = '';
@@ -164,6 +165,7 @@ export interface Subscription {
 /** A queue partition that this node leads. */
 export interface QueueLeader extends SealableLeader {
   readonly partition: Partition;
+  readonly history: PartitionHistory;
   /** Null until a message has had a deduplication id. */
   readonly dedupe: Deduplicator | null;
   /** Call it before the leader's first turn. */

@@ -31,13 +31,15 @@ export type ControlEntry =
   | { readonly kind: 'note'; readonly id: number; readonly key: string; readonly value: Uint8Array | null }
   | { readonly kind: 'subscribe'; readonly id: number; readonly group: string; readonly start: number }
   | { readonly kind: 'unsubscribe'; readonly id: number }
+  /** Removes the finished messages up to this finish time and offset from the history. */
+  | { readonly kind: 'forget'; readonly id: number; readonly time: number; readonly offset: number }
   | { readonly kind: 'totals'; readonly id: number; readonly totals: Totals }
   /** From feature level 3. */
   | { readonly kind: 'reports'; readonly id: number; readonly reports: readonly Report[] }
   /** Unfinished messages that were copied forward: their batch, without the finished records, and their state. */
   | { readonly kind: 'copy'; readonly id: number; readonly batch: Uint8Array; readonly runs: readonly Run[] };
 
-const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy', 'reports', 'dedupe'] as const;
+const KINDS = ['changes', 'note', 'subscribe', 'unsubscribe', 'totals', 'copy', 'reports', 'dedupe', 'forget'] as const;
 const TARGETS: readonly Change['state'][] = ['done', ...MESSAGE_STATES];
 /** From feature level 3, a multiple of this is added to the cause of a delivery that does not count. */
 const UNCOUNTED_UNIT = 128;
@@ -110,6 +112,9 @@ function writeEntry(encoder: Encoder, entry: ControlEntry): void {
       return;
     case 'dedupe':
       return writeDedupeEvent(encoder, entry.event);
+    case 'forget':
+      encoder.number(entry.time);
+      return encoder.number(entry.offset);
     case 'totals':
       return writeTotals(encoder, entry.totals);
     case 'reports':
@@ -135,6 +140,8 @@ function readEntry(decoder: Decoder): ControlEntry {
       return { kind, id };
     case 'dedupe':
       return { kind, id, event: readDedupeEvent(decoder) };
+    case 'forget':
+      return { kind, id, time: decoder.number(), offset: decoder.number() };
     case 'totals':
       return { kind, id, totals: readTotals(decoder) };
     case 'reports':

@@ -14,3 +14,4 @@ export type { JobQuery, JobStatus } from './report-reader.ts';
 export { resultsMsOf, subscriptionPolicy } from './policy.ts';
 export { bytesMaxOf, messageBytes, PATH_MAX } from './forward-check.ts';
 export { NodeQueueEngine } from './node-queue-engine.ts';
+export type { Copier, FinishedMessage, HistoryFilter, PartitionHistory, ReplayRange } from './history-api.ts';

@@ -16,6 +16,7 @@ import type { QueueLeader, Subscription } from './api.ts';
 import { buildQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import { hostDeduplicator } from './dedupe-host.ts';
+import { LedHistory } from './led-history.ts';
 import { LedSubscription } from './led-subscription.ts';
 import type { SubscriptionHost } from './led-subscription.ts';
 import { MessageReader } from './message-reader.ts';
@@ -63,6 +64,7 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   readonly clock: Clock;
   readonly term: number;
   readonly reader: MessageReader;
+  readonly history: LedHistory = new LedHistory(this);
   readonly schedule: () => void;
   readonly onDamage: (error: IndexDamaged) => void;
   readonly #options: LeaderOptions;

@@ -7,6 +7,7 @@
 import { readBatchHeader, readControlBatch } from '../../../storage/batch/index.ts';
 import { applyToMessages, DedupeState } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
+import { isReplayBatch, replayedOffset } from '../../message/index.ts';
 import { Decoder, Encoder, Pager } from '../index-store/index.ts';
 import type { PagerPosition, PageWrites } from '../index-store/index.ts';
 import { SubscriptionState } from '../machine/index.ts';
@@ -223,7 +224,14 @@ export class PartitionState {
 }
 
 function publish({ state, shape, group, start }: StoredSubscription, batch: MessageBatch, ids: IdUse): void {
+  const isReplay = isReplayBatch(batch.bytes, batch.header);
   for (const run of batch.runs(shape, group === QUEUE_GROUP ? null : group, ids)) {
+    if (isReplay)
+      for (const { headers } of batch.records.slice(
+        run.first - batch.header.baseOffset,
+        run.last + 1 - batch.header.baseOffset,
+      ))
+        state.history.remove(replayedOffset(headers) ?? -1);
     if (run.last < start) continue;
     run.first = Math.max(run.first, start);
     if (batch.header.transactional) {
@@ -240,6 +248,7 @@ export function applyEntry(subscription: StoredSubscription, entry: ControlEntry
   subscription.reports.apply(entry, position);
   if (entry.kind === 'changes') for (const change of entry.changes) state.apply(change);
   else if (entry.kind === 'totals') state.totals = entry.totals;
+  else if (entry.kind === 'forget') state.history.forget(entry);
   else if (entry.kind === 'copy') applyCopy(subscription, entry.batch, entry.runs, position);
   else if (entry.kind === 'note' && entry.value !== null) notes.set(entry.key, entry.value);
   else if (entry.kind === 'note') notes.delete(entry.key);

@@ -8,6 +8,7 @@ import {
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { millisecondsOrNull } from '../../platform/units/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 
@@ -53,6 +54,7 @@ export function subscriptionPolicy(
     deadLetterTopic: text('queue.dead.letter.topic') || defaultDeadLetterTopic(topic.name, group),
     forwardTopic: text('queue.forward.topic') || null,
     ttlMs: limit('queue.ttl.ms'),
+    historyMs: millisecondsOrNull(text('queue.history')) ?? 0,
     lengthMax: limit('queue.max.length'),
     bytesMax: limit('queue.max.bytes'),
     countsValueBytes: text('queue.max.bytes.counted') === 'values',

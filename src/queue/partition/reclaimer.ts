@@ -68,6 +68,7 @@ export class Reclaimer {
 
   async #run(): Promise<void> {
     this.#running = true;
+    if (this.#leader.history.hasExpired()) await this.#leader.history.expire();
     if (this.#leader.partition.settings.queue === 'subscriptions') await this.#applyRetention();
     else while (await this.#guard(() => this.#reclaimStep()));
     this.#running = false;
@@ -111,7 +112,9 @@ export class Reclaimer {
 
   #retainers(stored: StoredSubscription): readonly Retainer[] {
     const { dedupe } = this.#leader;
-    return [reportRetainer(this.#leader, stored), ...(dedupe === null ? [] : [dedupe])];
+    const { history } = stored.state;
+    const kept = { neededFrom: () => history.firstLocation, bytes: () => history.bytes };
+    return [reportRetainer(this.#leader, stored), kept, ...(dedupe === null ? [] : [dedupe])];
   }
 
   /** Resolves to whether it made progress. */
@@ -122,20 +125,48 @@ export class Reclaimer {
     // The commit spreads the work over turns.
     if (stored.reports.expire(this.#leader.clock.wallNow(), log.logStart)) return this.#leader.commit();
     const retainers = this.#retainers(stored);
+    const { erasedEnd } = this.#leader.history;
+    if (erasedEnd > log.logStart && erasedEnd <= this.#limit()) return this.#eraseStep(stored, retainers, erasedEnd);
     const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
     const limit = Math.min(this.#limit(), this.#leader.state.applied, ...held);
     const ends = log.closedSegmentEnds().filter((end) => end > log.logStart && end <= limit);
     const [firstEnd] = ends;
-    if (firstEnd === undefined) return null;
-    const oldest = Math.min(this.#firstOriginal(stored.state)?.location ?? Infinity, stored.state.lowest('copied'));
-    const needed = Math.min(oldest, ...retainers.map((each) => each.neededFrom()));
+    if (firstEnd === undefined) return this.#sweepStep(stored, retainers);
+    const needed = Math.min(this.#oldest(stored), ...retainers.map((each) => each.neededFrom()));
     if (firstEnd <= needed) return this.#advance(ends.findLast((end) => end <= needed) ?? firstEnd);
-    const live = retainers.reduce((sum, each) => sum + each.bytes(), stored.state.bytes());
     const behind = retainers.find((each) => each.neededFrom() < firstEnd);
-    const finished = log.sizeBytes - live;
-    return finished > Math.max(live, SLACK_SEGMENTS * log.settings.segmentBytesMax)
+    return this.#isMostlyFinished(stored, retainers)
       ? (behind?.repeat?.(firstEnd) ?? this.#copy(stored, firstEnd))
       : null;
+  }
+
+  /** Copies old unfinished messages while the history holds the log start. */
+  #sweepStep(stored: StoredSubscription, retainers: readonly Retainer[]): Promise<boolean> | null {
+    if (stored.state.history.bytes === 0 || !this.#isMostlyFinished(stored, retainers)) return null;
+    const limit = this.#limit();
+    const closedEnd = this.#leader.partition.replica.log.closedSegmentEnds().findLast((end) => end <= limit);
+    const end = closedEnd === undefined ? 0 : this.#leader.history.sweepEnd(closedEnd);
+    return this.#oldest(stored) < end ? this.#copy(stored, end) : null;
+  }
+
+  /** Moves the log start to `end` whatever that costs, so that the finished records below it cannot be read. */
+  #eraseStep(stored: StoredSubscription, retainers: readonly Retainer[], end: number): Promise<boolean> | null {
+    if (this.#oldest(stored) < end) return this.#copy(stored, end);
+    if (stored.state.history.firstLocation < end) return this.#leader.history.forgetAll(stored.group);
+    const behind = retainers.find((each) => each.neededFrom() < end);
+    return behind === undefined ? this.#advance(end) : (behind.repeat?.(end) ?? null);
+  }
+
+  #isMostlyFinished({ state }: StoredSubscription, retainers: readonly Retainer[]): boolean {
+    const { log } = this.#leader.partition.replica;
+    const live = retainers.reduce((sum, each) => sum + each.bytes(), state.bytes());
+    const finished = log.sizeBytes - live;
+    return finished > Math.max(live, SLACK_SEGMENTS * log.settings.segmentBytesMax);
+  }
+
+  /** The lowest location of an unfinished message. */
+  #oldest(stored: StoredSubscription): number {
+    return Math.min(this.#firstOriginal(stored.state)?.location ?? Infinity, stored.state.lowest('copied'));
   }
 
   /** The oldest run that is still stored where it was published. */

@@ -46,6 +46,16 @@ export const QUEUE_RULES = {
   queueControl: whole(checkControl, (denial) => denial),
   /** The service also requires write on the origin of each message. */
   queueRedrive: whole(checkTopic, (denial) => denial),
+  queueHistory: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
+  queueReplay: whole(
+    (request, access) =>
+      checkRead(request, access) ?? (request.dryRun ? null : check(access, 'write', 'topic', request.topic)),
+    (denial) => denial,
+  ),
+  queueEraseHistory: whole(
+    (request, access) => checkControl({ ...request, action: 'purge' }, access),
+    (denial) => denial,
+  ),
   messageFind: whole(checkTopic, (denial) => ({ ...denial, messages: [] })),
   messageTrace: whole(checkTopic, (denial) => ({ ...denial, events: [] })),
   queueDuplicates: whole(

@@ -2,6 +2,7 @@
 import type { MessageService } from '../../../../queue/message-service/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { controlHandler } from './control.ts';
+import { historyHandlers } from './history.ts';
 import { duplicatesHandler } from './duplicates.ts';
 import { inspectHandlers } from './inspect.ts';
 import { messageGetHandler } from './job-reports.ts';
@@ -17,6 +18,7 @@ export function queueHandlers(broker: QueueBroker, messages: MessageService): re
     controlHandler(broker),
     duplicatesHandler(broker, messages),
     ...lookupHandlers(broker, messages),
+    ...historyHandlers(broker, messages),
     ...halfMessageHandlers(broker, messages),
   ];
 }
