@@ -1,7 +1,7 @@
 /**
  * The form of one node setting: what it is called, what it may be, what it means. The table is in `settings.ts`.
  */
-import { millisecondsOrNull } from '../platform/units/index.ts';
+import { durationOrNull } from '../platform/units/index.ts';
 
 export type SettingKind =
   | {
@@ -54,7 +54,7 @@ const BYTES = /^(\d+)\s*(kib|mib|gib)$/i;
 const MULTIPLES: Readonly<Record<string, number>> = { kib: 1024, mib: 1024 ** 2, gib: 1024 ** 3 };
 
 function wholeOf(text: string, unit: string): number {
-  if (unit === 'ms' && !text.startsWith('-')) return millisecondsOrNull(text) ?? Number.NaN;
+  if (unit === 'ms' && /[a-z]/.test(text)) return durationOrNull(text) ?? Number.NaN;
   const match = unit === 'bytes' ? BYTES.exec(text) : null;
   if (match === null) return /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
   return Number(match[1]) * (MULTIPLES[(match[2] ?? '').toLowerCase()] ?? Number.NaN);

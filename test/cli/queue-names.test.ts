@@ -2,10 +2,13 @@
 import { Command } from 'commander';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
-import { sendToQueue } from '../../src/cli/commands/queue-messages.ts';
+import * as dlq from '../../src/cli/commands/dlq.ts';
+import { traceMessage } from '../../src/cli/commands/message.ts';
+import { peekQueue, sendToQueue } from '../../src/cli/commands/queue-messages.ts';
+import * as queues from '../../src/cli/commands/queue.ts';
 import { addQueueCommands } from '../../src/cli/program-queues.ts';
 import { withQueueNames } from '../../src/cli/program-shared.ts';
-import { storedTopic } from '../../src/cli/stored-names.ts';
+import { storedMessageId, storedQueue, storedTopic } from '../../src/cli/stored-names.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { serveApi } from '../simulation/http-api-rig.ts';
 import { cannedContext } from './canned-context.ts';
@@ -40,15 +43,47 @@ async function inContext(format, work) {
   return { result, text: output(), notes: notes.join('\n') };
 }
 
-function cli(line, format = 'table') {
-  return inContext(format, (context) => {
-    const program = new Command().exitOverride();
-    addQueueCommands(program, (command, given) => {
-      const work = withQueueNames(command, given);
-      command.action(async () => void (await work(context, command.args, command.opts())));
-    });
-    return program.parseAsync(Array.isArray(line) ? line : line.split(' '), { from: 'user' });
+/** The program would import each command when it runs, which the simulator does not allow. */
+const COMMANDS = {
+  list: (context, _name, options) => queues.listQueues(context, options),
+  create: queues.createQueue,
+  describe: queues.describeQueue,
+  subscribe: queues.subscribeGroup,
+  purge: queues.purgeQueue,
+  delete: queues.deleteQueue,
+  send: (context, name, options, message) => sendToQueue(context, name, message, options),
+  peek: peekQueue,
+  'dlq list': dlq.listDeadLetterQueues,
+  'dlq show': dlq.showDeadLetters,
+  'dlq redrive': dlq.redriveDeadLetters,
+  'message trace': traceMessage,
+};
+const STORED = { queue: storedQueue, 'message-id': storedMessageId };
+
+function parse(words, run) {
+  const program = new Command().exitOverride();
+  let result;
+  addQueueCommands(program, (command) => {
+    const work = withQueueNames(command, async (_context, args) => args);
+    command.action(() => void (result = run(command, work)));
   });
+  program.parse(words, { from: 'user' });
+  return result;
+}
+
+function cli(line, format = 'table') {
+  return parse(Array.isArray(line) ? line : line.split(' '), (command) =>
+    inContext(format, async (context) => {
+      const [[given, message], options] = [command.args, command.opts()];
+      const name = (await STORED[command.registeredArguments[0]?.name()]?.(context, given, options.vhost)) ?? given;
+      return (COMMANDS[`${command.parent.name()} ${command.name()}`] ?? COMMANDS[command.name()])(
+        context,
+        name,
+        options,
+        message,
+      );
+    }),
+  );
 }
 
 const json = async (line) => JSON.parse((await cli(line, 'json')).text);
@@ -125,6 +160,19 @@ describe('names', () => {
     const { id } = await json('queue send mail:failed traced');
     expect((await cli(`message trace ${id.replace('q--mail-3a', 'mail:')}`)).text).toContain('published');
     expect((await inContext('json', (context) => storedTopic(context, 'mail:failed'))).result).toBe('q--mail-3afailed');
+  });
+
+  it.each([
+    ['queue send a:b x:y', ['q--a-3ab', 'x:y']],
+    ['dlq show a:b --vhost v', ['q--v--a-3ab']],
+    ['message trace a:b:0:17', ['q--a-3ab:0:17']],
+    ['queue subscribe a:b', ['q--a-3ab']],
+    ['queue create a:b', ['a:b']],
+  ])('reach the command as stored names: %s', async (line, expected) => {
+    const context = { access: { topicNames: async () => ['q--a-3ab', 'q--v--a-3ab'] } };
+    expect(await parse(line.split(' '), (command, work) => work(context, command.args, command.opts()))).toEqual(
+      expected,
+    );
   });
 
   it('are never guessed', async () => {

@@ -25,7 +25,7 @@ it('applies a profile below flags, and the current one only to its own cluster',
   });
   setProfile('prod', { bootstrap: 'a:1' });
   setProfile('prod', { timeout: '5' });
-  expect(() => setProfile('prod', { timeout: 'soon' })).toThrow('not a whole number');
+  expect(() => setProfile('prod', { timeout: 'soon' })).toThrow('not a duration');
   expect(statSync(file).mode & 0o777).toBe(0o600);
   useProfile('prod', false);
   expect(await optionsOf()).toEqual(['a:1', 5]);
