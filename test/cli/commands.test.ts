@@ -200,6 +200,8 @@ describe('names', () => {
     await cluster.world.complete(listTopics(context, {}));
     expect(JSON.parse(output())).toEqual({
       topic: 'orders',
+      displayName: 'orders',
+      vhost: '/',
       topicId: 'AAAAAAAAAAAAAAAAAAAAAQ',
       partitions: 2,
       replicationFactor: 2,

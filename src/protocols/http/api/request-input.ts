@@ -12,7 +12,7 @@ function describe({ type, path, message, schema }: ValueError, whole: string): s
   const field = path === '' ? whole : path.slice(1, 200).replaceAll('/', '.');
   if (type === ValueErrorType.ObjectRequiredProperty) return `${field} is required`;
   if (type === ValueErrorType.ObjectAdditionalProperties)
-    return `${field} is unknown; allowed: ${Object.keys(schema['properties'] ?? {}).join(', ')}`;
+    return `${field} is unknown; allowed: ${Object.keys(schema['properties'] ?? {}).join(', ') || 'none'}`;
   if (type !== ValueErrorType.Union) return `${field}: ${message.toLowerCase()}`;
   return `${field}: expected ${schema['x-expected'] ?? `${schema['anyOf'][0].type} or null`}`;
 }
