@@ -148,6 +148,19 @@ function sizes(
   return { bytes, skewOf };
 }
 
+const PARTITION_HEADERS = [
+  'partition',
+  'leader',
+  'term',
+  'replicas',
+  'isr',
+  'elr',
+  'high watermark',
+  'end offset',
+  'bytes',
+  'skew',
+];
+
 export async function describeTopic(context: CliContext, name: string): Promise<void> {
   const described = await describe(context, name);
   const { found: replicas, silent } = await leaderReplicas(context, described);
@@ -186,18 +199,6 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     partitions,
     bytes,
   };
-  const headers = [
-    'partition',
-    'leader',
-    'term',
-    'replicas',
-    'isr',
-    'elr',
-    'high watermark',
-    'end offset',
-    'bytes',
-    'skew',
-  ];
   const rows = partitions.map((each) => [
     each.partition,
     each.leader,
@@ -219,7 +220,7 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     ['size', bytesText(bytes)],
     ['configs', configText.length === 0 ? null : configText.join(' ')],
   ]);
-  await show(context, { value, items: partitions, table: () => `${head}\n\n${table(headers, rows)}` });
+  await show(context, { value, items: partitions, table: () => `${head}\n\n${table(PARTITION_HEADERS, rows)}` });
 }
 
 export async function deleteTopic(context: CliContext, name: string): Promise<void> {
