@@ -1,5 +1,6 @@
 /** Finds the topic behind a name that a user typed. A stored name always means itself. */
 import { QueueAdmin } from '../client/index.ts';
+import type { QueueDescription } from '../client/index.ts';
 import { invalidTopicName, queueOfTopic, topicOfQueue, topicOfQueueName } from '../cluster/metadata/index.ts';
 import { DEFAULT_VHOST } from '../cluster/metadata/routing/index.ts';
 import { queueNames } from '../operations/index.ts';
@@ -55,8 +56,8 @@ export async function unknownQueue({ access }: CliContext, topic: string, wanted
   return new CliError(EXIT.data, `unknown queue "${wanted.displayName}"${where}`, next);
 }
 
-export function namesOfQueue({ name }: { readonly name: string }): QueueNames {
-  return queueNames(name);
+export function namesOfQueue({ name, displayName, vhost }: QueueDescription): QueueNames {
+  return displayName === null || vhost === null ? queueNames(name) : { displayName, vhost };
 }
 
 /** Asks a node only if one of the names cannot be read from its topic. */

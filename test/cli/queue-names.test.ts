@@ -155,7 +155,11 @@ describe('names', () => {
       'purged 1 message from mail:failed (vhost shop)\n',
     );
     expect(await json('queue purge __private')).toMatchObject({ name: 'q--__private', displayName: '__private' });
-    expect((await json(`queue purge ${LONG}`)).name).toMatch(/-x[\da-f]{32}$/);
+    expect(await json(`queue purge ${LONG}`)).toMatchObject({
+      name: expect.stringMatching(/-x[\da-f]{32}$/),
+      displayName: LONG,
+    });
+    expect(await json('queue list --search 郵')).toMatchObject([{ displayName: LONG }]);
     await api.ok('PATCH /topics/q--mail-3afailed/configs', { 'queue.trace': 'true' });
     const { id } = await json('queue send mail:failed traced');
     expect((await cli(`message trace ${id.replace('q--mail-3a', 'mail:')}`)).text).toContain('published');

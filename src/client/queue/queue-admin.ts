@@ -42,6 +42,9 @@ export interface SubscriptionCounts extends Readonly<Record<PeekState, number>> 
 
 export interface QueueDescription {
   readonly name: string;
+  /** Its name and virtual host for AMQP and the other queue protocols. Null if the node is too old to report them. */
+  readonly displayName: string | null;
+  readonly vhost: string | null;
   /** `queue` or `subscriptions`. */
   readonly mode: string;
   readonly partitions: number;
@@ -70,11 +73,13 @@ function valuesOf(configs: Described['configs']): Readonly<Record<string, string
 }
 
 function description(
-  { topic, mode, partitions, configs, problem, subscriptions }: Described,
+  { topic, displayName, vhost, mode, partitions, configs, problem, subscriptions }: Described,
   now: number,
 ): QueueDescription {
   return {
     name: topic,
+    displayName,
+    vhost,
     mode,
     partitions,
     configs: valuesOf(configs),

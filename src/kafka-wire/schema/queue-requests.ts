@@ -106,6 +106,9 @@ export const queueDescribe = {
     ...STATUS,
     topics: struct('[]', {
       topic: 'string',
+      /** The queue's own name and virtual host. A truncated topic name does not reveal them. */
+      displayName: 'string? 1+ = null',
+      vhost: 'string? 1+ = null',
       mode: 'string',
       partitions: 'int32',
       configs: struct('[]', { name: 'string', value: 'string' }),

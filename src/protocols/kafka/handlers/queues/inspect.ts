@@ -1,9 +1,9 @@
 /** QueueDescribe and QueuePeek: what queues exist, their counts, and their unfinished messages. */
 import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
-import type { Topic } from '../../../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
-import { subscriptionStates } from '../../../../operations/queue-state/index.ts';
+import { queueNames, subscriptionStates } from '../../../../operations/queue-state/index.ts';
 import type { SubscriptionState } from '../../../../operations/queue-state/index.ts';
 import { MESSAGE_STATES } from '../../../../queue/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
@@ -33,9 +33,10 @@ function subscriptionOf(state: SubscriptionState): Subscription {
   };
 }
 
-function described(topic: Topic, subscriptions: Result<readonly SubscriptionState[]>): Described {
+function described(image: MetadataImage, topic: Topic, subscriptions: Result<readonly SubscriptionState[]>): Described {
   return {
     topic: topic.name,
+    ...queueNames(topic.name, image.routing),
     mode: queueMode(topic) ?? 'none',
     partitions: topic.partitions.length,
     configs: [...topic.configs].flatMap(([name, value]) =>
@@ -49,7 +50,8 @@ function described(topic: Topic, subscriptions: Result<readonly SubscriptionStat
 
 function describeHandler(broker: QueueBroker): ApiHandler {
   return apiHandler(API_TABLE.queueDescribe, async ({ topic: name, withCounts }, { caller, access }) => {
-    const { topicsByName } = broker.image();
+    const image = broker.image();
+    const { topicsByName } = image;
     const one = name === null ? null : topicsByName.get(name);
     if (one === undefined)
       return respond({ ...statusOf(broker, name, queueError('not-found', 'no such topic')), topics: [] });
@@ -60,7 +62,11 @@ function describeHandler(broker: QueueBroker): ApiHandler {
     const view = { ...broker, queues: broker.queues.as(caller, 'QueueDescribe'), mayDescribe };
     const topics = await Promise.all(
       wanted.map(async (topic) =>
-        described(topic, withCounts && queueMode(topic) !== null ? await subscriptionStates(view, topic) : ok([])),
+        described(
+          image,
+          topic,
+          withCounts && queueMode(topic) !== null ? await subscriptionStates(view, topic) : ok([]),
+        ),
       ),
     );
     return respond({ ...NO_ERROR, topics });
