@@ -76,7 +76,8 @@ function inTopic(topic: string): string {
 
 /** Writes a note for failed messages that are somewhere else. */
 export async function deadLetterPlaces(context: CliContext, name: string, group: string | undefined): Promise<Places> {
-  const { displayName, vhost, ...described } = await requireQueue(context, name);
+  const described = await requireQueue(context, name);
+  const { displayName, vhost } = described;
   const label = queueLabel({ displayName, vhost });
   const all = await new QueueAdmin(context.access.kafka).list();
   const queue = all.find((each) => each.name === name) ?? described;
