@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { freePorts } from '../../src/platform/runtime/free-ports.ts';
+import { freePorts } from '../../src/platform/runtime/port-reservation.ts';
 import { nodeRandom } from '../../src/platform/runtime/node-random.ts';
 import { serveReplica, VALUE_BYTES } from './replica.ts';
 import type { Load, Replica, ReplicaOptions } from './replica.ts';

@@ -11,7 +11,7 @@ import { connect } from 'node:net';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../raft/index.ts';
-import { freePorts } from '../../src/platform/runtime/index.ts';
+import { reservePorts } from '../../src/platform/runtime/index.ts';
 import type { CrashMode } from '../sim/index.ts';
 import { HarnessError } from './disk-image.ts';
 import { noHarm } from './harm.ts';
@@ -64,6 +64,7 @@ export class LiveCluster {
   readonly #handles = new Map<number, number>();
   readonly #harm = noHarm();
   #closed = false;
+  #releasePorts = (): void => undefined;
 
   private constructor(options: LiveClusterOptions, ports: readonly Ports[], links: Links) {
     this.#options = options;
@@ -92,14 +93,16 @@ export class LiveCluster {
 
   static async create(options: LiveClusterOptions): Promise<LiveCluster> {
     const { nodes, random } = options;
-    const free = await freePorts(portsNeeded(nodes) + 3 * nodes, HOST, random);
+    const { ports: free, release } = await reservePorts(portsNeeded(nodes) + 3 * nodes, HOST, random);
     const own = free.slice(0, 3 * nodes);
     const ports = Array.from({ length: nodes }, (_, index): Ports => {
       const [kafkaPort = 0, peerPort = 0, adminPort = 0] = own.slice(3 * index, 3 * index + 3);
       return { number: index + 1, kafkaPort, peerPort, adminPort };
     });
     const plan = { host: HOST, nodes: ports, ports: free.slice(3 * nodes), random: random.fork('links') };
-    return new LiveCluster(options, ports, new Links(plan));
+    const cluster = new LiveCluster(options, ports, new Links(plan));
+    cluster.#releasePorts = release;
+    return cluster;
   }
 
   /** 1, 2, … */
@@ -242,6 +245,7 @@ export class LiveCluster {
     for (const number of this.numbers()) this.node(number).resume();
     await this.#end(this.numbers());
     this.links.close();
+    this.#releasePorts();
   }
 
   async #end(numbers: readonly number[]): Promise<void> {

@@ -1,25 +1,21 @@
-/** Ports that nobody listens on, for clusters of real processes that may run beside each other. */
-import { createServer } from 'node:net';
+/** Base ports for clusters of real processes that run beside each other, above the range of `reservePorts`. */
+import { HIGHEST, isFree, tryListen } from '../../src/platform/runtime/free-ports.ts';
 
-const LOWEST = 20_000;
-const HIGHEST = 31_000;
 /** `up` takes its kafka, peer, protocol and admin ports at these distances from the base port, one a node. 600 is for embedded logs. */
 const DISTANCES = [0, 100, 200, 250, 255, 300, 305, 350, 400, 552, 600] as const;
+/** A process owns a base port while it listens at this distance from it. */
+const LOCK = 650;
+/** No two have a port in common, with up to five nodes each, or ten without further protocols. They end below Linux's ephemeral ports. */
+const BASES = Array.from({ length: 48 }, (_, index) => HIGHEST + 700 * Math.floor(index / 4) + 10 * (index % 4));
 
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ port, host: '127.0.0.1', exclusive: true }, () => server.close(() => resolve(true)));
-  });
-}
-
-/** A base port for `--base-port`: all ports that `nodes` nodes take from it are free now. */
+/** A base port for `--base-port`. The ports that `nodes` nodes take from it are free, and reserved until this process exits. */
 export async function freeBasePort(nodes: number): Promise<number> {
-  for (let attempt = 0; attempt < 200; attempt += 1) {
-    const base = LOWEST + Math.floor((Math.random() * (HIGHEST - LOWEST)) / 10) * 10;
+  for (const base of BASES) {
+    const lock = await tryListen(base + LOCK, '127.0.0.1');
+    if (lock === null) continue;
+    lock.unref();
     const ports = DISTANCES.flatMap((distance) => Array.from({ length: nodes }, (_, node) => base + distance + node));
-    const free = await Promise.all([...new Set(ports)].map(isFree));
+    const free = await Promise.all([...new Set(ports)].map((port) => isFree(port, '127.0.0.1')));
     if (free.every(Boolean)) return base;
   }
   throw new Error('no free ports');

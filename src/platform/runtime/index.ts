@@ -1,7 +1,6 @@
 /** The real ports' face: for `src/node/real-ports.ts`, the command line and their tests, nobody else. */
 export { optimizeEarly } from './early-optimization.ts';
-export { freePorts } from './free-ports.ts';
-export { reservePorts } from './port-reservation.ts';
+export { freePorts, reservePorts } from './port-reservation.ts';
 export { keepHeapRoom, heapGrowingPercent } from './heap-growth.ts';
 export { NodeClock } from './node-clock.ts';
 export { NodeHost } from './node-host.ts';

@@ -13,7 +13,7 @@ const BLOCKS = Math.floor((HIGHEST - LOWEST) / BLOCK);
 
 export interface PortReservation {
   readonly ports: readonly number[];
-  release(): void;
+  readonly release: () => void;
 }
 
 /** Rejects when too few ports are free. The reservation keeps no process alive. */
@@ -35,4 +35,9 @@ export async function reservePorts(count: number, host: string, random: Random):
   if (ports.length === count) return { ports, release };
   release();
   throw new Error(`${count} free ports wanted on ${host}, ${ports.length} found`);
+}
+
+/** Reserved until this process exits. */
+export async function freePorts(count: number, host: string, random: Random): Promise<readonly number[]> {
+  return (await reservePorts(count, host, random)).ports;
 }
