@@ -20,6 +20,8 @@ export interface GroupConfig {
   readonly electionTimeoutMax: Millis;
   /** quorum: how long a restarted voter waits to compare logs with absent voters. Absent: disks are trusted. */
   readonly compareWait?: Millis;
+  /** quorum: when the leader dies, the other voters campaign in turn, this far apart. Absent: each draws a random pause. */
+  readonly campaignSpacing?: Millis;
   /** isr: a follower that has not been caught up for this long leaves the ISR. */
   readonly lagMax: Millis;
   /** A leader whose disk completes no write for this long hands over. Never less than two election timeouts apply. */

@@ -2,12 +2,12 @@
  * Hints that a peer's process is dead (connection refused, or another incarnation answered).
  *
  * A hint makes things earlier and decides nothing: a voter that followed the suspect forgets its contact, so that it may
- * grant pre-votes, and asks for one itself after a seeded moment. Terms and votes stay the authority. Hints about one
+ * grant pre-votes, and asks for one itself after a pause. Terms and votes stay the authority. Hints about one
  * incarnation are worth less each time (a firewall's REJECT looks the same and must not make a cluster flap).
  */
-import { type Incarnation, millis, type NodeId } from './ids.ts';
+import { type Incarnation, type Millis, millis, type NodeId } from './ids.ts';
 import { electionPause } from './election.ts';
-import type { CoreState } from './state.ts';
+import { type CoreState, votersOf } from './state.ts';
 
 /** Notes the hint; false while the last one about this incarnation is too recent. */
 function accept(state: CoreState, peer: NodeId, incarnation: Incarnation | null): boolean {
@@ -29,5 +29,14 @@ export function onSuspect(state: CoreState, peer: NodeId): void {
   if (!accept(state, peer, state.peers.get(peer)?.incarnation ?? null)) return;
   role.leader = null;
   role.contactAt = null;
-  if (role.kind === 'follower') role.electionAt = electionPause(state);
+  if (role.kind === 'follower') role.electionAt = pauseAfter(state, peer);
+}
+
+/** Two random pauses can be close enough to split the vote, which costs several vote writes. Fixed turns are not. */
+function pauseAfter(state: CoreState, leader: NodeId): Millis {
+  const { campaignSpacing, self } = state.config;
+  if (campaignSpacing === undefined) return electionPause(state);
+  const before = (votersOf(state) ?? []).filter(({ node }) => node !== leader && node < self.node).length;
+  // The first waits a little too: a voter that has not had the hint yet would refuse its pre-vote.
+  return millis(state.now + before * campaignSpacing + campaignSpacing / 5);
 }

@@ -57,6 +57,7 @@ function groupConfig({ self, incarnation, ports, sizes }: GroupHost, settings: S
     electionTimeoutMin: millis(settings.electionTimeoutMs),
     electionTimeoutMax: millis(2 * settings.electionTimeoutMs),
     compareWait: millis(settings.compareWaitMs),
+    campaignSpacing: millis(60),
     lagMax: millis(10_000),
     diskStallTimeout: millis(20_000),
     appendBytesMax: byteCount(sizes.batchBytes),

@@ -1,0 +1,19 @@
+/** When the voters campaign after a hint that their leader is dead. */
+import { expect, it } from 'vitest';
+import { millis, nodeId } from '../../raft/index.ts';
+import { Bench } from './cluster/bench.ts';
+import { voter, voters } from './cluster/configs.ts';
+
+it('gives each surviving voter its own turn when campaigns are spaced', () => {
+  const pauses = [1, 4, 5].map((id) => {
+    const bench = new Bench({
+      voters: voters(1, 2, 3, 4, 5),
+      config: { self: voter(id), campaignSpacing: millis(50) },
+    });
+    const position = { prevOffset: 0, prevTerm: 0, termStart: 0, highWatermark: 0, logStart: 0 };
+    bench.receive(2, { kind: 'append', term: 2, progressId: 1, ...position, round: 0, terms: [], batches: [] });
+    bench.step({ kind: 'suspect', peer: nodeId(2) });
+    return bench.core.role.electionAt - bench.core.now;
+  });
+  expect(pauses).toEqual([10, 110, 160]);
+});
