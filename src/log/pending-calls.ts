@@ -2,8 +2,10 @@
 import { millis } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
 import { LogError } from './errors.ts';
+import { LinkedList } from './linked-list.ts';
+import type { Linked } from './linked-list.ts';
 
-export interface Call<Value = number> {
+export interface Call<Value = number> extends Linked {
   readonly resolve: (value: Value) => void;
   readonly reject: (error: unknown) => void;
   readonly signal: AbortSignal | undefined;
@@ -27,7 +29,7 @@ export function abortError(signal: AbortSignal, mayHaveCommitted = false): LogEr
 export class PendingCalls<Item extends Call<never>> {
   readonly #options: PendingCallsOptions<Item>;
   /** Oldest first, which is also the order of their deadlines. */
-  readonly #calls = new Set<Item>();
+  readonly #calls = new LinkedList<Item>();
   readonly #signals = new Map<AbortSignal, { readonly calls: Set<Item>; readonly listener: () => void }>();
   #timer: Timer | null = null;
 
@@ -40,7 +42,7 @@ export class PendingCalls<Item extends Call<never>> {
   }
 
   [Symbol.iterator](): Iterator<Item> {
-    return this.#calls.values();
+    return this.#calls[Symbol.iterator]();
   }
 
   has(call: Item): boolean {

@@ -42,8 +42,9 @@ export class Submitter implements SessionListener {
   readonly #outcomes: Outcomes;
   readonly #timeoutMs: number;
   readonly #writer = new PlainWriter(false);
-  /** Not yet in a batch. */
-  #queue = new Set<Submission>();
+  /** Not yet in a batch. Calls that have ended stay until they are half of it. */
+  #queue: Submission[] = [];
+  #endedInQueue = 0;
   /** Consecutive sequences. */
   #batches: Batch[] = [];
   #bytes = 0;
@@ -75,13 +76,13 @@ export class Submitter implements SessionListener {
         );
       this.#pending.add(call);
       this.#bytes += call.bytes.length;
-      this.#queue.add(call);
+      this.#queue.push(call);
       this.flushSoon();
     });
   }
 
   flushSoon(): void {
-    if (this.#flushing || this.#queue.size === 0) return;
+    if (this.#flushing || this.#queue.length === 0) return;
     this.#flushing = true;
     this.#group.host.ports.clock.defer(() => this.#flush());
   }
@@ -129,8 +130,16 @@ export class Submitter implements SessionListener {
   }
 
   readonly #dequeue = (call: Submission): void => {
-    if (!call.isSent && this.#queue.delete(call)) this.#bytes -= call.bytes.length;
+    if (call.isSent) return;
+    this.#bytes -= call.bytes.length;
+    this.#endedInQueue += 1;
+    if (2 * this.#endedInQueue >= this.#queue.length) this.#dropEnded();
   };
+
+  #dropEnded(): void {
+    if (this.#endedInQueue > 0) this.#queue = this.#queue.filter(({ settled }) => !settled);
+    this.#endedInQueue = 0;
+  }
 
   #encode(command: unknown): Buffer {
     const { maxEntryBytes } = this.#group.settings;
@@ -147,10 +156,11 @@ export class Submitter implements SessionListener {
   /** Without a leader the calls stay in the queue, where a timeout or an abort leaves no doubt. */
   #flush(): void {
     this.#flushing = false;
-    if (this.#group.stopped !== null || this.#group.leader === null || this.#resend !== null || this.#queue.size === 0)
-      return;
+    if (this.#group.stopped !== null || this.#group.leader === null || this.#resend !== null) return;
+    this.#dropEnded();
+    if (this.#queue.length === 0) return;
     if (this.#session === null) return this.#token === null ? this.#open() : undefined;
-    while (this.#queue.size > 0 && this.#batches.length < BATCHES_IN_FLIGHT) {
+    while (this.#queue.length > 0 && this.#batches.length < BATCHES_IN_FLIGHT) {
       const batch = { sequence: this.#nextSequence++, calls: this.#takeCalls(), proposals: 0 };
       this.#batches.push(batch);
       this.#send(this.#session, batch);
@@ -158,17 +168,15 @@ export class Submitter implements SessionListener {
   }
 
   #takeCalls(): Submission[] {
-    const calls: Submission[] = [];
+    let count = 0;
     let room = BATCH_BYTES;
     for (const call of this.#queue) {
       room -= COMMAND_HEADER_BYTES + call.bytes.length;
-      if (room < 0 && calls.length > 0) break;
+      if (room < 0 && count > 0) break;
       call.isSent = true;
-      calls.push(call);
+      count += 1;
     }
-    if (calls.length === this.#queue.size) this.#queue = new Set();
-    else for (const call of calls) this.#queue.delete(call);
-    return calls;
+    return this.#queue.splice(0, count);
   }
 
   #open(): void {
@@ -238,10 +246,10 @@ export class Submitter implements SessionListener {
   /** The calls that still wait go to a new session. */
   #leaveSession(): void {
     const calls = this.#batches.flatMap((batch) => batch.calls);
-    this.#queue = new Set([...calls, ...this.#queue]);
+    this.#queue = [...calls.filter(({ settled }) => !settled), ...this.#queue];
     for (const call of calls) {
       call.isSent = false;
-      if (call.settled) this.#dequeue(call);
+      if (call.settled) this.#bytes -= call.bytes.length;
     }
     for (const batch of this.#batches.splice(0)) batch.calls = [];
     this.#session = null;

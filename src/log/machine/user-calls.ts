@@ -11,6 +11,8 @@ export class UserCall implements Call<unknown> {
   deadline = 0;
   isSent = false;
   settled = false;
+  previous: this | null | undefined = undefined;
+  next: this | null | undefined = undefined;
   /** Lets the queue that holds the call drop it. */
   readonly onEnd: (call: never) => void;
 
