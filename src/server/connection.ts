@@ -400,6 +400,7 @@ export class ClientConnection implements ConnectionInfo {
   #onCongestion(isCongested: boolean, mayAdvance: boolean): void {
     if (this.#cause !== null) return;
     this.#session.onCongestion?.(isCongested);
+    if (!isCongested) this.turns.advance();
     if (mayAdvance) this.advance();
   }
 
@@ -412,6 +413,7 @@ export class ClientConnection implements ConnectionInfo {
     if (this.#cause !== null) return;
     this.#isInputOver = true;
     this.#session.onHangUp?.();
+    this.turns.advance();
     this.advance();
   }
 
@@ -513,6 +515,7 @@ export class ClientConnection implements ConnectionInfo {
     this.#log(cause);
     this.#session.flush?.();
     this.#session.onClose(cause);
+    this.turns.advance();
     this.#isWritable = false;
     this.login.close();
     this.#dropNext();

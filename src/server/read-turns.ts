@@ -10,7 +10,7 @@ const CLOSED = queueError('unavailable', 'the connection has closed');
 
 export interface Reader {
   readonly isClosed: boolean;
-  /** Call {@link ReadTurns.advance} when it may have become true, and when the reader closes. */
+  /** The connection calls {@link ReadTurns.advance} when congestion ends and when it closes. Call it for any other change. */
   mayRead(): boolean;
 }
 

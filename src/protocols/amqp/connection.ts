@@ -131,7 +131,6 @@ export class AmqpConnection implements Session<Command> {
 
   onCongestion(): void {
     for (const { consuming } of this.#channels.values()) consuming.updateCredit();
-    if (!this.#connection.isCongested) this.#server.turns.advance();
   }
 
   onBlocked(isBlocked: boolean): void {
@@ -164,7 +163,6 @@ export class AmqpConnection implements Session<Command> {
     if (isListening && kind !== 'done') this.#output.close(0, new AmqpError(reply, text), null);
     this.#release({ name: 'closed' });
     this.#output.flush();
-    this.#server.turns.advance();
   }
 
   consumers(): ConsumerInfo[] {

@@ -178,7 +178,6 @@ export class KafkaConnection implements Session<Buffer> {
     this.#connection.turns.run(this, bytes, read);
 
   onCongestion(): void {
-    if (!this.#connection.isCongested) this.#connection.turns.advance();
     if (this.#connection.isBacklogged) this.#connection.advance();
     else this.#startTurns();
   }
@@ -200,7 +199,6 @@ export class KafkaConnection implements Session<Buffer> {
       kind === 'done' && this.#connection.isGone && !this.#session.failed ? this.#takeReceivedProduces() : [];
     this.#closed = true;
     this.#throttle.close();
-    this.#connection.turns.advance();
     for (const turn of this.#turns.splice(0)) if (!turn.started) this.#account.release(turn.bytes);
     this.#startAfterClose(received);
     for (const callback of [...this.#gone.keys()]) callback();

@@ -82,7 +82,7 @@ export class Client extends RocketClient implements GroupClient, Producer, Reade
 
   /** Its queue locks stay until they expire, as in RocketMQ, unless an operator has closed it. */
   close(releasesLocks: boolean): void {
-    const { checkBacks, offsets, groups, turns } = this.#broker;
+    const { checkBacks, offsets, groups } = this.#broker;
     this.#unwatch();
     this.admission.close();
     checkBacks.leave(this);
@@ -93,7 +93,6 @@ export class Client extends RocketClient implements GroupClient, Producer, Reade
       this.leave(group);
     }
     for (const wake of this.#parked) wake();
-    turns.advance();
   }
 
   #onAccessChanged(): void {

@@ -102,10 +102,6 @@ export class RemotingSession implements Session<Frame> {
     if (this.#output.length > 0) this.#connection.write(this.#output.splice(0));
   }
 
-  onCongestion(isCongested: boolean): void {
-    if (!isCongested) this.#broker.turns.advance();
-  }
-
   /** What was received is still started, because a one-way send needs no response. */
   onHangUp(): void {}
 
