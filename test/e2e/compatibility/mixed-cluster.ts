@@ -1,5 +1,7 @@
 /** What the compatibility tests do with three nodes, each of which can run a different build. */
 import assert from 'node:assert/strict';
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { manualCluster } from '../../../chaos/live/manual-cluster.ts';
 import type { ManualCluster, RealNodeProcess } from '../../../chaos/live/manual-cluster.ts';
 import { runCommand } from '../command.ts';
@@ -93,7 +95,11 @@ export async function withMixedCluster(body: (cluster: MixedCluster) => Promise<
   try {
     await body(new MixedCluster(nodes));
   } catch (error) {
-    console.error(nodes.log);
+    await nodes.stopNodes('SIGKILL');
+    const kept = `${nodes.dataDir}-failed`;
+    cpSync(nodes.dataDir, kept, { recursive: true });
+    writeFileSync(join(kept, 'nodes.log'), NODES.map((id) => nodes.node(id).log).join('\n'));
+    console.error(`${nodes.log}\nThe data directories and logs are in ${kept}.`);
     throw error;
   } finally {
     await nodes.stop();

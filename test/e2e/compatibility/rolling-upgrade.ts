@@ -45,7 +45,14 @@ async function startLoad(cluster: MixedCluster): Promise<Map<string, NumberedPro
 async function verifyLoad(cluster: MixedCluster, load: Map<string, NumberedProducer>): Promise<void> {
   for (const [topic, producer] of load) {
     await producer.stop();
-    assert.deepEqual(complaints(await readAll(cluster.brokers, topic), producer.acknowledged, false), []);
+    const records = await readAll(cluster.brokers, topic);
+    for (const [partition, acknowledged] of producer.acknowledged.entries()) {
+      const offsets = records.filter((record) => record.partition === partition).map(({ offset }) => offset);
+      console.log(
+        `${topic}-${partition}: ${acknowledged} acknowledged, ${offsets.length} read, the last at ${offsets.at(-1)}`,
+      );
+    }
+    assert.deepEqual(complaints(records, producer.acknowledged, false), []);
     console.log(`${topic}: read back all ${producer.total} acknowledged records`);
   }
 }
