@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { get } from 'node:http';
 import { connect, Server } from 'node:net';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { HttpRequest, Listener } from '../../../src/platform/ports/index.ts';
 import { ListenError } from '../../../src/platform/ports/index.ts';
 import { NodeHttp } from '../../../src/platform/runtime/index.ts';
@@ -71,9 +71,16 @@ describe('NodeHttp', () => {
   });
 
   it('limits the time for a body, without the time in which the node does not read it', async () => {
-    const sleep = () => new Promise<void>((resolve) => setTimeout(resolve, 150));
-    listener = await new NodeHttp(50).listen('127.0.0.1', 0, async ({ target, readBody }) => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    // Time passes only here.
+    const sleep = async () => {
+      await new Promise(setImmediate);
+      vi.advanceTimersByTime(30_000);
+    };
+    listener = await new NodeHttp().listen('127.0.0.1', 0, async ({ target, readBody }) => {
       if (target === '/late') await sleep();
+      if (target === '/stalled') void sleep();
       const body = await readBody(1 << 20, (bytes) => (target === '/paused' && bytes < 70_000 ? sleep() : null));
       return { status: 200, contentType: 'a/b', body: `read ${body?.length}` };
     });
@@ -84,7 +91,7 @@ describe('NodeHttp', () => {
       );
       return /read \d+/.exec((await socket.toArray()).join(''))?.[0];
     };
-    const results = await Promise.all([post('/late', 500_000), post('/paused', 500_000), post('/', 10)]);
+    const results = [await post('/late', 500_000), await post('/paused', 500_000), await post('/stalled', 10)];
     expect(results).toEqual(['read 500000', 'read 500000', undefined]);
   });
 
