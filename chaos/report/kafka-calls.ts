@@ -16,6 +16,7 @@ import {
 } from '../../src/kafka-wire/index.ts';
 import { WireError } from '../../src/kafka-wire/index.ts';
 import type { ApiSchema } from '../../src/kafka-wire/index.ts';
+import type { ClientTraffic } from './node-recorder.ts';
 import type { Operation } from './picture.ts';
 
 /** The last ones are kept: a long run has very many. */
@@ -30,16 +31,6 @@ interface Call {
   operation: Operation;
 }
 
-/** Bytes that a process hands over; `who` is the client, whichever way they go. */
-export interface Bytes {
-  readonly at: number;
-  readonly who: string;
-  readonly node: string;
-  readonly connection: number;
-  readonly isRequest: boolean;
-  readonly data: Buffer;
-}
-
 export class KafkaCalls {
   readonly #codec = new WireCodec();
   /** By connection and direction. */
@@ -49,12 +40,12 @@ export class KafkaCalls {
   readonly all: Call[] = [];
 
   /** A line for each request or answer that is whole with these bytes. */
-  note(bytes: Bytes): readonly string[] {
+  note(bytes: ClientTraffic): readonly string[] {
     const lines = this.#frames(bytes).map((frame) => `${this.#frame(bytes, frame)}, ${frame.length} bytes`);
     return lines.length === 0 ? [`${bytes.data.length} bytes`] : lines;
   }
 
-  #frames({ connection, isRequest, data }: Bytes): readonly Buffer[] {
+  #frames({ connection, isRequest, data }: ClientTraffic): readonly Buffer[] {
     const key = `${connection} ${isRequest}`;
     const stream = this.#streams.get(key) ?? new FrameReader(FRAME_BYTES_MAX);
     this.#streams.set(key, stream);
@@ -64,7 +55,7 @@ export class KafkaCalls {
     return frames;
   }
 
-  #frame(bytes: Bytes, frame: Buffer): string {
+  #frame(bytes: ClientTraffic, frame: Buffer): string {
     try {
       return bytes.isRequest ? this.#request(bytes, frame) : this.#answer(bytes, frame);
     } catch (error) {
@@ -74,7 +65,7 @@ export class KafkaCalls {
     }
   }
 
-  #request({ at, who, node, connection }: Bytes, frame: Buffer): string {
+  #request({ at, who, node, connection }: ClientTraffic, frame: Buffer): string {
     const { apiKey, apiVersion: version, correlationId } = readRequestStart(frame);
     const schema = SERVED_APIS.find((served) => served.schema.key === apiKey)?.schema ?? null;
     const api = schema?.name ?? `API ${apiKey}`;
@@ -86,7 +77,7 @@ export class KafkaCalls {
     return `${api} v${version}, request ${correlationId}`;
   }
 
-  #answer({ at, connection }: Bytes, frame: Buffer): string {
+  #answer({ at, connection }: ClientTraffic, frame: Buffer): string {
     const correlationId = frame.length < 4 ? null : frame.readInt32BE(0);
     const key = `${connection} ${correlationId}`;
     const call = this.#open.get(key);
