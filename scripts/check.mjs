@@ -1,12 +1,11 @@
 /**
- * `npm run check`: everything that must hold, and exactly what CI runs after building.
+ * `npm run check`: what `npm test` runs after building. CI adds `npm run chaos:check` and the browser tests.
  *
  *   1  build, if it is stale          the tests import the product from it
  *   2  types, lint, format, proto,    two at a time: they share no state
  *      and tools                      arrows, tidy, and the rules on planted violations
  *   3  four lanes                     e2e, whose real processes mostly wait; package, at lower priority; and at the lowest,
- *                                     simulation and chaos:check, which fill the idle time. Unit, scripts and properties
- *                                     take the first lane that is free.
+ *                                     simulation, and unit with scripts and properties, which fill the idle time
  *
  * Each lane of stage 3 has one worker, because V8 needs about a minute of CPU to compile the simulator in each process.
  *
@@ -38,7 +37,6 @@ const background = (nice, step) => ({ ...step, nice });
 
 const simulated = background(10, tests('simulation'));
 const units = background(10, tests('unit', 'scripts', 'properties'));
-const chaos = background(10, tool('chaos:check', 'dist/lib/chaos/main.js', 'check', '--jobs', '1'));
 
 /** Each stage runs `lanes` of its steps at a time. */
 const stages = [
@@ -56,7 +54,7 @@ const stages = [
   },
   {
     lanes: 4,
-    entries: fast ? [simulated, units] : [tests('e2e'), background(5, tests('package')), simulated, chaos, units],
+    entries: fast ? [simulated, units] : [tests('e2e'), background(5, tests('package')), simulated, units],
   },
 ];
 

@@ -1,5 +1,5 @@
 /**
- * `chaos check`: what `npm test` runs of this suite.
+ * `chaos check`: what CI runs of this suite.
  *
  * ```
  *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ seeds of this commit: default, then log
