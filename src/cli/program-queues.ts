@@ -164,6 +164,18 @@ function addLookupCommands(message: Command, on: On): void {
     .argument('<key>')
     .option('-n, --max <count>', 'most messages to show (default 10)', wholeNumber('--max', 1, 1000));
   on(find, async (context, [name = '', key = ''], options) => (await load()).findMessages(context, name, key, options));
+  const show = withGroup(
+    common(
+      message
+        .command('show')
+        .description("show a message's state, errors, progress and result")
+        .argument('<message-id>'),
+    ),
+  );
+  examples(show, ['message show emails.dlq:0:17']);
+  on(show, async (context, [id = ''], options) =>
+    (await import('./commands/message-show.ts')).showMessage(context, id, options),
+  );
   const trace = common(
     message.command('trace').description('show what happened to a message').argument('<message-id>'),
   );
@@ -177,5 +189,5 @@ export function addQueueCommands(program: Command, on: On): void {
   addSubscribe(queue, on);
   addQueueMessages(queue, on);
   addDeadLetterCommands(program.command('dlq').description('inspect and redrive dead letters'), on);
-  addLookupCommands(program.command('message').description('find and trace the messages of a queue'), on);
+  addLookupCommands(program.command('message').description('show, find and trace the messages of a queue'), on);
 }

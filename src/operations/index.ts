@@ -18,3 +18,6 @@ export { GROUP_REASONS, PARTITION_REASONS } from './reasons.ts';
 export { recordFromJson, recordJson } from './record-json.ts';
 export { planSeek } from './seek.ts';
 export { configValue, timeOrNull } from './typed-values.ts';
+export { FAILURE_SAMPLE, FAILURE_STATES, groupFailures } from './failures.ts';
+export type { SampledMessage } from './failures.ts';
+export { reportJson } from './report-json.ts';

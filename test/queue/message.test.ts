@@ -64,7 +64,15 @@ describe('attributes', () => {
   });
 
   test('dead-letter headers are read back', () => {
-    const letter = { origin: { topic: 't', partition: 2, offset: 9 }, group: 'g', reason: 'attempts', attempts: 17 };
+    const error = { attempt: 17, time: 5, name: 'Error', message: 'a\nb', stack: null, worker: 'w' };
+    const letter = {
+      origin: { topic: 't', partition: 2, offset: 9 },
+      group: 'g',
+      reason: 'attempts',
+      attempts: 17,
+      error,
+      errors: [error],
+    };
     expect(readDeadLetter(deadLetterHeaders(letter))).toEqual(letter);
     expect(readDeadLetter([])).toBeNull();
   });

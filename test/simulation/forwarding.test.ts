@@ -256,6 +256,8 @@ describe('dead letters', () => {
         group: null,
         reason: 'attempts',
         attempts: 2,
+        error: expect.objectContaining({ attempt: 2, name: 'Released' }),
+        errors: [expect.objectContaining({ attempt: 1 }), expect.objectContaining({ attempt: 2 })],
       });
       expect(headerText(letters[0]?.headers ?? [], HEADERS.ttl)).toBeNull();
       await rig.ok(rig.send('jobs.dlq', 'no origin'));

@@ -8,6 +8,7 @@ import {
   receiveMessages,
   settleMessages,
 } from '../../src/client/index.ts';
+import { serveApi } from './http-api-rig.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
 
@@ -204,7 +205,7 @@ it('refuses an oversized or malformed report, and stores none for a stale receip
   });
 });
 
-it('keeps errors and results through reclaim, a wiped replica and a failover, and then frees their disk space', async () => {
+it('keeps errors and results through reclaim, a wiped replica and a failover, and then forgets them', async () => {
   await story({ nodes: 3, ...SMALL }, async ({ stage, cluster, client, run, pass }) => {
     const queue = await run(client.queue('q', { keepResults: '50s', retry: ['1d'] }));
     const worker = queue.work((job) => (job.text() === 'bad' ? Promise.reject(new Error('boom')) : job.offset));
@@ -238,7 +239,39 @@ it('keeps errors and results through reclaim, a wiped replica and a failover, an
     await pass(50_000);
     await run(queue.cancel(sent[0]));
     await pass(1000);
-    expect(rig.queue.stored.reports.bytes).toBeLessThan(200);
+    expect([rig.queue.stored.reports.outcome(sent[1].offset), await run(queue.get(sent.at(-1)))]).toEqual([null, null]);
+  });
+});
+
+it('takes reports over HTTP, and groups the failures of a queue and its dead letters by error', async () => {
+  await story({}, async ({ cluster, client, run, pass }) => {
+    const { ok, send, begin } = serveApi(cluster);
+    const queue = await run(client.queue('q', { keepResults: '1h' }));
+    await run(queue.sendBulk(upTo(6).map((value) => ({ value }))));
+    const { messages } = await ok('POST /queues/q/receive?max=6');
+    const settle = (at, body) => send('POST /queues/q/settle', { receipts: [messages[at].receipt], ...body });
+    const job = (at) => `GET /queues/q/job?partition=0&offset=${messages[at].offset}`;
+    for (const [at, action] of ['retry', 'reject', 'bury'].entries())
+      await settle(at, { action, error: { message: `user ${at}: 503` } });
+    await settle(3, { action: 'retry', error: { message: 'user 3: 404' } });
+    await settle(4, { action: 'reject' });
+    await settle(5, { action: 'renew', progress: 0.5 });
+    expect(await ok(job(5))).toMatchObject({ state: 'acquired', progress: 0.5, result: null });
+    expect(await settle(5, { progress: 1 })).toMatchObject({ status: 400 });
+    expect(await settle(5, { result: 'x'.repeat(70_000) })).toMatchObject({ status: 413 });
+    const waiting = begin(`${job(5)}&wait=10s`);
+    await pass(1000);
+    await settle(5, { result: { sent: true } });
+    expect(await run(waiting)).toMatchObject({ state: 'completed', result: { sent: true } });
+    expect(await send('GET /queues/q/job?partition=0&offset=999')).toMatchObject({ status: 404 });
+    expect(await ok('GET /queues/q/failures')).toMatchObject({
+      complete: true,
+      groups: [
+        { message: 'user 2: 503', count: 3, retrying: 1, buried: 1, deadLettered: 1 },
+        { message: 'user 3: 404', count: 1 },
+        { name: 'rejected', deadLettered: 1, example: { topic: 'q.dlq' } },
+      ],
+    });
   });
 });
 

@@ -16,7 +16,7 @@ import type {
   SettleAction,
   SettleOutcome,
 } from '../../client/index.ts';
-import { invalidHeaders, optionHeaders } from '../../message/index.ts';
+import { errorSummary, invalidHeaders, optionHeaders, readErrors } from '../../message/index.ts';
 import { queueLabel } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -150,7 +150,7 @@ export async function peekQueue(context: CliContext, name: string, options: Peek
   const messages = await peekStates(context, await requireSource(context, name, options), options);
   const items = messages.map((message) => {
     const { state, attempts, priority, timeLeftMs } = message;
-    return { ...messageJson(name, message), state, attempts, priority, timeLeftMs };
+    return { ...messageJson(name, message), state, attempts, priority, timeLeftMs, errors: readErrors(message.errors) };
   });
   const rows = messages.map(({ state, attempts, priority, timeLeftMs, key, value }, at) => [
     items[at]?.id ?? null,
@@ -160,7 +160,8 @@ export async function peekQueue(context: CliContext, name: string, options: Peek
     timeLeftMs === 0 ? null : durationText(timeLeftMs),
     preview(key),
     preview(value),
+    items[at]?.errors.slice(-1).map((error) => preview(Buffer.from(errorSummary(error))))[0] ?? null,
   ]);
-  const headers = ['id', 'state', 'attempts', 'priority', 'time left', 'key', 'value'];
+  const headers = ['id', 'state', 'attempts', 'priority', 'time left', 'key', 'value', 'last error'];
   await show(context, listing(items, 'no messages', headers, rows));
 }

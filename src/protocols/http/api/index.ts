@@ -16,6 +16,7 @@ import { CLUSTER_ENDPOINTS } from './endpoints/cluster.ts';
 import { CONNECTION_ENDPOINTS } from './endpoints/connections.ts';
 import { DEFINITION_ENDPOINTS } from './endpoints/definitions.ts';
 import { GROUP_ENDPOINTS } from './endpoints/groups.ts';
+import { JOB_ENDPOINTS } from './endpoints/jobs.ts';
 import { MESSAGE_LIST_ENDPOINTS } from './endpoints/message-lists.ts';
 import { MESSAGE_ENDPOINTS } from './endpoints/messages.ts';
 import { QUEUE_ENDPOINTS } from './endpoints/queues.ts';
@@ -40,6 +41,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...QUEUE_ENDPOINTS,
   ...MESSAGE_ENDPOINTS,
   ...MESSAGE_LIST_ENDPOINTS,
+  ...JOB_ENDPOINTS,
   ...ROUTING_ENDPOINTS,
   ...CONNECTION_ENDPOINTS,
   ...DEFINITION_ENDPOINTS,

@@ -26,6 +26,7 @@ import {
 import * as schemas from '../schemas/index.ts';
 import { Count, Done, Duration, input, MessageId, oneOf, Page, SubscriptionGroup } from '../schemas/index.ts';
 import { hasEnded } from '../sessions.ts';
+import { settleReport } from '../settle-report.ts';
 import { asConsumer, parseEach, produceAll, rawRecord } from './records.ts';
 
 const WAIT_MS_MAX = 60_000;
@@ -69,10 +70,14 @@ function shown<Message extends StoredMessage, More>(
 }
 
 export function shownPeeked(call: ApiCall, messages: readonly PeekedMessage[], topic?: string) {
-  const more = ({ state, cause, attempts, priority, dueAt, lockLeftMs, headers }: PeekedMessage) => {
+  const more = ({ state, cause, attempts, priority, dueAt, lockLeftMs, headers, errors = [] }: PeekedMessage) => {
     const letter = readDeadLetter(headers);
-    const deadLetter = letter && { ...letter, origin: { ...letter.origin, ...namesOf(call, letter.origin.topic) } };
-    return { state, cause, attempts, priority, dueAt, lockLeftMs, deadLetter };
+    const deadLetter = letter && {
+      ...letter,
+      errors: [...letter.errors],
+      origin: { ...letter.origin, ...namesOf(call, letter.origin.topic) },
+    };
+    return { state, cause, attempts, priority, dueAt, lockLeftMs, errors: [...errors], deadLetter };
   };
   return shown(call, messages, more, topic);
 }
@@ -166,8 +171,11 @@ const settle = endpoint({
   returns: schemas.Settled,
   async handle(call) {
     const [receipts, settlement] = [call.body.receipts.map(parseReceipt), settlementOf(call.body)];
+    const report = settleReport(call, call.body);
     const queues = await queuesOf(call);
-    const outcomes = await Promise.all(receipts.map((receipt) => queues.settle(sourceOf(call), receipt, settlement)));
+    const outcomes = await Promise.all(
+      receipts.map((receipt) => queues.settle(sourceOf(call), { ...receipt, report }, settlement)),
+    );
     const results = outcomes.map((each) => (each.kind === 'ok' ? 'ok' : each.code));
     const failed = outcomes.find((each) => each.kind === 'error');
     if (failed !== undefined) throw new ApiError(QUEUE_STATUS[failed.code], failed.message, { results });

@@ -1,5 +1,6 @@
 /** Schemas of queues, their counts, messages, settlements and traces. */
 import { Type } from '@sinclair/typebox';
+import { AttemptError, AttemptErrors } from './jobs.ts';
 import { ConfigChanges, Count, input, Name, nullable, oneOf, Time } from './parts.ts';
 import { QueueName, StoredRecord } from './topics.ts';
 
@@ -72,12 +73,15 @@ export const Peeked = Type.Object({
       priority: Count,
       dueAt: nullable(Time),
       lockLeftMs: nullable(Type.Number()),
+      errors: AttemptErrors,
       deadLetter: nullable(
         Type.Object({
           origin: Type.Object({ ...QueueName.properties, partition: Count, offset: Count }),
           group: nullable(Type.String()),
           reason: Type.String(),
           attempts: Count,
+          error: nullable(AttemptError),
+          errors: AttemptErrors,
         }),
       ),
     }),
@@ -106,6 +110,13 @@ export const DeadLetters = Type.Object({
 export const Settle = input({
   receipts: Type.Array(Type.String(), { minItems: 1, maxItems: 1000 }),
   action: Type.Optional(oneOf(['ack', 'retry', 'reject', 'bury', 'renew'], { description: 'Default: ack.' })),
+  error: Type.Optional(
+    input({ message: Type.String(), name: Type.Optional(Type.String()), stack: Type.Optional(Type.String()) }),
+  ),
+  result: Type.Optional(
+    Type.Unknown({ description: 'With ack: any JSON value, kept for queue.results.ms or else one hour.' }),
+  ),
+  progress: Type.Optional(Type.Unknown({ description: 'With renew: any JSON value.' })),
   duration: Type.Optional(
     Type.Union([Type.String(), Type.Number({ minimum: 0 })], {
       'x-expected': 'milliseconds or a duration such as 30s',

@@ -1,0 +1,51 @@
+/** Schemas for the errors, results and progress of jobs. */
+import { Type } from '@sinclair/typebox';
+import { Count, nullable, Time } from './parts.ts';
+
+export const AttemptError = Type.Object({
+  attempt: Type.Number(),
+  time: Time,
+  name: Type.String({ description: 'LockExpired, ConsumerLost or Released if no error was reported.' }),
+  message: Type.String(),
+  stack: nullable(Type.String()),
+  worker: nullable(Type.String(), 'The client id and address of the worker that reported it.'),
+});
+
+export const AttemptErrors = Type.Array(AttemptError, { description: 'Of the last ten attempts, oldest first.' });
+
+export const Job = Type.Object({
+  partition: Count,
+  offset: Count,
+  state: Type.String({ description: 'That of an unfinished message, or completed, failed or removed.' }),
+  cause: Type.String(),
+  attempts: Count,
+  dueAt: nullable(Time),
+  finishedAt: nullable(Time),
+  errors: AttemptErrors,
+  progress: Type.Unknown({ description: 'Any JSON value. Bytes are {"base64": ...}. Null if there is none.' }),
+  result: Type.Unknown({ description: 'As `progress`.' }),
+  resultDropped: nullable(Type.String(), 'Why the result was not stored.'),
+});
+
+export const Failures = Type.Object({
+  groups: Type.Array(
+    Type.Object({
+      name: Type.String({ description: 'Without an error, the reason for dead-lettering, or buried.' }),
+      message: Type.String({
+        description: 'Of the latest one. Messages that differ only in numbers and ids share a group.',
+      }),
+      stack: nullable(Type.String()),
+      count: Count,
+      retrying: Count,
+      buried: Count,
+      deadLettered: Count,
+      firstTime: Time,
+      lastTime: Time,
+      example: Type.Object({ topic: Type.String(), partition: Count, offset: Count }),
+    }),
+  ),
+  examined: Count,
+  complete: Type.Boolean({
+    description: 'False: there are more messages than were examined, or a dead-letter queue could not be read.',
+  }),
+});
