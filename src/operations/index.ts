@@ -14,6 +14,7 @@ export { queueAccounting } from './queue-accounting.ts';
 export type { QueueAccounting } from './queue-accounting.ts';
 export { matchesQueue, queueLabel, queueNames } from './queue-names.ts';
 export type { QueueFilter, QueueNames } from './queue-names.ts';
+export { quotaValue } from './quota-value.ts';
 export { GROUP_REASONS, PARTITION_REASONS } from './reasons.ts';
 export { recordFromJson, recordJson } from './record-json.ts';
 export { planSeek } from './seek.ts';

@@ -2,12 +2,13 @@
 import { QuotaAdmin } from '../../client/index.ts';
 import type { ClientQuota, QuotaTarget } from '../../client/index.ts';
 import { QUOTA_ENTITY_TYPES } from '../../cluster/metadata/index.ts';
+import { quotaValue } from '../../operations/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
+import { parsed } from '../invalid-data.ts';
 import { keyValues } from '../option-values.ts';
 import { table } from '../output.ts';
-import { sizeOrNull } from '../../platform/units/index.ts';
 
 const ENTITY_HINT = 'use user=NAME, client-id=NAME, both, or ip=ADDRESS';
 
@@ -15,7 +16,7 @@ export async function setQuota(context: CliContext, words: readonly string[]): P
   const { entity, rest } = splitEntity(words, true);
   if (rest.length === 0) throw new CliError(EXIT.usage, 'no quota given', 'add one such as producer_byte_rate=10MB');
   const values = Object.fromEntries(
-    Object.entries(keyValues(rest, 'quota')).map(([key, text]) => [key, parseValue(key, text)]),
+    Object.entries(keyValues(rest, 'quota')).map(([key, text]) => [key, parsed(() => quotaValue(key, text))]),
   );
   const { kafka } = context.access;
   await kafka.retry(() => new QuotaAdmin(kafka).alter(entity, values));
@@ -64,15 +65,6 @@ function splitEntity(
   }
   if (required && rest.length === words.length) throw new CliError(EXIT.usage, 'no entity given', ENTITY_HINT);
   return { entity, rest };
-}
-
-function parseValue(key: string, text: string): number {
-  const amount = text.replace(/\/s$/, '');
-  if (/^\d+(\.\d+)?$/.test(amount)) return Number(amount);
-  const isBytes = key.endsWith('_byte_rate');
-  const size = isBytes ? sizeOrNull(amount) : null;
-  if (size !== null) return size;
-  throw new CliError(EXIT.data, `${key}: "${text}" is not ${isBytes ? 'a size such as 10MB' : 'a positive number'}`);
 }
 
 function entityText(entity: QuotaTarget): string {

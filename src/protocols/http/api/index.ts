@@ -12,18 +12,22 @@ import type { ReadConsoleFile } from './console-routes.ts';
 import { endpointRoutes } from './endpoint-routes.ts';
 import { endpoint } from './endpoint.ts';
 import type { ApiServices, Endpoint } from './endpoint.ts';
+import { ACL_ENDPOINTS } from './endpoints/acls.ts';
 import { CLUSTER_ENDPOINTS } from './endpoints/cluster.ts';
 import { CONNECTION_ENDPOINTS } from './endpoints/connections.ts';
 import { DEFINITION_ENDPOINTS } from './endpoints/definitions.ts';
+import { EXCHANGE_PUBLISH } from './endpoints/exchange-messages.ts';
 import { GROUP_ENDPOINTS } from './endpoints/groups.ts';
 import { JOB_ENDPOINTS } from './endpoints/jobs.ts';
 import { MESSAGE_LIST_ENDPOINTS } from './endpoints/message-lists.ts';
 import { MESSAGE_ENDPOINTS } from './endpoints/messages.ts';
 import { QUEUE_ENDPOINTS } from './endpoints/queues.ts';
+import { QUOTA_ENDPOINTS } from './endpoints/quotas.ts';
 import { RECORD_ENDPOINTS } from './endpoints/records.ts';
 import { ROUTING_ENDPOINTS } from './endpoints/routing.ts';
 import { SESSION_ENDPOINTS } from './endpoints/session.ts';
 import { TOPIC_ENDPOINTS } from './endpoints/topics.ts';
+import { USER_ENDPOINTS } from './endpoints/users.ts';
 import { nodeReports } from './node-reports.ts';
 import { openApiDocument } from './openapi.ts';
 import { Sessions } from './sessions.ts';
@@ -43,8 +47,12 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...MESSAGE_LIST_ENDPOINTS,
   ...JOB_ENDPOINTS,
   ...ROUTING_ENDPOINTS,
+  EXCHANGE_PUBLISH,
   ...CONNECTION_ENDPOINTS,
   ...DEFINITION_ENDPOINTS,
+  ...ACL_ENDPOINTS,
+  ...USER_ENDPOINTS,
+  ...QUOTA_ENDPOINTS,
   ...SESSION_ENDPOINTS,
   endpoint({
     method: 'GET',

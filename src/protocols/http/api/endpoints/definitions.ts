@@ -1,25 +1,19 @@
 /** Endpoints that export and import definitions: topics, queues, routing, configs and ACLs. An import only adds and updates. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
-import { AdminClient, refuseUnlessOk } from '../../../../client/index.ts';
+import { AdminClient } from '../../../../client/index.ts';
 import type { ResourceName } from '../../../../client/index.ts';
-import {
-  aclKey,
-  describeAcl,
-  encodeAcl,
-  invalidAcl,
-  topicReplicationFactor,
-} from '../../../../cluster/metadata/index.ts';
+import { aclKey, describeAcl, invalidAcl, topicReplicationFactor } from '../../../../cluster/metadata/index.ts';
 import type { Acl } from '../../../../cluster/metadata/index.ts';
-import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import type { ResourceType } from '../../../../security/index.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { AclEntry, Definitions, Imported, input } from '../schemas/index.ts';
+import { Definitions, Imported, input } from '../schemas/index.ts';
 import type { NewTopic } from '../schemas/index.ts';
+import { aclsOf, createAcl } from './acls.ts';
 import { mapFew } from './groups.ts';
 import { demand } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
@@ -35,19 +29,6 @@ function failureOf(work: Promise<unknown>): Promise<string | null> {
 function sorted<Value>(entries: Iterable<readonly [string, Value]>): readonly (readonly [string, Value])[] {
   return [...entries].sort(([left], [right]) => (left < right ? -1 : 1));
 }
-
-function aclsOf({ node }: ApiCall): readonly Acl[] {
-  return sorted(node.image().security.acls).map(([, acl]) => acl);
-}
-
-const acls = endpoint({
-  method: 'GET',
-  path: '/acls',
-  summary: 'List ACLs',
-  requires: onCluster('describe'),
-  returns: Type.Object({ enforced: Type.Boolean(), acls: Type.Array(AclEntry) }),
-  handle: (call) => ({ enforced: call.node.security.authorizer.enabled, acls: aclsOf(call) }),
-});
 
 const exportAll = endpoint({
   method: 'GET',
@@ -152,15 +133,8 @@ function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs
 function aclStep(call: ApiCall, acl: Acl): Step {
   const step = { kind: 'acl', name: describeAcl(acl), changes: [], error: null } satisfies Partial<Step>;
   if (call.node.image().security.acls.has(aclKey(acl))) return { ...step, action: 'unchanged' };
-  const create = async (): Promise<void> => {
-    const coded = encodeAcl(acl);
-    const { results } = await call
-      .kafka()
-      .any(API_TABLE.createAcls.schema, { creations: [{ ...coded, resourcePatternType: coded.patternType }] });
-    for (const { errorCode, errorMessage } of results) refuseUnlessOk(errorCode, 'add ACL', errorMessage);
-  };
   const error = call.node.security.authorizer.enabled ? invalidAcl(acl) : 'this cluster runs without authorizer=true';
-  return { ...step, action: 'create', error, apply: () => failureOf(create()) };
+  return { ...step, action: 'create', error, apply: () => failureOf(createAcl(call, acl)) };
 }
 
 function plan(call: ApiCall<{ readonly vhost?: string }, Static<typeof Definitions>>): readonly (readonly Step[])[] {
@@ -231,4 +205,4 @@ const importAll = endpoint({
   },
 });
 
-export const DEFINITION_ENDPOINTS = [exportAll, importAll, acls];
+export const DEFINITION_ENDPOINTS = [exportAll, importAll];

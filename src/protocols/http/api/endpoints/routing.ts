@@ -34,7 +34,7 @@ function listing(call: ApiCall<{ readonly vhost?: string }>): Routing {
   throw new ApiError(404, `vhost ${vhost} not found`);
 }
 
-function counter<Row>(rows: readonly Row[], keyOf: (row: Row) => string): (key: string) => number {
+export function counter<Row>(rows: readonly Row[], keyOf: (row: Row) => string): (key: string) => number {
   const counts = new Map<string, number>();
   for (const row of rows) counts.set(keyOf(row), (counts.get(keyOf(row)) ?? 0) + 1);
   return (key) => counts.get(key) ?? 0;

@@ -2,6 +2,7 @@
 import { Type } from '@sinclair/typebox';
 import { EXCHANGE_TYPES, POLICY_TARGETS } from '../../../../cluster/metadata/routing/index.ts';
 import { Count, input, Name, nullable, oneOf } from './parts.ts';
+import { Bytes, Headers } from './topics.ts';
 
 export const Table = Type.Record(Type.String(), Type.Unknown(), {
   description: "RabbitMQ's arguments or policy keys.",
@@ -23,6 +24,19 @@ export const NewBinding = input({
   destinationType: Type.Optional(oneOf(['queue', 'exchange'], { description: 'Default: queue.' })),
   routingKey: Type.Optional(Type.String()),
   arguments: Type.Optional(Table),
+});
+
+export const NewRoutedMessages = input({
+  records: Type.Array(input({ value: Bytes, key: Type.Optional(Bytes), headers: Type.Optional(Headers) }), {
+    minItems: 1,
+    maxItems: 1000,
+  }),
+});
+
+export const Routed = Type.Object({
+  results: Type.Array(Type.String(), {
+    description: 'For each message `routed`, or `unroutable` if no queue received it.',
+  }),
 });
 
 export const NewPolicy = input({

@@ -1,0 +1,57 @@
+/** Endpoints that list and change client quotas. */
+import { QuotaAdmin } from '../../../../client/index.ts';
+import { QUOTA_ENTITY_TYPES, quotaKey } from '../../../../cluster/metadata/index.ts';
+import { quotaValue } from '../../../../operations/index.ts';
+import { onCluster } from '../../route.ts';
+import { ApiError } from '../api-error.ts';
+import { endpoint, pageOf } from '../endpoint.ts';
+import { Done, input, Page, QuotaChange, Quotas, Search } from '../schemas/index.ts';
+import { APPLY_TIMEOUT_MS } from './topics.ts';
+
+const list = endpoint({
+  method: 'GET',
+  path: '/quotas',
+  summary: 'List quotas by user, client id and IP address',
+  requires: onCluster('describe-configs'),
+  query: input({ search: Search, ...Page }),
+  returns: Quotas,
+  handle({ node, query }) {
+    const search = query.search.toLowerCase();
+    const all = [...node.image().security.quotas]
+      .filter(([, { entity }]) => entity.some(({ name }) => (name ?? '*').toLowerCase().includes(search)))
+      .sort(([left], [right]) => (left < right ? -1 : 1));
+    const quotas = pageOf(all, query).map(([, { entity, values }]) => ({
+      entity: Object.fromEntries(entity.map(({ type, name }) => [type, name])),
+      values,
+    }));
+    return { total: all.length, quotas };
+  },
+});
+
+const change = endpoint({
+  method: 'POST',
+  path: '/quotas',
+  summary: 'Set or remove quotas of a user, client id or IP address',
+  requires: onCluster('alter-configs'),
+  body: QuotaChange,
+  returns: Done,
+  async handle(call) {
+    const { entity } = call.body;
+    const changes = Object.entries(call.body.values).map(
+      ([key, value = null]) => [key, typeof value === 'string' ? quotaValue(key, value) : value] as const,
+    );
+    if (changes.length === 0) throw new ApiError(400, 'values: no quota given');
+    const kafka = call.kafka();
+    await kafka.retry(() => new QuotaAdmin(kafka).alter(entity, Object.fromEntries(changes)));
+    const key = quotaKey(
+      QUOTA_ENTITY_TYPES.flatMap((type) => (entity[type] === undefined ? [] : { type, name: entity[type] })),
+    );
+    await call.node.untilApplied(
+      ({ security }) => changes.every(([name, value]) => (security.quotas.get(key)?.values[name] ?? null) === value),
+      APPLY_TIMEOUT_MS,
+    );
+    return { ok: true } as const;
+  },
+});
+
+export const QUOTA_ENDPOINTS = [list, change];

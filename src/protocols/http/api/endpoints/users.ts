@@ -1,0 +1,119 @@
+/** Endpoints for users with a password. Only its salted form leaves the node. */
+import { Buffer } from 'node:buffer';
+import { refuseUnlessOk } from '../../../../client/index.ts';
+import { SCRAM_ITERATIONS, SCRAM_MECHANISMS } from '../../../../cluster/metadata/index.ts';
+import type { ScramCredential } from '../../../../cluster/metadata/index.ts';
+import { API_TABLE } from '../../../../kafka-wire/index.ts';
+import type { AlterUserScramCredentialsRequest } from '../../../../kafka-wire/index.ts';
+import { CLUSTER_RESOURCE, saltPassword } from '../../../../security/index.ts';
+import { onCluster } from '../../route.ts';
+import { ApiError } from '../api-error.ts';
+import { endpoint, pageOf } from '../endpoint.ts';
+import type { ApiCall } from '../endpoint.ts';
+import { Done, input, Name, Page, Password, Search, Users } from '../schemas/index.ts';
+import { counter } from './routing.ts';
+import { APPLY_TIMEOUT_MS } from './topics.ts';
+
+const PASSWORD_BYTES_MAX = 4096;
+const CHANGES = { requires: onCluster('alter'), returns: Done } as const;
+
+/** Of the user in the path. */
+function credentialsOf(call: ApiCall): readonly ScramCredential[] {
+  const credentials = call.node.image().security.users.get(call.param('user'));
+  if (credentials === undefined) throw new ApiError(404, `unknown user ${JSON.stringify(call.param('user'))}`);
+  return credentials;
+}
+
+async function alterUser(
+  call: ApiCall,
+  name: string,
+  request: AlterUserScramCredentialsRequest,
+): Promise<{ readonly ok: true }> {
+  const before = call.node.image().security.users.get(name);
+  const { results } = await call.kafka().any(API_TABLE.alterUserScramCredentials.schema, request);
+  for (const { errorCode, errorMessage } of results) refuseUnlessOk(errorCode, `change user ${name}`, errorMessage);
+  await call.node.untilApplied(({ security }) => security.users.get(name) !== before, APPLY_TIMEOUT_MS);
+  return { ok: true };
+}
+
+async function setPassword(call: ApiCall, name: string, password: string): Promise<{ readonly ok: true }> {
+  if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX || /[\0\r\n]/.test(password))
+    throw new ApiError(400, `password: expected one line of at most ${PASSWORD_BYTES_MAX} bytes`);
+  const upsertions = [];
+  // One at a time: PBKDF2 shares its thread pool with disk writes.
+  for (const [at, mechanism] of SCRAM_MECHANISMS.entries()) {
+    const salted = await saltPassword(call.node.security.crypto, mechanism, password, SCRAM_ITERATIONS.min);
+    upsertions.push({ ...salted, name, mechanism: at + 1 });
+  }
+  return alterUser(call, name, { deletions: [], upsertions });
+}
+
+const list = endpoint({
+  method: 'GET',
+  path: '/users',
+  summary: 'List the users that have a password',
+  requires: onCluster('describe'),
+  query: input({ search: Search, ...Page }),
+  returns: Users,
+  handle({ node, query, allows }) {
+    const { users, acls } = node.image().security;
+    const search = query.search.toLowerCase();
+    const names = [...users.keys()].filter((name) => name.toLowerCase().includes(search)).sort();
+    const aclsOf = counter([...acls.values()], ({ principal }) => principal);
+    const superUsers = allows('describe-configs', 'cluster', CLUSTER_RESOURCE)
+      ? node.security.settings.superUsers
+      : null;
+    return {
+      total: names.length,
+      users: pageOf(names, query).map((name) => ({
+        name,
+        credentials: (users.get(name) ?? []).map(({ mechanism, iterations }) => ({ mechanism, iterations })),
+        acls: aclsOf(`User:${name}`),
+        superUser: superUsers?.includes(`User:${name}`) ?? null,
+      })),
+    };
+  },
+});
+
+const create = endpoint({
+  ...CHANGES,
+  method: 'POST',
+  path: '/users',
+  summary: 'Create a user',
+  body: input({ name: Name, password: Password }),
+  handle(call) {
+    const { name, password } = call.body;
+    if (call.node.image().security.users.has(name))
+      throw new ApiError(409, `user ${JSON.stringify(name)} already exists`);
+    return setPassword(call, name, password);
+  },
+});
+
+const update = endpoint({
+  ...CHANGES,
+  method: 'PATCH',
+  path: '/users/:user',
+  summary: "Change a user's password, which ends its logins",
+  body: input({ password: Password }),
+  handle(call) {
+    credentialsOf(call);
+    return setPassword(call, call.param('user'), call.body.password);
+  },
+});
+
+const remove = endpoint({
+  ...CHANGES,
+  method: 'DELETE',
+  path: '/users/:user',
+  summary: 'Delete a user; its ACLs and quotas stay',
+  handle(call) {
+    const name = call.param('user');
+    const deletions = credentialsOf(call).map(({ mechanism }) => ({
+      name,
+      mechanism: SCRAM_MECHANISMS.indexOf(mechanism) + 1,
+    }));
+    return alterUser(call, name, { deletions, upsertions: [] });
+  },
+});
+
+export const USER_ENDPOINTS = [list, create, update, remove];
