@@ -2,6 +2,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { listDeadLetterQueues, redriveDeadLetters, showDeadLetters } from '../../src/cli/commands/dlq.ts';
+import { showMessage } from '../../src/cli/commands/message-show.ts';
 import { findMessages, traceMessage } from '../../src/cli/commands/message.ts';
 import { peekQueue, receiveFromQueue, sendToQueue } from '../../src/cli/commands/queue-messages.ts';
 import {
@@ -34,6 +35,27 @@ beforeEach(async () => {
   cluster = await startCluster({ nodes: 1, clock: 'virtual' });
   ports = cluster.client().ports;
   await run(createQueue, 'q', { config: ['queue.trace=true'] });
+});
+
+it("shows a job's errors, also on its dead letter, and its result", async () => {
+  const queue = await cluster.until(cluster.connect().queue('q', { keepResults: '1h' }));
+  const [bad, good] = await cluster.until(queue.sendBulk([{ value: 'bad' }, { value: 'good' }]));
+  const held = await cluster.until(queue.receive({ max: 2 }));
+  await cluster.until(
+    Promise.all([
+      held[0].retry({ delay: 0, error: new TypeError('boom') }),
+      held[1].ack({ result: Buffer.from('ok') }),
+    ]),
+  );
+  const errors = [{ attempt: 1, name: 'TypeError', message: 'boom' }];
+  expect(await run(peekQueue, 'q', {})).toMatchObject([{ errors }]);
+  expect(await run(showMessage, bad.id, {})).toMatchObject([{ state: 'ready', errors, message: { value: 'bad' } }]);
+  expect(await run(showMessage, good.id, {})).toMatchObject([{ state: 'completed', result: { base64: 'b2s=' } }]);
+  await run(receiveFromQueue, 'q', { settle: 'reject' });
+  await cluster.pass(1000);
+  const [letter] = await run(showDeadLetters, 'q.dlq', {});
+  expect(await run(showMessage, letter.id, {})).toMatchObject([{ errors: [], deadLetter: { errors } }]);
+  await expect(run(showMessage, 'q:0:999', {})).rejects.toMatchObject({ exitCode: 65 });
 });
 
 it('sends, peeks, receives, kicks, purges and deletes', async () => {

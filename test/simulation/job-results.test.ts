@@ -118,6 +118,10 @@ it('ends a wait at its timeout or signal, and when the job is removed or buried'
       { state: 'buried', message: 'not now' },
       { state: 'removed', reason: 'deleted' },
     ]);
+    const debounced = { dedupeId: 'id', debounce: '1h' };
+    const replaced = await run(queue.send(3, debounced));
+    await run(queue.send(4, debounced));
+    expect(await failure(queue.result(replaced))).toMatchObject({ state: 'removed', reason: 'debounced' });
     await expect(queue.get('other:0:0')).rejects.toThrow('the id of a message that was sent to q');
     expect((await failure(queue.get('q:5:0'))).message).toContain('no partition 5');
   });

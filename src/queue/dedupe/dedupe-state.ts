@@ -109,12 +109,18 @@ export function duplicateChanges(duplicates: Duplicates): Change[] {
   return duplicates.flatMap((offset, at) => (at % DUPLICATE_WIDTH === 0 ? finishing(offset, 'duplicate') : []));
 }
 
-export function applyToMessages(state: SubscriptionState, event: DedupeEvent): void {
+export function applyToMessages(
+  state: SubscriptionState,
+  event: DedupeEvent,
+  beforeReplacing?: (change: Change) => void,
+): void {
   if (event.type === 'replaced') {
     for (const offset of event.offsets) {
       const run = state.at(offset);
-      if (run?.attempts === 0 && run.state !== 'buried' && run.state !== 'forwarding')
-        state.apply(finishing(offset, 'debounced'));
+      if (run?.attempts !== 0 || run.state === 'buried' || run.state === 'forwarding') continue;
+      const change = finishing(offset, 'debounced');
+      beforeReplacing?.(change);
+      state.apply(change);
     }
   } else if (event.type === 'verdict') {
     const { duplicates, base, end } = event;

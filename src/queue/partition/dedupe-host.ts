@@ -3,12 +3,12 @@ import { applyToMessages, Deduplicator } from '../dedupe/index.ts';
 import type { DedupeEntry, DedupeLink } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import type { SubscriptionHost } from './led-subscription.ts';
-import type { PartitionState, StoredSubscription } from './partition-state.ts';
+import type { LedSubscription, SubscriptionHost } from './led-subscription.ts';
+import type { PartitionState } from './partition-state.ts';
 
 interface Leader extends SubscriptionHost {
   readonly state: PartitionState;
-  subscriptions(): readonly { readonly stored: StoredSubscription }[];
+  subscriptions(): readonly Pick<LedSubscription, 'stored' | 'onFinishing'>[];
 }
 
 /** `log` adds an entry to the next control record, after everything that was decided before. */
@@ -34,7 +34,8 @@ export function hostDeduplicator(leader: Leader, link: DedupeLink, log: (entry: 
         log({ kind: 'dedupe', id: -1, event });
         dedupe.apply(event, partition.logEnd);
         // The subscriptions that are not served apply the record when they read it.
-        for (const { stored } of leader.subscriptions()) applyToMessages(stored.state, event);
+        for (const each of leader.subscriptions())
+          applyToMessages(each.stored.state, event, (change) => each.onFinishing(change));
       },
       commit: () => leader.commit(),
       schedule: () => leader.schedule(),

@@ -11,6 +11,7 @@ import type { IndexDamaged } from '../index-store/index.ts';
 import { CAUSE_CODES, hashOf, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
 import type {
   Cause,
+  Change,
   ForwardCause,
   Grant,
   Head,
@@ -353,6 +354,11 @@ export class LedSubscription implements Subscription {
     if (changes.length > 0) this.#changed = true;
     for (const entry of this.#noteEntries) entries.push(entry);
     this.#noteEntries = [];
+  }
+
+  /** Call it before finishing messages without the machine, so that they get an outcome. */
+  onFinishing(change: Change): void {
+    this.#reportWriter.onFinishing(change);
   }
 
   /** Everything that was drained is in the log. */
