@@ -18,6 +18,7 @@ import { addShellCommands } from './program-shell.ts';
 import { addQueueCommands } from './program-queues.ts';
 import { addConnectionCommands } from './program-connection.ts';
 import { addRoutingCommands } from './program-routing.ts';
+import { addScheduleCommands } from './program-schedules.ts';
 import { quotaCommands } from './program-quota.ts';
 
 function topicCommands(on: (command: Command, work: Work) => void): Command {
@@ -351,6 +352,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
   placementCommands(program, on, common);
   addDataCommands(program, on);
   addQueueCommands(program, on);
+  addScheduleCommands(program, on);
   addRoutingCommands(program, on);
   addConnectionCommands(program, on);
   addAccessCommands(program, on);

@@ -21,6 +21,7 @@ export { JobAbortedError } from './api/job-aborted-error.ts';
 export type { JobAbortKind } from './api/job-aborted-error.ts';
 export type * from './api/history-types.ts';
 export type * from './api/queue-types.ts';
+export type * from './api/schedule-types.ts';
 export { JobError } from './api/job-results.ts';
 export type * from './api/result-types.ts';
 export { BulkSendError } from './api/bulk-send-error.ts';

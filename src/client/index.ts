@@ -77,3 +77,4 @@ export { getJob, JobError } from './api/job-results.ts';
 export type { Job } from './api/result-types.ts';
 export { HistoryAdmin } from './queue/history-admin.ts';
 export type { HistoryRange } from './queue/history-admin.ts';
+export { ScheduleAdmin } from './queue/schedule-admin.ts';

@@ -20,6 +20,7 @@ import {
 import { messageGet } from './schema/job-requests.ts';
 import { queueDuplicates } from './schema/dedupe-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
+import { scheduleDelete, scheduleList, scheduleSet } from './schema/schedule-requests.ts';
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
@@ -176,6 +177,9 @@ export const API_TABLE = {
   halfPrepare: whole(halfPrepare),
   halfDecide: whole(halfDecide),
   halfCheckBacks: whole(halfCheckBacks),
+  scheduleSet: whole(scheduleSet),
+  scheduleDelete: whole(scheduleDelete),
+  scheduleList: whole(scheduleList),
   queueHistory: whole(queueHistory),
   queueReplay: whole(queueReplay),
   queueEraseHistory: whole(queueEraseHistory),

@@ -48,6 +48,9 @@ export const HEADERS = {
   forwardId: 'flotilla-forward-id',
   /** On a half message: `topic` or `topic:partition`. */
   halfTarget: 'flotilla-half-target',
+  /** On a run of a schedule: its name, and when the run was due in milliseconds since 1970. */
+  schedule: 'flotilla-schedule',
+  scheduledAt: 'flotilla-scheduled-at',
 } as const;
 
 const SECOND = 1000;
@@ -87,6 +90,8 @@ const ASSERTED = new Set([
   HEADERS.onlyGroup,
   HEADERS.forwardPath,
   HEADERS.forwardId,
+  HEADERS.schedule,
+  HEADERS.scheduledAt,
   ...HISTORY_HEADERS,
 ]);
 

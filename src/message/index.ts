@@ -49,3 +49,12 @@ export {
 export type { AttemptError, ErrorDetails } from './job-reports.ts';
 export { buildReplayBatch, HISTORY_CAUSES, isReplayBatch, REPLAY_HEADER, replayedOffset } from './history.ts';
 export { isoTime } from './iso-time.ts';
+export {
+  invalidScheduleName,
+  invalidTiming,
+  MISSED_POLICIES,
+  readScheduledRun,
+  runHeaders,
+  SCHEDULE_LIMITS,
+} from './schedule.ts';
+export type { MissedPolicy, ScheduleDefinition, ScheduleMessage, ScheduleStatus, ScheduleTiming } from './schedule.ts';

@@ -17,6 +17,7 @@ export type { QueueFilter, QueueNames } from './queue-names.ts';
 export { quotaValue } from './quota-value.ts';
 export { GROUP_REASONS, PARTITION_REASONS } from './reasons.ts';
 export { recordFromJson, recordJson } from './record-json.ts';
+export { scheduleJson } from './schedule-json.ts';
 export { planSeek } from './seek.ts';
 export { configValue, timeOrNull } from './typed-values.ts';
 export { FAILURE_SAMPLE, FAILURE_STATES, groupFailures } from './failures.ts';

@@ -1,5 +1,5 @@
 /** The messages of queues. One that this client has locked has a signal and the calls that settle it. */
-import { encodeReport, HEADERS, headerText, readDeadLetter } from '../../message/index.ts';
+import { encodeReport, HEADERS, headerText, readDeadLetter, readScheduledRun } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { ReceivedMessage, SettleAction } from '../queue/queue-requests.ts';
 import type { SettleOutcome } from '../queue/settler.ts';
@@ -8,6 +8,7 @@ import { checkOptions, milliseconds } from './arguments.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
 import { RecordMessage } from './message.ts';
 import type { DeadLetter, QueueMessage } from './queue-types.ts';
+import type { ScheduledRun } from './schedule-types.ts';
 import type { Duration } from './topic-types.ts';
 
 export type Settle = (
@@ -46,14 +47,19 @@ export class QueuedMessage extends RecordMessage {
     return readDeadLetter(this.rawHeaders);
   }
 
+  get schedule(): ScheduledRun | null {
+    return readScheduledRun(this.rawHeaders);
+  }
+
   protected override shownFields(): object {
-    const { attempts, priority, tag, deadLetter } = this;
+    const { attempts, priority, tag, deadLetter, schedule } = this;
     return {
       ...super.shownFields(),
       attempts,
       priority,
       ...(tag !== null && { tag }),
       ...(deadLetter && { deadLetter }),
+      ...(schedule && { schedule }),
     };
   }
 }

@@ -48,6 +48,7 @@ import type {
   Receiver,
   RedriveOptions,
   RedriveResult,
+  ScheduleOptions,
   SendOptions,
   SubscribeOptions,
   Subscription,
@@ -55,6 +56,9 @@ import type {
 } from './queue-types.ts';
 import { redrive } from './redrive.ts';
 import type { Job, ResultOptions } from './result-types.ts';
+import type { Schedule, When } from './schedule-types.ts';
+import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
+import type { ScheduleTarget } from './schedules.ts';
 import { sendBulk } from './send-bulk.ts';
 import type { ErrorListener, Handler, Runner, Sent } from './topic-types.ts';
 import type { FindTracer } from './tracing.ts';
@@ -126,6 +130,12 @@ function sendAll(context: QueueContext, topic: string, messages: readonly BulkMe
   const now = context.kafka.ports.clock.wallNow();
   const encode = ({ value, options = {} }: BulkMessage): OutgoingRecord => queueRecord(topic, value, options, now);
   return sendBulk(messages, encode, (record) => storeTraced(context, record));
+}
+
+function scheduleTarget({ kafka }: QueueContext, topic: string): ScheduleTarget {
+  const encode: ScheduleTarget['encode'] = (value, options) =>
+    queueRecord(topic, value, options, kafka.ports.clock.wallNow());
+  return { kafka, topic, sendOptions: SEND_OPTIONS, encode };
 }
 
 class SourceHandle implements Receiver {
@@ -254,6 +264,18 @@ export class QueueHandle extends SourceHandle implements Queue {
   sendBulk(messages: readonly BulkMessage[]): Promise<Sent[]> {
     return sendAll(this.context, this.name, messages);
   }
+
+  schedule(name: string, when: When, value: unknown, options?: ScheduleOptions): Promise<Schedule> {
+    return setSchedule(scheduleTarget(this.context, this.name), name, when, value, options);
+  }
+
+  schedules(): Promise<Schedule[]> {
+    return listSchedules(this.context.kafka, this.name);
+  }
+
+  unschedule(name: string): Promise<boolean> {
+    return deleteSchedule(this.context.kafka, this.name, name);
+  }
 }
 
 class SubscriptionHandle extends SourceHandle implements Subscription {
@@ -284,6 +306,18 @@ export class FanoutHandle implements Fanout {
 
   sendBulk(messages: readonly BulkMessage[]): Promise<Sent[]> {
     return sendAll(this.#context, this.name, messages);
+  }
+
+  schedule(name: string, when: When, value: unknown, options?: ScheduleOptions): Promise<Schedule> {
+    return setSchedule(scheduleTarget(this.#context, this.name), name, when, value, options);
+  }
+
+  schedules(): Promise<Schedule[]> {
+    return listSchedules(this.#context.kafka, this.name);
+  }
+
+  unschedule(name: string): Promise<boolean> {
+    return deleteSchedule(this.#context.kafka, this.name, name);
   }
 
   async subscribe(group: string, options: SubscribeOptions = {}): Promise<Subscription> {

@@ -2,6 +2,7 @@
 import type { HistoryCalls } from './history-types.ts';
 import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
 import type { AttemptError, Results } from './result-types.ts';
+import type { ScheduledRun, Scheduling, TimingOptions } from './schedule-types.ts';
 import type { Duration, ErrorListener, Message, MessageHeaders, Runner, Sent, TopicOptions } from './topic-types.ts';
 
 /** What happens to the messages of a queue or subscription. Options that are left out keep their current value. */
@@ -63,6 +64,8 @@ export interface SendOptions extends DedupeOptions {
   readonly keys?: readonly string[];
 }
 
+export interface ScheduleOptions extends TimingOptions, Omit<SendOptions, 'key' | 'deliverAt'> {}
+
 export interface DeadLetter {
   readonly origin: { readonly topic: string; readonly partition: number; readonly offset: number };
   /** Null if it came from a queue. */
@@ -88,6 +91,8 @@ export interface QueueMessage<Data = unknown, Result = unknown> extends Message 
   readonly tag: string | null;
   /** Set on a message from a dead-letter queue. */
   readonly deadLetter: DeadLetter | null;
+  /** Set on a message that a schedule has sent. */
+  readonly schedule: ScheduledRun | null;
   /** The lock has ended, so another worker may have this message. */
   readonly lockLost: boolean;
   /** Aborts with a `JobAbortedError` at the worker's `timeout`, at the timeout of its `stop`, and when the lock is lost. */
@@ -147,7 +152,8 @@ export interface PeekOptions {
 }
 
 /** `attempts` counts the deliveries so far. */
-export interface PeekedMessage extends Message, Pick<QueueMessage, 'attempts' | 'priority' | 'tag' | 'deadLetter'> {
+export interface PeekedMessage
+  extends Message, Pick<QueueMessage, 'attempts' | 'priority' | 'tag' | 'deadLetter' | 'schedule'> {
   /** Of its last ten attempts in this queue, oldest first. */
   readonly errors: readonly AttemptError[];
   readonly state: NonNullable<PeekOptions['state']>;
@@ -196,7 +202,8 @@ export interface Sender<Data = unknown> {
   sendBulk(messages: readonly BulkMessage<Data>[]): Promise<Sent[]>;
 }
 
-export interface Queue<Data = unknown, Result = unknown> extends Sender<Data>, Receiver<Data, Result> {}
+export interface Queue<Data = unknown, Result = unknown>
+  extends Sender<Data>, Receiver<Data, Result>, Scheduling<ScheduleOptions, Data> {}
 
 export interface Subscription<Data = unknown, Result = unknown> extends Receiver<Data, Result> {
   readonly group: string;
@@ -205,7 +212,7 @@ export interface Subscription<Data = unknown, Result = unknown> extends Receiver
 }
 
 /** A topic on which each subscribed group has its own queue. */
-export interface Fanout<Data = unknown, Result = unknown> extends Sender<Data> {
+export interface Fanout<Data = unknown, Result = unknown> extends Sender<Data>, Scheduling<ScheduleOptions, Data> {
   /** Creates the group's subscription if it is missing, and applies `options` to it alone. It covers partitions added later. */
   subscribe(group: string, options?: SubscribeOptions): Promise<Subscription<Data, Result>>;
 }

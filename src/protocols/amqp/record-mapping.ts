@@ -44,7 +44,13 @@ const ESCAPE = 'amqp-header:';
 /** The AMQP header that stands for the record key. */
 const KEY_HEADER = 'flotilla-key';
 /** The other `flotilla-*` headers would take effect again if a consumer republished the message. */
-const SHOWN_OPTIONS: readonly string[] = [HEADERS.tag, HEADERS.orderKey, HEADERS.keys];
+const SHOWN_OPTIONS: readonly string[] = [
+  HEADERS.tag,
+  HEADERS.orderKey,
+  HEADERS.keys,
+  HEADERS.schedule,
+  HEADERS.scheduledAt,
+];
 const PERSISTENT = 2;
 
 /** What a publish takes from its properties. */

@@ -93,6 +93,7 @@ export class NodeView implements AdminView {
       ...nodeMetrics(this.#node, this.status(), writeFailure(this.#node) === null),
       ...workloadMetrics(this.#node, this.#lag),
       ...queueMetrics(this.#node),
+      ...this.#node.messages.schedules.metrics(),
       ...temporaryQueueMetrics(this.#node),
       ...protocolMetrics(this.#node),
     ];

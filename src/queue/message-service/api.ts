@@ -5,11 +5,13 @@ import type { RedriveOptions, RedriveProgress } from '../forwarding/index.ts';
 import type { CheckBack, CheckOptions, Decision, PrepareOptions } from '../half/index.ts';
 import type { HistoryListing, HistoryOptions, ReplayOptions, ReplayProgress } from '../history/index.ts';
 import type { FoundMessage, TraceEvent } from '../lookup/index.ts';
+import type { NodeSchedules } from '../schedule/index.ts';
 import type { MessageId, NewMessage, Result, Source } from '../service/index.ts';
 import type { BrowsedPage, BrowseOptions } from './browse.ts';
 import type { SentRange } from './deduplication.ts';
 
 export interface MessageService {
+  readonly schedules: Pick<NodeSchedules, 'as' | 'metrics'>;
   /** Every call is authorized for `caller`, and denials are audited under `request`. */
   as(caller: Caller, request: string): Messages;
 }

@@ -9,6 +9,7 @@ import type { ForwardingContext } from '../forwarding/index.ts';
 import { HalfMessages } from '../half/index.ts';
 import { HistoryService } from '../history/index.ts';
 import { Lookup, TraceStore } from '../lookup/index.ts';
+import { NodeSchedules } from '../schedule/index.ts';
 import type { Messages, MessageService } from './api.ts';
 import { Deduplication } from './deduplication.ts';
 import { Browser } from './browse.ts';
@@ -16,12 +17,13 @@ import { Browser } from './browse.ts';
 const TRACE_BYTES_MAX = 256 << 20;
 
 export interface NodeMessagesOptions extends Omit<ForwardingContext, 'clock' | 'log'> {
-  readonly ports: Pick<Ports, 'clock' | 'log' | 'disk' | 'keyValues'>;
+  readonly ports: Pick<Ports, 'clock' | 'log' | 'disk' | 'keyValues' | 'cron'>;
   readonly security: Security;
   readonly dataDirectory: string;
 }
 
 export class NodeMessages implements MessageService {
+  readonly schedules: NodeSchedules;
   readonly #security: Security;
   readonly #forwarding: Forwarding;
   readonly #redrive: Redrive;
@@ -32,9 +34,15 @@ export class NodeMessages implements MessageService {
   readonly #traces: TraceStore;
   readonly #lookup: Lookup;
 
-  constructor({ ports: { clock, log, disk, keyValues }, security, dataDirectory, ...parts }: NodeMessagesOptions) {
+  constructor({
+    ports: { clock, log, disk, keyValues, cron },
+    security,
+    dataDirectory,
+    ...parts
+  }: NodeMessagesOptions) {
     const context: ForwardingContext = { ...parts, clock, log };
     this.#security = security;
+    this.schedules = new NodeSchedules(context, cron, security);
     this.#forwarding = new Forwarding(context);
     this.#redrive = new Redrive(context);
     this.#history = new HistoryService(context);

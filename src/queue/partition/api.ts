@@ -165,6 +165,13 @@ export interface Subscription {
 /** A queue partition that this node leads. */
 export interface QueueLeader extends SealableLeader {
   readonly partition: Partition;
+  /** The state reflects the log below this offset. */
+  readonly applied: number;
+  /** Like a subscription's notes, for state that belongs to none. */
+  readonly notes: ReadonlyMap<string, Uint8Array>;
+  putNote(key: string, value: Uint8Array | null): void;
+  /** Resolves to true once everything done so far is committed. */
+  commit(): Promise<boolean>;
   readonly history: PartitionHistory;
   /** Null until a message has had a deduplication id. */
   readonly dedupe: Deduplicator | null;

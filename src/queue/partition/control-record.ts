@@ -24,6 +24,9 @@ import type { Report } from './report-record.ts';
 /** Version 0 and type 1000. Kafka's own types are below 10, and its clients skip those that they do not know. */
 const KEY = Buffer.from([0, 0, 0x03, 0xe8]);
 
+/** In the place of a subscription's id: the entry belongs to the partition. Needs feature level 3. */
+export const PARTITION_ID = -1;
+
 /** `id` names the subscription. */
 export type ControlEntry =
   | DedupeEntry
@@ -155,8 +158,10 @@ export function buildQueueControl(entries: readonly ControlEntry[], wallNow: num
   const encoder = new Encoder();
   for (const entry of entries) writeEntry(encoder, entry);
   const records = [{ key: KEY, value: encoder.finish(), timestamp: Math.floor(wallNow) }];
-  // Totals are written only just before the log start moves.
-  const barrier = entries.some(({ kind }) => kind === 'totals') ? { producer: SYNC_BARRIER } : {};
+  // Totals are written only just before the log start moves. A partition without subscriptions repeats only its own notes.
+  const barrier = entries.some(({ kind, id }) => kind === 'totals' || id === PARTITION_ID)
+    ? { producer: SYNC_BARRIER }
+    : {};
   const batch = buildBatch({ records, control: true, timestampType: 'append', ...barrier });
   return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
 }

@@ -15,3 +15,4 @@ export { resultsMsOf, subscriptionPolicy } from './policy.ts';
 export { bytesMaxOf, messageBytes, PATH_MAX } from './forward-check.ts';
 export { NodeQueueEngine } from './node-queue-engine.ts';
 export type { Copier, FinishedMessage, HistoryFilter, PartitionHistory, ReplayRange } from './history-api.ts';
+export { LAST_RUN_NOTE, lastRunOf, SCHEDULE_NOTE } from './schedule-notes.ts';

@@ -13,7 +13,7 @@ import type { IndexDamaged } from '../index-store/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
 import type { QueueLeader, Subscription } from './api.ts';
-import { buildQueueControl } from './control-record.ts';
+import { buildQueueControl, PARTITION_ID } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import { hostDeduplicator } from './dedupe-host.ts';
 import { LedHistory } from './led-history.ts';
@@ -21,6 +21,7 @@ import { LedSubscription } from './led-subscription.ts';
 import type { SubscriptionHost } from './led-subscription.ts';
 import { MessageReader } from './message-reader.ts';
 import type { MessageCache } from './message-reader.ts';
+import { setNote } from './partition-state.ts';
 import type { PartitionState, StoredSubscription } from './partition-state.ts';
 import { SEAL_NOTE } from './seal.ts';
 
@@ -106,6 +107,14 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
 
   get closed(): boolean {
     return this.#closed;
+  }
+
+  get applied(): number {
+    return this.state.applied;
+  }
+
+  get notes(): ReadonlyMap<string, Uint8Array> {
+    return this.state.notes;
   }
 
   get isServingAll(): boolean {
@@ -220,6 +229,13 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
     if (stored && !this.append([{ kind: 'note', id: QUEUE_ID, key: SEAL_NOTE, value: seal }])) return false;
     this.#seal = seal;
     return true;
+  }
+
+  putNote(key: string, value: Uint8Array | null): void {
+    if (this.#closed) return;
+    setNote(this.state.notes, key, value);
+    this.#unwritten.push({ kind: 'note', id: PARTITION_ID, key, value });
+    this.schedule();
   }
 
   confirmLeadership(id = QUEUE_ID): Promise<boolean> {

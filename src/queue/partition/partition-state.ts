@@ -13,11 +13,12 @@ import type { PagerPosition, PageWrites } from '../index-store/index.ts';
 import { SubscriptionState } from '../machine/index.ts';
 import type { Run } from '../machine/index.ts';
 import { QUEUE_GROUP } from './api.ts';
-import { readQueueControl } from './control-record.ts';
+import { PARTITION_ID, readQueueControl } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
 import { ReportIndex } from './report-index.ts';
+import { noteRun } from './schedule-notes.ts';
 
 /** Checkpoints of another format are discarded. */
 const CHECKPOINT_FORMAT = 2;
@@ -59,10 +60,29 @@ const shapeOfFlags = (flags: number, ttlMs: number | null): IndexShape => ({
   ttlMs,
 });
 
+export function setNote(notes: Map<string, Uint8Array>, key: string, value: Uint8Array | null): void {
+  if (value === null) notes.delete(key);
+  else notes.set(key, value);
+}
+
+function writeNotes(encoder: Encoder, notes: ReadonlyMap<string, Uint8Array>): void {
+  encoder.number(notes.size);
+  for (const [key, value] of notes) {
+    encoder.text(key);
+    encoder.bytes(value);
+  }
+}
+
+function readNotes(decoder: Decoder): Map<string, Uint8Array> {
+  return new Map(decoder.list(() => [decoder.text(), Uint8Array.from(decoder.bytes())] as const));
+}
+
 export class PartitionState {
   readonly pager: Pager;
   /** By id. */
   readonly subscriptions = new Map<number, StoredSubscription>();
+  /** Those of the partition itself, such as its schedules. */
+  notes = new Map<string, Uint8Array>();
   applied: number;
   /** As in {@link StoredSubscription}, for the entries that create and delete subscriptions. */
   writtenEnd = 0;
@@ -102,9 +122,10 @@ export class PartitionState {
       writtenEnd: decoder.number(),
       state: new SubscriptionState(loaded.pager, decoder),
       reports: new ReportIndex(loaded.pager, decoder),
-      notes: new Map(decoder.list(() => [decoder.text(), Uint8Array.from(decoder.bytes())] as const)),
+      notes: readNotes(decoder),
     }));
     for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
+    loaded.notes = readNotes(decoder);
     return loaded;
   }
 
@@ -126,12 +147,9 @@ export class PartitionState {
       for (const value of [start, flagsOf(shape), shape.ttlMs ?? -1, cursor ?? -1, writtenEnd]) encoder.number(value);
       state.save(encoder);
       reports.save(encoder);
-      encoder.number(notes.size);
-      for (const [key, value] of notes) {
-        encoder.text(key);
-        encoder.bytes(value);
-      }
+      writeNotes(encoder, notes);
     }
+    writeNotes(encoder, this.notes);
     return { bytes: encoder.finish(), position, writes };
   }
 
@@ -185,6 +203,7 @@ export class PartitionState {
       if (ids !== 'none' && lagging === null)
         this.startDedupe(baseOffset).addBatch(baseOffset, baseOffset + header.lastOffsetDelta + 1);
       for (const subscription of targets) publish(subscription, batch, ids);
+      if (lagging === null && this.notes.size > 0) noteRun(this.notes, batch);
     } else if (header.transactional) {
       const committed = readControlBatch(bytes)?.[0]?.type === 'commit';
       for (const { state } of targets) state.endTransaction(header.producerId, committed);
@@ -215,6 +234,8 @@ export class PartitionState {
       } else if (entry.kind === 'dedupe') {
         if (managed) this.startDedupe(position).apply(entry.event, position);
         for (const { state } of targets) applyToMessages(state, entry.event);
+      } else if (entry.kind === 'note' && entry.id === PARTITION_ID) {
+        if (managed) setNote(this.notes, entry.key, entry.value);
       } else if (entry.kind === 'unsubscribe') {
         if (managed) this.unsubscribe(entry.id);
       } else if (subscription !== undefined && targets.includes(subscription))
@@ -250,8 +271,7 @@ export function applyEntry(subscription: StoredSubscription, entry: ControlEntry
   else if (entry.kind === 'totals') state.totals = entry.totals;
   else if (entry.kind === 'forget') state.history.forget(entry);
   else if (entry.kind === 'copy') applyCopy(subscription, entry.batch, entry.runs, position);
-  else if (entry.kind === 'note' && entry.value !== null) notes.set(entry.key, entry.value);
-  else if (entry.kind === 'note') notes.delete(entry.key);
+  else if (entry.kind === 'note') setNote(notes, entry.key, entry.value);
 }
 
 function applyCopy(subscription: StoredSubscription, batch: Uint8Array, runs: readonly Run[], location: number): void {

@@ -10,6 +10,7 @@ import type { Timer } from '../../../storage/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import { MESSAGE_STATES } from '../machine/index.ts';
 import type { Run, SubscriptionState } from '../machine/index.ts';
+import { PARTITION_ID } from './control-record.ts';
 import type { ControlEntry } from './control-record.ts';
 import type { MessageBatch } from './message-batch.ts';
 import type { Location } from './message-reader.ts';
@@ -185,6 +186,8 @@ export class Reclaimer {
     if (end <= partition.logStart) return false;
     if (!leader.isCurrent) this.onActivity();
     if (!leader.isCurrent || !leader.flush()) return false;
+    const own = [...leader.notes].map(([key, value]) => ({ kind: 'note' as const, id: PARTITION_ID, key, value }));
+    if (own.length > 0 && !leader.append(own)) return false;
     for (const { id, group, start, state, notes } of leader.state.subscriptions.values()) {
       const entries: ControlEntry[] = [
         { kind: 'subscribe', id, group, start },

@@ -25,6 +25,7 @@ import { QUEUE_ENDPOINTS } from './endpoints/queues.ts';
 import { QUOTA_ENDPOINTS } from './endpoints/quotas.ts';
 import { RECORD_ENDPOINTS } from './endpoints/records.ts';
 import { ROUTING_ENDPOINTS } from './endpoints/routing.ts';
+import { SCHEDULE_ENDPOINTS } from './endpoints/schedules.ts';
 import { SESSION_ENDPOINTS } from './endpoints/session.ts';
 import { TOPIC_ENDPOINTS } from './endpoints/topics.ts';
 import { USER_ENDPOINTS } from './endpoints/users.ts';
@@ -44,6 +45,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...GROUP_ENDPOINTS,
   ...QUEUE_ENDPOINTS,
   ...MESSAGE_ENDPOINTS,
+  ...SCHEDULE_ENDPOINTS,
   ...MESSAGE_LIST_ENDPOINTS,
   ...JOB_ENDPOINTS,
   ...ROUTING_ENDPOINTS,

@@ -30,6 +30,9 @@ function checkControl(request: Subscription & { readonly action: string }, acces
 const checkTopic = ({ topic }: { readonly topic: string }, access: RequestAccess): Denial | null =>
   check(access, 'read', 'topic', topic);
 
+const checkWrite = ({ topic }: { readonly topic: string }, access: RequestAccess): Denial | null =>
+  check(access, 'write', 'topic', topic);
+
 const checkProducerGroup = (request: { readonly transactionalId: string }, access: RequestAccess): Denial | null =>
   check(access, 'write', 'transactional-id', request.transactionalId);
 
@@ -68,4 +71,11 @@ export const QUEUE_RULES = {
   ),
   halfDecide: whole(checkProducerGroup, (denial) => denial),
   halfCheckBacks: whole(checkProducerGroup, (denial) => ({ ...denial, messages: [] })),
+  scheduleSet: whole(checkWrite, (denial) => ({ ...denial, schedules: [] })),
+  scheduleDelete: whole(checkWrite, (denial) => denial),
+  /** The messages are left out unless the caller may read the topic. */
+  scheduleList: whole(
+    ({ topic }, access) => check(access, 'describe', 'topic', topic),
+    (denial) => ({ ...denial, schedules: [] }),
+  ),
 } satisfies Partial<Rules>;

@@ -9,3 +9,4 @@ export * from './parts.ts';
 export * from './queues.ts';
 export * from './topics.ts';
 export * from './routing.ts';
+export * from './schedules.ts';

@@ -9,6 +9,7 @@ import { messageGetHandler } from './job-reports.ts';
 import { halfMessageHandlers, lookupHandlers } from './message-handlers.ts';
 import type { QueueBroker } from './queue-responses.ts';
 import { receiveAndSettleHandlers } from './receive-and-settle.ts';
+import { scheduleHandlers } from './schedule-handlers.ts';
 
 export function queueHandlers(broker: QueueBroker, messages: MessageService): readonly ApiHandler[] {
   return [
@@ -20,5 +21,6 @@ export function queueHandlers(broker: QueueBroker, messages: MessageService): re
     ...lookupHandlers(broker, messages),
     ...historyHandlers(broker, messages),
     ...halfMessageHandlers(broker, messages),
+    ...scheduleHandlers(broker, messages),
   ];
 }
