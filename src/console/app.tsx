@@ -12,9 +12,11 @@ import { GroupPage } from './pages/group.tsx';
 import { GroupsPage } from './pages/groups.tsx';
 import { QueuePage } from './pages/queue.tsx';
 import { QueuesPage } from './pages/queues.tsx';
+import { QuotasPage } from './pages/quotas.tsx';
 import { SignInPage } from './pages/sign-in.tsx';
 import { TopicPage } from './pages/topic.tsx';
 import { TopicsPage } from './pages/topics.tsx';
+import { UserPage, UsersPage } from './pages/users.tsx';
 import { Badge, Empty, Notice } from './parts/basics.tsx';
 import { Toast } from './parts/dialog.tsx';
 import { Jump } from './parts/jump.tsx';
@@ -42,6 +44,8 @@ const PAGES: Readonly<Record<string, string>> = {
   Queues: 'M3 11h4l1 3h4l1-3h4M3 11l2-7h10l2 7v6H3z',
   Exchanges: 'M2 10h6M8 10l5-6h5M8 10h10M8 10l5 6h5',
   Connections: 'M7 2v4M13 2v4M4 6h12v3a6 6 0 0 1-12 0zM10 15v3',
+  Users: 'M10 3a3 3 0 1 0 0 6 3 3 0 0 0 0-6M4 17c0-7 12-7 12 0',
+  Quotas: 'M4 16a8 8 0 1 1 12 0M10 11l3-4',
   Doctor: 'M2 10h4l2-6 4 12 2-6h4',
   Chaos: 'M11 2 4 11h5l-1 7 8-10h-5z',
   Definitions: 'M5 2h7l4 4v12H5zM8 10h5M8 14h5',
@@ -58,6 +62,8 @@ function Page({ me, cluster }: Shared): VNode {
   if (section === 'queues') return name === undefined ? <QueuesPage /> : <QueuePage name={name} tab={tab} />;
   if (section === 'exchanges') return <ExchangesPage name={name} />;
   if (section === 'connections') return <ConnectionsPage />;
+  if (section === 'users') return name === undefined ? <UsersPage /> : <UserPage name={name} tab={tab} />;
+  if (section === 'quotas') return <QuotasPage />;
   if (section === 'doctor') return <DoctorPage />;
   if (section === 'definitions') return <DefinitionsPage />;
   if (section === 'api') return <ApiPage />;

@@ -1,14 +1,14 @@
 /** Export and import of definitions, and the list of ACLs. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { Badge, Card, Heading, Loaded } from '../parts/basics.tsx';
+import { Badge, Heading } from '../parts/basics.tsx';
 import { Action, announce } from '../parts/dialog.tsx';
 import { download } from '../parts/payload.tsx';
-import { PagedTable, Table } from '../parts/table.tsx';
+import { Table } from '../parts/table.tsx';
 import { apiUrl, request } from '../state/api.ts';
 import type { Api, RequestError } from '../state/api.ts';
-import { clipped, counted, visible } from '../state/format.ts';
-import { useLive } from '../state/live.ts';
+import { counted, visible } from '../state/format.ts';
+import { Acls } from './acls.tsx';
 
 type Results = Api<'Imported'>['results'];
 
@@ -90,7 +90,6 @@ async function exportDefinitions(): Promise<void> {
 }
 
 export function DefinitionsPage(): VNode {
-  const live = useLive<{ enforced: boolean; acls: Api<'AclEntry'>[] }>(apiUrl(['acls']), 30_000);
   return (
     <>
       <Heading title="Definitions">
@@ -107,45 +106,7 @@ export function DefinitionsPage(): VNode {
         An export holds the topics, queues, exchanges, bindings, policies, configs and ACLs as one JSON file, without
         records or passwords.
       </p>
-      <Card
-        title="ACLs"
-        actions={
-          live.data && (
-            <Badge tone={live.data.enforced ? 'ok' : 'plain'}>
-              {live.data.enforced ? 'enforced' : 'authorizer is off'}
-            </Badge>
-          )
-        }
-      >
-        <Loaded live={live}>
-          {({ acls }) => (
-            <PagedTable
-              rows={acls}
-              keyOf={(acl) => JSON.stringify(acl)}
-              empty="No ACLs. Add them with flotilla acl add, or import them."
-              columns={[
-                {
-                  title: 'Permission',
-                  cell: ({ permission }) => <Badge tone={permission === 'allow' ? 'ok' : 'bad'}>{permission}</Badge>,
-                },
-                { title: 'Principal', cell: ({ principal }) => <bdi>{clipped(principal, 80)}</bdi> },
-                { title: 'Operation', cell: ({ operation }) => operation },
-                { title: 'Type', cell: ({ resourceType }) => resourceType },
-                {
-                  title: 'Resource',
-                  kind: 'wide',
-                  cell: ({ name, pattern }) => (
-                    <>
-                      <bdi class="mono">{visible(name)}</bdi> {pattern === 'prefixed' && <Badge>prefix</Badge>}
-                    </>
-                  ),
-                },
-                { title: 'Host', cell: ({ host }) => clipped(host, 60) },
-              ]}
-            />
-          )}
-        </Loaded>
-      </Card>
+      <Acls />
     </>
   );
 }

@@ -1,4 +1,4 @@
-/** Exchanges, bindings, policies and virtual hosts, one tab each. */
+/** Exchanges, bindings, policies and virtual hosts, one tab each, and the bindings of one queue. */
 import type { ComponentChildren, VNode } from 'preact';
 import { Badge, Card, Heading, Loaded, Tabs } from '../parts/basics.tsx';
 import { Action, Field, numberOf } from '../parts/dialog.tsx';
@@ -10,6 +10,8 @@ import type { Api, Query } from '../state/api.ts';
 import { clipped, count, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
+import { PublishToExchange } from './exchange-publish.tsx';
+import type { QueuePartProps } from './queues.tsx';
 
 interface Rows {
   readonly exchanges: Api<'Exchanges'>['exchanges'][number];
@@ -86,19 +88,23 @@ const COLUMNS: { readonly [Tab in keyof Rows]: readonly Column<Rows[Tab]>[] } = 
     { title: 'Arguments', kind: 'wide', cell: (row) => <Pairs of={row.arguments} /> },
     {
       title: 'Actions',
-      cell: ({ vhost, name }) =>
-        !/^(amq\.|$)/.test(name) && (
-          <Delete
-            what={`exchange ${name}`}
-            warning="Its bindings are deleted too."
-            send={remove('exchanges', name, vhost)}
-          />
-        ),
+      cell: ({ vhost, name, internal }) => (
+        <div class="actions">
+          {!/^(amq\.|$)/.test(name) && (
+            <Delete
+              what={`exchange ${name}`}
+              warning="Its bindings are deleted too."
+              send={remove('exchanges', name, vhost)}
+            />
+          )}
+          {!internal && <PublishToExchange vhost={vhost} name={name} />}
+        </div>
+      ),
     },
   ],
   bindings: [
     VHOST,
-    { title: 'Exchange', cell: ({ source }) => <Text of={source} /> },
+    { title: 'Exchange', cell: ({ vhost, source }) => <Link tab="bindings" query={{ vhost, source }} text={source} /> },
     { title: 'Routing key', cell: ({ routingKey }) => <Text of={routingKey} /> },
     { title: 'To', cell: ({ destinationType }) => destinationType },
     { title: 'Destination', cell: (row) => <Destination {...row} /> },
@@ -141,7 +147,9 @@ const COLUMNS: { readonly [Tab in keyof Rows]: readonly Column<Rows[Tab]>[] } = 
     ...(['exchanges', 'queues', 'bindings', 'policies'] as const).map((field): Column<Rows['vhosts']> => ({
       title: field.replace(/^./, (first) => first.toUpperCase()),
       kind: 'number',
-      cell: (row) => count(row[field]),
+      cell: (row) => (
+        <a href={link(field === 'queues' ? [field] : ['exchanges', field], { vhost: row.name })}>{count(row[field])}</a>
+      ),
     })),
     {
       title: 'Actions',
@@ -165,9 +173,15 @@ function jsonOf(label: string, text: string): unknown {
   }
 }
 
+interface Filter {
+  readonly vhost?: string | undefined;
+  readonly source?: string | undefined;
+  readonly destination?: string;
+}
+
 interface Creation {
   readonly noun: string;
-  readonly fields: (source: string) => ComponentChildren;
+  readonly fields: (source: string, destination: string) => ComponentChildren;
   readonly body: (fields: Fields) => object;
 }
 
@@ -189,10 +203,10 @@ const CREATIONS: Readonly<Record<keyof Rows, Creation>> = {
   },
   bindings: {
     noun: 'binding',
-    fields: (source) => (
+    fields: (source, destination) => (
       <>
         <Field label="From exchange" name="source" initial={source} required />
-        <Field label="Destination" name="destination" required />
+        <Field label="Destination" name="destination" initial={destination} required />
         <Field label="Kind of destination" name="type" hint="queue (default) or exchange" />
         <Field label="Routing key" name="key" />
         <Field label="Arguments" name="arguments" type="lines" hint='{"x-match": "all", "region": "eu"}' />
@@ -232,8 +246,7 @@ const CREATIONS: Readonly<Record<keyof Rows, Creation>> = {
   },
 };
 
-function Create({ tab }: { tab: keyof Rows }): VNode {
-  const { vhost = '/', source = '' } = usePlace().query;
+function Create({ tab, vhost = '/', source = '', destination = '' }: { tab: keyof Rows } & Filter): VNode {
   const { noun, fields, body } = CREATIONS[tab];
   const send = async (given: Fields): Promise<string> => {
     await request(apiUrl([tab], { vhost: given('vhost') }), { method: 'POST', body: body(given) });
@@ -241,21 +254,37 @@ function Create({ tab }: { tab: keyof Rows }): VNode {
   };
   return (
     <Action label={`Create ${noun}`} primary submit="Create" onSubmit={send}>
-      {fields(source)}
+      {fields(source, destination)}
       {tab !== 'vhosts' && <Field label="Virtual host" name="vhost" initial={vhost} required />}
     </Action>
   );
 }
 
-function List<Tab extends keyof Rows>({ tab }: { tab: Tab }): VNode {
-  const { search, vhost, source } = usePlace().query;
-  const filter = tab === 'vhosts' ? {} : { search, vhost, source: tab === 'bindings' ? source : null };
+function List<Tab extends keyof Rows>({
+  tab,
+  filter,
+  empty,
+  action,
+}: {
+  tab: Tab;
+  filter: Filter;
+  empty: string;
+  action?: VNode;
+}): VNode {
+  const { search } = usePlace().query;
   const live = useLive<Record<Tab, Rows[Tab][]> & { total: number }>(
-    apiUrl([tab], { ...filter, offset: useOffset() }),
+    apiUrl([tab], { ...filter, search, offset: useOffset() }),
     5000,
   );
   return (
-    <Card actions={tab === 'vhosts' ? undefined : <SearchBox label={`Filter ${tab}`} />}>
+    <Card
+      actions={
+        <>
+          <SearchBox label={`Filter ${tab}`} />
+          {action}
+        </>
+      }
+    >
       <Loaded live={live}>
         {(data) => (
           <>
@@ -263,13 +292,25 @@ function List<Tab extends keyof Rows>({ tab }: { tab: Tab }): VNode {
               rows={data[tab]}
               columns={COLUMNS[tab]}
               keyOf={(row) => JSON.stringify(row)}
-              empty={`No ${tab}.`}
+              empty={search ? 'Nothing matches.' : empty}
             />
             <Pager total={data.total} />
           </>
         )}
       </Loaded>
     </Card>
+  );
+}
+
+export function QueueBindings({ queue: { vhost, displayName } }: QueuePartProps): VNode {
+  const filter = { vhost, destination: displayName };
+  return (
+    <List
+      tab="bindings"
+      filter={filter}
+      empty="No bindings. The default exchange routes to it by its name."
+      action={<Create tab="bindings" {...filter} />}
+    />
   );
 }
 
@@ -287,10 +328,15 @@ export function ExchangesPage({ name }: { name: string | undefined }): VNode {
   return (
     <>
       <Heading title="Exchanges" badges={badge}>
-        <Create tab={tab} />
+        {source !== undefined && <PublishToExchange vhost={vhost ?? '/'} name={source} />}
+        <Create tab={tab} vhost={vhost} source={source} />
       </Heading>
       <Tabs base={['exchanges']} query={{ vhost }} tabs={TABS} current={tab} />
-      <List tab={tab} />
+      <List
+        tab={tab}
+        filter={tab === 'vhosts' ? {} : { vhost, ...(tab === 'bindings' && { source }) }}
+        empty={`No ${tab}.`}
+      />
     </>
   );
 }

@@ -1,38 +1,51 @@
-/** The messages of a queue in one state, and the dead-letter inbox with redrive. Looking changes no message. */
-import type { VNode } from 'preact';
+/** The messages of a queue, with paging, search and the actions on each. Looking changes no message. */
+import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { Badge, Card, Empty, Loaded, NameLink } from '../parts/basics.tsx';
+import { Badge, Card, Choice, Loaded } from '../parts/basics.tsx';
 import { Action } from '../parts/dialog.tsx';
 import { Preview, RecordDetail } from '../parts/payload.tsx';
-import { Table } from '../parts/table.tsx';
+import { labelOf } from '../parts/queue-name.tsx';
+import { CursorPager, SearchForm, Table } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl, request } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { clipped, counted, duration, time } from '../state/format.ts';
+import { clipped, count, counted, duration, time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
-import { link } from '../state/router.ts';
+import { link, setQuery, usePlace } from '../state/router.ts';
+import { AttemptErrors, errorText, Progress } from './queue-job.tsx';
+import type { QueuePartProps } from './queues.tsx';
+import { STATES } from './queues.tsx';
 import { Opener, recordKey } from './topic-records.tsx';
 
 type Message = Api<'Peeked'>['messages'][number];
 
-export interface Source {
-  readonly topic: string;
-  readonly group: string | null;
-}
+/** A search reads the log, so it is repeated rarely. */
+export const SCAN_EVERY_MS = 15_000;
 
-/** All of the queue's dead letters, or those of `ids`. */
-async function redrive(topic: string, ids?: readonly Api<'MessageId'>[]): Promise<string> {
+/** @param only narrows it to some of the queue's dead letters */
+export async function redrive(topic: string, only: object): Promise<string> {
   const totals = { redriven: 0, skipped: 0 };
   for (let cursor: string | null | undefined; cursor !== null;) {
     const step: Api<'Redriven'> = await request(apiUrl(['queues', topic, 'redrive']), {
       method: 'POST',
-      body: { ids, cursor },
+      body: { ...only, cursor },
     });
     totals.redriven += step.redriven;
     totals.skipped += step.skipped;
     cursor = step.cursor;
   }
   return `Redrove ${counted(totals.redriven, 'message')}${totals.skipped === 0 ? '' : `, skipped ${totals.skipped}`}`;
+}
+
+const errorsOf = ({ deadLetter, errors }: Message): Api<'AttemptErrors'> => [...(deadLetter?.errors ?? []), ...errors];
+
+function LastError({ message }: { message: Message }): VNode | null {
+  const error = errorsOf(message).at(-1);
+  return error === undefined ? null : (
+    <small title={clipped(errorText(error), 500)}>
+      <bdi>{clipped(errorText(error), 48)}</bdi>
+    </small>
+  );
 }
 
 function Status({ message: { dueAt, lockLeftMs, deadLetter, cause } }: { message: Message }): VNode {
@@ -46,8 +59,8 @@ function Status({ message: { dueAt, lockLeftMs, deadLetter, cause } }: { message
   return <Badge tone={deadLetter === null ? 'plain' : 'bad'}>{clipped(deadLetter?.reason ?? cause, 30)}</Badge>;
 }
 
-function Actions({ topic, group, message }: Source & { message: Message }): VNode {
-  const { partition, offset, state, deadLetter } = message;
+function Actions({ group, message }: { group: string | null; message: Message }): VNode {
+  const { topic, partition, offset, state, deadLetter } = message;
   const name = `message ${recordKey(message)}`;
   const post = (action: string, done: string) => () =>
     request(apiUrl(['queues', topic, action], { group }), { method: 'POST', body: { partition, offset } }).then(
@@ -69,9 +82,9 @@ function Actions({ topic, group, message }: Source & { message: Message }): VNod
           label="Redrive"
           title={`Redrive ${name}`}
           submit="Redrive it"
-          onSubmit={() => redrive(topic, [{ partition, offset }])}
+          onSubmit={() => redrive(topic, { ids: [{ partition, offset }] })}
         >
-          <p>It moves back to {clipped(deadLetter.origin.topic, 250)}.</p>
+          <p>It moves back to {clipped(labelOf(deadLetter.origin), 250)}.</p>
         </Action>
       )}
       {(state === 'delayed' || state === 'buried') && (
@@ -94,60 +107,141 @@ function Actions({ topic, group, message }: Source & { message: Message }): VNod
   );
 }
 
-export function Messages({ topic, group, state }: Source & { state: string }): VNode {
+/** A message may be in another queue than the page's: in its dead-letter queue. */
+export function MessageTable({
+  messages,
+  empty,
+  ...props
+}: QueuePartProps & { messages: readonly Message[]; empty: ComponentChildren }): VNode {
   const [open, setOpen] = useState<string | null>(null);
-  const live = useLive<Api<'Peeked'>>(apiUrl(['queues', topic, 'messages'], { group, state }));
+  const keyOf = (message: Message): string => `${message.topic} ${recordKey(message)}`;
+  const groupOf = ({ topic }: Message): string | null => (topic === props.queue.topic ? props.counts.group : null);
   const columns: readonly Column<Message>[] = [
     {
       title: 'Message',
       cell: (each) => (
         <Opener
           label={recordKey(each)}
-          isOpen={open === recordKey(each)}
-          onClick={() => setOpen(open === recordKey(each) ? null : recordKey(each))}
+          isOpen={open === keyOf(each)}
+          onClick={() => setOpen(open === keyOf(each) ? null : keyOf(each))}
         />
       ),
     },
     { title: 'Appended', cell: ({ timestamp }) => time(timestamp) },
-    { title: 'Status', cell: (message) => <Status message={message} /> },
+    {
+      title: 'Status',
+      cell: (message) => (
+        <>
+          <Status message={message} />
+          <LastError message={message} />
+        </>
+      ),
+    },
     { title: 'Attempts', kind: 'number', cell: ({ attempts, deadLetter }) => deadLetter?.attempts ?? attempts },
     { title: 'Key', cell: ({ key }) => <Preview value={key} length={20} /> },
     { title: 'Value', kind: 'wide', cell: ({ value }) => <Preview value={value} /> },
-    { title: '', cell: (message) => <Actions topic={topic} group={group} message={message} /> },
+    { title: '', cell: (message) => <Actions group={groupOf(message)} message={message} /> },
   ];
+  const detail = (message: Message): ComponentChildren =>
+    open === keyOf(message) && (
+      <div class="reports">
+        <RecordDetail record={message} />
+        {message.state === 'acquired' && (
+          <Progress
+            topic={message.topic}
+            id={{ partition: message.partition, offset: message.offset, group: groupOf(message) }}
+          />
+        )}
+        <AttemptErrors errors={errorsOf(message)} />
+      </div>
+    );
+  return <Table rows={messages} columns={columns} keyOf={keyOf} empty={empty} detail={detail} />;
+}
+
+/** Points to the states that have messages. */
+function NoMessages({ state, counts }: { state: string; counts: Api<'Subscription'> }): VNode {
+  const others = STATES.filter((each) => each !== state && counts[each] > 0).map(
+    (each) => `${count(counts[each])} ${each}`,
+  );
   return (
-    <Loaded live={live}>
-      {({ messages }) => (
-        <Table
-          rows={messages}
-          columns={columns}
-          keyOf={recordKey}
-          empty={`No ${state} messages.`}
-          detail={(each) => open === recordKey(each) && <RecordDetail record={each} />}
-        />
-      )}
-    </Loaded>
+    <>
+      No {state} messages.{others.length > 0 && ` There are ${others.join(', ')}.`}
+    </>
   );
 }
 
-export function DeadLetters({ topic }: { topic: string | null }): VNode {
-  if (topic === null)
-    return (
-      <Card>
-        <Empty>No dead letters. Their queue is created when the first message fails for good.</Empty>
-      </Card>
-    );
+/** First the messages that leave the state next. Paging and search go through all of them by offset instead. */
+export function Messages({
+  title,
+  only,
+  ...props
+}: QueuePartProps & { title: string; only?: (typeof STATES)[number] }): VNode {
+  const { queue, counts } = props;
+  const { state: wanted, contains, cursor, all } = usePlace().query;
+  const state = only ?? STATES.find((each) => each === wanted) ?? 'ready';
+  const isBrowsing = (contains ?? cursor ?? all) !== undefined;
+  const live = useLive<Api<'Peeked'> & Partial<Api<'Browsed'>>>(
+    apiUrl(['queues', queue.topic, isBrowsing ? 'browse' : 'messages'], {
+      group: counts.group,
+      state,
+      contains,
+      cursor,
+    }),
+    contains === undefined ? 1000 : SCAN_EVERY_MS,
+  );
   const actions = (
     <div class="actions">
-      <NameLink to="queues" name={topic} />
-      <Action label="Redrive all" primary submit="Redrive them" onSubmit={() => redrive(topic)}>
-        <p>Every dead letter in {topic} moves back to where it came from, exactly once.</p>
-      </Action>
+      <SearchForm onSearch={live.reload} />
+      {only === undefined && (
+        <Choice
+          label="State"
+          values={STATES}
+          value={state}
+          onChange={(chosen) => setQuery({ state: chosen, cursor: null })}
+        />
+      )}
     </div>
   );
   return (
-    <Card title="Dead letters" actions={actions}>
-      <Messages topic={topic} group={null} state="ready" />
+    <Card title={title} actions={actions}>
+      <Loaded live={live}>
+        {({ messages, next = null }) => (
+          <>
+            <MessageTable
+              {...props}
+              messages={messages}
+              empty={
+                next !== null ? (
+                  'None on this page. Press Next to search on.'
+                ) : contains !== undefined ? (
+                  `No ${state} message matches.`
+                ) : cursor !== undefined ? (
+                  'No further messages.'
+                ) : (
+                  <NoMessages state={state} counts={counts} />
+                )
+              }
+            />
+            {isBrowsing ? (
+              <CursorPager next={next}>
+                {count(messages.length)} of {count(counts[state])} shown, by partition and offset
+              </CursorPager>
+            ) : (
+              counts[state] > messages.length &&
+              messages.length > 0 && (
+                <footer>
+                  <span>
+                    The next {count(messages.length)} of {count(counts[state])}
+                  </span>
+                  <button type="button" onClick={() => setQuery({ all: true })}>
+                    Browse all
+                  </button>
+                </footer>
+              )
+            )}
+          </>
+        )}
+      </Loaded>
     </Card>
   );
 }

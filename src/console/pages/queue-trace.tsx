@@ -1,6 +1,6 @@
-/** Finds a message by its key or id, and shows everything that happened to it. */
+/** Finds a message by its key or id, and shows its state and everything that happened to it. */
 import type { VNode } from 'preact';
-import { Card, Empty, Loaded } from '../parts/basics.tsx';
+import { Card, Loaded } from '../parts/basics.tsx';
 import type { Tone } from '../parts/basics.tsx';
 import { Table } from '../parts/table.tsx';
 import { Moments } from '../parts/timeline.tsx';
@@ -10,6 +10,8 @@ import type { Api } from '../state/api.ts';
 import { time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, setQuery, usePlace } from '../state/router.ts';
+import { JobState } from './queue-job.tsx';
+import type { QueuePartProps } from './queues.tsx';
 import { recordKey } from './topic-records.tsx';
 
 const TONES: Readonly<Record<string, Tone>> = { acquired: 'info', delayed: 'warn', buried: 'bad', forwarding: 'bad' };
@@ -25,7 +27,7 @@ function momentOf({ cause, state, group, holder, dueAt, ...event }: Api<'Trace'>
   };
 }
 
-function Finder(): VNode {
+function Finder({ traced }: { traced: boolean }): VNode {
   const { key = '', message = '' } = usePlace().query;
   return (
     <form
@@ -36,12 +38,14 @@ function Finder(): VNode {
         setQuery(Object.fromEntries(new FormData(event.currentTarget)) as Record<string, string>)
       )}
     >
-      <input type="search" name="key" aria-label="Key" placeholder="Record key or lookup key" defaultValue={key} />
+      {traced && (
+        <input type="search" name="key" aria-label="Key" placeholder="Record key or lookup key" defaultValue={key} />
+      )}
       <input
         name="message"
         aria-label="Message"
-        placeholder="or partition:offset"
-        pattern="\d+:\d+"
+        placeholder={traced ? 'or partition:offset' : 'partition:offset'}
+        pattern="(.+:)?\d+:\d+"
         defaultValue={message}
       />
       <button type="submit">Find</button>
@@ -49,27 +53,26 @@ function Finder(): VNode {
   );
 }
 
-export function MessageTrace({ queue: { topic, traced } }: { queue: Api<'Queue'> }): VNode {
+export function MessageTrace({ queue: { topic, traced }, counts: { group } }: QueuePartProps): VNode {
   const { segments, query } = usePlace();
   const { key = '', message = '' } = query;
-  const [partition, offset] = message.split(':');
+  const [partition, offset] = message.split(':').slice(-2);
   const found = useLive<Api<'Found'>>(traced && key !== '' ? apiUrl(['queues', topic, 'find'], { key }) : null, 5000);
   const trace = useLive<Api<'Trace'>>(
     traced && message !== '' ? apiUrl(['queues', topic, 'trace'], { partition, offset }) : null,
   );
-  if (!traced)
-    return (
-      <Card>
-        <Empty>
-          Tracing is off. Set queue.trace to true under <a href={link(['queues', topic, 'policy'])}>Policy</a>; it
-          records from then on.
-        </Empty>
-      </Card>
-    );
   return (
     <>
-      <Card actions={<Finder />}>
-        {key !== '' && (
+      <Card actions={<Finder traced={traced} />}>
+        {!traced && (
+          <footer>
+            <span>
+              To find messages by key and see each step, set queue.trace to true under{' '}
+              <a href={link(['queues', topic, 'policy'], { group })}>Policy</a>; it records from then on.
+            </span>
+          </footer>
+        )}
+        {traced && key !== '' && (
           <Loaded live={found}>
             {({ messages }) => (
               <Table
@@ -92,8 +95,9 @@ export function MessageTrace({ queue: { topic, traced } }: { queue: Api<'Queue'>
           </Loaded>
         )}
       </Card>
-      {message !== '' && (
-        <Card title={`Message ${message}`}>
+      {message !== '' && <JobState topic={topic} id={{ partition, offset, group }} />}
+      {traced && message !== '' && (
+        <Card title="Trace">
           <Loaded live={trace}>
             {({ events }) => <Moments moments={events.map(momentOf)} empty="Nothing was recorded for this message." />}
           </Loaded>

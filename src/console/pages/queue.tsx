@@ -1,37 +1,40 @@
-/** One queue or subscription: counts by state, messages, timers, dead letters, traces and policy. */
+/** One queue or subscription: its counts and rates, its actions, and its tabs. */
 import type { VNode } from 'preact';
-import { Badge, Card, Choice, Empty, Heading, Loaded, Notice, Stat, Tabs } from '../parts/basics.tsx';
+import { Badge, Card, Empty, Heading, Loaded, Notice, Stat, Tabs } from '../parts/basics.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { Action, Field } from '../parts/dialog.tsx';
 import type { Fields } from '../parts/dialog.tsx';
+import { labelOf, NameBadges, QueueLink } from '../parts/queue-name.tsx';
 import { apiUrl, request } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { bytes, clipped, count, counted, short } from '../state/format.ts';
+import { bytes, clipped, count, counted, rate, short } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
-import { link, setQuery, usePlace } from '../state/router.ts';
+import { queueRates } from '../state/rates.ts';
+import { link, usePlace } from '../state/router.ts';
 import { ConnectionList } from './connections.tsx';
-import { DeadLetters, Messages } from './queue-messages.tsx';
-import type { Source } from './queue-messages.tsx';
+import { QueueBindings } from './exchanges.tsx';
+import { DeadLetters } from './queue-dead-letters.tsx';
+import { Failures } from './queue-failures.tsx';
+import { Messages } from './queue-messages.tsx';
+import type { QueuePartProps } from './queues.tsx';
 import { MessageTrace } from './queue-trace.tsx';
 import { ageOf, STATES } from './queues.tsx';
 import { Subscribe, SubscriptionConfigs, Unsubscribe } from './subscription.tsx';
 import { TopicConfigs } from './topic-configs.tsx';
 import { DeleteTopic, headersOf } from './topic.tsx';
 
-const TABS = ['messages', 'consumers', 'timers', 'dead-letters', 'trace', 'policy'];
-
-function Publish({ topic }: { topic: string }): VNode {
+function Publish({ queue }: Pick<QueuePartProps, 'queue'>): VNode {
   const publish = async (fields: Fields): Promise<string> => {
     const query = Object.fromEntries(['key', 'delay', 'priority', 'ttl'].map((name) => [name, fields(name)]));
     const body = { records: [{ value: fields('value'), headers: headersOf(fields) }] };
-    const { results } = await request<Api<'Produced'>>(apiUrl(['queues', topic, 'messages'], query), {
+    const { results } = await request<Api<'Produced'>>(apiUrl(['queues', queue.topic, 'messages'], query), {
       method: 'POST',
       body,
     });
     return `Published as message ${results[0]?.partition}:${results[0]?.offset}`;
   };
   return (
-    <Action label="Publish" title={`Publish to ${topic}`} primary submit="Send" onSubmit={publish}>
+    <Action label="Publish" title={`Publish to ${labelOf(queue)}`} primary submit="Send" onSubmit={publish}>
       <Field label="Value" name="value" type="lines" />
       <div class="row">
         <Field label="Key" name="key" hint="none" />
@@ -44,9 +47,9 @@ function Publish({ topic }: { topic: string }): VNode {
   );
 }
 
-function Purge({ topic, group }: Source): VNode {
+function Purge({ queue, counts: { group } }: QueuePartProps): VNode {
   const purge = async (): Promise<string> => {
-    const { purged } = await request<{ purged: number }>(apiUrl(['queues', topic, 'purge'], { group }), {
+    const { purged } = await request<{ purged: number }>(apiUrl(['queues', queue.topic, 'purge'], { group }), {
       method: 'POST',
     });
     return `Discarded ${counted(purged, 'message')}`;
@@ -54,7 +57,7 @@ function Purge({ topic, group }: Source): VNode {
   return (
     <Action
       label="Purge"
-      title={`Purge ${topic}${group === null ? '' : ` for ${group}`}`}
+      title={`Purge ${labelOf(queue)}${group === null ? '' : ` for ${group}`}`}
       danger
       submit="Discard them"
       onSubmit={purge}
@@ -82,12 +85,9 @@ function Accounting(props: Api<'Accounting'>): VNode {
   );
 }
 
-function Overview({ topic, counts }: { topic: string; counts: Api<'Subscription'> }): VNode {
-  const { group, accounting } = counts;
-  const wanted = usePlace().query['state'];
-  const state = STATES.find((each) => each === wanted) ?? 'ready';
-  const id = `${topic} ${group}`;
-  const { acknowledged, deadLettered, dropped } = accounting;
+function Overview(props: QueuePartProps): VNode {
+  const { queue, counts } = props;
+  const id = `${queue.topic} ${counts.group}`;
   return (
     <>
       <div class="columns">
@@ -99,38 +99,39 @@ function Overview({ topic, counts }: { topic: string; counts: Api<'Subscription'
             values={Object.fromEntries(STATES.map((each) => [each, counts[each]]))}
           />
         </Card>
-        <Card title="Finished">
-          <Chart
-            id={`finished ${id}`}
-            sample={counts}
-            format={short}
-            values={{ acknowledged, 'dead-lettered': deadLettered, dropped }}
-          />
+        <Card title="Per second">
+          <Chart id={`rates ${id}`} sample={counts} format={short} values={queueRates(queue.topic, counts)} />
         </Card>
       </div>
-      <Card
-        title="Next messages"
-        actions={
-          <Choice label="State" values={STATES} value={state} onChange={(chosen) => setQuery({ state: chosen })} />
-        }
-      >
-        <Messages key={state} topic={topic} group={group} state={state} />
-      </Card>
+      <Messages title="Messages" {...props} />
     </>
   );
 }
 
-function Subscription({
-  queue,
-  counts,
-  tab,
-}: {
-  queue: Api<'Queue'>;
-  counts: Api<'Subscription'>;
-  tab: string;
-}): VNode {
-  const { topic } = queue;
-  const { group } = counts;
+const TABS: Readonly<Record<string, (props: QueuePartProps) => VNode | null>> = {
+  messages: Overview,
+  consumers: ({ queue: { topic } }) => (
+    <Card>
+      <ConnectionList query={{ topic }} empty="No connection consumes from it." />
+    </Card>
+  ),
+  timers: (props) => <Messages title="Upcoming timers" only="delayed" {...props} />,
+  failures: Failures,
+  'dead-letters': DeadLetters,
+  bindings: QueueBindings,
+  trace: MessageTrace,
+  policy: ({ queue: { topic }, counts: { group, configs } }) => (
+    <>
+      {group !== null && <SubscriptionConfigs topic={topic} group={group} configs={configs} />}
+      <TopicConfigs topic={topic} prefix="queue." />
+    </>
+  ),
+};
+
+function Subscription({ queue, counts, tab }: QueuePartProps & { tab: string }): VNode {
+  const { group, deadLetters } = counts;
+  const rates = queueRates(queue.topic, counts);
+  const Tab = Object.hasOwn(TABS, tab) ? TABS[tab] : undefined;
   return (
     <>
       <div class="stats">
@@ -143,73 +144,89 @@ function Subscription({
           tone={counts.buried > 0 ? 'warn' : 'plain'}
           note="until kicked"
         />
+        <Stat
+          label="Dead letters"
+          value={count(deadLetters)}
+          tone={deadLetters ? 'bad' : 'plain'}
+          note="in its dead-letter queue"
+        />
         <Stat label="Oldest" value={ageOf(counts)} note={`${bytes(counts.bytes)} unfinished`} />
+        <Stat label="Published" value={rate(rates.published)} note={`${rate(rates.acknowledged)} acknowledged`} />
       </div>
       <Accounting {...counts.accounting} />
-      <Tabs base={['queues', topic]} query={{ group }} tabs={TABS} current={tab} />
-      {tab === 'messages' && <Overview topic={topic} counts={counts} />}
-      {tab === 'consumers' && (
-        <Card>
-          <ConnectionList query={{ topic }} empty="No connection consumes from it." />
-        </Card>
-      )}
-      {tab === 'timers' && (
-        <Card title="Upcoming timers">
-          <Messages topic={topic} group={group} state="delayed" />
-        </Card>
-      )}
-      {tab === 'dead-letters' && <DeadLetters topic={counts.deadLetterQueue} />}
-      {tab === 'trace' && <MessageTrace queue={queue} />}
-      {tab === 'policy' && group !== null && (
-        <SubscriptionConfigs topic={topic} group={group} configs={counts.configs} />
-      )}
-      {tab === 'policy' && <TopicConfigs topic={topic} prefix="queue." />}
+      <Tabs base={['queues', queue.topic]} query={{ group }} tabs={Object.keys(TABS)} current={tab} />
+      {Tab === undefined ? <Empty>There is no such tab.</Empty> : <Tab queue={queue} counts={counts} />}
+    </>
+  );
+}
+
+/** For a link that has a queue's own name where its stored name belongs. */
+function Namesakes({ name }: { name: string }): VNode {
+  const queues = useLive<Api<'Queues'>>(apiUrl(['queues'], { name }), null).data?.queues ?? [];
+  return (
+    <>
+      {queues.map((queue) => (
+        <p key={queue.topic}>
+          Did you mean <QueueLink of={queue} />?
+        </p>
+      ))}
     </>
   );
 }
 
 export function QueuePage({ name, tab = 'messages' }: { name: string; tab: string | undefined }): VNode {
   const live = useLive<Api<'Queue'>>(apiUrl(['queues', name]));
+  const queue = live.data;
   const wanted = usePlace().query['group'];
-  const subscriptions = live.data?.subscriptions ?? [];
+  const subscriptions = queue?.subscriptions ?? [];
   const counts = subscriptions.find(({ group }) => group === wanted) ?? subscriptions[0];
-  const groups = subscriptions.map(
-    ({ group }) =>
-      group !== null && (
-        <a key={group} href={link(['queues', name, tab], { group })}>
-          <Badge tone={group === counts?.group ? 'info' : 'plain'}>
-            <bdi>{clipped(group, 40)}</bdi>
-          </Badge>
-        </a>
-      ),
+  const badges = queue && (
+    <>
+      <NameBadges of={queue} />
+      {queue.isDeadLetterQueue && <Badge tone="bad">dead-letter queue</Badge>}
+      {subscriptions.map(
+        ({ group }) =>
+          group !== null && (
+            <a key={group} href={link(['queues', name, tab], { group })}>
+              <Badge tone={group === counts?.group ? 'info' : 'plain'}>
+                <bdi>{clipped(group, 40)}</bdi>
+              </Badge>
+            </a>
+          ),
+      )}
+    </>
   );
   return (
     <>
-      <Heading parent="Queues" title={name} badges={groups}>
-        {live.data && (
+      <Heading parent="Queues" title={queue?.displayName ?? name} badges={badges}>
+        {queue && (
           <>
             <a class="button" href={link(['topics', name])}>
               Partitions
             </a>
-            <DeleteTopic topic={name} list="queues" />
+            <DeleteTopic of={queue} list="queues" />
+            {counts?.group != null && <Unsubscribe topic={name} group={counts.group} />}
+            {queue.mode === 'subscriptions' && <Subscribe topic={name} />}
+            {counts && <Purge queue={queue} counts={counts} />}
+            <Publish queue={queue} />
           </>
         )}
-        {counts?.group != null && <Unsubscribe topic={name} group={counts.group} />}
-        {live.data?.mode === 'subscriptions' && <Subscribe topic={name} />}
-        {counts && <Purge topic={name} group={counts.group} />}
-        {live.data && <Publish topic={name} />}
       </Heading>
       <Loaded live={live}>
-        {(queue) =>
-          queue.error !== null ? (
-            <Notice tone="bad">No counts: {queue.error}</Notice>
+        {(loaded) =>
+          loaded.error !== null ? (
+            <Notice tone="bad">No counts: {loaded.error}</Notice>
           ) : counts === undefined ? (
-            <Empty>No group has subscribed yet.</Empty>
+            <Empty>
+              No group has subscribed yet. What was published is under{' '}
+              <a href={link(['topics', name, 'records'])}>Records</a>.
+            </Empty>
           ) : (
-            <Subscription key={counts.group} queue={queue} counts={counts} tab={tab} />
+            <Subscription key={counts.group} queue={loaded} counts={counts} tab={tab} />
           )
         }
       </Loaded>
+      {live.error?.status === 404 && <Namesakes name={name} />}
     </>
   );
 }

@@ -2,14 +2,22 @@
 import type { VNode } from 'preact';
 import { Badge, Card, Heading, Loaded } from '../parts/basics.tsx';
 import { Action } from '../parts/dialog.tsx';
+import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { count, duration, visible } from '../state/format.ts';
+import { count, duration, rate, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
+import { queueRates } from '../state/rates.ts';
 import { link, usePlace } from '../state/router.ts';
 import { create, NewTopicFields } from './topics.tsx';
+
+export interface QueuePartProps {
+  readonly queue: Api<'Queue'>;
+  /** The selected subscription. Its `group` is null for a queue. */
+  readonly counts: Api<'Subscription'>;
+}
 
 interface Row {
   readonly queue: Api<'Queue'>;
@@ -22,13 +30,12 @@ export function ageOf(counts: Api<'Subscription'> | null): string {
   return duration(counts?.oldestTime == null ? null : Math.max(0, Date.now() - counts.oldestTime));
 }
 
-function Name({ queue: { topic, error, mode }, counts }: Row): VNode {
+function Name({ queue, counts }: Row): VNode {
+  const { error, mode } = queue;
   const group = counts?.group;
   return (
     <>
-      <a class="name" href={link(['queues', topic], { group })}>
-        {topic}
-      </a>{' '}
+      <QueueLink of={queue} query={{ group }} /> {queue.isDeadLetterQueue && <Badge>dead letters</Badge>}{' '}
       {mode === 'subscriptions' && (
         <Badge>
           <bdi>{visible(group ?? 'no subscriptions')}</bdi>
@@ -42,7 +49,7 @@ function Name({ queue: { topic, error, mode }, counts }: Row): VNode {
 const COLUMNS: readonly Column<Row>[] = [
   { title: 'Queue', kind: 'wide', cell: (row) => <Name {...row} /> },
   {
-    title: 'Messages by state',
+    title: 'By state',
     cell: ({ counts }) => (
       <span class="states">
         {STATES.map((state) => (
@@ -56,9 +63,30 @@ const COLUMNS: readonly Column<Row>[] = [
     kind: 'number',
     cell: ({ counts }) => count(counts?.[state]),
   })),
+  {
+    title: 'Dead letters',
+    kind: 'number',
+    cell: ({ queue, counts }) =>
+      counts?.deadLetters ? (
+        <a href={link(['queues', queue.topic, 'dead-letters'], { group: counts.group })}>
+          <Badge tone="bad">{count(counts.deadLetters)}</Badge>
+        </a>
+      ) : (
+        count(counts?.deadLetters)
+      ),
+  },
   { title: 'Oldest', kind: 'number', cell: ({ counts }) => ageOf(counts) },
   { title: 'Consumers', kind: 'number', cell: ({ counts }) => count(counts?.consumers) },
-  { title: 'Acknowledged', kind: 'number', cell: ({ counts }) => count(counts?.accounting.acknowledged) },
+  {
+    title: 'In',
+    kind: 'number',
+    cell: ({ queue, counts }) => rate(counts && queueRates(queue.topic, counts).published),
+  },
+  {
+    title: 'Acked',
+    kind: 'number',
+    cell: ({ queue, counts }) => rate(counts && queueRates(queue.topic, counts).acknowledged),
+  },
 ];
 
 function rowsOf(queue: Api<'Queue'>): readonly Row[] {
@@ -68,11 +96,21 @@ function rowsOf(queue: Api<'Queue'>): readonly Row[] {
 }
 
 export function QueuesPage(): VNode {
-  const { search } = usePlace().query;
-  const live = useLive<Api<'Queues'>>(apiUrl(['queues'], { search, offset: useOffset() }), 2000);
+  const { search, vhost } = usePlace().query;
+  const live = useLive<Api<'Queues'>>(apiUrl(['queues'], { search, vhost, offset: useOffset() }), 2000);
+  const badges = (
+    <>
+      {live.data && <Badge>{count(live.data.total)}</Badge>}
+      {vhost !== undefined && (
+        <Badge>
+          in <bdi>{visible(vhost)}</bdi> <a href={link(['queues'])}>show all</a>
+        </Badge>
+      )}
+    </>
+  );
   return (
     <>
-      <Heading title="Queues" badges={live.data && <Badge>{count(live.data.total)}</Badge>}>
+      <Heading title="Queues" badges={badges}>
         <Action label="Create queue" primary submit="Create" onSubmit={(fields) => create('queues', fields)}>
           <NewTopicFields hint={'queue.delivery.limit=5\nqueue.trace=true'} />
         </Action>
@@ -85,7 +123,7 @@ export function QueuesPage(): VNode {
                 rows={queues.flatMap(rowsOf)}
                 columns={COLUMNS}
                 keyOf={({ queue, counts }) => `${queue.topic} ${counts?.group}`}
-                empty={search ? 'No queue matches.' : 'No queues yet. Create one to get started.'}
+                empty={(search ?? vhost) ? 'No queue matches.' : 'No queues yet. Create one to get started.'}
               />
               <Pager total={total} />
             </>

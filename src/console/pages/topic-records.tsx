@@ -3,12 +3,13 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Card, Choice, Loaded, Notice } from '../parts/basics.tsx';
 import { Preview, RecordDetail } from '../parts/payload.tsx';
-import { Table, Toggle } from '../parts/table.tsx';
+import { CursorPager, Table, Toggle } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { count, counted, time } from '../state/format.ts';
+import { count, counted, time, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
-import { go, link, setQuery, usePlace } from '../state/router.ts';
+import { link, setQuery, usePlace } from '../state/router.ts';
+import type { Place } from '../state/router.ts';
 
 type StoredRecord = Api<'StoredRecord'>;
 
@@ -18,6 +19,11 @@ const TAIL_MS = 500;
 export const recordKey = ({ partition, offset }: { partition: number; offset: number }): string =>
   `${partition}:${offset}`;
 
+export function recordLink(record: Pick<StoredRecord, 'topic' | 'partition' | 'offset'>): string {
+  const { topic, partition, offset } = record;
+  return link(['topics', topic, 'records'], { partition, from: offset, order: 'oldest', open: recordKey(record) });
+}
+
 export function Opener({ isOpen, onClick, label }: { isOpen: boolean; onClick: () => void; label: string }): VNode {
   return (
     <button type="button" class="opener mono" aria-expanded={isOpen} onClick={onClick}>
@@ -26,10 +32,39 @@ export function Opener({ isOpen, onClick, label }: { isOpen: boolean; onClick: (
   );
 }
 
+/** Unless the user has chosen an order, a start position reads forwards: `-2h` shows the last two hours. */
+function orderOf({ order, from = '' }: Place['query']): string {
+  return order ?? (['', 'end', 'latest'].includes(from) ? 'newest' : 'oldest');
+}
+
+/** Says why the page is empty, and offers the records that the filters hide. */
+function NoRecords({ scanned, hasMore, retained }: { scanned: number; hasMore: boolean; retained: number }): VNode {
+  const { query } = usePlace();
+  const { from, partition, live } = query;
+  const isForwards = orderOf(query) === 'oldest';
+  if (hasMore) return <>No record on this page matches. Press {isForwards ? 'Newer' : 'Older'} to search on.</>;
+  if (from === undefined || live === 'true' || retained === 0)
+    return (
+      <>
+        {scanned > 0 ? 'No record matches.' : `No records in this ${partition === undefined ? 'topic' : 'partition'}.`}
+      </>
+    );
+  return (
+    <>
+      No {scanned > 0 && 'matching '}records {isForwards ? 'from' : 'before'} {visible(from)}
+      {isForwards && ' on'}.{' '}
+      <button type="button" onClick={() => setQuery({ order: isForwards ? 'newest' : 'oldest', cursor: null })}>
+        Show {isForwards ? 'earlier' : 'later'} records
+      </button>
+    </>
+  );
+}
+
 function Filters({ partitions, onSearch }: { partitions: number; onSearch: () => void }): VNode {
   const { query } = usePlace();
   const search = (form: HTMLFormElement): void => {
-    setQuery({ ...(Object.fromEntries(new FormData(form)) as Record<string, string>), cursor: null });
+    const { from = '', ...others } = Object.fromEntries(new FormData(form)) as Record<string, string>;
+    setQuery({ ...others, from, cursor: null, ...(from !== (query['from'] ?? '') && { order: null }) });
     onSearch();
   };
   return (
@@ -62,7 +97,7 @@ function Filters({ partitions, onSearch }: { partitions: number; onSearch: () =>
       <Choice
         label="Order"
         values={['newest', 'oldest']}
-        value={query['order'] ?? 'newest'}
+        value={orderOf(query)}
         onChange={(order) => setQuery({ order, cursor: null, live: null })}
       />
       <Toggle name="live" label="Live tail" />
@@ -77,43 +112,38 @@ function Paging({
   page: Omit<Api<'Records'>, 'missingPartitions'>;
   isOpen: boolean;
 }): VNode {
-  const { segments, query } = usePlace();
-  const { order, cursor } = query;
-  const isTail = query['live'] === 'true';
+  const { query } = usePlace();
+  const shown = `${counted(records.length, 'record')} shown, ${count(scanned)} scanned`;
+  if (query['live'] === 'true')
+    return (
+      <footer>
+        {shown}
+        {isOpen && '; the tail is paused while a record is open'}
+      </footer>
+    );
   return (
-    <footer>
-      <span>
-        {counted(records.length, 'record')} shown, {count(scanned)} scanned
-        {isTail && isOpen && '; the tail is paused while a record is open'}
-      </span>
-      {!isTail && cursor !== undefined && (
-        <button type="button" onClick={() => setQuery({ cursor: null })}>
-          First page
-        </button>
-      )}
-      {!isTail && (
-        <button type="button" disabled={next === null} onClick={() => go(segments, { ...query, cursor: next })}>
-          {order === 'oldest' ? 'Newer' : 'Older'}
-        </button>
-      )}
-    </footer>
+    <CursorPager next={next} label={orderOf(query) === 'oldest' ? 'Newer' : 'Older'}>
+      {shown}
+    </CursorPager>
   );
 }
 
-export function TopicRecords({ topic: { topic, partitions } }: { topic: Api<'TopicSummary'> }): VNode {
-  const { segments, query } = usePlace();
-  const { partition, contains, key, order, from, cursor } = query;
+export function TopicRecords({
+  topic: { topic, partitions, records: retained },
+}: {
+  topic: Api<'TopicSummary'>;
+}): VNode {
+  const { query } = usePlace();
+  const { partition, contains, key, from, cursor } = query;
   const isTail = query['live'] === 'true';
   const [open, setOpen] = useState(query['open']);
   const url = apiUrl(['topics', topic, 'records'], {
     partition,
     contains,
     key,
-    ...(!isTail && { order, from: cursor ?? from }),
+    ...(!isTail && { order: orderOf(query), from: cursor ?? from }),
   });
   const live = useLive<Api<'Records'>>(url, isTail ? TAIL_MS : null, { paused: open !== undefined });
-  const permalink = (record: StoredRecord): string =>
-    link(segments, { partition: record.partition, from: record.offset, order: 'oldest', open: recordKey(record) });
   return (
     <Card actions={<Filters partitions={partitions} onSearch={live.reload} />}>
       <Loaded live={live}>
@@ -128,7 +158,7 @@ export function TopicRecords({ topic: { topic, partitions } }: { topic: Api<'Top
             <Table
               rows={records}
               keyOf={recordKey}
-              empty={scanned === 0 ? 'No records here.' : 'No record matches.'}
+              empty={<NoRecords scanned={scanned} hasMore={next !== null} retained={retained} />}
               columns={[
                 {
                   title: 'Offset',
@@ -148,7 +178,7 @@ export function TopicRecords({ topic: { topic, partitions } }: { topic: Api<'Top
               detail={(record) =>
                 open === recordKey(record) && (
                   <RecordDetail record={record}>
-                    <a href={permalink(record)}>Link to this record</a>
+                    <a href={recordLink(record)}>Link to this record</a>
                   </RecordDetail>
                 )
               }

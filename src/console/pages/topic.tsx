@@ -3,6 +3,8 @@ import type { VNode } from 'preact';
 import { Badge, Card, Heading, Loaded, Stat, Tabs } from '../parts/basics.tsx';
 import { Action, Field, numberOf, pairsOf } from '../parts/dialog.tsx';
 import type { Fields } from '../parts/dialog.tsx';
+import { labelOf, NameBadges } from '../parts/queue-name.tsx';
+import type { Named } from '../parts/queue-name.tsx';
 import { ClusterEvents } from '../parts/timeline.tsx';
 import { recordTraffic, Traffic } from '../parts/traffic.tsx';
 import { apiUrl, request } from '../state/api.ts';
@@ -52,15 +54,16 @@ function Produce({ topic }: { topic: string }): VNode {
   );
 }
 
-export function DeleteTopic({ topic, list }: { topic: string; list: string }): VNode {
+export function DeleteTopic({ of, list }: { of: Named; list: string }): VNode {
   const remove = async (fields: Fields): Promise<string> => {
-    if (fields('name') !== topic) throw new Error(`Type ${topic} to confirm.`);
-    await request(apiUrl(['topics', topic]), { method: 'DELETE' });
+    if (fields('name') !== of.displayName && fields('name') !== of.topic)
+      throw new Error(`Type ${of.displayName} to confirm.`);
+    await request(apiUrl(['topics', of.topic]), { method: 'DELETE' });
     go([list]);
-    return `Deleted ${topic}`;
+    return `Deleted ${labelOf(of)}`;
   };
   return (
-    <Action label="Delete" title={`Delete ${topic}`} danger submit="Delete for good" onSubmit={remove}>
+    <Action label="Delete" title={`Delete ${labelOf(of)}`} danger submit="Delete for good" onSubmit={remove}>
       <p>This deletes all its records on every node. It cannot be undone.</p>
       <Field label="Type its name to confirm" name="name" required />
     </Action>
@@ -89,6 +92,7 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
   if (data !== null) recordTraffic(`topic ${name}`, data.rates, data);
   const badges = data && (
     <>
+      <NameBadges of={data} />
       <Health topic={data} />
       {data.queueMode !== 'none' && (
         <a href={link(['queues', name])}>
@@ -99,10 +103,10 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
   );
   return (
     <>
-      <Heading parent="Topics" title={name} badges={badges}>
+      <Heading parent="Topics" title={data?.displayName ?? name} badges={badges}>
         {data?.internal === false && (
           <>
-            <DeleteTopic topic={name} list="topics" />
+            <DeleteTopic of={data} list="topics" />
             <AddPartitions topic={data} />
             <Produce topic={name} />
           </>

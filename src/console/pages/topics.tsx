@@ -1,9 +1,10 @@
 /** The list of topics, and the form that creates one. */
 import type { VNode } from 'preact';
-import { Badge, Card, Heading, Loaded, NameLink } from '../parts/basics.tsx';
+import { Badge, Card, Heading, Loaded } from '../parts/basics.tsx';
 import { Sparkline } from '../parts/chart.tsx';
 import { Action, Field, numberOf, pairsOf } from '../parts/dialog.tsx';
 import type { Fields } from '../parts/dialog.tsx';
+import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, Toggle, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl, request } from '../state/api.ts';
@@ -32,10 +33,10 @@ const COLUMNS: readonly Column<Topic>[] = [
     title: 'Topic',
     kind: 'wide',
     sort: 'name',
-    cell: ({ topic, internal, queueMode }) => (
+    cell: (row) => (
       <>
-        <NameLink to="topics" name={topic} /> {internal && <Badge>internal</Badge>}{' '}
-        {queueMode !== 'none' && <Badge tone="info">{queueMode}</Badge>}
+        <QueueLink to="topics" of={row} /> {row.internal && <Badge>internal</Badge>}{' '}
+        {row.queueMode !== 'none' && <Badge tone="info">{row.queueMode}</Badge>}
       </>
     ),
   },

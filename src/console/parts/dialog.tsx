@@ -144,9 +144,11 @@ interface FieldProps {
   readonly name: string;
   readonly initial?: string;
   readonly hint?: string;
-  readonly type?: 'text' | 'number' | 'password' | 'lines';
+  readonly type?: 'text' | 'number' | 'password' | 'new-password' | 'lines';
   readonly required?: boolean;
 }
+
+const AUTOCOMPLETE: Readonly<Record<string, string>> = { password: 'current-password', 'new-password': 'new-password' };
 
 export function Field({ label, name, initial = '', hint = '', type = 'text', required = false }: FieldProps): VNode {
   const shared = { name, required, placeholder: hint, defaultValue: initial, spellcheck: false };
@@ -156,8 +158,36 @@ export function Field({ label, name, initial = '', hint = '', type = 'text', req
       {type === 'lines' ? (
         <textarea {...shared} rows={4} />
       ) : (
-        <input {...shared} type={type as 'text'} autocomplete={type === 'password' ? 'current-password' : 'off'} />
+        <input {...shared} type={type.replace('new-', '') as 'text'} autocomplete={AUTOCOMPLETE[type] ?? 'off'} />
       )}
+    </label>
+  );
+}
+
+/** The browser keeps the choice, so that a render does not reset it. */
+export function Options({ values, initial }: { values: readonly string[]; initial?: string | undefined }): VNode {
+  return (
+    <>
+      {values.map((value) => (
+        <option key={value} {...{ defaultSelected: value === initial }}>
+          {value}
+        </option>
+      ))}
+    </>
+  );
+}
+
+export function Select({
+  label,
+  name,
+  ...options
+}: Parameters<typeof Options>[0] & { label: string; name: string }): VNode {
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <select name={name}>
+        <Options {...options} />
+      </select>
     </label>
   );
 }

@@ -8,6 +8,7 @@ import { useLive } from '../state/live.ts';
 import { go, link } from '../state/router.ts';
 import { Badge } from './basics.tsx';
 import { Modal } from './dialog.tsx';
+import { labelOf } from './queue-name.tsx';
 
 const PER_KIND = 6;
 
@@ -20,11 +21,10 @@ export function Jump({ pages, onClose }: { pages: readonly string[]; onClose: ()
     ...pages
       .filter((page) => page.toLowerCase().includes(search.toLowerCase()))
       .map((name) => ({ kind: 'page', name, to: [name.toLowerCase()] })),
-    ...topics.map(({ topic: name, queueMode }) =>
-      queueMode === 'none'
-        ? { kind: 'topic', name, to: ['topics', name] }
-        : { kind: 'queue', name, to: ['queues', name] },
-    ),
+    ...topics.map((each) => {
+      const kind = each.queueMode === 'none' ? 'topic' : 'queue';
+      return { kind, name: labelOf(each), to: [`${kind}s`, each.topic] };
+    }),
     ...groups.map(({ group: name }) => ({ kind: 'group', name, to: ['groups', name] })),
   ];
   const onKeyDown = (event: KeyboardEvent): void => {
@@ -47,7 +47,7 @@ export function Jump({ pages, onClose }: { pages: readonly string[]; onClose: ()
           onInput={(event) => setState({ search: event.currentTarget.value, at: 0 })}
         />
         {found.map(({ kind, name, to }, index) => (
-          <a key={`${kind} ${name}`} href={link(to)} aria-current={index === at} onClick={onClose}>
+          <a key={link(to)} href={link(to)} aria-current={index === at} onClick={onClose}>
             <bdi>{visible(name)}</bdi>
             <Badge>{kind}</Badge>
           </a>

@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { Fragment } from 'preact';
 import { count } from '../state/format.ts';
-import { setQuery, usePlace } from '../state/router.ts';
+import { go, setQuery, usePlace } from '../state/router.ts';
 import { Empty } from './basics.tsx';
 
 export const PAGE_ROWS = 50;
@@ -102,6 +102,32 @@ export function Pager({ total }: { total: number }): VNode | null {
   );
 }
 
+/** Pages by the cursor of a response. The browser's Back button is the way to the previous page. */
+export function CursorPager({
+  next,
+  label = 'Next',
+  children,
+}: {
+  next: string | null;
+  label?: string;
+  children: ComponentChildren;
+}): VNode {
+  const { segments, query } = usePlace();
+  return (
+    <footer>
+      <span>{children}</span>
+      {query['cursor'] !== undefined && (
+        <button type="button" onClick={() => setQuery({ cursor: null })}>
+          First page
+        </button>
+      )}
+      <button type="button" disabled={next === null} onClick={() => go(segments, { ...query, cursor: next })}>
+        {label}
+      </button>
+    </footer>
+  );
+}
+
 /** Pages rows that are all in the browser. */
 export function PagedTable<Row>(props: TableProps<Row>): VNode {
   const offset = useOffset();
@@ -123,6 +149,27 @@ export function SearchBox({ label }: { label: string }): VNode {
       value={search}
       onInput={(event) => setQuery({ search: event.currentTarget.value })}
     />
+  );
+}
+
+/** Searches the contents of messages. That reads the log, so it waits for Enter. */
+export function SearchForm({ onSearch }: { onSearch?: () => void }): VNode {
+  const { contains = '' } = usePlace().query;
+  const search = (form: HTMLFormElement): void => {
+    setQuery({ contains: new FormData(form).get('contains') as string, cursor: null });
+    onSearch?.();
+  };
+  return (
+    <form class="actions" key={contains} onSubmit={(event) => (event.preventDefault(), search(event.currentTarget))}>
+      <input
+        type="search"
+        name="contains"
+        aria-label="Search text"
+        placeholder="Text in key, value or header"
+        defaultValue={contains}
+      />
+      <button type="submit">Search</button>
+    </form>
   );
 }
 

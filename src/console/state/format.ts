@@ -15,6 +15,7 @@ const TIME_UNITS = [
 export const count = (value: Maybe): string => (value == null ? UNKNOWN : WHOLE.format(value));
 export const short = (value: Maybe): string => (value == null ? UNKNOWN : SHORT.format(value));
 export const counted = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
+export const rate = (value: Maybe): string => (value == null ? UNKNOWN : `${SHORT.format(value)}/s`);
 export const byteRate = (value: Maybe): string => (value == null ? UNKNOWN : `${bytes(value)}/s`);
 
 export function bytes(value: Maybe): string {

@@ -141,6 +141,118 @@ describe('a local cluster', () => {
     await see('No group has subscribed yet.');
   });
 
+  it('reads records from a time on, and offers those that the time hides', async () => {
+    await visit('topics/orders/records');
+    const from = async (text) => (await page.getByLabel('From').fill(text), click('Search'));
+    await from('-2h');
+    await see('4 records shown');
+    await page.getByRole('button', { name: 'oldest', pressed: true }).waitFor();
+    await click('newest');
+    await see('No records before -2h.');
+    await click('Show later records');
+    await see('4 records shown');
+    await from('2999-01-01T00:00:00Z');
+    await click('Show earlier records');
+    await see('4 records shown');
+  });
+
+  it('pages and searches the messages of a queue, and shows its rates', async () => {
+    await api('POST', 'queues', { name: 'deep' });
+    await visit('queues/deep');
+    await see('0/s', stat('Published').locator('..'));
+    await api('POST', 'queues/deep/messages', {
+      records: Array.from({ length: 120 }, (_, at) => ({ value: `job ${at}.` })),
+    });
+    await see(/^[1-9].*\/s$/, stat('Published').locator('..'));
+    await see('The next 50 of 120');
+    await click('Browse all');
+    for (const text of ['job 50.', 'job 119.']) {
+      await click('Next');
+      await see(text);
+    }
+    await page.getByLabel('Search text').fill('job 77.');
+    await click('Search');
+    await see('1 of 120 shown');
+    await visit('queues/deep?state=buried');
+    await see('No buried messages. There are 120 ready.');
+  });
+
+  it('shows an AMQP queue by its own name, with its bindings and dead letters', async () => {
+    const vhost = 'mail/eu';
+    const queue = (name, more) => ({ name, vhost, arguments: more });
+    const dead = { 'x-dead-letter-exchange': 'amq.fanout' };
+    await api('POST', 'definitions', {
+      vhosts: [{ name: vhost }],
+      queues: [queue(HOSTILE, dead), queue('mail:other', dead), queue('mail:failed', {})],
+      bindings: [{ vhost, source: 'amq.fanout', destination: 'mail:failed', destination_type: 'queue' }],
+    });
+    await visit('queues?search=<img');
+    await see(vhost, row(HOSTILE));
+    await page.getByRole('link', { name: HOSTILE }).click();
+    await page.getByRole('link', { name: 'bindings' }).click();
+    await act('Create binding', { 'From exchange': 'amq.direct', 'Routing key': 'out' }, 'Create');
+    await row('amq.direct').getByRole('link', { name: 'amq.direct' }).click();
+    await act('Publish', { 'Routing key': 'typo', Value: 'bounced' }, 'Send');
+    await see('no binding matches', page.getByRole('alert'));
+    await page.getByLabel('Routing key').fill('out');
+    await click('Send');
+    await see('Published to amq.direct');
+    await api('POST', `exchanges/amq.default/messages?vhost=${vhost}&routingKey=mail:other`, {
+      records: [{ value: 'foreign' }],
+    });
+    const topicOf = async (name) => (await api('GET', `queues?name=${encodeURIComponent(name)}`)).queues[0].topic;
+    const [own, other] = [await topicOf(HOSTILE), await topicOf('mail:other')];
+    for (const topic of [other, own]) {
+      const [{ receipt }] = (await api('POST', `queues/${topic}/receive?wait=30s`)).messages;
+      await api('POST', `queues/${topic}/settle`, { receipts: [receipt], action: 'reject' });
+    }
+    await visit('queues/mail:failed');
+    await page.getByRole('link', { name: 'mail:failed' }).click();
+    await page.getByRole('link', { name: 'dead letters' }).click();
+    await see('2 dead letters shown');
+    await page.getByRole('link', { name: HOSTILE }).click();
+    await page.getByRole('link', { name: 'dead letters' }).click();
+    await see('1 dead letter shown');
+    await see('rejected', row('bounced'));
+    await see(/^2$/, stat('Dead letters').locator('..'));
+    expect(await page.locator('main img, main script').count()).toBe(0);
+    await act('Redrive all', {}, 'Redrive them');
+    await see('Redrove 1 message');
+    expect((await api('POST', `queues/${own}/receive?wait=30s`)).messages[0].value).toBe('bounced');
+    await act('Delete', { confirm: HOSTILE }, 'Delete for good');
+    await see(`Deleted ${HOSTILE} in ${vhost}`);
+  });
+
+  it('groups failures by error, and shows the attempts, progress and result of a job', async () => {
+    await api('POST', 'queues', { name: 'render' });
+    await api('POST', 'queues/render/messages', {
+      records: ['a', 'b', 'c'].map((value) => ({ value: `page ${value}` })),
+    });
+    const [a, b, c] = (await api('POST', 'queues/render/receive?max=3&wait=30s&lock=5m')).messages;
+    const settle = ({ receipt }, body) => api('POST', 'queues/render/settle', { receipts: [receipt], ...body });
+    const error = (id) => ({ name: 'FontError', message: `${HOSTILE} ${id}`, stack: 'at load (fonts.js:7)' });
+    await settle(a, { action: 'reject', error: error(1) });
+    await settle(b, { action: 'retry', duration: '1h', error: error(2) });
+    await settle(c, { action: 'renew', duration: '5m', progress: { percent: 40 } });
+    await visit('queues/render/dead-letters');
+    await see('FontError', row('page a'));
+    await row('page a').getByRole('button').first().click();
+    await see('fonts.js:7', page.getByRole('region', { name: 'Attempt 1' }));
+    await visit('queues/render/failures');
+    await see(/^2$/, row('FontError'));
+    await row('FontError').getByRole('button').click();
+    await see('fonts.js:7');
+    expect(await page.locator('main img, main script').count()).toBe(0);
+    await page.getByRole('link', { name: 'Latest message' }).click();
+    await see('page b', page.getByRole('region', { name: 'Value' }));
+    await visit('queues/render?state=acquired');
+    await row('page c').getByRole('button').click();
+    await see('"percent": 40');
+    await row('page c').getByRole('link', { name: 'Trace' }).click();
+    await settle(c, { result: { pages: 3 } });
+    await see('"pages": 3', page.getByRole('region', { name: 'Result' }));
+  });
+
   it('is driven by keyboard, and asks before it deletes', async () => {
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.keyboard.press('Control+k');
@@ -272,6 +384,27 @@ describe('a secured cluster of production nodes', () => {
     await act('Produce', { Value: 'hello' }, 'Send');
     await see('Committed to partition');
     expect(await page.evaluate(() => JSON.stringify([sessionStorage, localStorage]))).not.toContain(password);
+    await visit('users');
+    await see('super user', row(cluster.security.user));
+    await act('Create user', { Name: HOSTILE, Password: 'one', 'Repeat it': 'two' }, 'Create');
+    await see('The two passwords differ.');
+    await page.getByLabel('Repeat it').fill('one');
+    await click('Create');
+    await page.getByRole('link', { name: HOSTILE }).click();
+    await act('Add ACL', { 'Resource name': 'private' }, 'Add');
+    await act(row('private').getByRole('button'), {}, 'Remove it');
+    await see('No ACLs.');
+    await visit('quotas');
+    await act('Set quota', { User: HOSTILE, Produce: '1MiB', Requests: '50' }, 'Save');
+    await see('1 MiB/s', row(HOSTILE));
+    await act('Edit', { Produce: '' }, 'Save');
+    await row('1 MiB/s').waitFor({ state: 'detached' });
+    await see('50/s', row(HOSTILE));
+    await act('Remove', {}, 'Remove them');
+    await see('No quotas');
+    await visit('users');
+    await act(row(HOSTILE).getByRole('button', { name: 'Delete' }), {}, 'Delete');
+    await row(HOSTILE).waitFor({ state: 'detached' });
     await visit('chaos');
     await see('needs a local cluster');
     await click(`Sign out ${cluster.security.user}`);

@@ -1,0 +1,97 @@
+/** The dead letters of a queue, wherever they went, or those that it holds itself. */
+import type { VNode } from 'preact';
+import { Card, Loaded, Notice } from '../parts/basics.tsx';
+import { Action } from '../parts/dialog.tsx';
+import { labelOf, QueueLink } from '../parts/queue-name.tsx';
+import { CursorPager, SearchForm } from '../parts/table.tsx';
+import { apiUrl } from '../state/api.ts';
+import type { Api } from '../state/api.ts';
+import { counted, visible } from '../state/format.ts';
+import { useLive } from '../state/live.ts';
+import { usePlace } from '../state/router.ts';
+import { MessageTable, redrive, SCAN_EVERY_MS } from './queue-messages.tsx';
+import type { QueuePartProps } from './queues.tsx';
+
+type Holder = Api<'DeadLetters'>['queues'][number];
+
+function HolderLine({ holder, queue, counts }: QueuePartProps & { holder: Holder }): VNode {
+  if (holder.mode !== 'queue')
+    return (
+      <footer>
+        <span>
+          Open the records of <QueueLink of={holder} to="topics" tab="records" />
+        </span>
+      </footer>
+    );
+  const only = holder.own ? {} : { origin: queue.topic, group: counts.group ?? undefined };
+  return (
+    <footer>
+      <span>
+        {holder.own ? (
+          'This queue holds dead letters'
+        ) : (
+          <>
+            Dead-letter queue: <QueueLink of={holder} />
+          </>
+        )}
+        {holder.own && queue.deadLetterSources.length > 0 && ' of '}
+        {holder.own &&
+          queue.deadLetterSources.map((source, at) => (
+            <>
+              {at > 0 && ', '}
+              <QueueLink of={source} />
+            </>
+          ))}
+      </span>
+      <Action label="Redrive all" primary submit="Redrive them" onSubmit={() => redrive(holder.topic, only)}>
+        <p>
+          {visible(
+            holder.own
+              ? `Every dead letter in ${labelOf(holder)} moves back to where it came from, exactly once.`
+              : `Every dead letter of ${labelOf(queue)} in ${labelOf(holder)} moves back, exactly once.`,
+          )}{' '}
+          A search does not narrow this.
+        </p>
+      </Action>
+    </footer>
+  );
+}
+
+export function DeadLetters(props: QueuePartProps): VNode {
+  const { queue, counts } = props;
+  const { contains, cursor } = usePlace().query;
+  const url = apiUrl(['queues', queue.topic, 'dead-letters'], { group: counts.group, contains, cursor });
+  const live = useLive<Api<'DeadLetters'>>(url, contains === undefined ? 2000 : SCAN_EVERY_MS);
+  return (
+    <Card title="Dead letters" actions={<SearchForm onSearch={live.reload} />}>
+      <Loaded live={live}>
+        {({ messages, next, queues, notes }) => (
+          <>
+            {queues.map((holder) => (
+              <HolderLine key={`${holder.topic} ${holder.own}`} holder={holder} {...props} />
+            ))}
+            {notes.map((note) => (
+              <Notice key={note} tone="warn">
+                {visible(note)}
+              </Notice>
+            ))}
+            <MessageTable
+              {...props}
+              messages={messages}
+              empty={
+                next !== null
+                  ? 'None on this page. Press Next to search on.'
+                  : contains !== undefined
+                    ? 'No dead letter matches.'
+                    : notes.length > 0 || queues.some(({ mode }) => mode !== 'queue')
+                      ? 'No dead letters to list here; see above.'
+                      : 'No dead letters.'
+              }
+            />
+            <CursorPager next={next}>{counted(messages.length, 'dead letter')} shown</CursorPager>
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}

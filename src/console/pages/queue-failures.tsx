@@ -1,0 +1,74 @@
+/** The failed messages of a queue, grouped by their last error. */
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { Card, Loaded } from '../parts/basics.tsx';
+import { PagedTable, SearchBox } from '../parts/table.tsx';
+import type { Column } from '../parts/table.tsx';
+import { apiUrl } from '../state/api.ts';
+import type { Api, Query } from '../state/api.ts';
+import { clipped, count, counted, time } from '../state/format.ts';
+import { useLive } from '../state/live.ts';
+import { link, usePlace } from '../state/router.ts';
+import { errorText, Stack } from './queue-job.tsx';
+import type { QueuePartProps } from './queues.tsx';
+import { Opener, recordLink } from './topic-records.tsx';
+
+type Group = Api<'Failures'>['groups'][number];
+
+export function Failures({ queue: { topic }, counts: { group } }: QueuePartProps): VNode {
+  const [open, setOpen] = useState<string | null>(null);
+  const search = (usePlace().query['search'] ?? '').toLowerCase();
+  // It reads thousands of messages, so it is not polled.
+  const live = useLive<Api<'Failures'>>(apiUrl(['queues', topic, 'failures'], { group }), null);
+  const linked = (value: number, tab: string, query?: Query) =>
+    value === 0 ? '0' : <a href={link(['queues', topic, tab], { group, ...query })}>{count(value)}</a>;
+  const columns: readonly Column<Group>[] = [
+    {
+      title: 'Error',
+      kind: 'wide',
+      cell: (each) => (
+        <Opener
+          label={clipped(errorText(each), 200)}
+          isOpen={open === errorText(each)}
+          onClick={() => setOpen(open === errorText(each) ? null : errorText(each))}
+        />
+      ),
+    },
+    { title: 'Messages', kind: 'number', cell: (each) => <b>{count(each.count)}</b> },
+    { title: 'Retrying', kind: 'number', cell: ({ retrying }) => count(retrying) },
+    { title: 'Buried', kind: 'number', cell: ({ buried }) => linked(buried, 'messages', { state: 'buried' }) },
+    { title: 'Dead letters', kind: 'number', cell: ({ deadLettered }) => linked(deadLettered, 'dead-letters') },
+    { title: 'First', cell: ({ firstTime }) => time(firstTime) },
+    { title: 'Last', cell: ({ lastTime }) => time(lastTime) },
+    { title: '', cell: ({ example }) => <a href={recordLink(example)}>Latest message</a> },
+  ];
+  const actions = (
+    <div class="actions">
+      <SearchBox label="Filter errors" />
+      <button type="button" onClick={live.reload}>
+        Refresh
+      </button>
+    </div>
+  );
+  return (
+    <Card title="Failures by error" actions={actions}>
+      <Loaded live={live}>
+        {({ groups, examined, complete }) => (
+          <>
+            <PagedTable
+              rows={groups.filter((each) => errorText(each).toLowerCase().includes(search))}
+              columns={columns}
+              keyOf={errorText}
+              empty={search === '' ? 'None of the examined messages has failed.' : 'No error matches.'}
+              detail={(each) => open === errorText(each) && <Stack of={each} />}
+            />
+            <footer>
+              {counted(examined, 'message')} examined, in this queue and its dead-letter queues.
+              {!complete && ' There are more, or a dead-letter queue could not be read, so the counts may be too low.'}
+            </footer>
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,131 @@
+/** The users that have a password, and one user's ACLs and connections. */
+import type { VNode } from 'preact';
+import { Badge, Card, Heading, Loaded, NameLink, Tabs } from '../parts/basics.tsx';
+import { Action, Field } from '../parts/dialog.tsx';
+import type { Fields } from '../parts/dialog.tsx';
+import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
+import type { Column } from '../parts/table.tsx';
+import { apiUrl, request, session } from '../state/api.ts';
+import type { Api } from '../state/api.ts';
+import { count } from '../state/format.ts';
+import { useLive } from '../state/live.ts';
+import { link, usePlace } from '../state/router.ts';
+import { Acls } from './acls.tsx';
+import { ConnectionList } from './connections.tsx';
+
+type User = Api<'Users'>['users'][number];
+
+function NewPassword(): VNode {
+  return (
+    <div class="row">
+      <Field label="Password" name="password" type="new-password" required />
+      <Field label="Repeat it" name="repeated" type="new-password" required />
+    </div>
+  );
+}
+
+function passwordOf(fields: Fields): string {
+  if (fields('password') !== fields('repeated')) throw new Error('The two passwords differ.');
+  return fields('password');
+}
+
+async function create(fields: Fields): Promise<string> {
+  const name = fields('name');
+  await request(apiUrl(['users']), { method: 'POST', body: { name, password: passwordOf(fields) } });
+  return `Created user ${name}`;
+}
+
+function Actions({ name }: User): VNode {
+  const url = apiUrl(['users', name]);
+  const update = async (fields: Fields): Promise<string> => {
+    await request(url, { method: 'PATCH', body: { password: passwordOf(fields) } });
+    return `Changed the password of ${name}`;
+  };
+  const remove = (): Promise<string> => request(url, { method: 'DELETE' }).then(() => `Deleted user ${name}`);
+  const ownWarning = typeof session.value === 'object' && session.value?.principal === `User:${name}` && (
+    <p>
+      <b>You are signed in as this user, and will be signed out.</b>
+    </p>
+  );
+  return (
+    <div class="actions">
+      <Action label="Change password" title={`Change the password of ${name}`} submit="Change it" onSubmit={update}>
+        <p>Logins with the old password end.</p>
+        {ownWarning}
+        <NewPassword />
+      </Action>
+      <Action label="Delete" title={`Delete user ${name}`} danger submit="Delete" onSubmit={remove}>
+        <p>Its logins end. Its ACLs and quotas stay, and apply to a new user of this name.</p>
+        {ownWarning}
+      </Action>
+    </div>
+  );
+}
+
+const COLUMNS: readonly Column<User>[] = [
+  {
+    title: 'User',
+    kind: 'wide',
+    cell: ({ name, superUser }) => (
+      <>
+        <NameLink to="users" name={name} /> {superUser === true && <Badge tone="info">super user</Badge>}
+      </>
+    ),
+  },
+  { title: 'Credentials', cell: ({ credentials }) => credentials.map(({ mechanism }) => mechanism).join(', ') },
+  { title: 'ACLs', kind: 'number', cell: ({ acls }) => count(acls) },
+  { title: '', cell: (user) => <Actions {...user} /> },
+];
+
+export function UsersPage(): VNode {
+  const { search } = usePlace().query;
+  const live = useLive<Api<'Users'>>(apiUrl(['users'], { search, offset: useOffset() }), 30_000);
+  return (
+    <>
+      <Heading title="Users" badges={live.data && <Badge>{count(live.data.total)}</Badge>}>
+        <Action label="Create user" primary submit="Create" onSubmit={create}>
+          <Field label="Name" name="name" required />
+          <NewPassword />
+        </Action>
+      </Heading>
+      <p class="muted">
+        Users with a password. Those who log in with a certificate or a token appear only in the{' '}
+        <a href={link(['definitions'])}>ACLs</a>.
+      </p>
+      <Card actions={<SearchBox label="Filter users" />}>
+        <Loaded live={live}>
+          {({ users, total }) => (
+            <>
+              <Table
+                rows={users}
+                columns={COLUMNS}
+                keyOf={({ name }) => name}
+                empty={search ? 'No user matches.' : 'No users yet.'}
+              />
+              <Pager total={total} />
+            </>
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+export function UserPage({ name, tab = 'permissions' }: { name: string; tab: string | undefined }): VNode {
+  return (
+    <>
+      <Heading parent="Users" title={name}>
+        <a class="button" href={link(['quotas'], { search: name })}>
+          Quotas
+        </a>
+      </Heading>
+      <Tabs base={['users', name]} tabs={['permissions', 'connections']} current={tab} />
+      {tab === 'permissions' && <Acls principal={`User:${name}`} />}
+      {tab === 'connections' && (
+        <Card>
+          <ConnectionList query={{ user: name }} empty="This user has no connection." />
+        </Card>
+      )}
+    </>
+  );
+}
