@@ -95,9 +95,9 @@ export class SubscriptionState {
   }
 
   /** `saved` reads what {@link save} wrote. */
-  constructor(pager: Pager, saved?: Decoder) {
+  constructor(pager: Pager, saved?: Decoder, hasHistory = true) {
     const root = (): TableRoot => [saved?.number() ?? 0, saved?.number() ?? 0];
-    this.history = new History(pager, saved);
+    this.history = new History(pager, hasHistory ? saved : undefined);
     this.#runs = new Table(pager, RUN_WIDTH, root());
     this.#lines = Object.fromEntries(LINES.map((line) => [line, new Table(pager, 2, root())])) as Record<Line, Table>;
     this.#counts = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);

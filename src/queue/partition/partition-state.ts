@@ -20,7 +20,7 @@ import type { IndexShape } from './message-batch.ts';
 import { ReportIndex } from './report-index.ts';
 import { noteRun } from './schedule-notes.ts';
 
-/** Checkpoints of another format are discarded. */
+/** Format 1 has no ids, history, reports or notes of the partition. Checkpoints of any other format are discarded. */
 const CHECKPOINT_FORMAT = 2;
 
 export interface StoredSubscription {
@@ -103,7 +103,9 @@ export class PartitionState {
   /** Null if the checkpoint has another format. */
   static load(options: PartitionStateOptions, checkpoint: Uint8Array): PartitionState | null {
     const decoder = new Decoder(checkpoint);
-    if (decoder.number() !== CHECKPOINT_FORMAT) return null;
+    const format = decoder.number();
+    if (format !== 1 && format !== CHECKPOINT_FORMAT) return null;
+    const added = format === 1 ? null : decoder;
     const loaded = new PartitionState(options, { version: decoder.number(), nextId: decoder.number() });
     const optional = (): number | null => {
       const value = decoder.number();
@@ -112,7 +114,7 @@ export class PartitionState {
     loaded.applied = decoder.number();
     loaded.writtenEnd = decoder.number();
     loaded.term = optional();
-    if (decoder.number() === 1) loaded.dedupe = new DedupeState(loaded.pager, decoder);
+    if (added?.number() === 1) loaded.dedupe = new DedupeState(loaded.pager, decoder);
     const subscriptions = decoder.list((): StoredSubscription => ({
       id: decoder.number(),
       group: decoder.text(),
@@ -120,12 +122,12 @@ export class PartitionState {
       shape: shapeOfFlags(decoder.number(), optional()),
       cursor: optional(),
       writtenEnd: decoder.number(),
-      state: new SubscriptionState(loaded.pager, decoder),
-      reports: new ReportIndex(loaded.pager, decoder),
+      state: new SubscriptionState(loaded.pager, decoder, added !== null),
+      reports: new ReportIndex(loaded.pager, added ?? undefined),
       notes: readNotes(decoder),
     }));
     for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
-    loaded.notes = readNotes(decoder);
+    if (added !== null) loaded.notes = readNotes(added);
     return loaded;
   }
 

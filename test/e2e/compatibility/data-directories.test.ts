@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { CURRENT_BUILD } from './builds.ts';
 import { verifyLevel2Sample } from './level-2-sample.ts';
 import { verifyLevel3Sample } from './level-3-sample.ts';
-import { withMixedCluster } from './mixed-cluster.ts';
+import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
 
@@ -27,5 +27,8 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     if (archive.includes('-clean')) await cluster.succeeding(CURRENT_BUILD)('cluster upgrade');
     await verifyQueueSample(cluster, CURRENT_BUILD);
     if (featureLevel >= 3) await verifyLevel3Sample(cluster, CURRENT_BUILD);
+    // A large queue delivers nothing for minutes while its index is rebuilt.
+    if (archive.includes('-clean'))
+      for (const id of NODES) expect(cluster.nodes.node(id).log).not.toContain('rebuilding the queue index');
   }),
 );
