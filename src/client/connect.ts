@@ -20,6 +20,7 @@ export type { DeduplicateOptions, DeduplicationStore } from './api/deduplicate.t
 export { JobAbortedError } from './api/job-aborted-error.ts';
 export type { JobAbortKind } from './api/job-aborted-error.ts';
 export type * from './api/history-types.ts';
+export type * from './api/flow-types.ts';
 export type * from './api/queue-types.ts';
 export type * from './api/schedule-types.ts';
 export { JobError } from './api/job-results.ts';

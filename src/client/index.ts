@@ -54,6 +54,8 @@ export { messageId, parseMessageId, sendRecord } from './api/message.ts';
 export type { StoredRecord } from './api/message.ts';
 export type { Queue, QueueMessage } from './api/queue-types.ts';
 export { applyConfigs, createIfMissing, declareQueue, ignoredLayout, overriddenConfigs } from './queue/declare.ts';
+export type { FlowOptions } from './api/flow-types.ts';
+export { setPaused } from './queue/declare.ts';
 export { policyConfigs } from './queue/policy-configs.ts';
 export { PEEK_STATES, QueueAdmin } from './queue/queue-admin.ts';
 export type { PeekedMessage, PeekState, QueueDescription, SubscriptionCounts } from './queue/queue-admin.ts';

@@ -22,6 +22,10 @@ export const HEADERS = {
   orderKey: 'flotilla-order-key',
   /** Lookup keys, separated by spaces. The record key is always one. */
   keys: 'flotilla-keys',
+  /** Deliveries before it is dead-lettered, instead of the queue's limit. */
+  attempts: 'flotilla-attempts',
+  /** The delays between its attempts (backoff.ts), instead of the queue's schedule. */
+  backoff: 'flotilla-backoff',
   /** Later messages with this id are dropped for a time. */
   dedupeId: 'flotilla-dedupe-id',
   /** A duration. Counts from the append. */
@@ -110,6 +114,7 @@ export const HEADER_LIMITS = {
   /** Of a delay, a TTL and a lock. */
   durationDays: 3650,
   priority: 2 ** 32 - 1,
+  attempts: 1_000_000,
   tagBytes: 128,
   /** Of an ordering key, a deduplication id and each lookup key. */
   keyBytes: 256,

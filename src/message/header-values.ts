@@ -59,6 +59,11 @@ export const PRIORITY: ValueFormat<number> = {
   parse: (text) => within(wholeNumber(text), 0, HEADER_LIMITS.priority),
 };
 
+export const ATTEMPTS: ValueFormat<number> = {
+  expected: `an integer from 1 to ${HEADER_LIMITS.attempts}`,
+  parse: (text) => within(wholeNumber(text), 1, HEADER_LIMITS.attempts),
+};
+
 /** Every valid tag can be named in a tag expression. */
 export const TAG: ValueFormat<string> = {
   expected: `1 to ${HEADER_LIMITS.tagBytes} bytes without "|" or surrounding spaces, and not "*"`,

@@ -25,6 +25,8 @@ export {
   SPENT_DEDUPE_ID,
   spendDedupeId,
 } from './dedupe-headers.ts';
+export { BACKOFF, BACKOFF_MAX_MS, backoffDelayMs, backoffSteps } from './backoff.ts';
+export type { Backoff } from './backoff.ts';
 export { FILTER_LIMITS } from './filter/filter.ts';
 export type { Filter, InvalidFilter } from './filter/filter.ts';
 export { compileSqlFilter } from './filter/sql-filter.ts';

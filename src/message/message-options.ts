@@ -6,8 +6,10 @@
  */
 import type { RecordHeader } from '../../storage/batch/index.ts';
 import { invalidDedupe } from './dedupe-headers.ts';
+import { BACKOFF } from './backoff.ts';
+import type { Backoff } from './backoff.ts';
 import { DURATION_MAX_MS, HEADER_LIMITS, HEADER_PREFIX, HEADERS } from './header-names.ts';
-import { DELAY, DELAY_LEVEL, INSTANT, KEY, KEYS, POSITIVE_DURATION, PRIORITY, TAG } from './header-values.ts';
+import { ATTEMPTS, DELAY, DELAY_LEVEL, INSTANT, KEY, KEYS, POSITIVE_DURATION, PRIORITY, TAG } from './header-values.ts';
 import type { ValueFormat } from './header-values.ts';
 
 /** Milliseconds, or text such as `10m`. */
@@ -21,6 +23,9 @@ export interface MessageOptions {
   readonly priority?: number | undefined;
   readonly ttl?: Duration | undefined;
   readonly lock?: Duration | undefined;
+  readonly attempts?: number | undefined;
+  /** Such as `exponential:1s,max=1h,jitter=0.5`. */
+  readonly backoff?: string | undefined;
   readonly tag?: string | undefined;
   readonly orderKey?: string | undefined;
   readonly keys?: readonly string[] | undefined;
@@ -37,6 +42,8 @@ export interface ParsedOptions {
   priority?: number;
   ttl?: number;
   lock?: number;
+  attempts?: number;
+  backoff?: Backoff;
   tag?: string;
   orderKey?: string;
   keys?: readonly string[];
@@ -60,6 +67,8 @@ const FORMATS: { readonly [Name in OptionName]-?: ValueFormat<NonNullable<Parsed
   priority: PRIORITY,
   ttl: POSITIVE_DURATION,
   lock: POSITIVE_DURATION,
+  attempts: ATTEMPTS,
+  backoff: BACKOFF,
   tag: TAG,
   orderKey: KEY,
   keys: KEYS,
@@ -71,7 +80,7 @@ const OPTION_NAMES = Object.keys(FORMATS) as readonly OptionName[];
 const OPTION_OF_HEADER = new Map<string, OptionName>(OPTION_NAMES.map((name) => [HEADERS[name], name]));
 const KNOWN_HEADERS = new Set<string>(Object.values(HEADERS));
 /** Older nodes would not act on these. */
-const LEVEL_3_HEADERS: readonly string[] = [HEADERS.dedupeId];
+const LEVEL_3_HEADERS: readonly string[] = [HEADERS.attempts, HEADERS.backoff, HEADERS.dedupeId];
 /** No valid value is longer. */
 const VALUE_BYTES_MAX = HEADER_LIMITS.lookupKeys * (HEADER_LIMITS.keyBytes + 1);
 const QUOTED_MAX = 48;

@@ -17,6 +17,8 @@ const FORWARD_TOPIC = 'queue.forward.topic';
 const DEAD_LETTER_TOPIC = 'queue.dead.letter.topic';
 /** These decide whether, when and where the broker moves a subscription's messages. */
 const MOVING_KEYS = [DEAD_LETTER_TOPIC, 'queue.dead.letter', 'queue.ttl.ms', 'queue.delivery.limit'];
+/** These hold messages back, so that they expire or overflow. */
+const HOLDING_KEYS = ['queue.paused', 'queue.rate.limit', 'queue.rate.period.ms', 'queue.concurrency'];
 const LIMIT_KEYS = ['queue.max.length', 'queue.max.bytes', 'queue.overflow'];
 
 function usesDefaultDeadLetterTopic(configs: ReadonlyMap<string, string>): boolean {
@@ -40,7 +42,9 @@ function deniedGroupDefaults(
   group: string,
   configs: ReadonlyMap<string, string>,
 ): string | null {
-  const key = MOVING_KEYS.find((each) => configs.get(each) !== image.groupConfigs.get(group)?.get(each));
+  const key = [...MOVING_KEYS, ...HOLDING_KEYS].find(
+    (each) => configs.get(each) !== image.groupConfigs.get(group)?.get(each),
+  );
   if (key === undefined) return null;
   if (key === DEAD_LETTER_TOPIC && configs.get(key)?.trim() && !access.allowsAll('read', 'topic'))
     return `${key} of a group needs the read permission on all topics; set it for one subscription instead`;
@@ -76,7 +80,8 @@ export function permittedSubscriptionConfigs(
 /** A TTL or a limit moves messages too: to a dead-letter topic that the caller may be able to read, or to an exchange. */
 function deniedTrigger(access: RequestAccess, image: MetadataImage, { name, configs }: ConfigChange): string | null {
   const before = image.topicsByName.get(name)?.configs;
-  const key = before && [...MOVING_KEYS, ...LIMIT_KEYS].find((each) => configs.get(each) !== before.get(each));
+  const key =
+    before && [...MOVING_KEYS, ...HOLDING_KEYS, ...LIMIT_KEYS].find((each) => configs.get(each) !== before.get(each));
   if (!key || !before.has(QUEUE_MODE) || (configs.get('queue.dead.letter')?.trim() ?? 'topic') !== 'topic') return null;
   const groups = ['', ...subscriptionsOf(image.topicsByName.get(name)).byGroup.keys()];
   const targets = groups.map((group) => configs.get(DEAD_LETTER_TOPIC)?.trim() || defaultDeadLetterTopic(name, group));

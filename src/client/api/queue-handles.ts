@@ -4,7 +4,8 @@ import { invalidHeaders, isDedupeId, optionHeaders } from '../../message/index.t
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
-import { declareSubscription } from '../queue/declare.ts';
+import { declareSubscription, setPaused } from '../queue/declare.ts';
+import { backoffText } from '../queue/flow-configs.ts';
 import { policyConfigs, SUBSCRIBE_OPTIONS } from '../queue/policy-configs.ts';
 import { HistoryAdmin } from '../queue/history-admin.ts';
 import { QueueAdmin } from '../queue/queue-admin.ts';
@@ -86,6 +87,8 @@ const SEND_OPTIONS = [
   'priority',
   'ttl',
   'lock',
+  'attempts',
+  'backoff',
   'tag',
   'orderKey',
   'keys',
@@ -102,7 +105,12 @@ export function queueRecord(topic: string, value: unknown, options: SendOptions,
   if (onlyId !== null) return { topic, key: encodeKey(options.key), value: encodeValue(value), headers: onlyId };
   const headers = encodeHeaders(options.headers);
   if (Object.keys(options).some((name) => name !== 'key' && name !== 'headers'))
-    headers.push(...optionHeaders(options));
+    headers.push(
+      ...optionHeaders({
+        ...options,
+        backoff: options.backoff === undefined ? undefined : backoffText(options.backoff),
+      }),
+    );
   const fault = headers.length === 0 ? null : invalidHeaders(headers, now);
   if (fault !== null) throw new TypeError(fault);
   return { topic, key: encodeKey(options.key), value: encodeValue(value), headers };
@@ -238,6 +246,14 @@ class SourceHandle implements Receiver {
 
   redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
     return redrive(this.context.kafka, this.#source, () => this.#describe(), options);
+  }
+
+  pause(): Promise<void> {
+    return setPaused(this.context.kafka, this.#source, true);
+  }
+
+  resume(): Promise<void> {
+    return setPaused(this.context.kafka, this.#source, false);
   }
 
   async counts(): Promise<QueueCounts> {

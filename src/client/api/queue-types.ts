@@ -1,12 +1,13 @@
 /** The public types of `flotilla/client` for queues, subscriptions and workers. */
 import type { HistoryCalls } from './history-types.ts';
 import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
+import type { FlowOptions, Pausable, RetryOptions } from './flow-types.ts';
 import type { AttemptError, Results } from './result-types.ts';
 import type { ScheduledRun, Scheduling, TimingOptions } from './schedule-types.ts';
 import type { Duration, ErrorListener, Message, MessageHeaders, Runner, Sent, TopicOptions } from './topic-types.ts';
 
 /** What happens to the messages of a queue or subscription. Options that are left out keep their current value. */
-export interface PolicyOptions {
+export interface PolicyOptions extends FlowOptions {
   /** How long a message stays locked without a renewal. Default: 30 seconds. */
   readonly lock?: Duration;
   /** Delays after the first, second and later failures. Default: 16 steps from 10 seconds to 2 hours. */
@@ -45,7 +46,7 @@ export interface SubscribeOptions extends PolicyOptions {
   readonly where?: string;
 }
 
-export interface SendOptions extends DedupeOptions {
+export interface SendOptions extends RetryOptions, DedupeOptions {
   /** Chooses the partition, and is the key for `orderBy: 'key'` and for lookups. */
   readonly key?: string | Uint8Array | null;
   readonly headers?: MessageHeaders;
@@ -177,7 +178,7 @@ export interface BulkMessage<Data = unknown> {
   readonly options?: SendOptions;
 }
 
-export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls, Results<Data, Result> {
+export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls, Pausable, Results<Data, Result> {
   readonly name: string;
   /** A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered. */
   work(handler: (job: QueueMessage<Data, Result>) => Result | PromiseLike<Result>, options?: WorkOptions): Runner;

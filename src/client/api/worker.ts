@@ -143,14 +143,23 @@ export class QueueWorker extends BackgroundTask {
   }
 
   async #poll(): Promise<void> {
-    const { source, prefetch = this.#prefetch.current(this.#now(), this.#settler.roundTripMs), lockMs } = this.#plan;
+    const adaptive = this.#prefetch.current(this.#now(), this.#settler.roundTripMs);
+    const { source, prefetch = adaptive, lockMs } = this.#plan;
     if (this.stopping) return;
     const inherited = this.#session === null ? [...this.#leases.values()] : [];
     const session = this.#session ?? this.#open(await queueNode(this.kafka, source.topic, this.#failedNode));
     try {
       const mayHoard = this.#plan.prefetch === undefined && this.#nextWaiting < this.#waiting.length;
       const waitMs = mayHoard ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
-      const request = { consumerId: session.id, max: prefetch, waitMs, lockMs, results: this.#results };
+      const limitedPrefetch = adaptive < prefetch ? adaptive : 0;
+      const request = {
+        consumerId: session.id,
+        max: prefetch,
+        limitedPrefetch,
+        waitMs,
+        lockMs,
+        results: this.#results,
+      };
       if (!this.stopping) {
         const { messages, revoked } = await pollMessages(session.poller, session.node, source, request);
         this.#accept(messages);

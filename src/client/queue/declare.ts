@@ -82,6 +82,13 @@ export async function applyConfigs(kafka: KafkaClient, source: QueueSource, conf
     await applyResourceConfigs(kafka, source, configs);
 }
 
+/** Resolves once the leaders have applied it. It always writes the config: a node that lags behind may show an earlier value. */
+export async function setPaused(kafka: KafkaClient, source: QueueSource, isPaused: boolean): Promise<void> {
+  const configs = { 'queue.paused': String(isPaused) };
+  if (source.group === undefined) await applyResourceConfigs(kafka, source, configs, 'all');
+  else await new QueueAdmin(kafka).configure(source, configs);
+}
+
 async function isSupported(call: Promise<void>): Promise<boolean> {
   try {
     await call;
@@ -93,7 +100,12 @@ async function isSupported(call: Promise<void>): Promise<boolean> {
 }
 
 /** Below feature level 3, a subscription has only the configs of its group. */
-async function applyResourceConfigs(kafka: KafkaClient, source: QueueSource, configs: Configs): Promise<void> {
+async function applyResourceConfigs(
+  kafka: KafkaClient,
+  source: QueueSource,
+  configs: Configs,
+  writes: 'all' | 'differences' = 'differences',
+): Promise<void> {
   const wanted = Object.entries(configs);
   if (wanted.length === 0) return;
   const { topic, group } = source;
@@ -108,7 +120,8 @@ async function applyResourceConfigs(kafka: KafkaClient, source: QueueSource, con
       );
     return wanted.filter((entry) => !isSet(entry));
   };
-  const changes = (await kafka.retry(() => differences())).map(([key, value]) => ({ key, value }));
+  const written = writes === 'all' ? wanted : await kafka.retry(() => differences());
+  const changes = written.map(([key, value]) => ({ key, value }));
   if (changes.length === 0) return;
   await kafka.retry(() => admin.alterConfigs(resource, changes));
   await kafka.retry(async () => {

@@ -1,6 +1,8 @@
 /** Turns the policy options of the client and the CLI into `queue.*` configs. Throws `TypeError` for a bad value. */
 import { flag, integer, invalid, milliseconds, oneOf, text } from '../api/arguments.ts';
+import type { Backoff } from '../api/flow-types.ts';
 import type { QueueOptions, SubscribeOptions } from '../api/queue-types.ts';
+import { backoffText, rateConfigs } from './flow-configs.ts';
 
 type Options = Omit<QueueOptions & SubscribeOptions, 'partitions' | 'replicationFactor' | 'config' | 'from'>;
 type Conversion = readonly [config: string, convert: (field: string, value: unknown) => string | number | boolean];
@@ -13,7 +15,7 @@ function list(field: string, value: unknown): readonly unknown[] {
 const limit = (field: string, value: unknown): number =>
   value === Infinity ? -1 : integer(field, value, 1, 0x7fff_ffff);
 
-const CONVERSIONS: { readonly [Name in keyof Options]-?: Conversion } = {
+const CONVERSIONS: { readonly [Name in Exclude<keyof Options, 'rateLimit'>]-?: Conversion } = {
   lock: ['queue.lock.ms', milliseconds],
   retry: [
     'queue.retry.schedule',
@@ -22,7 +24,9 @@ const CONVERSIONS: { readonly [Name in keyof Options]-?: Conversion } = {
         .map((step) => milliseconds(field, step))
         .join(','),
   ],
+  backoff: ['queue.retry.schedule', (_field, value) => backoffText(value as Backoff)],
   maxAttempts: ['queue.delivery.limit', limit],
+  maxConcurrency: ['queue.concurrency', limit],
   deadLetter: ['queue.dead.letter', (field, value) => oneOf(field, value, ['topic', 'bury', 'drop'])],
   deadLetterTopic: ['queue.dead.letter.topic', text],
   ttl: ['queue.ttl.ms', milliseconds],
@@ -46,7 +50,10 @@ const CONVERSIONS: { readonly [Name in keyof Options]-?: Conversion } = {
 const SHARED = [
   'lock',
   'retry',
+  'backoff',
   'maxAttempts',
+  'rateLimit',
+  'maxConcurrency',
   'deadLetter',
   'deadLetterTopic',
   'ttl',
@@ -69,9 +76,11 @@ export const SUBSCRIBE_OPTIONS = [...SHARED, 'from', 'tags', 'where'];
 export function policyConfigs(options: Options): Record<string, string> {
   const { retry, maxAttempts = Array.isArray(retry) ? retry.length + 1 : undefined } = options;
   const given: Readonly<Record<string, unknown>> = { ...options, maxAttempts };
-  return Object.fromEntries(
+  if (retry !== undefined && options.backoff !== undefined) throw new TypeError('set only one of retry and backoff');
+  const configs = Object.fromEntries(
     Object.entries(CONVERSIONS).flatMap(([field, [config, convert]]) =>
       given[field] === undefined ? [] : [[config, String(convert(field, given[field]))]],
     ),
   );
+  return options.rateLimit === undefined ? configs : { ...configs, ...rateConfigs(options.rateLimit) };
 }

@@ -35,6 +35,8 @@ export interface ReceiveRequest {
   /** Keeps a consumer on this connection, with `max` as its prefetch. Settle with the same id and node, on another connection. */
   readonly consumerId?: string;
   readonly max: number;
+  /** Replaces `max` as the prefetch under a rate or concurrency limit. */
+  readonly limitedPrefetch?: number;
   readonly waitMs: number;
   readonly lockMs?: number | undefined;
   readonly results?: ResultsListener | null;
@@ -60,10 +62,19 @@ export async function pollMessages(
   kafka: KafkaClient,
   node: number,
   source: QueueSource,
-  { consumerId = '', max, waitMs, lockMs = 0, results }: ReceiveRequest,
+  { consumerId = '', max, limitedPrefetch = 0, waitMs, lockMs = 0, results }: ReceiveRequest,
 ): Promise<QueueReceiveResponse> {
   const { topic, group = '' } = source;
-  const request = { topic, group, consumerId, maxMessages: max, maxBytes: QUEUE_LIMITS.bytes, waitMs, lockMs };
+  const request = {
+    topic,
+    group,
+    consumerId,
+    maxMessages: max,
+    limitedPrefetch,
+    maxBytes: QUEUE_LIMITS.bytes,
+    waitMs,
+    lockMs,
+  };
   const response = await kafka.on(node, API_TABLE.queueReceive.schema, request, waitMs + kafka.requestTimeoutMs);
   refuseUnlessOk(response.errorCode, `receive from ${sourceName(source)}`, response.errorMessage);
   results?.setKept(response.reports === REPORT_SUPPORT.results);

@@ -1,5 +1,11 @@
 /** The `queue.*` configs. A topic sets them for all of its subscriptions, and a group can override most of them. */
-import { compileSqlFilter, compileTagFilter, DEFAULT_DEDUPE_WINDOW_MS, DURATION_MAX_MS } from '../../message/index.ts';
+import {
+  BACKOFF,
+  compileSqlFilter,
+  compileTagFilter,
+  DEFAULT_DEDUPE_WINDOW_MS,
+  DURATION_MAX_MS,
+} from '../../message/index.ts';
 import type { Filter, InvalidFilter } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { millisecondsOrNull } from '../../platform/units/index.ts';
@@ -31,8 +37,8 @@ const topicName: ConfigType = { kind: 'text', check: (name) => (name === '' ? nu
 const schedule: ConfigType = {
   kind: 'text',
   check: (text) =>
-    durationsOf(text) === null
-      ? `expected up to ${STEPS_MAX} durations of at most 365d, such as 500ms,10s,1m,2h`
+    durationsOf(text) === null && BACKOFF.parse(text) === null
+      ? `expected up to ${STEPS_MAX} durations of at most 365d, such as 500ms,10s,1m,2h, or ${BACKOFF.expected}`
       : null,
 };
 
@@ -58,6 +64,12 @@ function config(key: string, type: ConfigType, fallback: string, doc: string): C
 
 /** The configs that a group can override. */
 export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
+  config(
+    'queue.concurrency',
+    { kind: 'integer', min: -1, max: INT32_MAX },
+    '-1',
+    'Maximum acquired messages over all partitions; -1 means unlimited.',
+  ),
   config(
     'queue.dead.letter',
     choice('topic', 'bury', 'drop'),
@@ -132,11 +144,19 @@ export const SUBSCRIPTION_CONFIGS: readonly ConfigDefinition[] = [
     '-1',
     "How long a finished message's outcome, result and errors are kept; 0 means never, and -1 not until a client first waits for a result.",
   ),
+  config('queue.paused', { kind: 'boolean' }, 'false', 'Deliver nothing. Sends are still accepted.'),
+  config(
+    'queue.rate.limit',
+    { kind: 'integer', min: -1, max: INT32_MAX },
+    '-1',
+    'Maximum deliveries in any queue.rate.period.ms, over all partitions; -1 means unlimited.',
+  ),
+  config('queue.rate.period.ms', { kind: 'integer', min: 1, max: STEP_MS_MAX }, '1000', 'Period of queue.rate.limit.'),
   config(
     'queue.retry.schedule',
     schedule,
     '10s,30s,1m,2m,3m,4m,5m,6m,7m,8m,9m,10m,20m,30m,1h,2h',
-    'Delays after the first, second and later failed attempts. The last one repeats.',
+    'Delays after the first, second and later failed attempts. The last one repeats. Or a backoff, such as exponential:1s,max=1h,jitter=0.5.',
   ),
   config(
     'queue.single.active.consumer',
@@ -208,6 +228,8 @@ export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, lev
       key === 'queue.dedupe.window.ms' ||
       key === 'queue.history' ||
       key === 'queue.max.bytes.counted' ||
+      /^queue\.(concurrency$|paused$|rate\.)/.test(key) ||
+      (key === 'queue.retry.schedule' && durationsOf(value) === null) ||
       key === 'queue.results.ms' ||
       (key === 'queue.order' && value === 'group') ||
       (key === 'queue.lock.ms' && Number(value) > INT32_MAX);
@@ -225,6 +247,9 @@ export function invalidQueueConfigs(configs: ReadonlyMap<string, string>): strin
     return `${QUEUE_MODE}=${mode} counts delays from the append time: remove message.timestamp.type=CreateTime`;
   if (mode === null && isTraced({ configs }))
     return `queue.trace needs a topic that was created with ${QUEUE_MODE}=queue or ${QUEUE_MODE}=subscriptions`;
+  const limited = ['queue.rate.limit', 'queue.concurrency'].find((key) => Number(configs.get(key) ?? -1) >= 0);
+  if (limited !== undefined && (configs.get('queue.forward.topic') ?? '') !== '')
+    return `${limited} limits deliveries, and a queue with queue.forward.topic makes none: remove one of them`;
   if (mode !== 'queue' && (configs.get('queue.forward.topic') ?? '') !== '')
     return `queue.forward.topic needs a topic that was created with ${QUEUE_MODE}=queue`;
   return null;

@@ -56,6 +56,8 @@ export const queueReceive = {
     waitMs: 'int32',
     /** 0: as the policy says. */
     lockMs: 'int32',
+    /** A lower prefetch, which applies under a rate or concurrency limit; 0: none. */
+    limitedPrefetch: 'int32 0+ tag 0 = 0',
   },
   response: {
     ...STATUS,

@@ -5,6 +5,9 @@
  * it. Those deliveries are *interrupted*, and no message is dead-lettered for them. A message whose interruptions and failures
  * leave it one attempt is a *suspect*: it is delivered alone, and dead-lettered if its consumer is lost again.
  */
+import { backoffSteps } from '../../message/index.ts';
+import { unpackBackoff } from './packed-backoff.ts';
+import { hashOf } from './run.ts';
 import type { Run } from './run.ts';
 import type { SubscriptionPolicy, Uncounted } from './types.ts';
 
@@ -16,7 +19,8 @@ export type Ending = 'failed' | 'lost' | Uncounted;
  *
  * @param failsTogether the consumer releases whole batches, so any failure may have been a neighbour's (KAFKA-17541)
  */
-export function isSuspect(run: Run, { deliveryLimit }: SubscriptionPolicy, failsTogether: boolean): boolean {
+export function isSuspect(run: Run, policy: SubscriptionPolicy, failsTogether: boolean): boolean {
+  const deliveryLimit = run.attemptsMax || policy.deliveryLimit;
   const used = run.attempts - run.requeues;
   return deliveryLimit !== null && (failsTogether ? used : run.interruptions) > 0 && used >= deliveryLimit - 1;
 }
@@ -27,7 +31,8 @@ export function countDelivery(
   policy: SubscriptionPolicy,
   ending: Ending,
 ): Uncounted | 'failed' | 'exhausted' {
-  const { deliveryLimit, hasRequeues = false } = policy;
+  const { hasRequeues = false } = policy;
+  const deliveryLimit = run.attemptsMax || policy.deliveryLimit;
   if (ending === 'requeued' && hasRequeues) return ending;
   if (deliveryLimit === null) return 'failed';
   const used = run.attempts - run.requeues;
@@ -36,10 +41,21 @@ export function countDelivery(
   return (ending === 'failed' ? used - run.interruptions : used) >= deliveryLimit ? 'exhausted' : 'failed';
 }
 
-/** The delay of the retry schedule after the current delivery. */
+/** The delay after the current delivery, by the message's own backoff or else the retry schedule, before its jitter. */
 export function scheduledDelay(run: Run, { retryScheduleMs }: SubscriptionPolicy): number {
   const failures = run.attempts - run.requeues - run.interruptions;
-  return retryScheduleMs[Math.min(failures, retryScheduleMs.length) - 1] ?? 0;
+  const steps = run.backoff === 0 ? retryScheduleMs : backoffSteps(unpackBackoff(run.backoff));
+  return steps[Math.min(failures, steps.length) - 1] ?? 0;
+}
+
+/** The largest share of {@link scheduledDelay} that is left out at random. */
+export function jitterOf(run: Run, { retryJitterPercent = 0 }: SubscriptionPolicy): number {
+  return (run.backoff === 0 ? retryJitterPercent : unpackBackoff(run.backoff).jitterPercent) / 100;
+}
+
+/** From 0 to below 1, and different for each delivery. The machine has no source of randomness. */
+export function randomShare(offset: number, token: number): number {
+  return (hashOf(`${offset} ${token} jitter`) - 1) / 2 ** 52;
 }
 
 /** The linear backoff of `queue.delayed.retry` after the current delivery. */

@@ -3,17 +3,21 @@ export { CAUSES, MESSAGE_STATES, UNCOUNTED } from './types.ts';
 export type {
   Cause,
   Change,
+  FlowLimits,
   ForwardCause,
   MessageInfo,
   MessageState,
   Outcome,
+  Permits,
   Receipt,
   Settlement,
   SubscriptionPolicy,
   SubscriptionStats,
 } from './types.ts';
+export { randomShare } from './attempts.ts';
 export { IDLE_STATUS } from './consumers.ts';
 export { among } from './locks.ts';
+export { packBackoff } from './packed-backoff.ts';
 export type { ConsumerStatus, MachineConsumer, MachineConsumerOptions } from './consumers.ts';
 export { CAUSE_CODES, hashOf, plainRun, rowOf, runOf } from './run.ts';
 export type { Run } from './run.ts';

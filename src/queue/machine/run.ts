@@ -26,6 +26,10 @@ export interface Run {
   expiresAt: number;
   /** 0: the message has no lock duration of its own. */
   lockMs: number;
+  /** 0: the message has no delivery limit of its own. Below 2^20. */
+  attemptsMax: number;
+  /** The message's own backoff (packed-backoff.ts); 0: none. */
+  backoff: number;
   /** The hash of the ordering key; 0: none. A run with a key has one message. */
   key: number;
   /** The base offset of the batch that holds the records. It is above `last` once they were copied forward. */
@@ -43,6 +47,8 @@ const INTERRUPTIONS_UNIT = 2 ** 10;
 const REQUEUES_UNIT = 2 ** 31;
 /** Both sizes are below this, and share a column. */
 const SIZE_BASE = 2 ** 26;
+/** The priority is below this, and shares a column with `attemptsMax`. */
+const PRIORITY_BASE = 2 ** 32;
 
 export function codesOf<Name extends string>(names: readonly Name[]): Readonly<Record<Name, number>> {
   return Object.fromEntries(names.map((name, code) => [name, code])) as Record<Name, number>;
@@ -55,11 +61,14 @@ export function plainRun(first: number, last: number, size: number): Run {
   return runOf([last, 0, last - first, 0, 0, 0, DEFAULT_PRIORITY, 0, 0, 0, 0, 0, 0, first, size]);
 }
 
-/** The key is the last offset, so that taking messages from the front leaves the row's key as it is. */
+/**
+ * The key is the last offset, so that taking messages from the front leaves the row's key as it is. That is unique, so the key's
+ * second column is free for the backoff, which never changes.
+ */
 export function rowOf(run: Run): Row {
   return [
     run.last,
-    0,
+    run.backoff,
     run.last - run.first,
     STATE_CODES[run.state] +
       8 * CAUSE_CODES[run.cause] +
@@ -67,7 +76,7 @@ export function rowOf(run: Run): Row {
       REQUEUES_UNIT * run.requeues,
     run.attempts,
     run.key,
-    run.priority,
+    run.attemptsMax === 0 ? run.priority : run.priority + PRIORITY_BASE * run.attemptsMax,
     run.mark,
     run.owner,
     run.history,
@@ -84,6 +93,8 @@ export function runOf(row: Row): Run {
   const codes = row[3] ?? 0;
   const sizes = row[14] ?? 0;
   const valueSize = sizes < SIZE_BASE ? 0 : Math.floor(sizes / SIZE_BASE);
+  const priority = row[6] ?? 0;
+  const attemptsMax = priority < PRIORITY_BASE ? 0 : Math.floor(priority / PRIORITY_BASE);
   return {
     first: last - (row[2] ?? 0),
     last,
@@ -93,13 +104,15 @@ export function runOf(row: Row): Run {
     requeues: Math.floor(codes / REQUEUES_UNIT),
     interruptions: (codes >> 10) & UNCOUNTED_MAX,
     key: row[5] ?? 0,
-    priority: row[6] ?? 0,
+    priority: attemptsMax === 0 ? priority : priority % PRIORITY_BASE,
     mark: row[7] ?? 0,
     owner: row[8] ?? 0,
     history: row[9] ?? 0,
     appendedAt: row[10] ?? 0,
     expiresAt: row[11] ?? 0,
     lockMs: row[12] ?? 0,
+    attemptsMax,
+    backoff: row[1] ?? 0,
     location: row[13] ?? 0,
     size: sizes - valueSize * SIZE_BASE,
     valueSize,

@@ -18,7 +18,16 @@ import type { SubscriptionState } from './subscription-state.ts';
 import { Surplus } from './surplus.ts';
 import { Transitions } from './transitions.ts';
 import type { Target } from './transitions.ts';
-import type { Cause, Change, MessageState, Outcome, Receipt, Settlement, SubscriptionPolicy } from './types.ts';
+import type {
+  Cause,
+  Change,
+  MessageState,
+  Outcome,
+  Permits,
+  Receipt,
+  Settlement,
+  SubscriptionPolicy,
+} from './types.ts';
 import { SubscriptionView } from './subscription-view.ts';
 
 /** Consecutive messages of one batch that were acquired together. */
@@ -58,6 +67,8 @@ function expiryOf({ options }: MachineConsumer): Ending {
 }
 
 export class SubscriptionMachine extends SubscriptionView {
+  /** Null without a rate or concurrency limit. */
+  permits: Permits | null = null;
   readonly #environment: MachineEnvironment;
   readonly #transitions: Transitions;
   readonly #consumers: Consumers;
@@ -73,6 +84,7 @@ export class SubscriptionMachine extends SubscriptionView {
     const transitions = new Transitions(state, policy, environment);
     super(transitions, environment);
     this.#transitions = transitions;
+    transitions.onReturned = (token) => this.permits?.refund(token);
     this.#environment = environment;
     this.#consumers = new Consumers(() => environment.wallNow());
     this.#selection = new Selection(transitions, environment, this.#consumers);
@@ -304,6 +316,18 @@ export class SubscriptionMachine extends SubscriptionView {
     return run && { priority: run.priority, offset: run.first, appendedAt: run.appendedAt, isSuspect: false };
   }
 
+  /** About how many permits the consumers with credit could use, and with `countsRoom` also those that would ask. */
+  demand(most: number, countsRoom: boolean): number {
+    const room = Math.min(most, this.#roomWithPermits(), this.state.count('ready'));
+    let demand = 0;
+    for (const consumer of countsRoom ? this.#consumers.waiting : this.#consumers.credited) {
+      if (demand >= room) break;
+      const count = Math.min(Math.max(Math.floor(consumer.credit), 1), this.#roomFor(consumer, room));
+      if (count > 0 && this.#selection.peek(consumer) !== null) demand += count;
+    }
+    return Math.max(0, Math.min(demand, room));
+  }
+
   /** Whether a consumer gets nothing because of a suspect that it holds, or one that is next. */
   isIsolating(consumer: MachineConsumer): boolean {
     if (consumer.heldCount === 0 || consumer.options.isolation === 'on-request') return false;
@@ -328,6 +352,7 @@ export class SubscriptionMachine extends SubscriptionView {
     const run = this.state.at(offset);
     if (run === null || !this.#consumers.has(consumer) || consumer.heldCount >= consumer.prefetch) return [];
     if (!WAITING.includes(run.state) && run.state !== 'buried') return [];
+    if (this.policy.isPaused === true || this.permits?.available === 0) return [];
     return [this.#acquire(consumer, { ...run, first: offset, last: offset }, this.#transitions.nextMark(), false)];
   }
 
@@ -342,7 +367,8 @@ export class SubscriptionMachine extends SubscriptionView {
     for (let before = -1; pushes.length > before && credited.size > 0 && this.#room() > 0 && hasReady();) {
       before = pushes.length;
       for (const able of this.#tiers()) {
-        const share = Math.max(1, Math.floor(Math.min(this.state.count('ready'), this.#room()) / able.length));
+        const total = Math.min(this.state.count('ready'), this.#room(), this.permits?.available ?? Infinity);
+        const share = Math.max(1, Math.floor(total / able.length));
         for (const consumer of able) {
           if (bytesLeft <= 0 || !hasReady()) break;
           const held = consumer.heldCount;
@@ -383,7 +409,7 @@ export class SubscriptionMachine extends SubscriptionView {
       },
     );
     this.#surplus.beforeDispatch(wallNow);
-    if (this.policy.forwardTopic === null || this.pausedMs > 0) return;
+    if (this.policy.forwardTopic === null || this.pausedMs > 0 || this.policy.isPaused === true) return;
     // Messages stay revocable until the forwarder has taken the earlier ones.
     if (state.first('forwarding', ...this.#forwardingFrom) !== null) return;
     this.#selection.drain(
@@ -452,17 +478,21 @@ export class SubscriptionMachine extends SubscriptionView {
     }));
   }
 
-  /** How many more messages may be acquired. */
+  /** How many more messages may be acquired. Permits that have only to be asked for count as available. */
   #room(): number {
-    const { forwardTopic, order, inFlightMax } = this.policy;
-    if (forwardTopic !== null || this.pausedMs > 0) return 0;
+    return this.permits?.isExhausted === true ? 0 : this.#roomWithPermits();
+  }
+
+  #roomWithPermits(): number {
+    const { forwardTopic, order, inFlightMax, isPaused } = this.policy;
+    if (forwardTopic !== null || isPaused === true || this.pausedMs > 0) return 0;
     return (order === 'strict' ? 1 : inFlightMax) - this.locks.size;
   }
 
-  #roomFor(consumer: MachineConsumer): number {
+  #roomFor(consumer: MachineConsumer, room = this.#room()): number {
     if (!this.#consumers.has(consumer) || this.isIsolating(consumer)) return 0;
     if (this.policy.singleActiveConsumer && !this.#consumers.isActive(consumer, this.locks)) return 0;
-    return Math.min(this.#room(), consumer.prefetch - consumer.heldCount);
+    return Math.min(room, consumer.prefetch - consumer.heldCount);
   }
 
   #headFor(consumer: MachineConsumer): Head | null {
@@ -480,7 +510,7 @@ export class SubscriptionMachine extends SubscriptionView {
     groupsMax: number,
   ): Grant[] {
     const grants: Grant[] = [];
-    let left = Math.floor(Math.min(count, this.#roomFor(consumer)));
+    let left = Math.floor(Math.min(count, this.#roomFor(consumer), this.permits?.available ?? Infinity));
     let bytesLeft = bytesMax;
     let groupsLeft = groupsMax;
     const token = this.#transitions.nextMark();
@@ -527,6 +557,7 @@ export class SubscriptionMachine extends SubscriptionView {
     });
     const expiry = expiryOf(consumer);
     this.locks.set(first, last, { token, owner, consumer, durationMs: lockMs, deadline, isInGrace: false, expiry });
+    this.permits?.spend(last - first + 1, token);
     consumer.tookSuspect = isSuspect;
     const attempts = run.attempts + 1;
     return { first, last, token, attempts, priority, lockMs, location, size, requeues, isSuspect, opensGroup };

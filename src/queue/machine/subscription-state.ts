@@ -284,7 +284,7 @@ export class SubscriptionState {
       run.last = last;
     } else {
       this.#unlink(run);
-      if (deletes) this.#runs.delete(run.last, 0);
+      if (deletes) this.#runs.delete(run.last, run.backoff);
     }
     if (start < first) {
       this.#insert({ ...run, last: first - 1 });

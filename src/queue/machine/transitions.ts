@@ -4,7 +4,7 @@
  * Each decision is a {@link Change}. It is applied to the state at once and collected for the host to replicate.
  */
 import { HISTORY_CAUSES } from '../../message/index.ts';
-import { backoffDelay, countDelivery, scheduledDelay } from './attempts.ts';
+import { backoffDelay, countDelivery, jitterOf, randomShare, scheduledDelay } from './attempts.ts';
 import type { Ending } from './attempts.ts';
 import type { MachineConsumer } from './consumers.ts';
 import { Locks } from './locks.ts';
@@ -57,6 +57,7 @@ export class Transitions {
   readonly locks = new Locks();
   policy: SubscriptionPolicy;
   observer: TransitionObserver | null = null;
+  onReturned: ((token: number) => void) | null = null;
   readonly #clock: MachineClock;
   #changes: Change[] = [];
   #revoked = new Map<MachineConsumer, Receipt[]>();
@@ -162,6 +163,7 @@ export class Transitions {
         continue;
       }
       this.locks.delete(offset);
+      if (settlement.kind === 'return') this.onReturned?.(token);
       if (offset !== range.last + 1) {
         flush();
         range.first = offset;
@@ -215,11 +217,20 @@ export class Transitions {
         this.deadLetter(run, 'attempts');
         continue;
       }
-      const asked = release === null ? scheduledDelay(run, policy) : release.delayMs;
-      const delayMs = clamp(asked ?? 0, DELAY_MS_MAX) || backoffDelay(run, policy, count === 'requeued');
-      const dueAt = delayMs === 0 ? 0 : Math.ceil(this.#clock.wallNow()) + delayMs;
+      const asked = clamp(release?.delayMs ?? 0, DELAY_MS_MAX);
+      const isScheduled = release === null || (run.backoff !== 0 && count === 'failed' && asked === 0);
+      const delayMs =
+        (isScheduled ? scheduledDelay(run, policy) : asked) || backoffDelay(run, policy, count === 'requeued');
+      const jitter = isScheduled ? jitterOf(run, policy) : 0;
       const uncounted = count === 'failed' ? undefined : count;
-      this.#move(run, delayMs === 0 ? 'ready' : 'delayed', cause, release?.priority, dueAt, uncounted);
+      const wallNow = Math.ceil(this.#clock.wallNow());
+      const state = delayMs === 0 ? 'ready' : 'delayed';
+      if (jitter === 0) this.#move(run, state, cause, release?.priority, delayMs && wallNow + delayMs, uncounted);
+      else
+        for (let offset = run.first; offset <= run.last; offset += 1) {
+          const dueAt = wallNow + Math.ceil(delayMs * (1 - jitter * randomShare(offset, run.mark)));
+          this.#move({ first: offset, last: offset }, state, cause, release?.priority, dueAt, uncounted);
+        }
     }
   }
 

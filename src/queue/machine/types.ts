@@ -48,6 +48,25 @@ export type Uncounted = (typeof UNCOUNTED)[number];
 /** Lower numbers are delivered first. Priorities below the default count as urgent. */
 export const DEFAULT_PRIORITY = 1024;
 
+/** They hold for all partitions together. At least one is set. */
+export interface FlowLimits {
+  /** Deliveries per period. */
+  readonly rate: number | null;
+  readonly periodMs: number;
+  /** Acquired messages. */
+  readonly concurrency: number | null;
+}
+
+/** Under {@link FlowLimits}, each acquisition uses a permit. The host obtains them. */
+export interface Permits {
+  readonly available: number;
+  /** There is none, and asking would not bring one at once. */
+  readonly isExhausted: boolean;
+  spend(count: number, token: number): void;
+  /** The holder has returned a message of this acquisition without starting it. */
+  refund(token: number): void;
+}
+
 export interface SubscriptionPolicy {
   /** How long a consumer may hold a message without renewing it, unless the message has its own lock duration. */
   readonly lockMs: number;
@@ -55,6 +74,8 @@ export interface SubscriptionPolicy {
   readonly graceMs: number;
   /** Delay after the first, second, ... failed attempt. The last entry repeats; empty means no delay. */
   readonly retryScheduleMs: readonly number[];
+  /** Each of those delays is shortened by a random share of up to this many percent. */
+  readonly retryJitterPercent?: number;
   /** Attempts after which a failed message is dead-lettered; null: unlimited. */
   readonly deliveryLimit: number | null;
   /** Delays a message that is released without a delay of its own, by `minMs` for each failure and at most `maxMs`. */
@@ -83,6 +104,8 @@ export interface SubscriptionPolicy {
   readonly overflow: 'reject' | 'drop-head';
   /** Acquired messages per partition. */
   readonly inFlightMax: number;
+  readonly isPaused?: boolean;
+  readonly limits?: FlowLimits | undefined;
   readonly order: 'none' | 'key' | 'group' | 'strict';
   readonly singleActiveConsumer: boolean;
   /** Source text of the filters; null: none. A message must pass both. */

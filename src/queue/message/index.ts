@@ -2,6 +2,7 @@
 import { crc32c } from '../../../storage/batch/index.ts';
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import { DEFAULT_PRIORITY, dueTime, HEADER_LIMITS, HEADERS, headerText, readOptions } from '../../message/index.ts';
+import type { Backoff } from '../../message/index.ts';
 
 /** Times are milliseconds since 1970 on the leader's clock. Null means not set. */
 export interface MessageAttributes {
@@ -10,6 +11,9 @@ export interface MessageAttributes {
   readonly priority: number;
   readonly expiresAt: number | null;
   readonly lockMs: number | null;
+  /** A dead letter keeps the headers of these two for a redrive, but is not subject to them. */
+  readonly attemptsMax: number | null;
+  readonly backoff: Backoff | null;
   /** A redriven message: every other group skips it. */
   readonly onlyGroup: string | null;
 }
@@ -20,6 +24,8 @@ export const PLAIN_ATTRIBUTES: MessageAttributes = {
   priority: DEFAULT_PRIORITY,
   expiresAt: null,
   lockMs: null,
+  attemptsMax: null,
+  backoff: null,
   onlyGroup: null,
 };
 
@@ -27,11 +33,15 @@ export const PLAIN_ATTRIBUTES: MessageAttributes = {
 export function readAttributes(headers: LogRecord['headers'], appendTime: number): MessageAttributes {
   if (headers.length === 0) return PLAIN_ATTRIBUTES;
   const { options } = readOptions(headers);
+  const retries =
+    (options.attempts ?? options.backoff) !== undefined && headerText(headers, HEADERS.deadLetterReason) === null;
   return {
     dueAt: dueTime(options, appendTime),
     priority: options.priority ?? DEFAULT_PRIORITY,
     expiresAt: options.ttl === undefined ? null : appendTime + options.ttl,
     lockMs: options.lock ?? null,
+    attemptsMax: retries ? (options.attempts ?? null) : null,
+    backoff: retries ? (options.backoff ?? null) : null,
     onlyGroup: headerText(headers, HEADERS.onlyGroup),
   };
 }

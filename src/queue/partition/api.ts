@@ -7,6 +7,7 @@
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import type { AttemptError } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import type { SubscriptionFlow } from '../flow/index.ts';
 import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
 import type {
   Change,
@@ -101,6 +102,8 @@ export interface Subscription {
   /** Differs between a deleted subscription and a later one of the same group. */
   readonly id: number;
   readonly policy: SubscriptionPolicy;
+  /** Links the partitions that share its rate and concurrency limits. */
+  readonly flow: Pick<SubscriptionFlow, 'join' | 'useRelay' | 'isThrottled'>;
   readonly closed: boolean;
 
   attach(options: ConsumerOptions): Consumer;

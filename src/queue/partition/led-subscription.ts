@@ -6,6 +6,7 @@ import type { RecordHeader } from '../../../storage/batch/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import { SubscriptionFlow } from '../flow/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
 import { CAUSE_CODES, hashOf, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
@@ -72,6 +73,7 @@ function filterOf({ tagFilter, sqlFilter }: SubscriptionPolicy): HeaderTest | nu
 
 export class LedSubscription implements Subscription {
   readonly stored: StoredSubscription;
+  readonly flow: SubscriptionFlow;
   readonly #host: SubscriptionHost;
   readonly #consumers = new Map<string, { readonly state: MachineConsumer; readonly options: ConsumerOptions }>();
   readonly #watchers = new Set<() => void>();
@@ -98,6 +100,16 @@ export class LedSubscription implements Subscription {
       holds: (offset, token) => this.#machine.holds(offset, token),
       locate: (offset) => this.#locate(offset),
       giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
+    });
+    this.flow = new SubscriptionFlow({
+      partition: host.partition,
+      term: host.term,
+      clock: host.clock,
+      notes: stored.notes,
+      putNote: (key, value) => this.putNote(key, value),
+      commit: (mayLinger) => this.commit(mayLinger),
+      schedule: () => host.schedule(),
+      wake: () => this.#wakeWatchers(),
     });
     this.#machine = this.#newMachine(stored.state, policy);
     this.#reportWriter = new ReportWriter({ clock: host.clock, policy: () => this.policy }, stored);
@@ -163,7 +175,7 @@ export class LedSubscription implements Subscription {
       head: () => this.#head(state),
       take: (count, bytesMax = DELIVERY_BYTES_MAX, acceptsSuspect = false) =>
         this.#take(state, count, bytesMax, acceptsSuspect),
-      takeOffset: (offset) => this.#pipeline.deliver(this.#change((machine) => machine.takeOffset(state, offset))),
+      takeOffset: (offset) => this.#takeOffset(state, offset),
       detach: (held, settling) => {
         if (this.#consumers.get(options.holder)?.state === state) this.#consumers.delete(options.holder);
         this.#change((machine) => machine.detach(state, held, settling));
@@ -330,6 +342,7 @@ export class LedSubscription implements Subscription {
 
   configure(policy: SubscriptionPolicy): void {
     this.#machine.configure(policy, filterOf(policy));
+    this.flow.configure(this.#machine);
     this.#changed = true;
   }
 
@@ -342,8 +355,9 @@ export class LedSubscription implements Subscription {
   turn(): number {
     const machine = this.#machine;
     machine.tick();
+    this.flow.turn();
     for (const [consumer, grants] of machine.dispatch(this.#pipeline.room)) void this.#push(consumer, grants);
-    return machine.nextTickMs();
+    return Math.min(this.flow.turn(), machine.nextTickMs());
   }
 
   /** Moves what has to be replicated into `entries`. */
@@ -384,6 +398,7 @@ export class LedSubscription implements Subscription {
   close(reason: 'not-leader' | 'deleted'): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.flow.close();
     this.#reportReader.close();
     this.stored.state.onReady = null;
     this.stored.state.onKeyed = null;
@@ -479,6 +494,8 @@ export class LedSubscription implements Subscription {
     acceptsSuspect: boolean,
   ): Promise<readonly Delivery[] | null> {
     for (;;) {
+      const permits = this.flow.isLimited ? this.#requestPermits(consumer, count) : null;
+      if (permits !== null) await permits;
       const { searchFrom } = consumer;
       const grants = this.#change((machine) =>
         machine.take(consumer, count, this.#pipeline.storedBytes(bytesMax), acceptsSuspect),
@@ -488,9 +505,22 @@ export class LedSubscription implements Subscription {
       if (grants.length > 0) return this.#pipeline.deliver(grants);
       if (this.#closed) return null;
       if (this.#loading !== null) await this.#loading;
-      else if (!this.#machine.interrupted) return [];
-      else await this.commit();
+      else if (this.#machine.interrupted) await this.commit();
+      // Another consumer may have used the permits that this one waited for.
+      else if (permits === null) return [];
     }
+  }
+
+  #requestPermits(consumer: MachineConsumer, count: number): Promise<void> | null {
+    return this.#run((machine) =>
+      machine.head(consumer) === null ? null : this.flow.request(Math.min(count, machine.state.count('ready'))),
+    );
+  }
+
+  async #takeOffset(consumer: MachineConsumer, offset: number): Promise<readonly Delivery[] | null> {
+    const permit = this.#run(() => this.flow.request(1));
+    if (permit !== null) await permit;
+    return this.#pipeline.deliver(this.#change((machine) => machine.takeOffset(consumer, offset)));
   }
 
   async #push(consumer: MachineConsumer, grants: readonly Grant[]): Promise<void> {

@@ -16,7 +16,7 @@ import type { BatchRun } from '../../../storage/index.ts';
 import { isDedupeId, isForwardedBatch, withoutAsserted } from '../../message/index.ts';
 import { idUseOf, UNDECIDED_OWNER } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
-import { hashOf, plainRun } from '../machine/index.ts';
+import { hashOf, packBackoff, plainRun } from '../machine/index.ts';
 import type { Run } from '../machine/index.ts';
 import { orderKeyOf, readAttributes } from '../message/index.ts';
 
@@ -52,6 +52,8 @@ function canMerge(run: Run, next: Run): boolean {
     run.priority === next.priority &&
     run.expiresAt === next.expiresAt &&
     run.lockMs === next.lockMs &&
+    run.attemptsMax === next.attemptsMax &&
+    run.backoff === next.backoff &&
     run.valueSize === next.valueSize
   );
 }
@@ -155,7 +157,10 @@ export class MessageBatch {
       return [undecided(newRun(baseOffset, baseOffset + lastOffsetDelta, expiry))];
     const runs: Run[] = [];
     for (const record of this.records) {
-      const { dueAt, priority, expiresAt, lockMs, onlyGroup } = readAttributes(record.headers, appendedAt);
+      const { dueAt, priority, expiresAt, lockMs, attemptsMax, backoff, onlyGroup } = readAttributes(
+        record.headers,
+        appendedAt,
+      );
       if (group !== null && onlyGroup !== null && onlyGroup !== group && isForwardedBatch(this.header)) continue;
       const run = newRun(record.offset, record.offset, Math.min(expiresAt ?? Infinity, expiry));
       const key = shape.keyed ? orderKeyOf(record) : null;
@@ -163,6 +168,8 @@ export class MessageBatch {
       run.priority = priority;
       if (shape.sized === true) run.valueSize = record.value?.length ?? 0;
       run.lockMs = Math.ceil(lockMs ?? 0);
+      run.attemptsMax = attemptsMax ?? 0;
+      run.backoff = backoff === null ? 0 : packBackoff(backoff);
       if (dueAt !== null && dueAt > appendedAt) {
         run.state = 'delayed';
         run.mark = Math.ceil(dueAt);

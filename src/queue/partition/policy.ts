@@ -7,6 +7,7 @@ import {
   topicConfig,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { BACKOFF, backoffSteps } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { millisecondsOrNull } from '../../platform/units/index.ts';
 import type { SubscriptionPolicy } from '../machine/index.ts';
@@ -45,10 +46,14 @@ export function subscriptionPolicy(
   const limit = (key: string): number | null => (integerOf(text(key)) < 0 ? null : integerOf(text(key)));
   const deliveryLimit = limit('queue.delivery.limit');
   const retryMinMs = integerOf(text('queue.delayed.retry.min.ms'));
+  const backoff = BACKOFF.parse(text('queue.retry.schedule'));
+  const [rate, concurrency] = [limit('queue.rate.limit'), limit('queue.concurrency')];
+  const periodMs = integerOf(text('queue.rate.period.ms'));
   return {
     lockMs: integerOf(text('queue.lock.ms')),
     graceMs: integerOf(text('queue.failover.grace.ms')),
-    retryScheduleMs: durationsOf(text('queue.retry.schedule')) ?? [],
+    retryScheduleMs: backoff === null ? (durationsOf(text('queue.retry.schedule')) ?? []) : backoffSteps(backoff),
+    retryJitterPercent: backoff?.jitterPercent ?? 0,
     deliveryLimit: deliveryLimit === 0 ? null : deliveryLimit,
     deadLetter: text('queue.dead.letter') as SubscriptionPolicy['deadLetter'],
     deadLetterTopic: text('queue.dead.letter.topic') || defaultDeadLetterTopic(topic.name, group),
@@ -60,6 +65,8 @@ export function subscriptionPolicy(
     countsValueBytes: text('queue.max.bytes.counted') === 'values',
     overflow: text('queue.overflow') as SubscriptionPolicy['overflow'],
     inFlightMax: integerOf(text('queue.max.in.flight')),
+    isPaused: text('queue.paused') === 'true',
+    limits: rate === null && concurrency === null ? undefined : { rate, periodMs, concurrency },
     order: text('queue.order') as SubscriptionPolicy['order'],
     singleActiveConsumer: text('queue.single.active.consumer') === 'true',
     tagFilter: text('queue.filter.tags') || null,

@@ -4,10 +4,11 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { QueueSettings } from '../../cluster/metadata/routing/index.ts';
-import { invalidHeaders, isDedupeId, spendDedupeId } from '../../message/index.ts';
+import { backoffDelayMs, invalidHeaders, isDedupeId, spendDedupeId } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { RecentIds } from '../dedupe/index.ts';
+import { randomShare } from '../machine/index.ts';
 import { readAttributes } from '../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
 import type { Delivery, NewMessage, Result, Settlement, Source } from '../service/index.ts';
@@ -209,8 +210,13 @@ export class TemporaryQueue {
     if (settlement.uncounted === true) message.attempts -= 1;
     else if (settlement.failed === false) message.requeues += 1;
     const failures = message.attempts - message.requeues;
-    if (failures > (this.#settings?.deliveryLimit ?? Infinity)) return this.#kill(message, 'delivery_limit');
-    message.dueAt = settlement.delayMs ? this.#host.clock.wallNow() + settlement.delayMs : 0;
+    const { attemptsMax, backoff } = readAttributes(message.headers, message.timestamp);
+    if (failures >= (attemptsMax ?? (this.#settings?.deliveryLimit ?? Infinity) + 1))
+      return this.#kill(message, 'delivery_limit');
+    const backsOff = backoff !== null && settlement.uncounted !== true && settlement.failed !== false;
+    const delayMs =
+      settlement.delayMs || (backsOff ? backoffDelayMs(backoff, failures, randomShare(message.offset, failures)) : 0);
+    message.dueAt = delayMs === 0 ? 0 : this.#host.clock.wallNow() + delayMs;
     this.#add(message);
   }
 

@@ -13,6 +13,7 @@ import type { ServiceParts } from './caller-queues.ts';
 import { ForwardingWait } from './forwarding-wait.ts';
 import { defineSubscriptionCalls } from './leader-calls.ts';
 import { CONSUME, serveConsume } from './leader-consume.ts';
+import { relayPermits } from './leader-permits.ts';
 import { PUBLISH, servePublish } from './leader-publish.ts';
 import { Publisher } from './publisher.ts';
 import type { PublisherOptions } from './publisher.ts';
@@ -53,6 +54,7 @@ export class NodeQueues implements QueueService {
     const router = new Router({ self, clock: ports.clock, streams, hosting, image });
     router.serve(PUBLISH, servePublish(engine));
     router.serve(CONSUME, serveConsume(ports.clock, engine));
+    relayPermits(router, engine());
     this.leaders = router;
     this.forwardingWait = new ForwardingWait(router, engine, ports.log);
     const calls = defineSubscriptionCalls(router, engine);

@@ -2,6 +2,7 @@
 import { DURATION_MAX_MS } from '../../../../message/index.ts';
 import { API_TABLE, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
+import { subscriptionPolicy } from '../../../../queue/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Result, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
@@ -55,8 +56,9 @@ class QueueConsumers {
       outOfRange('the length of consumerId', consumerId.length, 0, QUEUE_LIMITS.consumerIdLength);
     if (invalid !== null) return invalid;
     if (consumerId === '') return this.#receiveOnce(request, context);
-    const session = this.#session(request, context);
-    return session.kind === 'error' ? session : session.value.poll(maxMessages, maxBytes, waitMs);
+    const prefetch = this.#prefetchOf(request);
+    const session = this.#session(request, prefetch, context);
+    return session.kind === 'error' ? session : session.value.poll(prefetch, maxBytes, waitMs);
   }
 
   async settle(request: SettleRequest, context: RequestContext): Promise<SettleResponse> {
@@ -121,7 +123,17 @@ class QueueConsumers {
     return ok({ messages: received.value.slice(0, count), revoked: [] });
   }
 
-  #session(request: ReceiveRequest, context: RequestContext): Result<ConsumerSession> {
+  /** Under a limit, waiting messages would start together later, or keep other workers idle. */
+  #prefetchOf({ topic: name, group, maxMessages, limitedPrefetch }: ReceiveRequest): number {
+    if (limitedPrefetch < 1 || limitedPrefetch >= maxMessages) return maxMessages;
+    const image = this.#broker.image();
+    const topic = image.topicsByName.get(name);
+    return topic !== undefined && subscriptionPolicy(image, topic, group).limits !== undefined
+      ? limitedPrefetch
+      : maxMessages;
+  }
+
+  #session(request: ReceiveRequest, prefetch: number, context: RequestContext): Result<ConsumerSession> {
     const key = sessionKey(request, context);
     const connection = `${context.listener?.name} ${context.remote}`;
     const found = this.#sessions.get(key);
@@ -137,7 +149,7 @@ class QueueConsumers {
       if (this.#byConnection.get(connection) === session) this.#byConnection.delete(connection);
     });
     const queues = this.#broker.queues.as(context.caller, 'QueueReceive');
-    const opened = session.open(queues, sourceOf(request), request.maxMessages, request.lockMs);
+    const opened = session.open(queues, sourceOf(request), prefetch, request.lockMs);
     if (opened.kind === 'error') return opened;
     this.#sessions.set(key, session);
     this.#byConnection.set(connection, session);
@@ -147,8 +159,8 @@ class QueueConsumers {
       session.disconnected();
     };
     const forget = context.onGone(onGone, () => {
-      const { prefetch = 0, unacknowledged = 0 } = session.consumer ?? {};
-      return [{ queue: topic, topic, tag: group || consumerId, prefetch, unacknowledged }];
+      const { prefetch: current = 0, unacknowledged = 0 } = session.consumer ?? {};
+      return [{ queue: topic, topic, tag: group || consumerId, prefetch: current, unacknowledged }];
     });
     return ok(session);
   }
