@@ -8,6 +8,8 @@ export interface ClientPorts {
   readonly clock: Clock;
   readonly network: Network;
   readonly random: Random;
+  /** Whether the stacks of errors are sent. They name paths and lines, on which a simulated run must not depend. */
+  readonly sendsStacks?: boolean;
 }
 
 export interface ClientOptions {

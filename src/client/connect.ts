@@ -40,7 +40,7 @@ export async function connect(bootstrap: string | readonly string[], options: Co
   const findTracer = flag('telemetry', options.telemetry ?? true) ? findOpenTelemetry(warn) : undefined;
   const network = new NodeNetwork(() => undefined).secured(await socketSecurity(tls));
   const kafka = new KafkaClient(
-    { clock: new NodeClock(), network, random: nodeRandom() },
+    { clock: new NodeClock(), network, random: nodeRandom(), sendsStacks: true },
     {
       bootstrap: addresses(bootstrap),
       clientId: text('clientId', clientId),

@@ -8,6 +8,7 @@ import {
   receiveMessages,
   settleMessages,
 } from '../../src/client/index.ts';
+import { WorkerResults } from '../../src/client/queue/worker-results.ts';
 import { serveApi } from './http-api-rig.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
@@ -21,7 +22,7 @@ const story = (options, plot) =>
     const { cluster } = stage;
     const bootstrap = cluster.bootstrap().map(parseAddress);
     const connect = (clientId) => {
-      const kafka = new KafkaClient(cluster.clientPorts(clientId), { bootstrap, clientId });
+      const kafka = new KafkaClient({ ...cluster.clientPorts(clientId), sendsStacks: true }, { bootstrap, clientId });
       return Object.assign(
         openClient(kafka, () => undefined),
         { kafka },
@@ -74,6 +75,25 @@ it("does not touch a handler's value while no results are kept", async () => {
     expect([touched, await run(queue.counts())]).toEqual([0, { ready: 0, delayed: 0, acquired: 0, buried: 0 }]);
     expect((await failure(queue.result(sent[0]))).message).toContain('keepResults is 0');
   });
+});
+
+it('holds on only to small plain values, and only for a few seconds', () => {
+  const pushed = [];
+  let now = 0;
+  const results = new WorkerResults({ push: ({ receipt }) => pushed.push(receipt.offset) }, () => now);
+  const finish = (value, offset) => results.report({ partition: 0, offset, token: 1 }, value);
+  finish('stale', 9);
+  now = 11_000;
+  const unfit = [
+    new Response('body'),
+    { body: Buffer.alloc(1 << 20).subarray(0, 1) },
+    'x'.repeat(9000),
+    upTo(1000),
+    { run() {} },
+  ];
+  [undefined, { at: new Date(0), list: [1, Buffer.from('a')] }, ...unfit].forEach(finish);
+  results.setKept(true);
+  expect(pushed).toEqual([0, 1]);
 });
 
 it('keeps each kind of result for keepResults, and finishes a job whose result cannot be stored', async () => {

@@ -2,8 +2,8 @@
 import { encodeReport, HEADERS, headerText, readDeadLetter, readScheduledRun } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { ReceivedMessage, SettleAction } from '../queue/queue-requests.ts';
-import type { SettleOutcome } from '../queue/settler.ts';
-import { errorReport } from '../queue/worker-results.ts';
+import type { Report, SettleOutcome } from '../queue/settler.ts';
+import { describeError } from '../queue/worker-results.ts';
 import { checkOptions, milliseconds } from './arguments.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
 import { RecordMessage } from './message.ts';
@@ -16,7 +16,7 @@ export type Settle = (
   action: SettleAction,
   durationMs: number | undefined,
   done: (outcome: SettleOutcome) => void,
-  report?: Uint8Array,
+  report?: Report,
 ) => void;
 
 /** `messages.map(ack)` and `then(ack)` pass anything, so only an object with this field counts. */
@@ -24,9 +24,10 @@ function optionOf(options: unknown, field: 'result' | 'error'): unknown {
   return typeof options === 'object' && options !== null ? (options as Record<string, unknown>)[field] : undefined;
 }
 
-function reportedError(options: unknown): Uint8Array | undefined {
-  const error = optionOf(options, 'error');
-  return error === undefined ? undefined : errorReport(error);
+/** `catch((error) => job.reject(error))` passes the error itself. */
+function reportedError(options: unknown): Report | undefined {
+  const error = options instanceof Error ? options : optionOf(options, 'error');
+  return error === undefined ? undefined : describeError(error);
 }
 
 export class QueuedMessage extends RecordMessage {
@@ -150,7 +151,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     return next.stored;
   }
 
-  #send(action: SettleAction, durationMs?: number, report?: Uint8Array): Promise<boolean> {
+  #send(action: SettleAction, durationMs?: number, report?: Report): Promise<boolean> {
     return new Promise((resolve, reject) => {
       this.#settle(
         this.#received,

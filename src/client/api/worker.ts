@@ -21,7 +21,7 @@ import type { QueueSource, Receipt, ReceivedMessage } from '../queue/queue-reque
 import { queueNode } from '../queue/queue-route.ts';
 import { Settler } from '../queue/settler.ts';
 import type { ConsumerSession, SettleOutcome } from '../queue/settler.ts';
-import { errorReport, WorkerResults } from '../queue/worker-results.ts';
+import { describeError, WorkerResults } from '../queue/worker-results.ts';
 import { BackgroundTask } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
@@ -291,7 +291,7 @@ export class QueueWorker extends BackgroundTask {
       if (!this.#leases.has(received)) continue;
       if (message.wasInterrupted) this.#return(received);
       else {
-        const report = hasFailed ? errorReport(value) : this.#results.report(received, value);
+        const report = hasFailed ? describeError(value) : this.#results.report(received, value);
         this.#settle(
           received,
           hasFailed ? 'retry' : 'ack',

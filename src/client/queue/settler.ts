@@ -1,6 +1,7 @@
 /** Sends the settlements of one turn in one request, and retries those without a definite result on other nodes. */
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import { REPORT_LIMITS } from '../../message/index.ts';
+import type { ErrorDetails } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { settleMessages } from './queue-requests.ts';
@@ -10,7 +11,11 @@ import { queueNode } from './queue-route.ts';
 /** `superseded`: a retry found the receipt stale, most likely because the first attempt was applied. */
 export type SettleOutcome = SettleResult | 'superseded';
 
-export interface PendingSettlement extends Settlement {
+/** A result or progress is encoded already. */
+export type Report = Uint8Array | ErrorDetails;
+
+export interface PendingSettlement<Form = Uint8Array> extends Omit<Settlement, 'report'> {
+  readonly report?: Form | undefined;
   readonly done: (outcome: SettleOutcome) => void;
 }
 
@@ -40,8 +45,13 @@ export class Settler {
     this.#source = source;
   }
 
-  push(settlement: PendingSettlement): void {
-    this.#waiting.push(settlement);
+  push(settlement: PendingSettlement<Report>): void {
+    const { report } = settlement;
+    if (report === undefined || report instanceof Uint8Array) this.#waiting.push(settlement as PendingSettlement);
+    else {
+      const stack = this.#kafka.ports.sendsStacks === true ? report.stack : null;
+      this.#waiting.push({ ...settlement, report: Buffer.from(JSON.stringify({ ...report, stack })) });
+    }
     this.#schedule();
   }
 

@@ -6,6 +6,7 @@
  * last jobs, without serializing them, and then acknowledges those jobs again with their results.
  */
 import { droppedReport, encodeReport, errorDetails } from '../../message/index.ts';
+import type { ErrorDetails } from '../../message/index.ts';
 import type { Receipt } from './queue-requests.ts';
 import type { Settler } from './settler.ts';
 
@@ -14,11 +15,13 @@ const RECENT_MS = 10_000;
 /** A remembered value has about this many bytes at most, counting {@link FIELD_BYTES} for each field. */
 const RECENT_BYTES = 8192;
 const FIELD_BYTES = 64;
+/** A small buffer may be a view of Node's pool, but not of more. */
+const POOL_BYTES = 64 << 10;
 /** Partition, offset, token and time. */
 const FIELDS = 4;
 
 /** Takes whatever was thrown. */
-function describeError(error: unknown): ReturnType<typeof errorDetails> {
+export function describeError(error: unknown): ErrorDetails {
   try {
     if (typeof error !== 'object' || error === null) return errorDetails({ message: String(error) });
     const { name, message, stack } = error as Partial<Error>;
@@ -27,8 +30,6 @@ function describeError(error: unknown): ReturnType<typeof errorDetails> {
     return errorDetails({ message: 'the thrown value cannot be read' });
   }
 }
-
-export const errorReport = (error: unknown): Uint8Array => Buffer.from(JSON.stringify(describeError(error)));
 
 /** A job does not fail because of its value. The caller of `result()` gets the reason instead. */
 function resultReport(value: unknown): Uint8Array {
@@ -39,21 +40,25 @@ function resultReport(value: unknown): Uint8Array {
   }
 }
 
-/** Subtracts the size of a value from `room`. It stops below 0, so a huge or circular value costs no more than a small one. */
+/**
+ * Subtracts the size of a value from `room`. It stops below 0, so a huge or circular value costs no more than a small one.
+ * Only plain data fits: another object may hold a socket or a file until it is collected, as a `Response` does.
+ */
 function roomAfter(value: unknown, room: number): number {
   if (typeof value === 'string') return room - value.length;
   if (typeof value === 'function') return -1;
   if (typeof value !== 'object' || value === null || value instanceof Date) return room;
-  if (ArrayBuffer.isView(value)) return room - value.byteLength;
+  if (ArrayBuffer.isView(value)) return value.buffer.byteLength > POOL_BYTES ? -1 : room - value.byteLength;
   let left = room;
   if (Array.isArray(value)) {
     for (let at = 0; at < value.length && left >= 0; at += 1) left = roomAfter(value[at], left - FIELD_BYTES);
     return left;
   }
-  if (value instanceof Map || value instanceof Set || value instanceof ArrayBuffer) return -1;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return -1;
   for (const key in value) {
-    // Reading through the descriptor runs no getter.
-    left = left < FIELD_BYTES ? -1 : roomAfter(Object.getOwnPropertyDescriptor(value, key)?.value, left - FIELD_BYTES);
+    const field = Object.getOwnPropertyDescriptor(value, key);
+    left = left < FIELD_BYTES || field?.get !== undefined ? -1 : roomAfter(field?.value, left - FIELD_BYTES);
     if (left < 0) break;
   }
   return left;
@@ -97,7 +102,9 @@ export class WorkerResults {
 
   setKept(areKept: boolean): void {
     this.#areKept = areKept;
-    if (!areKept || this.#values.length === 0) return;
+    if (this.#values.length === 0) return;
+    const latest = this.#receipts[((this.#next + RECENT_JOBS - 1) % RECENT_JOBS) * FIELDS + 3] ?? 0;
+    if (!areKept && this.#now() - latest < RECENT_MS) return;
     this.#next = 0;
     for (const [index, value] of this.#values.splice(0).entries()) {
       const [partition = 0, offset = 0, token = 0, time = 0] = this.#receipts.subarray(
