@@ -106,3 +106,30 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} is {{ $value }} records behind on {{ $labels.topic }}'
           description: 'Run `flotilla group describe` and check the consumers.'
+      # Dead-letter queues usually have no consumer. Add yours to the pattern if they have other names.
+      - alert: FlotillaQueueNoConsumer
+        expr: >-
+          sum by (job, topic, group) (flotilla_queue_messages{state="ready", topic!~"__.*|.*[.]dlq"}) > 0
+          and max by (job, topic, group) (flotilla_queue_consumers) == 0
+          unless sum by (job, topic, group) (increase(flotilla_queue_deliveries_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} messages in {{ $labels.topic }}{{ with $labels.group }} for group {{ . }}{{ end }} wait without a consumer'
+          description: 'Start the workers. `flotilla queue describe` shows the age of the oldest message.'
+      - alert: FlotillaDeadLettersGrowing
+        expr: sum by (job, topic, group) (increase(flotilla_queue_dead_letters_total[15m])) >= 10
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.topic }}{{ with $labels.group }} for group {{ . }}{{ end }} dead-lettered {{ printf "%.0f" $value }} messages in 15 minutes'
+          description: '`flotilla dlq show` gives the reasons. Fix the cause, then run `flotilla dlq redrive`.'
+      - alert: FlotillaForwardingBlocked
+        expr: >-
+          sum by (job, topic, group) (flotilla_queue_messages{state="forwarding"}) > 0
+          unless sum by (job, topic, group) (increase(flotilla_queue_forwarded_total[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} messages of {{ $labels.topic }}{{ with $labels.group }} for group {{ . }}{{ end }} cannot reach their target'
+          description: 'The dead-letter or target topic is full or unavailable. Run `flotilla doctor`.'

@@ -10,6 +10,7 @@ export { readPlacement } from './placement.ts';
 export type { PlacedPartition, Placement } from './placement.ts';
 export { offsetsAt, positionOrNull, rangesOf, WHOLE_LOG } from './positions.ts';
 export type { Bounds, Isolation, OffsetRange, Position } from './positions.ts';
+export { checkQueues } from './queue-checks.ts';
 export { queueAccounting } from './queue-accounting.ts';
 export type { QueueAccounting } from './queue-accounting.ts';
 export { matchesQueue, queueLabel, queueNames } from './queue-names.ts';

@@ -6,6 +6,7 @@ import {
   checkConsumers,
   checkFeatureLevel,
   checkHealth,
+  checkQueues,
   finding,
 } from '../../operations/index.ts';
 import type { ClockOffset, StuckLimits } from '../../operations/index.ts';
@@ -118,10 +119,11 @@ function findingsTable(findings: readonly Finding[]): string {
 }
 
 export async function doctor(context: CliContext, options: DoctorOptions): Promise<number> {
+  const checking = { ...context, attempt: <T>(request: Promise<T>) => attempt(context, request) };
   const findings = bySeverity([
     ...(await checkKafkaAddresses(context)),
     ...(await checkCluster(context)),
-    ...(await checkConsumers({ ...context, attempt: (request) => attempt(context, request) }, options)),
+    ...(await Promise.all([checkConsumers(checking, options), checkQueues(checking, options)])).flat(),
   ]);
   const result = findings.at(-1)?.severity ?? 'ok';
   await show(context, { value: { result, findings }, items: findings, table: () => findingsTable(findings) });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { connect } from '../../../src/client/connect.ts';
 import {
   client,
   directory,
@@ -63,7 +64,10 @@ const expectValue = (expr, value) =>
 const expectData = (expr) =>
   eventually(async () => assert.ok((await query(expr)).some(Number.isFinite), `no data: ${expr}`));
 
-/** Pending or firing. Alerts that depend on the speed or the disk of the machine are left out. */
+/** These depend on the speed or the disk of the machine. */
+const ignored = ['SlowFsync', 'SlowProduce', 'DiskFilling'];
+
+/** Pending or firing. */
 async function expectAlerts(...expected) {
   await eventually(async () => {
     for (const rule of (await api('rules')).groups.flatMap((group) => group.rules))
@@ -71,7 +75,7 @@ async function expectAlerts(...expected) {
     const active = (await api('alerts')).alerts;
     assert.doesNotMatch(JSON.stringify(active), /error expanding|no value/);
     const names = active.map(({ labels }) => labels.alertname.replace('Flotilla', ''));
-    assert.deepEqual(new Set(names.filter((name) => !/^Slow|DiskFilling/.test(name))), new Set(expected));
+    assert.deepEqual(new Set(names.filter((name) => !ignored.includes(name))), new Set(expected));
   });
   console.log(`ok: active alerts: ${expected.join(', ') || 'none'}`);
 }
@@ -101,12 +105,27 @@ for (const [topic, replicas] of [
 }
 console.log('ok: throughput and lag match the workload');
 
+const queues = await connect(`127.0.0.1:${nodes[0].kafka}`);
+const jobs = await queues.queue('jobs');
+await queues.queue('jobs.dlq', { maxLength: 1 });
+
 for (const expr of panelQueries) await expectData(expr);
 // A rule with a misspelled metric or label is valid, but never fires.
 for (const { expr } of rules)
   for (const selector of expr.match(/\b(flotilla_\w+|up)(\{.*?\})?/g)) await expectData(selector);
 console.log(`ok: ${panelQueries.length} dashboard queries and the selectors of ${rules.length} rules return data`);
 
+await expectAlerts();
+// The dead-letter queue is full, so nothing is forwarded to it.
+await (await queues.queue('jobs.dlq')).send('fills it');
+await Promise.all(Array.from({ length: 20 }, (_, index) => jobs.send(index)));
+await expectAlerts('QueueNoConsumer');
+for (const message of await jobs.receive({ max: 20 })) await message.reject();
+await expectAlerts('DeadLettersGrowing', 'ForwardingBlocked');
+await queues.close();
+await admin.deleteTopics({ topics: ['jobs', 'jobs.dlq'] });
+// It looks back for 15 minutes.
+ignored.push('DeadLettersGrowing');
 await expectAlerts();
 await producer.send({ topic: 'orders', messages: Array.from({ length: 10_000 }, () => ({ value: 'x' })) });
 await expectAlerts('ConsumerLag');

@@ -10,6 +10,7 @@ import {
   checkConsumers,
   checkFeatureLevel,
   checkHealth,
+  checkQueues,
   finding,
   PARTITION_REASONS,
   readPlacement,
@@ -143,9 +144,11 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
     low: time - clock.wallNow(),
     high: time - sent,
   }));
-  const [{ reports, missingNodes }, consumers] = await Promise.all([
+  const checking = { access, attempt: orClientError, note: () => undefined };
+  const [{ reports, missingNodes }, consumers, queues] = await Promise.all([
     gather(node, REPORTS.findings, null),
-    checkConsumers({ access, attempt: orClientError, note: () => undefined }, STUCK),
+    checkConsumers(checking, STUCK),
+    checkQueues(checking, STUCK),
   ]);
   const silent = missingNodes.map((id) => ({
     ...finding('addresses', 'error', 'node checks skipped: no response', 'start the node, or check its network'),
@@ -153,7 +156,7 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
   }));
   const status = view.status();
   const all = [checkHealth(status), checkFeatureLevel(status), ...checkClocks(offsets), ...silent, ...consumers];
-  const sorted = bySeverity([...all, ...[...reports.values()].flat()]);
+  const sorted = bySeverity([...all, ...queues, ...[...reports.values()].flat()]);
   return {
     findings: ['error', 'warning', 'ok'].flatMap((wanted) => sorted.filter(({ severity }) => severity === wanted)),
     missingNodes: [...missingNodes],

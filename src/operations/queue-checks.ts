@@ -1,0 +1,133 @@
+/** Finds queues with old messages and no consumer, growing dead-letter queues, and blocked forwarding. It compares two readings. */
+import { QueueAdmin } from '../client/index.ts';
+import type { QueueDescription, SubscriptionCounts } from '../client/index.ts';
+import type { CheckContext, StuckLimits } from './consumer-checks.ts';
+import { deadLetterQueuesAmong } from './dead-letter-queues.ts';
+import { counted } from './finding.ts';
+import type { Finding } from './finding.ts';
+import { queueLabel, queueNames } from './queue-names.ts';
+
+/** A dead-letter queue whose messages all arrived within this time counts as growing. */
+const RECENT_MS = 3_600_000;
+/** Of each kind. */
+const FINDINGS_MAX = 10;
+
+interface Reading {
+  readonly queue: QueueDescription;
+  readonly counts: SubscriptionCounts;
+  readonly isDeadLetterQueue: boolean;
+}
+
+interface Check {
+  /** Whether it is worth a second reading. */
+  isSuspect(reading: Reading, limits: StuckLimits): boolean;
+  problem(before: SubscriptionCounts, reading: Reading, limits: StuckLimits): string | null;
+  fix(reading: Reading): string;
+}
+
+const unfinished = ({ ready, delayed, acquired, buried }: SubscriptionCounts): number =>
+  ready + delayed + acquired + buried;
+const ageOf = ({ oldestAgeMs }: SubscriptionCounts): string => `${Math.round((oldestAgeMs ?? 0) / 1000)} s`;
+const nameOf = ({ queue, counts: { group } }: Reading): string =>
+  `${queueLabel(queueNames(queue.name))}${group === null ? '' : `, group ${group}`}`;
+const keyOf = ({ queue, counts }: Reading): string => `${queue.name} ${counts.group}`;
+
+const UNCONSUMED: Check = {
+  isSuspect: ({ queue, counts, isDeadLetterQueue }, { stuckAfter }) =>
+    !isDeadLetterQueue &&
+    !queue.name.startsWith('__') &&
+    (queue.configs['queue.forward.topic'] ?? '') === '' &&
+    counts.ready > 0 &&
+    counts.consumers === 0 &&
+    (counts.oldestAgeMs ?? 0) > stuckAfter * 1000,
+  // A client that polls is no consumer between its calls.
+  problem: (before, { counts }) =>
+    counts.events['delivered'] === before.events['delivered']
+      ? `${counted(counts.ready, 'ready message')} and no consumer; the oldest message is ${ageOf(counts)} old`
+      : null,
+  fix: () => 'start its workers, or discard the messages with `flotilla queue purge`',
+};
+
+const DEAD_LETTERS: Check = {
+  isSuspect: ({ counts, isDeadLetterQueue }) => isDeadLetterQueue && unfinished(counts) > 0,
+  problem(before, { counts }, { observe }) {
+    const growth = unfinished(counts) - unfinished(before);
+    const held = counted(unfinished(counts), 'dead letter');
+    if (growth > 0) return `${held}, ${growth} more than ${observe} s ago`;
+    return growth === 0 && (counts.oldestAgeMs ?? 0) < RECENT_MS
+      ? `${held} arrived in the last ${ageOf(counts)}`
+      : null;
+  },
+  fix: ({ queue }) =>
+    `see why with \`flotilla dlq show ${queue.name}\`, fix the cause, then run \`flotilla dlq redrive ${queue.name}\``,
+};
+
+const FORWARDING: Check = {
+  isSuspect: ({ counts }) => counts.forwarding > 0,
+  problem: (before, { counts }, { observe }) =>
+    counts.finished['forwarded'] === before.finished['forwarded']
+      ? `forwarding is blocked: none of ${counted(counts.forwarding, 'message')} reached its target in ${observe} s`
+      : null,
+  fix: () => 'check that the dead-letter or target topic has a leader, enough replicas and room',
+};
+
+const CHECKS = [UNCONSUMED, DEAD_LETTERS, FORWARDING];
+
+function warning(message: string, fix: string): Finding {
+  return { check: 'backlogs', severity: 'warning', node: null, message, fix };
+}
+
+function readingsOf(queues: readonly QueueDescription[]): readonly Reading[] {
+  const deadLetterQueues = new Set(deadLetterQueuesAmong(queues));
+  return queues.flatMap((queue) =>
+    queue.subscriptions.map((counts) => ({ queue, counts, isDeadLetterQueue: deadLetterQueues.has(queue) })),
+  );
+}
+
+function limited(findings: readonly Finding[]): readonly Finding[] {
+  if (findings.length <= FINDINGS_MAX) return findings;
+  const more = warning(
+    `${counted(findings.length - FINDINGS_MAX, 'more queue')} with the same problem`,
+    'see `flotilla queue list`',
+  );
+  return [...findings.slice(0, FINDINGS_MAX), more];
+}
+
+const UNCHECKED_FIX = 'fix the other problems, or raise --timeout';
+
+/** Reports nothing in a cluster without queues. */
+export async function checkQueues(context: CheckContext, limits: StuckLimits): Promise<readonly Finding[]> {
+  const admin = new QueueAdmin(context.access.kafka);
+  const first = await context.attempt(admin.list());
+  if (first instanceof Error) return [warning(`cannot check queues: ${first.message}`, UNCHECKED_FIX)];
+  const suspects = readingsOf(first).filter((reading) => CHECKS.some((check) => check.isSuspect(reading, limits)));
+  if (suspects.length > 0) {
+    context.note(`observing ${counted(suspects.length, 'queue')} for ${limits.observe} s`);
+    await context.access.kafka.sleep(limits.observe * 1000);
+  }
+  const second = suspects.length === 0 ? first : await context.attempt(admin.list());
+  if (second instanceof Error) return [warning(`cannot check queues: ${second.message}`, UNCHECKED_FIX)];
+  const earlier = new Map(suspects.map((reading) => [keyOf(reading), reading]));
+  const readings = readingsOf(second);
+  const findingsOf = (check: Check): readonly Finding[] =>
+    readings.flatMap((reading) => {
+      const before = earlier.get(keyOf(reading));
+      if (before === undefined || !check.isSuspect(before, limits) || !check.isSuspect(reading, limits)) return [];
+      const problem = check.problem(before.counts, reading, limits);
+      return problem === null ? [] : [warning(`${nameOf(reading)}: ${problem}`, check.fix(reading))];
+    });
+  const unchecked = second.flatMap(({ name, problem }) =>
+    problem === null ? [] : [warning(`cannot check ${queueLabel(queueNames(name))}: ${problem}`, UNCHECKED_FIX)],
+  );
+  const findings = [...CHECKS.map(findingsOf), unchecked].flatMap(limited);
+  if (findings.length > 0 || second.length === 0) return findings;
+  return [
+    {
+      check: 'backlogs',
+      severity: 'ok',
+      node: null,
+      message: `${counted(second.length, 'queue')}, none stuck`,
+      fix: null,
+    },
+  ];
+}
