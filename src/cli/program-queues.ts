@@ -140,6 +140,28 @@ function addQueueMessages(queue: Command, on: On): void {
   on(peek, async (context, [name = ''], options) => (await load()).peekQueue(context, name, options));
 }
 
+function addHistoryCommands(queue: Command, on: On): void {
+  const load = () => import('./commands/queue-history.ts');
+  const inRange = (name: string, description: string): Command =>
+    withGroup(onQueue(queue, name, description))
+      .option('--from <time>', 'only messages finished at or after this time, such as -30m or 2030-01-31T12:00:00Z')
+      .option('--to <time>', 'only messages finished at or before this time')
+      .option('--cause <cause>', 'only messages finished this way, such as acked or purged (repeatable)', gather);
+  const history = inRange('history', 'show finished and purged messages, newest first').option(
+    '-n, --max <count>',
+    'most messages to show (default 10)',
+    wholeNumber('--max', 1, MESSAGES_MAX),
+  );
+  on(history, async (context, [name = ''], options) => (await load()).showHistory(context, name, options));
+  const replay = inRange('replay', 'send finished and purged messages again')
+    .option('--id <id>', 'only this message (repeatable)', gather)
+    .option('--rate <count>', 'messages per second (default: unlimited)', wholeNumber('--rate', 1, 1_000_000))
+    .option('--again', 'also messages that were replayed and handled before')
+    .option('--dry-run', 'only count the messages');
+  examples(replay, ['queue replay emails --from -30m --dry-run', 'queue replay emails --from -1h --cause purged']);
+  on(replay, async (context, [name = ''], options) => (await load()).replayHistory(context, name, options));
+}
+
 function addDeadLetterCommands(dlq: Command, on: On): void {
   const load = () => import('./commands/dlq.ts');
   on(common(dlq.command('list').description('list dead-letter queues')), async (context) =>
@@ -188,6 +210,7 @@ export function addQueueCommands(program: Command, on: On): void {
   addQueueAdmin(queue, on);
   addSubscribe(queue, on);
   addQueueMessages(queue, on);
+  addHistoryCommands(queue, on);
   addDeadLetterCommands(program.command('dlq').description('inspect and redrive dead letters'), on);
   addLookupCommands(program.command('message').description('show, find and trace the messages of a queue'), on);
 }

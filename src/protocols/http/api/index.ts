@@ -20,6 +20,7 @@ import { EXCHANGE_PUBLISH } from './endpoints/exchange-messages.ts';
 import { GROUP_ENDPOINTS } from './endpoints/groups.ts';
 import { JOB_ENDPOINTS } from './endpoints/jobs.ts';
 import { MESSAGE_LIST_ENDPOINTS } from './endpoints/message-lists.ts';
+import { HISTORY_ENDPOINTS } from './endpoints/history.ts';
 import { MESSAGE_ENDPOINTS } from './endpoints/messages.ts';
 import { QUEUE_ENDPOINTS } from './endpoints/queues.ts';
 import { QUOTA_ENDPOINTS } from './endpoints/quotas.ts';
@@ -45,6 +46,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...GROUP_ENDPOINTS,
   ...QUEUE_ENDPOINTS,
   ...MESSAGE_ENDPOINTS,
+  ...HISTORY_ENDPOINTS,
   ...SCHEDULE_ENDPOINTS,
   ...MESSAGE_LIST_ENDPOINTS,
   ...JOB_ENDPOINTS,

@@ -47,7 +47,7 @@ function parseReceipt(text: string): Receipt {
 }
 
 /** Charges the messages to the caller's consumer quota. */
-function shown<Message extends StoredMessage, More>(
+export function shown<Message extends StoredMessage, More>(
   call: ApiCall,
   messages: readonly Message[],
   more: (message: Message) => More,
@@ -82,7 +82,7 @@ export function shownPeeked(call: ApiCall, messages: readonly PeekedMessage[], t
   return shown(call, messages, more, topic);
 }
 
-async function messagesOf(call: ApiCall): Promise<Messages> {
+export async function messagesOf(call: ApiCall): Promise<Messages> {
   await queuesOf(call);
   return call.node.messages.as(call.caller, requestName(call));
 }

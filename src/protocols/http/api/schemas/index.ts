@@ -4,6 +4,7 @@ export * from './cluster.ts';
 export * from './connections.ts';
 export * from './definitions.ts';
 export * from './groups.ts';
+export * from './history.ts';
 export * from './jobs.ts';
 export * from './parts.ts';
 export * from './queues.ts';
