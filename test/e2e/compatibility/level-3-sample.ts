@@ -1,10 +1,11 @@
 /**
  * What feature level 3 adds: registered subscriptions, uncounted deliveries, counted body bytes, message groups, parked messages,
- * an unverified batch and a sealed queue. Committed fixtures hold this sample, so its values must not change.
+ * an unverified batch, jobs and a sealed queue. Committed fixtures hold this sample, so its values must not change.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../deadline.ts';
+import { verifyJobSample, writeJobSample } from './job-sample.ts';
 import { NODES, TIMEOUT_MS } from './mixed-cluster.ts';
 import { lengthOf, nextIn, openChannel, withClient } from './queue-sample.ts';
 
@@ -113,7 +114,15 @@ const unverified = {
   },
 };
 
-const PARTS = [subscriptions, deliveries, bodyBytes, parked, groups, unverified];
+const PARTS = [
+  subscriptions,
+  deliveries,
+  bodyBytes,
+  parked,
+  groups,
+  unverified,
+  { write: writeJobSample, verify: verifyJobSample },
+];
 
 export async function writeLevel3Sample(cluster, build) {
   for (const part of PARTS) await part.write(cluster, cluster.succeeding(build));
