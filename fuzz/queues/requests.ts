@@ -70,8 +70,8 @@ function jsonValue(random: Random, values: Values, subject: Subject, name: strin
   return schema.type === 'null' ? null : values.text(name);
 }
 
-function httpRequest(random: Random, values: Values, subject: Subject): Request {
-  const { method, path, query, body } = pick(random, ROUTES);
+function httpRequest(random: Random, values: Values, subject: Subject, route = pick(random, ROUTES)): Request {
+  const { method, path, query, body } = route;
   const make = (schema: unknown): unknown => schema && jsonValue(random, values, subject, '', schema as Schema);
   const parameters = Object.entries(make(query) ?? {}).map(([key, value]): [string, string] => [key, String(value)]);
   const topic = encodeURIComponent(Buffer.from(values.text('topic')).toString());
@@ -111,6 +111,15 @@ export function controlSweep(): readonly Request[] {
       })),
     ),
   );
+}
+
+/** One random request for each API and route, so that a short run leaves none out. */
+export function requestSweep(random: Random, subject: Subject): readonly Request[] {
+  const values = new Values(random, subject);
+  return [
+    ...QUEUE_APIS.map((api): Request => ({ kind: 'kafka', api, body: values.request(api) })),
+    ...ROUTES.map((route) => httpRequest(random, values, subject, route)),
+  ];
 }
 
 export function makeRequest(random: Random, subject: Subject): Request {

@@ -16,7 +16,7 @@ import { queueAccounting } from '../../src/operations/index.ts';
 import * as api from '../../src/protocols/http/api/index.ts';
 import { QUEUE_INDEX_DIRECTORY } from '../../storage/index.ts';
 import { once, pick } from '../dice.ts';
-import { controlSweep, makeRequest } from './requests.ts';
+import { controlSweep, makeRequest, requestSweep } from './requests.ts';
 import type { Request } from './requests.ts';
 import { SOURCES } from './values.ts';
 import type { Subject } from './values.ts';
@@ -132,7 +132,7 @@ class QueueFuzz {
 
   async sweep(): Promise<void> {
     const client = present(this.#clients[0], 'a client');
-    for (const request of controlSweep()) {
+    for (const request of [...requestSweep(this.#random, this.#subject()), ...controlSweep()]) {
       await this.cluster.wait(this.#send(client, 0, this.#subject(), request), RESPONSE_MS);
       this.#checkNodes();
     }

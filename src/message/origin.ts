@@ -48,8 +48,8 @@ export function deadLetterHeaders({
   group,
   reason,
   attempts,
-  errors,
-}: Omit<DeadLetter, 'error'>): RecordHeader[] {
+  errors = [],
+}: Omit<DeadLetter, 'error' | 'errors'> & Partial<Pick<DeadLetter, 'errors'>>): RecordHeader[] {
   const last = errors.at(-1);
   return [
     ...originHeaders(origin),
