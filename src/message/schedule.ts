@@ -15,7 +15,8 @@ export const SCHEDULE_LIMITS = {
   messageBytes: 64 << 10,
   /** Of one queue. */
   schedules: 1000,
-  totalBytes: 1 << 20,
+  /** Far below the smallest segment. Otherwise repeating them would close a segment, whose reclaim would repeat them again. */
+  totalBytes: 256 << 10,
 } as const;
 
 /** Exactly one of `cron` and `everyMs` is set. */

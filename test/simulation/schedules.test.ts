@@ -11,7 +11,7 @@ const SECOND = { every: '1s' };
 const HOUR = 3_600_000;
 const steps = (first, count, step = 1000) => Array.from({ length: count }, (_, index) => first + index * step);
 
-async function start({ nodes = 1, settings = [], segmentBytes = undefined, ...options } = {}) {
+async function start({ nodes = 1, settings = [], segmentBytes = null, ...options } = {}) {
   const simulation = new SimCluster({ nodes, seed: 1, settings, segmentBytes });
   await simulation.startAll();
   const cluster = new TestCluster(simulation);
@@ -29,7 +29,7 @@ async function start({ nodes = 1, settings = [], segmentBytes = undefined, ...op
 
 it('enqueues each run once across leader kills, a pause, reclaim and the loss of every index', async () => {
   const { cluster, simulation, queue, run, watch } = await start({ nodes: 3, segmentBytes: 4096 });
-  const value = 'x'.repeat(1000);
+  const value = 'x'.repeat(300);
   const schedules = [
     await run(queue.schedule('a', SECOND, value)),
     await run(queue.schedule('b', '* * * * * *', value)),
@@ -170,6 +170,16 @@ it('is not moved by a republished, dead-lettered or redriven run', async () => {
   expect(await run(deadLetters.schedules())).toMatchObject([{ lastRunAt: null }]);
 });
 
+it('goes on when a run is finished as a duplicate, purged or replayed', async () => {
+  const { cluster, queue, run } = await start({ history: '1d' });
+  const { nextRunAt } = await run(queue.schedule('s', SECOND, 0, { dedupeId: 'one', dedupeWindow: '1h' }));
+  await cluster.pass(3500);
+  expect(await run(queue.purge())).toBe(1);
+  await run(queue.replay({ from: '-1h', cause: 'purged' }));
+  expect((await run(queue.peek())).map(({ schedule }) => schedule.time)).toEqual([nextRunAt]);
+  expect(await run(queue.schedules())).toMatchObject([{ lastRunAt: nextRunAt + 2000, problem: null }]);
+});
+
 it('outlasts retention and a rebuild on a topic without subscriptions, and reaches each later one', async () => {
   const { cluster, simulation, client, run, watch } = await start({ segmentBytes: 4096 });
   const topic = await run(client.fanout('t', { config: { 'retention.ms': 2000 } }));
@@ -185,8 +195,10 @@ it('outlasts retention and a rebuild on a topic without subscriptions, and reach
   for (const timesOf of groups) expect(timesOf('s')).toContain(lastRunAt - 1000);
 });
 
-it('refuses bad input by name', async () => {
-  const { cluster, queue, run } = await start({ config: { 'max.message.bytes': 60_000 } });
+it('refuses bad input by name, and more than a reclaim can repeat', async () => {
+  const { cluster, simulation, queue, run } = await start({
+    config: { 'max.message.bytes': 60_000, 'segment.bytes': 1 << 20 },
+  });
   const refusals = [
     [['a b', SECOND, 0], 'name: invalid value "a b"; expected 1 to 128 letters'],
     [['s', '61 * * * *', 0], 'cron: invalid value "61 * * * *"; Invalid value for minute: 61'],
@@ -207,10 +219,15 @@ it('refuses bad input by name', async () => {
   ];
   for (const [args, message] of refusals) await expect(run(queue.schedule(...args))).rejects.toThrow(message);
   const large = (index) => run(queue.schedule(`s${index}`, { every: '1d' }, 'x'.repeat(55_000)));
-  for (let index = 0; index < 19; index += 1) await large(index);
-  await expect(large(19)).rejects.toThrow('q can have 1000 schedules of 1048576 bytes in total');
+  for (let index = 0; index < 4; index += 1) await large(index);
+  await expect(large(4)).rejects.toThrow('q can have 1000 schedules of 262144 bytes in total');
   await large(0);
-  cluster.close();
+  // With the smallest segments, reclaim comes to rest.
+  for (let index = 0; index < 20; index += 1) await large(0);
+  await cluster.pass(3000);
+  const { logStart, logEnd } = simulation.replica(1, 'q', 0);
+  await cluster.pass(3000);
+  expect([logStart > 0, simulation.replica(1, 'q', 0).logEnd]).toEqual([true, logEnd]);
 });
 
 it('needs feature level 3', async () => {

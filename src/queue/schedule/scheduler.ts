@@ -47,6 +47,9 @@ interface Entry {
 const isSameTiming = (left: ScheduleTiming, right: ScheduleTiming): boolean =>
   left.cron === right.cron && left.timeZone === right.timeZone && left.everyMs === right.everyMs;
 
+/** The name is in the keys of both notes. */
+const storedBytes = (name: string, note: Uint8Array | undefined): number => 2 * name.length + (note?.length ?? 0);
+
 function runBatch({ name, value, headers }: ScheduleDefinition, time: number, now: number): Buffer {
   const record = { key: null, value, headers: [...headers, ...runHeaders({ name, time })], timestamp: now };
   const batch = buildBatch({ records: [record] });
@@ -152,7 +155,10 @@ export class Scheduler {
     if (bytes > bytesMax)
       return queueError('too-large', `a run of ${bytes} bytes exceeds max.message.bytes (${bytesMax}) of ${topic}`);
     const others = [...this.#entries.keys()].filter((name) => name !== schedule.name);
-    const total = others.reduce((sum, name) => sum + (notes.get(SCHEDULE_NOTE + name)?.length ?? 0), note.length);
+    const total = others.reduce(
+      (sum, name) => sum + storedBytes(name, notes.get(SCHEDULE_NOTE + name)),
+      storedBytes(schedule.name, note),
+    );
     const { schedules, totalBytes } = SCHEDULE_LIMITS;
     return others.length < schedules && total <= totalBytes
       ? null

@@ -18,7 +18,7 @@ if (!Number.isInteger(seconds) || !Number.isInteger(kills) || seconds < 1 || kil
   process.exit(64);
 }
 
-const cluster = await startCluster({ faults: false });
+const cluster = await startCluster();
 const client = await connect(cluster.bootstrap, { onError: () => undefined });
 try {
   const queue = await client.queue(QUEUE);
@@ -42,7 +42,6 @@ try {
     await sleep(Math.max(0, second - 200 - Date.now()));
     const leader = await cluster.leader(QUEUE);
     await sleep(Math.max(0, second + (kill % 2 === 0 ? kill % 6 : (kill * 137) % 1000) - Date.now()));
-    process.kill(cluster.pid(leader), 'SIGKILL');
     await cluster.kill(leader);
     await sleep(1000);
     await cluster.start(leader);
