@@ -1,13 +1,13 @@
 /** `schedule`, `schedules` and `unschedule` of a queue or a topic with subscriptions. */
 import { invalidScheduleName, invalidTiming, MISSED_POLICIES } from '../../message/index.ts';
-import type { ScheduleStatus, ScheduleTiming } from '../../message/index.ts';
+import type { ScheduleMessage, ScheduleStatus, ScheduleTiming } from '../../message/index.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord } from '../producer.ts';
 import { ScheduleAdmin } from '../queue/schedule-admin.ts';
 import { checkOptions, invalid, milliseconds, oneOf, text } from './arguments.ts';
 import { RecordContent } from './message.ts';
 import type { ScheduleOptions, SendOptions } from './queue-types.ts';
-import type { Schedule, When } from './schedule-types.ts';
+import type { Schedule, ScheduledMessage, When } from './schedule-types.ts';
 
 /** All runs go to partition 0, so a key could not choose theirs. One delivery time cannot apply to every run. */
 const NOT_FOR_RUNS: readonly string[] = ['key', 'deliverAt'];
@@ -33,9 +33,14 @@ function timingOf(when: When, zone: string | undefined): ScheduleTiming {
   return { cron: null, timeZone, everyMs: milliseconds('every', when.every) };
 }
 
+/** Not the `RecordContent` itself, which would print a key and a timestamp. */
+function contentOf(topic: string, message: ScheduleMessage): ScheduledMessage {
+  const record = new RecordContent(topic, { ...message, key: null, timestamp: -1 });
+  return { value: record.value, headers: record.headers, text: () => record.text(), json: <T>() => record.json<T>() };
+}
+
 function shown(topic: string, { everyMs, message, ...status }: ScheduleStatus): Schedule {
-  const content = message && new RecordContent(topic, { ...message, key: null, timestamp: -1 });
-  return { ...status, every: everyMs, message: content };
+  return { ...status, every: everyMs, message: message && contentOf(topic, message) };
 }
 
 export async function setSchedule(
