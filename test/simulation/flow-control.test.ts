@@ -2,6 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { QueueAdmin } from '../../src/client/index.ts';
+import { optionHeaders } from '../../src/message/index.ts';
+import { routingStory } from './routing-rig.ts';
+import { ACCEPT, ShareMember } from './share-member.ts';
 
 const upTo = (count) => Array.from({ length: count }, (_, index) => index);
 const peak = (times, periodMs) =>
@@ -87,6 +90,17 @@ describe('a concurrency limit', () => {
     expect([seen.mostRunning, new Set(seen.partitions.slice(-4)).size]).toEqual([1, 3]);
   });
 
+  it('holds for a share group', async () => {
+    const { cluster, client } = await start({});
+    const queue = await cluster.until(client.queue('t', { maxConcurrency: 2 }));
+    await cluster.until(Promise.all(upTo(5).map((index) => queue.send(index))));
+    const member = await new ShareMember(cluster, 'm').join();
+    const first = await member.take(2);
+    expect([first.length, await member.fetch()]).toEqual([2, []]);
+    await member.acknowledge(first, ACCEPT);
+    expect(await member.take(2)).toHaveLength(2);
+  });
+
   it('belongs to one subscription', async () => {
     const { cluster, client } = await start({});
     const topic = await cluster.until(client.fanout('t', { partitions: 2 }));
@@ -146,6 +160,22 @@ describe('attempts and backoff', () => {
     await cluster.until(Promise.all(received.map((each) => each.retry({ delay: 0 }))));
     expect(await cluster.until(letters.counts())).toMatchObject({ ready: 4 });
   });
+
+  it.each([false, true])('follow a negative acknowledgement (temporary queue: %s)', (exclusive) =>
+    routingStory({ nodes: 1 }, async ({ cluster, connect, ok }) => {
+      const client = connect();
+      await client.queue('q', {}, { exclusive });
+      await ok(client.publish('', 'q', 'job', { headers: optionHeaders({ attempts: 2, backoff: 'fixed:1s' }) }));
+      const found = [];
+      for (const waitMs of [900, 200, 1100, 0]) {
+        const fetched = await ok(client.session.get('q'));
+        found.push(fetched !== null);
+        if (fetched !== null) await ok(fetched.settle(fetched.delivery, { kind: 'release', delayMs: 0 }));
+        await cluster.run(waitMs);
+      }
+      expect(found).toEqual([true, false, true, false]);
+    }),
+  );
 
   it.each(['queue', 'message'])('spread the retries of one batch by the jitter of the %s', async (owner) => {
     const own = { backoff: { type: 'fixed', delay: '4s', jitter: 0.5 } };

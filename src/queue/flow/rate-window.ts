@@ -2,7 +2,7 @@
 import type { Clock } from '../../../storage/index.ts';
 import type { Decoder, Encoder } from '../index-store/index.ts';
 
-const ENTRIES_PER_PERIOD = 32;
+const ENTRIES_PER_PERIOD = 128;
 
 interface Entry {
   readonly openedAt: number;

@@ -22,6 +22,7 @@ import { JOB_ENDPOINTS } from './endpoints/jobs.ts';
 import { MESSAGE_LIST_ENDPOINTS } from './endpoints/message-lists.ts';
 import { HISTORY_ENDPOINTS } from './endpoints/history.ts';
 import { MESSAGE_ENDPOINTS } from './endpoints/messages.ts';
+import { FLOW_ENDPOINTS } from './endpoints/queue-flow.ts';
 import { QUEUE_ENDPOINTS } from './endpoints/queues.ts';
 import { QUOTA_ENDPOINTS } from './endpoints/quotas.ts';
 import { RECORD_ENDPOINTS } from './endpoints/records.ts';
@@ -45,6 +46,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...RECORD_ENDPOINTS,
   ...GROUP_ENDPOINTS,
   ...QUEUE_ENDPOINTS,
+  ...FLOW_ENDPOINTS,
   ...MESSAGE_ENDPOINTS,
   ...HISTORY_ENDPOINTS,
   ...SCHEDULE_ENDPOINTS,

@@ -98,6 +98,10 @@ const publish = endpoint({
     deliverAt: Type.Optional(Type.String({ description: 'ISO 8601 with a time zone, or milliseconds since 1970.' })),
     priority: Type.Optional(Type.Integer({ minimum: 0, description: '0 is the most urgent. Default: 1024.' })),
     ttl: Type.Optional(Duration),
+    attempts: Type.Optional(
+      Type.Integer({ minimum: 1, description: "Deliveries before dead-lettering. Default: the queue's." }),
+    ),
+    backoff: Type.Optional(Type.String({ description: 'Such as fixed:5s or exponential:1s,max=1h,jitter=0.5.' })),
     tag: Type.Optional(Type.String()),
   }),
   body: schemas.NewRecords,

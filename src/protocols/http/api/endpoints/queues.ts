@@ -31,6 +31,8 @@ import {
   SubscriptionGroup,
 } from '../schemas/index.ts';
 import type { Subscription } from '../schemas/index.ts';
+import { flowJson } from './queue-flow.ts';
+import type { FlowJson } from './queue-flow.ts';
 import { CreatedTopic, createTopic, liveLeader, topicOf } from './topics.ts';
 
 const SUBSCRIPTIONS_MAX = 125;
@@ -38,6 +40,7 @@ const SOURCES_MAX = 100;
 
 async function subscriptionJson(
   state: SubscriptionState,
+  flow: FlowJson,
   countIn: DeadLetterCounter,
 ): Promise<Static<typeof Subscription>> {
   const { group, bytes, consumers, oldestTime, events, finished, deadLetterQueues } = state;
@@ -46,6 +49,7 @@ async function subscriptionJson(
     group: group === '' ? null : group,
     ...{ ready, delayed, acquired, buried, forwarding, bytes, consumers, oldestTime, events, finished },
     accounting: queueAccounting(state),
+    ...flow,
     deadLetters: await countIn(deadLetterQueues),
     deadLetterQueue: deadLetterQueues[0] ?? null,
     deadLetterQueues: [...deadLetterQueues],
@@ -79,7 +83,9 @@ async function describeQueue(
   return states.kind === 'ok'
     ? {
         ...facts,
-        subscriptions: await Promise.all(states.value.map((each) => subscriptionJson(each, countIn))),
+        subscriptions: await Promise.all(
+          states.value.map((each) => subscriptionJson(each, flowJson(view.image(), topic, each.group), countIn)),
+        ),
         error: null,
       }
     : { ...facts, subscriptions: [], error: states.message };

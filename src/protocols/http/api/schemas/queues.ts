@@ -41,6 +41,9 @@ export const Subscription = Type.Object({
   deadLetterQueue: nullable(Type.String(), 'Null until it exists.'),
   deadLetterQueues: Type.Array(Type.String(), { description: 'A dead-letter exchange can have several.' }),
   accounting: Accounting,
+  paused: Type.Boolean(),
+  rateLimit: nullable(Type.Object({ max: Count, perMs: Count }), 'Most deliveries in any period.'),
+  maxConcurrency: nullable(Count, 'Most messages that all consumers hold at once.'),
   configs: Type.Record(Type.String(), Type.String(), { description: 'Those of this subscription alone.' }),
 });
 
