@@ -16,7 +16,7 @@ async function start(options, nodes: 1 | 3 = 1) {
   const work = (handler) => {
     const kafka = cluster.client();
     const plan = { source: { topic: 'q' }, handler, concurrency: 1, configs: {}, onError: () => undefined };
-    const worker = new QueueWorker(kafka, plan);
+    const worker = new QueueWorker(kafka, { ...plan, findTracer: () => null });
     return { worker, kill: () => kafka.close() };
   };
   const counts = () => cluster.until(queue.counts());

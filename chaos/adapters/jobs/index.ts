@@ -1,4 +1,9 @@
 /** The scenarios of the job features of `flotilla/client`, by name. */
 import type { Scenario } from '../scenario.ts';
+import { scheduledJobs } from './schedule.ts';
+import { jobWorkers } from './workers.ts';
 
-export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {};
+export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'jobs-schedule': scheduledJobs,
+  'jobs-workers': jobWorkers,
+};
