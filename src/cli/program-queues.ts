@@ -18,6 +18,13 @@ function withPolicy(command: Command): Command {
       'deliveries before dead-lettering (default: one more than --retry has steps)',
       wholeNumber('--max-attempts', 1, INT32_MAX),
     )
+    .option('--backoff <backoff>', 'instead of --retry: fixed:5s, or exponential:1s,max=1h,jitter=0.5')
+    .option('--rate-limit <max/period>', 'most deliveries in any period, to all consumers together, such as 100/1s')
+    .option(
+      '--max-concurrency <count>',
+      'most messages that all consumers hold at once',
+      wholeNumber('--max-concurrency', 1, INT32_MAX),
+    )
     .option('--lock <duration>', 'how long a consumer may hold a message without renewing it (default 30s)')
     .option('--ttl <duration>', 'dead-letter messages that wait longer than this')
     .option('--order-by <order>', 'none (default), key or strict', choice('--order-by', ['none', 'key', 'strict']));
@@ -64,6 +71,14 @@ function addQueueAdmin(queue: Command, on: On): void {
   on(remove, async (context, [name = ''], options) => (await load()).deleteQueue(context, name, options));
 }
 
+function addPause(queue: Command, on: On): void {
+  const commands = { pause: 'stop deliveries to all consumers', resume: 'deliver again after a pause' };
+  for (const [action, description] of Object.entries(commands))
+    on(withGroup(onQueue(queue, action, description)), async (context, [name = ''], options) =>
+      (await import('./commands/queue-flow.ts')).pauseQueue(context, name, options, action === 'pause'),
+    );
+}
+
 function addSubscribe(queue: Command, on: On): void {
   const subscribe = common(
     queue
@@ -105,6 +120,12 @@ function addQueueMessages(queue: Command, on: On): void {
     .option('--deliver-at <time>', 'deliver at this time, such as 2030-01-31T12:00:00Z')
     .option('--priority <number>', '0 is the most urgent (default 1024)', wholeNumber('--priority', 0, 2 ** 32 - 1))
     .option('--ttl <duration>', 'dead-letter the message if it waits longer than this')
+    .option(
+      '--attempts <count>',
+      "deliveries before dead-lettering (default: the queue's)",
+      wholeNumber('--attempts', 1, 1_000_000),
+    )
+    .option('--backoff <backoff>', 'delays between attempts: fixed:5s, or exponential:1s,max=1h,jitter=0.5')
     .option('--tag <tag>', 'tag for subscription filters')
     .option('-H, --header <key=value>', 'add a header (repeatable)', gather);
   examples(send, [
@@ -208,6 +229,7 @@ function addLookupCommands(message: Command, on: On): void {
 export function addQueueCommands(program: Command, on: On): void {
   const queue = program.command('queue').description('manage work queues, and send and receive messages');
   addQueueAdmin(queue, on);
+  addPause(queue, on);
   addSubscribe(queue, on);
   addQueueMessages(queue, on);
   addHistoryCommands(queue, on);

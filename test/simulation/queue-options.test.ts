@@ -1,6 +1,7 @@
 /** The CLI, the HTTP API and the client manage subscriptions, and name each queue option that has no effect. */
 import { beforeEach, expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
+import { pauseQueue } from '../../src/cli/commands/queue-flow.ts';
 import { createQueue, describeQueue, subscribeGroup } from '../../src/cli/commands/queue.ts';
 import { openClient } from '../../src/client/index.ts';
 import { cannedContext } from '../cli/canned-context.ts';
@@ -98,4 +99,23 @@ it('a node reports configs and request bodies that have no effect', async () => 
     ['queue.ttl.ms', "topic 'plain'"],
     ['retention.ms', "topic 'kept'"],
   ]);
+});
+
+it('the CLI and the HTTP API set and show flow control', async () => {
+  await cli(createQueue, 'q', { rateLimit: '5/m', maxConcurrency: 2, backoff: 'exponential:1s,jitter=0.5' });
+  await cli(subscribeGroup, 't', { group: 'g' });
+  const shown = async (name) => (await api.ok(`GET /queues/${name}`)).subscriptions[0];
+  expect((await cli(describeQueue, 'q')).configs['queue.retry.schedule']).toBe('exponential:1000,jitter=0.50');
+  expect(await cli(pauseQueue, 'q', {}, true)).toMatchObject({ name: 'q', paused: true });
+  expect(await shown('q')).toMatchObject({ paused: true, rateLimit: { max: 5, perMs: 60_000 }, maxConcurrency: 2 });
+  await api.ok('POST /queues/q/resume');
+  await api.ok('POST /queues/t/pause?group=g');
+  expect([await shown('q'), await shown('t')]).toMatchObject([{ paused: false }, { paused: true, rateLimit: null }]);
+  const refused = ['t/pause', 'q/pause?group=g', 't/pause?group=none', 'none/pause'];
+  const statuses = [];
+  for (const path of refused) statuses.push((await api.send(`POST /queues/${path}`)).status);
+  expect(statuses).toEqual([400, 400, 404, 404]);
+  const badSend = await api.send('POST /queues/q/messages?attempts=2&backoff=1s', { records: [{ value: 'one' }] });
+  expect(JSON.stringify(badSend)).toContain('flotilla-backoff');
+  await expect(cli(createQueue, 'r', { rateLimit: '5/1000' })).rejects.toThrow('--rate-limit');
 });

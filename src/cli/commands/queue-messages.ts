@@ -35,6 +35,8 @@ export interface SendOptions {
   readonly deliverAt?: string;
   readonly priority?: number;
   readonly ttl?: string;
+  readonly attempts?: number;
+  readonly backoff?: string;
   readonly tag?: string;
   readonly header?: readonly string[];
 }

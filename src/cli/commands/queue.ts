@@ -21,13 +21,15 @@ import type { Cell } from '../output.ts';
 import { namesOfQueue, unknownQueue } from '../stored-names.ts';
 import { configValues } from '../units.ts';
 import { requireConfigKeys } from './config-change.ts';
+import { flowOptions } from './flow-flags.ts';
+import type { FlowFlags } from './flow-flags.ts';
 import { durationOption, durationText } from './queue-output.ts';
 
 export interface GroupOption {
   readonly group?: string;
 }
 
-interface PolicyFlags {
+interface PolicyFlags extends FlowFlags {
   readonly retry?: string;
   readonly maxAttempts?: number;
   readonly lock?: string;
@@ -78,8 +80,10 @@ export async function requireSource(
   return { topic, group, displayName, vhost };
 }
 
-function policyOf({ retry, maxAttempts, lock, ttl, orderBy }: PolicyFlags): Record<string, string> {
+function policyOf(flags: PolicyFlags): Record<string, string> {
+  const { retry, maxAttempts, lock, ttl, orderBy } = flags;
   return policyConfigs({
+    ...flowOptions(flags),
     ...(retry !== undefined && { retry: retry.split(',').map((step) => durationOption('--retry', step)) }),
     ...(maxAttempts !== undefined && { maxAttempts }),
     ...(lock !== undefined && { lock: durationOption('--lock', lock) }),
@@ -226,7 +230,12 @@ export async function describeQueue(context: CliContext, name: string): Promise<
   await show(context, { value: withAccounting(found), table: () => [head, ...subscriptions].join('\n\n') });
 }
 
-function showChange(context: CliContext, source: QueueSource & QueueNames, value: object, text: string): Promise<void> {
+export function showChange(
+  context: CliContext,
+  source: QueueSource & QueueNames,
+  value: object,
+  text: string,
+): Promise<void> {
   return show(context, {
     value: {
       name: source.topic,
