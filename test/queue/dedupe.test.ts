@@ -36,25 +36,11 @@ function ownerWithLog() {
 }
 
 it('hashes ids as the stored rows expect', () => {
-  expect(['a', 'welcome-7', 'four'].map((id) => rowOf(id, 0, 0, 0).slice(0, 3))).toMatchInlineSnapshot(`
-    [
-      [
-        681934097,
-        562551737,
-        1036482960,
-      ],
-      [
-        823116866,
-        976048090,
-        472913990,
-      ],
-      [
-        29949362,
-        405888201,
-        41691256,
-      ],
-    ]
-  `);
+  expect(['a', 'welcome-7', 'four'].map((id) => rowOf(id, 0, 0, 0).slice(0, 3))).toEqual([
+    [681_934_097, 562_551_737, 1_036_482_960],
+    [823_116_866, 976_048_090, 472_913_990],
+    [29_949_362, 405_888_201, 41_691_256],
+  ]);
   const words = Array.from({ length: 2000 }, (_, index) => rowOf(`job-${index}`, 0, 0, 0).slice(0, 3));
   expect(new Set([...words.flat(), ...rowOf('job-1\0', 0, 0, 0).slice(0, 3)]).size).toBe(6003);
 });

@@ -147,6 +147,8 @@ const DISCARD_REASONS = [
   'purged',
   'aborted',
   'retention',
+  'duplicate',
+  'debounced',
 ] as const;
 
 function subscriptionMetrics(stats: SubscriptionStats, labels: MetricSample['labels'], now: number): MetricSample[] {
@@ -190,15 +192,19 @@ export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
   const led = node.queueEngine.subscriptions().flatMap((subscription) => {
     const { topicId, index } = subscription.partition.id;
     const topic = node.image().topicsById.get(topicId)?.name;
-    return topic === undefined
-      ? []
-      : { labels: { topic, partition: String(index), group: subscription.group }, stats: subscription.stats() };
+    if (topic === undefined) return [];
+    const ids = index === 0 ? node.queueEngine.leader(subscription.partition)?.dedupe?.idCount : undefined;
+    return { labels: { topic, partition: String(index), group: subscription.group }, stats: subscription.stats(), ids };
   });
   if (led.length === 0) return [];
   const now = node.options.ports.clock.wallNow();
   const largest = led.toSorted((left, right) => right.stats.bytes - left.stats.bytes).slice(0, SUBSCRIPTIONS_MAX);
+  const idCounts = new Map(largest.flatMap(({ labels, ids }) => (ids === undefined ? [] : [[labels.topic, ids]])));
   return [
     ...largest.flatMap(({ stats, labels }) => subscriptionMetrics(stats, labels, now)),
+    ...[...idCounts].map(([topic, ids]) =>
+      gauge('queue_dedupe_ids', 'Deduplication ids that a topic remembers.', ids, { topic }),
+    ),
     gauge('queue_partitions_omitted', 'Queue partitions over the series limit.', led.length - largest.length),
   ];
 }
