@@ -1,9 +1,11 @@
 /** The scenarios of the job features of `flotilla/client`, by name. */
 import type { Scenario } from '../scenario.ts';
+import { jobsFlow } from './flow.ts';
 import { scheduledJobs } from './schedule.ts';
 import { jobWorkers } from './workers.ts';
 
 export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'jobs-flow': jobsFlow,
   'jobs-schedule': scheduledJobs,
   'jobs-workers': jobWorkers,
 };
