@@ -13,7 +13,7 @@ export type { Bounds, Isolation, OffsetRange, Position } from './positions.ts';
 export { checkQueues } from './queue-checks.ts';
 export { queueAccounting } from './queue-accounting.ts';
 export type { QueueAccounting } from './queue-accounting.ts';
-export { matchesQueue, queueLabel, queueNames } from './queue-names.ts';
+export { byQueueName, matchesQueue, queueLabel, queueNames } from './queue-names.ts';
 export type { QueueFilter, QueueNames } from './queue-names.ts';
 export { quotaValue } from './quota-value.ts';
 export { GROUP_REASONS, PARTITION_REASONS } from './reasons.ts';

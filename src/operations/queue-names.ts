@@ -24,6 +24,12 @@ export function queueLabel({ displayName, vhost }: QueueNames): string {
   return vhost === DEFAULT_VHOST ? displayName : `${displayName} (vhost ${vhost})`;
 }
 
+/** Orders by own name, then by virtual host. */
+export function byQueueName(left: QueueNames, right: QueueNames): number {
+  const order = (one: string, other: string): number => Number(one > other) - Number(one < other);
+  return order(left.displayName, right.displayName) || order(left.vhost, right.vhost);
+}
+
 export interface QueueFilter {
   /** Text in the own or the stored name, in any case. */
   readonly search?: string | undefined;

@@ -139,6 +139,11 @@ describe('names', () => {
     expect((await api.ok(`GET /topics?search=${encodeURIComponent(LONG)}`)).topics).toMatchObject([
       { displayName: LONG, vhost: '/' },
     ]);
+    expect((await api.ok('GET /queues?limit=3')).queues.map(({ displayName }) => displayName)).toEqual([
+      '__private',
+      'a:1',
+      'b',
+    ]);
     expect((await api.send('GET /queues?vhost=shpo')).status).toBe(404);
     expect((await api.ok('GET /vhosts?search=sh')).total).toBe(1);
   });
@@ -212,7 +217,7 @@ describe('dead letters', () => {
       Array.from({ length: 12 }, (_, at) => `b${at}`),
     );
     await fail('q--a-3a1', ['a']);
-    expect((await cli('dlq show a:1')).text).toMatch(/\ngraves:0:\d+ +a:1:0:0 .* a\n$/);
+    expect((await cli('dlq show a:1')).text).toMatch(/LAST ERROR\ngraves:0:\d+ +a:1:0:0 .* a +\S.*\n$/);
     expect(await api.ok('GET /queues/q--a-3a1/dead-letters')).toMatchObject({
       messages: [{ topic: 'graves', value: 'a', deadLetter: { origin: { displayName: 'a:1' } } }],
       queues: [{ topic: 'graves', own: false }],

@@ -2,7 +2,7 @@
 import { ClientError, MessageAdmin, messageId, QueueAdmin } from '../../client/index.ts';
 import type { PeekedMessage } from '../../client/index.ts';
 import { MESSAGE_BATCH_MAX, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
-import { readDeadLetter } from '../../message/index.ts';
+import { errorSummary, readDeadLetter } from '../../message/index.ts';
 import { deadLetterQueuesAmong, originFilter, queueLabel, queueNames } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -107,8 +107,9 @@ export async function showDeadLetters(
     deadLetter?.reason ?? null,
     deadLetter?.attempts ?? null,
     preview(messages[at]?.value ?? null),
+    deadLetter?.error ? preview(Buffer.from(errorSummary(deadLetter.error))) : null,
   ]);
-  const headers = ['id', 'origin', 'group', 'reason', 'attempts', 'value'];
+  const headers = ['id', 'origin', 'group', 'reason', 'attempts', 'value', 'last error'];
   const empty =
     origin === null
       ? 'no messages'

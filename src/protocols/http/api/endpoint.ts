@@ -27,7 +27,7 @@ export interface ApiCall<Query = unknown, Body = unknown> extends Omit<RouteCall
   kafka(): KafkaClient;
 }
 
-type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
+export type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
 
 /** Writes server-sent events. An error that it throws becomes the last event. */
 export type EventStream = (write: HttpWrite) => Promise<void>;

@@ -11,7 +11,7 @@ import type { PeekedMessage, Receipt, Settlement, StoredMessage } from '../../..
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
-import type { ApiCall } from '../endpoint.ts';
+import type { ApiCall, DeepReadonly } from '../endpoint.ts';
 import {
   accountOf,
   namesOf,
@@ -69,7 +69,11 @@ export function shown<Message extends StoredMessage, More>(
   };
 }
 
-export function shownPeeked(call: ApiCall, messages: readonly PeekedMessage[], topic?: string) {
+export function shownPeeked(
+  call: ApiCall,
+  messages: readonly PeekedMessage[],
+  topic?: string,
+): DeepReadonly<Static<typeof schemas.Peeked>> {
   const more = ({ state, cause, attempts, priority, dueAt, lockLeftMs, headers, errors = [] }: PeekedMessage) => {
     const letter = readDeadLetter(headers);
     const deadLetter = letter && {

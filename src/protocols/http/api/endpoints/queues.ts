@@ -3,7 +3,7 @@ import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { QUEUE_MODE, queueMode } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
-import { configValue, matchesQueue, queueAccounting, queueNames } from '../../../../operations/index.ts';
+import { byQueueName, configValue, matchesQueue, queueAccounting, queueNames } from '../../../../operations/index.ts';
 import {
   deadLetterCounter,
   deadLetterSources,
@@ -113,7 +113,7 @@ const list = endpoint({
       .filter((topic) => queueMode(topic) !== null && view.mayDescribe(topic.name))
       .map((topic) => ({ topic, ...queueNames(topic.name, routing) }))
       .filter((each) => matchesQueue(each.topic.name, each, call.query))
-      .sort((left, right) => (left.topic.name < right.topic.name ? -1 : 1));
+      .sort(byQueueName);
     const countIn = deadLetterCounter(view);
     return {
       total: all.length,

@@ -9,7 +9,7 @@ import {
   topicReplicationFactor,
 } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Partition, Topic } from '../../../../cluster/metadata/index.ts';
-import { configValue, matchesQueue, queueNames } from '../../../../operations/index.ts';
+import { byQueueName, configValue, matchesQueue, queueNames } from '../../../../operations/index.ts';
 import { onTopic } from '../../route.ts';
 import { gather } from '../gather.ts';
 import { REPORTS } from '../../peer-methods.ts';
@@ -120,7 +120,7 @@ const list = endpoint({
       )
       .filter(({ name }) => allows('describe', 'topic', name))
       .map((topic) => summarize(image, topic, usage.get(topic.name) ?? []))
-      .sort((left, right) => weight(right) - weight(left) || (left.topic < right.topic ? -1 : 1));
+      .sort((left, right) => weight(right) - weight(left) || byQueueName(left, right));
     return { total: topics.length, topics: pageOf(topics, query), missingNodes };
   },
 });
