@@ -1,8 +1,7 @@
 /** The failed messages of a queue, grouped by their last error. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { Card, Loaded } from '../parts/basics.tsx';
-import { PagedTable, SearchBox } from '../parts/table.tsx';
+import { PagedTable, SearchBox, useOpened } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api, Query } from '../state/api.ts';
@@ -11,12 +10,12 @@ import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
 import { errorText, Stack } from './queue-job.tsx';
 import type { QueuePartProps } from './queues.tsx';
-import { Opener, recordLink } from './topic-records.tsx';
+import { recordLink } from './topic-records.tsx';
 
 type Group = Api<'Failures'>['groups'][number];
 
 export function Failures({ queue: { topic }, counts: { group } }: QueuePartProps): VNode {
-  const [open, setOpen] = useState<string | null>(null);
+  const opened = useOpened();
   const search = (usePlace().query['search'] ?? '').toLowerCase();
   // It reads thousands of messages, so it is not polled.
   const live = useLive<Api<'Failures'>>(apiUrl(['queues', topic, 'failures'], { group }), null);
@@ -26,13 +25,7 @@ export function Failures({ queue: { topic }, counts: { group } }: QueuePartProps
     {
       title: 'Error',
       kind: 'wide',
-      cell: (each) => (
-        <Opener
-          label={clipped(errorText(each), 200)}
-          isOpen={open === errorText(each)}
-          onClick={() => setOpen(open === errorText(each) ? null : errorText(each))}
-        />
-      ),
+      cell: (each) => opened.button(errorText(each), clipped(errorText(each), 200)),
     },
     { title: 'Messages', kind: 'number', cell: (each) => <b>{count(each.count)}</b> },
     { title: 'Retrying', kind: 'number', cell: ({ retrying }) => count(retrying) },
@@ -60,7 +53,7 @@ export function Failures({ queue: { topic }, counts: { group } }: QueuePartProps
               columns={columns}
               keyOf={errorText}
               empty={search === '' ? 'None of the examined messages has failed.' : 'No error matches.'}
-              detail={(each) => open === errorText(each) && <Stack of={each} />}
+              detail={(each) => opened.key === errorText(each) && <Stack of={each} />}
             />
             <footer>
               {counted(examined, 'message')} examined, in this queue and its dead-letter queues.

@@ -1,11 +1,10 @@
 /** The messages of a queue, with paging, search and the actions on each. Looking changes no message. */
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { Badge, Card, Choice, Loaded } from '../parts/basics.tsx';
 import { Action } from '../parts/dialog.tsx';
 import { Preview, RecordDetail } from '../parts/payload.tsx';
 import { labelOf } from '../parts/queue-name.tsx';
-import { CursorPager, SearchForm, Table } from '../parts/table.tsx';
+import { CursorPager, SearchForm, Table, useOpened } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl, request } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
@@ -15,7 +14,7 @@ import { link, setQuery, usePlace } from '../state/router.ts';
 import { AttemptErrors, errorText, Progress } from './queue-job.tsx';
 import type { QueuePartProps } from './queues.tsx';
 import { STATES } from './queues.tsx';
-import { Opener, recordKey } from './topic-records.tsx';
+import { recordKey } from './topic-records.tsx';
 
 type Message = Api<'Peeked'>['messages'][number];
 
@@ -100,7 +99,7 @@ function Actions({ group, message }: { group: string | null; message: Message })
           submit="Discard it"
           onSubmit={post('cancel', 'Discarded')}
         >
-          <p>It will never be delivered.</p>
+          <p>It will not be delivered.</p>
         </Action>
       )}
     </div>
@@ -113,19 +112,13 @@ export function MessageTable({
   empty,
   ...props
 }: QueuePartProps & { messages: readonly Message[]; empty: ComponentChildren }): VNode {
-  const [open, setOpen] = useState<string | null>(null);
+  const opened = useOpened();
   const keyOf = (message: Message): string => `${message.topic} ${recordKey(message)}`;
   const groupOf = ({ topic }: Message): string | null => (topic === props.queue.topic ? props.counts.group : null);
   const columns: readonly Column<Message>[] = [
     {
       title: 'Message',
-      cell: (each) => (
-        <Opener
-          label={recordKey(each)}
-          isOpen={open === keyOf(each)}
-          onClick={() => setOpen(open === keyOf(each) ? null : keyOf(each))}
-        />
-      ),
+      cell: (each) => opened.button(keyOf(each), recordKey(each)),
     },
     { title: 'Appended', cell: ({ timestamp }) => time(timestamp) },
     {
@@ -143,9 +136,8 @@ export function MessageTable({
     { title: '', cell: (message) => <Actions group={groupOf(message)} message={message} /> },
   ];
   const detail = (message: Message): ComponentChildren =>
-    open === keyOf(message) && (
+    opened.key === keyOf(message) && (
       <div class="reports">
-        <RecordDetail record={message} />
         {message.state === 'acquired' && (
           <Progress
             topic={message.topic}
@@ -153,13 +145,31 @@ export function MessageTable({
           />
         )}
         <AttemptErrors errors={errorsOf(message)} />
+        <RecordDetail record={message} />
       </div>
     );
   return <Table rows={messages} columns={columns} keyOf={keyOf} empty={empty} detail={detail} />;
 }
 
-/** Points to the states that have messages. */
-function NoMessages({ state, counts }: { state: string; counts: Api<'Subscription'> }): VNode {
+interface Page {
+  readonly state: (typeof STATES)[number];
+  readonly counts: Api<'Subscription'>;
+  readonly shown: number;
+  /** Undefined while it shows the messages that are next, which have no pages. */
+  readonly next: string | null | undefined;
+}
+
+/** Points to where the messages are. */
+function NoMessages({ state, counts, next }: Page): VNode {
+  const { contains, cursor } = usePlace().query;
+  if (next != null) return <>None on this page. Press Next to search on.</>;
+  if ((contains ?? cursor) !== undefined)
+    return (
+      <>
+        No {cursor !== undefined && 'further '}
+        {state} messages{contains !== undefined && ' match'}.
+      </>
+    );
   const others = STATES.filter((each) => each !== state && counts[each] > 0).map(
     (each) => `${count(counts[each])} ${each}`,
   );
@@ -167,6 +177,20 @@ function NoMessages({ state, counts }: { state: string; counts: Api<'Subscriptio
     <>
       No {state} messages.{others.length > 0 && ` There are ${others.join(', ')}.`}
     </>
+  );
+}
+
+function Paging({ state, counts, shown, next }: Page): VNode | null {
+  const share = `${count(shown)} of ${count(Math.max(shown, counts[state]))}`;
+  if (next !== undefined) return <CursorPager next={next}>{share} shown, by partition and offset</CursorPager>;
+  if (shown === 0 || shown >= counts[state]) return null;
+  return (
+    <footer>
+      <span>The next {share}</span>
+      <button type="button" onClick={() => setQuery({ all: true })}>
+        Browse all
+      </button>
+    </footer>
   );
 }
 
@@ -205,42 +229,15 @@ export function Messages({
   return (
     <Card title={title} actions={actions}>
       <Loaded live={live}>
-        {({ messages, next = null }) => (
-          <>
-            <MessageTable
-              {...props}
-              messages={messages}
-              empty={
-                next !== null ? (
-                  'None on this page. Press Next to search on.'
-                ) : contains !== undefined ? (
-                  `No ${state} message matches.`
-                ) : cursor !== undefined ? (
-                  'No further messages.'
-                ) : (
-                  <NoMessages state={state} counts={counts} />
-                )
-              }
-            />
-            {isBrowsing ? (
-              <CursorPager next={next}>
-                {count(messages.length)} of {count(counts[state])} shown, by partition and offset
-              </CursorPager>
-            ) : (
-              counts[state] > messages.length &&
-              messages.length > 0 && (
-                <footer>
-                  <span>
-                    The next {count(messages.length)} of {count(counts[state])}
-                  </span>
-                  <button type="button" onClick={() => setQuery({ all: true })}>
-                    Browse all
-                  </button>
-                </footer>
-              )
-            )}
-          </>
-        )}
+        {({ messages, next }) => {
+          const page = { state, counts, shown: messages.length, next };
+          return (
+            <>
+              <MessageTable {...props} messages={messages} empty={<NoMessages {...page} />} />
+              <Paging {...page} />
+            </>
+          );
+        }}
       </Loaded>
     </Card>
   );

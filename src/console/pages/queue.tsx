@@ -15,10 +15,13 @@ import { ConnectionList } from './connections.tsx';
 import { QueueBindings } from './exchanges.tsx';
 import { DeadLetters } from './queue-dead-letters.tsx';
 import { Failures } from './queue-failures.tsx';
+import { FlowBadges, PauseOrResume } from './queue-flow.tsx';
+import { History } from './queue-history.tsx';
 import { Messages } from './queue-messages.tsx';
 import type { QueuePartProps } from './queues.tsx';
+import { Schedules } from './queue-schedules.tsx';
 import { MessageTrace } from './queue-trace.tsx';
-import { ageOf, STATES } from './queues.tsx';
+import { ageOf, deadLetterCount, holdsDeadLetters, STATES } from './queues.tsx';
 import { Subscribe, SubscriptionConfigs, Unsubscribe } from './subscription.tsx';
 import { TopicConfigs } from './topic-configs.tsx';
 import { DeleteTopic, headersOf } from './topic.tsx';
@@ -62,23 +65,24 @@ function Purge({ queue, counts: { group } }: QueuePartProps): VNode {
       submit="Discard them"
       onSubmit={purge}
     >
-      <p>This discards every message that no consumer holds. It cannot be undone.</p>
+      <p>This discards every message that no consumer holds. Unless the queue keeps a history, it cannot be undone.</p>
     </Action>
   );
 }
 
-function Accounting(props: Api<'Accounting'>): VNode {
-  const { confirmed, acknowledged, moved, deadLettered, dropped, droppedByCause, pending } = props;
+function Accounting({ queue, counts }: QueuePartProps): VNode {
+  const { confirmed, acknowledged, moved, deadLettered, dropped, droppedByCause, pending } = counts.accounting;
+  const rates = queueRates(queue.topic, counts);
   const causes = Object.entries(droppedByCause).map(([cause, each]) => `${count(each)} ${cause}`);
   return (
     <div class="stats" role="group" aria-label="Accounting">
-      <Stat label="Confirmed" value={count(confirmed)} note="in total" />
+      <Stat label="Confirmed" value={count(confirmed)} note={`in total, now ${rate(rates.in)}`} />
       <Stat
         label="= Acknowledged"
         value={count(acknowledged)}
-        note={moved === 0 ? 'by consumers' : `${count(moved)} moved to another topic`}
+        note={`${moved === 0 ? 'by consumers' : `${count(moved)} moved on`}, now ${rate(rates.acked)}`}
       />
-      <Stat label="+ Dead-lettered" value={count(deadLettered)} note="to the dead-letter queue" />
+      <Stat label="+ Dead-lettered" value={count(deadLettered)} note={`now ${rate(rates.dead)}`} />
       <Stat label="+ Dropped" value={count(dropped)} note={causes.join(', ') || 'none'} />
       <Stat label="+ Pending" value={count(pending)} note="unfinished" />
     </div>
@@ -118,6 +122,8 @@ const TABS: Readonly<Record<string, (props: QueuePartProps) => VNode | null>> = 
   timers: (props) => <Messages title="Upcoming timers" only="delayed" {...props} />,
   failures: Failures,
   'dead-letters': DeadLetters,
+  schedules: Schedules,
+  history: History,
   bindings: QueueBindings,
   trace: MessageTrace,
   policy: ({ queue: { topic }, counts: { group, configs } }) => (
@@ -129,13 +135,13 @@ const TABS: Readonly<Record<string, (props: QueuePartProps) => VNode | null>> = 
 };
 
 function Subscription({ queue, counts, tab }: QueuePartProps & { tab: string }): VNode {
-  const { group, deadLetters } = counts;
-  const rates = queueRates(queue.topic, counts);
+  const { group } = counts;
+  const deadLetters = deadLetterCount(queue, counts);
   const Tab = Object.hasOwn(TABS, tab) ? TABS[tab] : undefined;
   return (
     <>
       <div class="stats">
-        <Stat label="Ready" value={count(counts.ready)} note="waiting for a consumer" />
+        <Stat label="Ready" value={count(counts.ready)} note="for a consumer" />
         <Stat label="Acquired" value={count(counts.acquired)} note={counted(counts.consumers, 'consumer')} />
         <Stat label="Delayed" value={count(counts.delayed)} note="timers and retries" />
         <Stat
@@ -148,12 +154,11 @@ function Subscription({ queue, counts, tab }: QueuePartProps & { tab: string }):
           label="Dead letters"
           value={count(deadLetters)}
           tone={deadLetters ? 'bad' : 'plain'}
-          note="in its dead-letter queue"
+          note={holdsDeadLetters(queue, counts) ? 'held here' : 'waiting'}
         />
         <Stat label="Oldest" value={ageOf(counts)} note={`${bytes(counts.bytes)} unfinished`} />
-        <Stat label="Published" value={rate(rates.published)} note={`${rate(rates.acknowledged)} acknowledged`} />
       </div>
-      <Accounting {...counts.accounting} />
+      <Accounting queue={queue} counts={counts} />
       <Tabs base={['queues', queue.topic]} query={{ group }} tabs={Object.keys(TABS)} current={tab} />
       {Tab === undefined ? <Empty>There is no such tab.</Empty> : <Tab queue={queue} counts={counts} />}
     </>
@@ -194,6 +199,7 @@ export function QueuePage({ name, tab = 'messages' }: { name: string; tab: strin
             </a>
           ),
       )}
+      {counts && <FlowBadges counts={counts} />}
     </>
   );
   return (
@@ -205,9 +211,10 @@ export function QueuePage({ name, tab = 'messages' }: { name: string; tab: strin
               Partitions
             </a>
             <DeleteTopic of={queue} list="queues" />
-            {counts?.group != null && <Unsubscribe topic={name} group={counts.group} />}
-            {queue.mode === 'subscriptions' && <Subscribe topic={name} />}
+            {counts?.group != null && <Unsubscribe of={queue} group={counts.group} />}
+            {queue.mode === 'subscriptions' && <Subscribe of={queue} />}
             {counts && <Purge queue={queue} counts={counts} />}
+            {counts && <PauseOrResume queue={queue} counts={counts} />}
             <Publish queue={queue} />
           </>
         )}

@@ -30,19 +30,39 @@ export function ageOf(counts: Api<'Subscription'> | null): string {
   return duration(counts?.oldestTime == null ? null : Math.max(0, Date.now() - counts.oldestTime));
 }
 
+/** A dead-letter queue that passes none on counts those that it holds. */
+export function holdsDeadLetters(queue: Api<'Queue'>, counts: Api<'Subscription'>): boolean {
+  return queue.isDeadLetterQueue && counts.deadLetterQueues.length === 0;
+}
+
+export function deadLetterCount(queue: Api<'Queue'>, counts: Api<'Subscription'>): number | null {
+  return holdsDeadLetters(queue, counts) ? counts.accounting.pending : counts.deadLetters;
+}
+
+function DeadLetterCount({ queue, counts }: Row): VNode {
+  const waiting = counts && deadLetterCount(queue, counts);
+  if (!waiting) return <>{count(waiting)}</>;
+  return (
+    <a href={link(['queues', queue.topic, 'dead-letters'], { group: counts?.group })}>
+      <Badge tone="bad">{count(waiting)}</Badge>
+    </a>
+  );
+}
+
 function Name({ queue, counts }: Row): VNode {
   const { error, mode } = queue;
   const group = counts?.group;
   return (
-    <>
+    <div class="wrap">
       <QueueLink of={queue} query={{ group }} /> {queue.isDeadLetterQueue && <Badge>dead letters</Badge>}{' '}
       {mode === 'subscriptions' && (
         <Badge>
           <bdi>{visible(group ?? 'no subscriptions')}</bdi>
         </Badge>
       )}{' '}
+      {counts?.paused === true && <Badge tone="warn">paused</Badge>}{' '}
       {error !== null && <Badge tone="bad">{error}</Badge>}
-    </>
+    </div>
   );
 }
 
@@ -63,29 +83,18 @@ const COLUMNS: readonly Column<Row>[] = [
     kind: 'number',
     cell: ({ counts }) => count(counts?.[state]),
   })),
-  {
-    title: 'Dead letters',
-    kind: 'number',
-    cell: ({ queue, counts }) =>
-      counts?.deadLetters ? (
-        <a href={link(['queues', queue.topic, 'dead-letters'], { group: counts.group })}>
-          <Badge tone="bad">{count(counts.deadLetters)}</Badge>
-        </a>
-      ) : (
-        count(counts?.deadLetters)
-      ),
-  },
+  { title: 'Dead letters', kind: 'number', cell: (row) => <DeadLetterCount {...row} /> },
   { title: 'Oldest', kind: 'number', cell: ({ counts }) => ageOf(counts) },
   { title: 'Consumers', kind: 'number', cell: ({ counts }) => count(counts?.consumers) },
   {
     title: 'In',
     kind: 'number',
-    cell: ({ queue, counts }) => rate(counts && queueRates(queue.topic, counts).published),
+    cell: ({ queue, counts }) => rate(counts && queueRates(queue.topic, counts).in),
   },
   {
     title: 'Acked',
     kind: 'number',
-    cell: ({ queue, counts }) => rate(counts && queueRates(queue.topic, counts).acknowledged),
+    cell: ({ queue, counts }) => rate(counts && queueRates(queue.topic, counts).acked),
   },
 ];
 

@@ -97,7 +97,7 @@ export function QuotasPage(): VNode {
     <>
       <Heading title="Quotas" badges={live.data && <Badge>{count(live.data.total)}</Badge>}>
         <Action label="Set quota" primary submit="Save" onSubmit={create}>
-          <p>Name a user, a client id, both, or an IP address. Quotas are per second and node.</p>
+          <p>Name a user, a client id, both, or an IP address.</p>
           <div class="row">
             {Object.entries(ENTITIES).map(([type, label]) => (
               <Field key={type} label={label} name={type} hint="* for the default" />

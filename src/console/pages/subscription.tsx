@@ -3,6 +3,8 @@ import type { VNode } from 'preact';
 import { Card } from '../parts/basics.tsx';
 import { Action, Field, pairsOf } from '../parts/dialog.tsx';
 import type { Fields } from '../parts/dialog.tsx';
+import { labelOf } from '../parts/queue-name.tsx';
+import type { Named } from '../parts/queue-name.tsx';
 import { Table } from '../parts/table.tsx';
 import { apiUrl, request } from '../state/api.ts';
 import { clipped, visible } from '../state/format.ts';
@@ -21,10 +23,10 @@ function subscribe(topic: string, body: object): Promise<unknown> {
   return request(apiUrl(['queues', topic, 'subscriptions']), { method: 'POST', body });
 }
 
-export function Subscribe({ topic }: Pick<Pair, 'topic'>): VNode {
+export function Subscribe({ of }: { of: Named }): VNode {
   const save = async (fields: Fields): Promise<string> => {
     const group = fields('group');
-    await subscribe(topic, {
+    await subscribe(of.topic, {
       group,
       from: fields('earliest') === '' ? 'latest' : 'earliest',
       configs: configsOf(fields),
@@ -32,7 +34,7 @@ export function Subscribe({ topic }: Pick<Pair, 'topic'>): VNode {
     return `Subscribed ${group}`;
   };
   return (
-    <Action label="Subscribe" title={`Subscribe to ${topic}`} submit="Subscribe" onSubmit={save}>
+    <Action label="Subscribe" title={`Subscribe to ${labelOf(of)}`} submit="Subscribe" onSubmit={save}>
       <Field label="Group" name="group" required />
       <Field label={CONFIGS_LABEL} name="configs" type="lines" hint={CONFIGS_HINT} />
       <label class="toggle">
@@ -43,15 +45,15 @@ export function Subscribe({ topic }: Pick<Pair, 'topic'>): VNode {
   );
 }
 
-export function Unsubscribe({ topic, group }: Pair): VNode {
+export function Unsubscribe({ of, group }: { of: Named; group: string }): VNode {
   const remove = async (): Promise<string> => {
-    await request(apiUrl(['queues', topic, 'subscriptions'], { group }), { method: 'DELETE' });
+    await request(apiUrl(['queues', of.topic, 'subscriptions'], { group }), { method: 'DELETE' });
     return `Unsubscribed ${group}`;
   };
   return (
     <Action
       label="Unsubscribe"
-      title={`Unsubscribe ${group} from ${topic}`}
+      title={`Unsubscribe ${group} from ${labelOf(of)}`}
       danger
       submit="Delete it"
       onSubmit={remove}

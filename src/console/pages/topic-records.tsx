@@ -1,9 +1,8 @@
 /** The record browser: by offset, time or content, or as a live tail. */
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import { Card, Choice, Loaded, Notice } from '../parts/basics.tsx';
 import { Preview, RecordDetail } from '../parts/payload.tsx';
-import { CursorPager, Table, Toggle } from '../parts/table.tsx';
+import { CursorPager, Table, Toggle, useOpened } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
 import { count, counted, time, visible } from '../state/format.ts';
@@ -22,14 +21,6 @@ export const recordKey = ({ partition, offset }: { partition: number; offset: nu
 export function recordLink(record: Pick<StoredRecord, 'topic' | 'partition' | 'offset'>): string {
   const { topic, partition, offset } = record;
   return link(['topics', topic, 'records'], { partition, from: offset, order: 'oldest', open: recordKey(record) });
-}
-
-export function Opener({ isOpen, onClick, label }: { isOpen: boolean; onClick: () => void; label: string }): VNode {
-  return (
-    <button type="button" class="opener mono" aria-expanded={isOpen} onClick={onClick}>
-      {label}
-    </button>
-  );
 }
 
 /** Unless the user has chosen an order, a start position reads forwards: `-2h` shows the last two hours. */
@@ -136,14 +127,14 @@ export function TopicRecords({
   const { query } = usePlace();
   const { partition, contains, key, from, cursor } = query;
   const isTail = query['live'] === 'true';
-  const [open, setOpen] = useState(query['open']);
+  const opened = useOpened(query['open']);
   const url = apiUrl(['topics', topic, 'records'], {
     partition,
     contains,
     key,
     ...(!isTail && { order: orderOf(query), from: cursor ?? from }),
   });
-  const live = useLive<Api<'Records'>>(url, isTail ? TAIL_MS : null, { paused: open !== undefined });
+  const live = useLive<Api<'Records'>>(url, isTail ? TAIL_MS : null, { paused: opened.key !== null });
   return (
     <Card actions={<Filters partitions={partitions} onSearch={live.reload} />}>
       <Loaded live={live}>
@@ -162,13 +153,7 @@ export function TopicRecords({
               columns={[
                 {
                   title: 'Offset',
-                  cell: (record) => (
-                    <Opener
-                      label={String(record.offset)}
-                      isOpen={open === recordKey(record)}
-                      onClick={() => setOpen(open === recordKey(record) ? undefined : recordKey(record))}
-                    />
-                  ),
+                  cell: (record) => opened.button(recordKey(record), String(record.offset)),
                 },
                 { title: 'Partition', kind: 'number', cell: (record) => record.partition },
                 { title: 'Time', cell: ({ timestamp }) => time(timestamp, true) },
@@ -176,14 +161,14 @@ export function TopicRecords({
                 { title: 'Value', kind: 'wide', cell: ({ value }) => <Preview value={value} /> },
               ]}
               detail={(record) =>
-                open === recordKey(record) && (
+                opened.key === recordKey(record) && (
                   <RecordDetail record={record}>
                     <a href={recordLink(record)}>Link to this record</a>
                   </RecordDetail>
                 )
               }
             />
-            <Paging page={{ records, next, scanned }} isOpen={open !== undefined} />
+            <Paging page={{ records, next, scanned }} isOpen={opened.key !== null} />
           </>
         )}
       </Loaded>

@@ -1,6 +1,7 @@
 /** Tables, with the search box and pager that keep their state in the URL. */
 import type { ComponentChildren, VNode } from 'preact';
 import { Fragment } from 'preact';
+import { useState } from 'preact/hooks';
 import { count } from '../state/format.ts';
 import { go, setQuery, usePlace } from '../state/router.ts';
 import { Empty } from './basics.tsx';
@@ -70,6 +71,28 @@ export function Table<Row>({ rows, columns, keyOf, empty = 'Nothing here.', deta
       </table>
     </div>
   );
+}
+
+export interface Opened {
+  /** Of the row whose detail is shown. */
+  readonly key: string | null;
+  readonly button: (key: string, label?: string) => VNode;
+  readonly close: () => void;
+}
+
+export function useOpened(initial: string | null = null): Opened {
+  const [open, setOpen] = useState(initial);
+  const button = (key: string, label = key): VNode => (
+    <button
+      type="button"
+      class="opener mono"
+      aria-expanded={open === key}
+      onClick={() => setOpen(open === key ? null : key)}
+    >
+      {label}
+    </button>
+  );
+  return { key: open, button, close: () => setOpen(null) };
 }
 
 export function useOffset(): number {

@@ -1,7 +1,7 @@
 /** The rates of a queue or subscription per second, from the totals that the page has polled in the last seconds. */
 import type { Api } from './api.ts';
 
-const NAMES = ['published', 'delivered', 'acknowledged', 'dead-lettered'] as const;
+const NAMES = ['in', 'delivered', 'acked', 'dead'] as const;
 
 type Figures<Value> = Readonly<Record<(typeof NAMES)[number], Value>>;
 
@@ -37,8 +37,8 @@ function record(id: string, sample: Sample): Sample {
 export function queueRates(topic: string, counts: Api<'Subscription'>): Figures<number | null> {
   const known = computed.get(counts);
   if (known !== undefined) return known;
-  const { confirmed: published, acknowledged, deadLettered } = counts.accounting;
-  const totals = { published, delivered: counts.events['delivered'] ?? 0, acknowledged, 'dead-lettered': deadLettered };
+  const { confirmed, acknowledged: acked, deadLettered: dead } = counts.accounting;
+  const totals = { in: confirmed, delivered: counts.events['delivered'] ?? 0, acked, dead };
   const at = performance.now();
   const first = record(`${topic} ${counts.group}`, { at, totals });
   const spanMs = at - first.at;

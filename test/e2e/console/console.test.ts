@@ -159,11 +159,11 @@ describe('a local cluster', () => {
   it('pages and searches the messages of a queue, and shows its rates', async () => {
     await api('POST', 'queues', { name: 'deep' });
     await visit('queues/deep');
-    await see('0/s', stat('Published').locator('..'));
+    await see('now 0/s', stat('Confirmed').locator('..'));
     await api('POST', 'queues/deep/messages', {
       records: Array.from({ length: 120 }, (_, at) => ({ value: `job ${at}.` })),
     });
-    await see(/^[1-9].*\/s$/, stat('Published').locator('..'));
+    await see(/now [1-9].*\/s/, stat('Confirmed').locator('..'));
     await see('The next 50 of 120');
     await click('Browse all');
     for (const text of ['job 50.', 'job 119.']) {
@@ -210,6 +210,7 @@ describe('a local cluster', () => {
     await page.getByRole('link', { name: 'mail:failed' }).click();
     await page.getByRole('link', { name: 'dead letters' }).click();
     await see('2 dead letters shown');
+    await see(/^2$/, stat('Dead letters').locator('..'));
     await page.getByRole('link', { name: HOSTILE }).click();
     await page.getByRole('link', { name: 'dead letters' }).click();
     await see('1 dead letter shown');
@@ -251,6 +252,55 @@ describe('a local cluster', () => {
     await row('page c').getByRole('link', { name: 'Trace' }).click();
     await settle(c, { result: { pages: 3 } });
     await see('"pages": 3', page.getByRole('region', { name: 'Result' }));
+  });
+
+  it('sets a schedule, names a bad one, and deletes it', async () => {
+    await visit('queues/render/schedules');
+    await act(
+      'Set schedule',
+      { Name: 'digest', Cron: '0 8 * * 1-5', 'Time zone': 'Europe/Pariss', Value: 'weekly' },
+      'Save',
+    );
+    await see('Europe/Pariss', page.getByRole('alert'));
+    await page.getByLabel('Time zone').fill('Europe/Paris');
+    await click('Save');
+    await see('Europe/Paris', row('weekly'));
+    await act(row('weekly').getByRole('button', { name: 'Delete' }), {}, 'Delete it');
+    await see('No schedules.');
+  });
+
+  it('pauses and resumes a queue, and shows its limits', async () => {
+    await api('POST', 'queues', { name: 'limited', configs: { 'queue.rate.limit': '100', 'queue.concurrency': '4' } });
+    await api('POST', 'queues/limited/messages', { records: [{ value: 'held back' }] });
+    await visit('queues/limited');
+    for (const text of ['at most 100 per 1 s', 'at most 4 at once']) await see(text);
+    await act('Pause', {}, 'Pause it');
+    await visit('queues');
+    await see('paused', row('limited'));
+    await visit('queues/limited');
+    await act('Resume', {}, 'Resume it');
+    expect((await api('POST', 'queues/limited/receive?wait=30s')).messages).toHaveLength(1);
+  });
+
+  it('previews and replays a mistaken purge, and erases the history', async () => {
+    await visit('queues/deep/history');
+    await see('keeps no history');
+    await api('PATCH', 'topics/deep/configs', { 'queue.history': '2h' });
+    await see('No finished messages are kept.');
+    await act('Purge', {}, 'Discard them');
+    await act(row('job 119.').getByRole('button', { name: 'Replay' }), {}, 'Replay it');
+    await see('Replayed 1 message');
+    await act('Replay', { From: '-30m' });
+    await page.getByRole('dialog').getByLabel('Cause').selectOption('purged');
+    await click('Preview');
+    await see('This would replay 119 messages.');
+    expect((await api('GET', 'queues/deep')).subscriptions[0].ready).toBe(1);
+    await click('Replay them');
+    await see(/^120$/, stat('Ready').locator('..'));
+    await act('Purge', {}, 'Discard them');
+    await see('50 messages shown');
+    await act('Erase', {}, 'Erase all of it');
+    await see('No finished messages are kept.');
   });
 
   it('is driven by keyboard, and asks before it deletes', async () => {

@@ -39,12 +39,10 @@ export const EXCHANGE_PUBLISH = endpoint({
     // A delayed exchange routes a message when it is due. Elsewhere it is routed now, and waits in its queues.
     const isHeld = findExchange(call.node.image().routing, vhost, exchange)?.type === 'x-delayed-message';
     const delayHeaders = isHeld || delayMs === undefined ? [] : [textHeader(HEADERS.delay, delayMs)];
-    const messages = parseEach('records', call.body.records, recordFromJson).map(
-      ({ key = null, value, headers = [] }) => ({
-        ...{ exchange, routingKey, key, value, ttlMs, delayMs: isHeld ? delayMs : undefined },
-        headers: [...delayHeaders, ...headers],
-      }),
-    );
+    const messages = parseEach('records', call.body.records, recordFromJson).map(({ key, value, headers = [] }) => ({
+      ...{ exchange, routingKey, key, value, ttlMs, delayMs: isHeld ? delayMs : undefined },
+      headers: [...delayHeaders, ...headers],
+    }));
     const bytes = messages
       .flatMap((message) => [message, ...message.headers])
       .reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0);

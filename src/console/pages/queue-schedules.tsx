@@ -1,0 +1,136 @@
+/** The schedules of a queue or topic, with the forms that set and delete one. */
+import type { VNode } from 'preact';
+import { Card, Loaded, Notice } from '../parts/basics.tsx';
+import { Action, Field, Select } from '../parts/dialog.tsx';
+import type { Fields } from '../parts/dialog.tsx';
+import { Preview, RecordDetail } from '../parts/payload.tsx';
+import { PagedTable, SearchBox, useOpened } from '../parts/table.tsx';
+import type { Column, Opened } from '../parts/table.tsx';
+import { apiUrl, request } from '../state/api.ts';
+import type { Api } from '../state/api.ts';
+import { clipped, duration, time, visible } from '../state/format.ts';
+import { useLive } from '../state/live.ts';
+import { usePlace } from '../state/router.ts';
+import type { QueuePartProps } from './queues.tsx';
+import { headersOf } from './topic.tsx';
+
+type Schedule = Api<'Schedule'>;
+
+const PROBLEMS_SHOWN = 5;
+
+function SetSchedule({ url }: { url: string }): VNode {
+  const save = async (fields: Fields): Promise<string> => {
+    const timing = ['cron', 'every', 'timeZone', 'missed'].map((name) => [name, fields(name).trim() || undefined]);
+    const body = {
+      name: fields('name'),
+      ...Object.fromEntries(timing),
+      value: fields('value'),
+      headers: headersOf(fields),
+    };
+    const { name, nextRunAt } = await request<Schedule>(url, { method: 'POST', body });
+    return `Scheduled ${name}; its next run is at ${time(nextRunAt)}`;
+  };
+  return (
+    <Action label="Set schedule" submit="Save" onSubmit={save}>
+      <Field label="Name" name="name" hint="replaces a schedule of this name" required />
+      <div class="row">
+        <Field label="Cron" name="cron" hint="0 8 * * 1-5" />
+        <Field label="Time zone" name="timeZone" hint="UTC" />
+        <Field label="Or an interval" name="every" hint="15m" />
+      </div>
+      <Select label="Missed runs to send" name="missed" values={['latest', 'skip', 'all']} />
+      <Field label="Value" name="value" type="lines" />
+      <Field label="Headers, one key=value per line" name="headers" type="lines" />
+    </Action>
+  );
+}
+
+function NextRun({ nextRunAt }: Schedule): VNode {
+  if (nextRunAt === null) return <>never</>;
+  const leftMs = nextRunAt - Date.now();
+  return (
+    <>
+      {leftMs < -1000 ? `${duration(-leftMs)} overdue` : `in ${duration(Math.max(0, leftMs))}`}{' '}
+      <span class="muted">{time(nextRunAt)}</span>
+    </>
+  );
+}
+
+function columnsOf(segments: readonly string[], opened: Opened): readonly Column<Schedule>[] {
+  const remove = (name: string) => () =>
+    request(apiUrl(segments, { name }), { method: 'DELETE' }).then(() => `Deleted schedule ${name}`);
+  return [
+    {
+      title: 'Schedule',
+      cell: ({ name }) => opened.button(name, clipped(name, 60)),
+    },
+    {
+      title: 'Runs',
+      cell: ({ cron, timeZone, everyMs }) =>
+        cron === null ? (
+          <span title={`${everyMs} ms`}>every {duration(everyMs)}</span>
+        ) : (
+          <>
+            <span class="mono">{clipped(cron, 60)}</span> <span class="muted">{visible(timeZone ?? 'UTC')}</span>
+          </>
+        ),
+    },
+    { title: 'Next run', cell: (schedule) => <NextRun {...schedule} /> },
+    { title: 'Last run', cell: ({ lastRunAt }) => time(lastRunAt) },
+    { title: 'If missed', cell: ({ missed }) => (missed === 'skip' ? missed : `send ${missed}`) },
+    {
+      title: 'Value',
+      kind: 'wide',
+      cell: ({ message }) =>
+        message === null ? <i class="muted">needs read permission</i> : <Preview value={message.value} />,
+    },
+    {
+      title: '',
+      cell: ({ name }) => (
+        <Action label="Delete" title={`Delete schedule ${name}`} danger submit="Delete it" onSubmit={remove(name)}>
+          <p>Runs that are already enqueued stay.</p>
+        </Action>
+      ),
+    },
+  ];
+}
+
+export function Schedules({ queue: { topic } }: Pick<QueuePartProps, 'queue'>): VNode {
+  const opened = useOpened();
+  const search = (usePlace().query['search'] ?? '').toLowerCase();
+  const segments = ['queues', topic, 'schedules'];
+  const live = useLive<Api<'Schedules'>>(apiUrl(segments), 2000);
+  const actions = (
+    <div class="actions">
+      <SearchBox label="Filter schedules" />
+      <SetSchedule url={apiUrl(segments)} />
+    </div>
+  );
+  return (
+    <Card title="Schedules" actions={actions}>
+      <Loaded live={live}>
+        {({ schedules }) => (
+          <>
+            {schedules
+              .filter(({ problem }) => problem !== null)
+              .slice(0, PROBLEMS_SHOWN)
+              .map(({ name, problem }) => (
+                <Notice key={name} tone="bad">
+                  {visible(`${name} is blocked: ${problem}`)}
+                </Notice>
+              ))}
+            <PagedTable
+              rows={schedules.filter(({ name }) => name.toLowerCase().includes(search))}
+              columns={columnsOf(segments, opened)}
+              keyOf={({ name }) => name}
+              empty={search === '' ? 'No schedules.' : 'No schedule matches.'}
+              detail={({ name, message }) =>
+                opened.key === name && message && <RecordDetail record={{ ...message, key: null }} />
+              }
+            />
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}
