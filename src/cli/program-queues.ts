@@ -127,6 +127,9 @@ function addQueueMessages(queue: Command, on: On): void {
     )
     .option('--backoff <backoff>', 'delays between attempts: fixed:5s, or exponential:1s,max=1h,jitter=0.5')
     .option('--tag <tag>', 'tag for subscription filters')
+    .option('--dedupe-id <id>', 'drop the message if one with this id was sent within the window')
+    .option('--dedupe-window <duration>', 'how long the id is remembered (default: queue.dedupe.window.ms)')
+    .option('--debounce <duration>', 'wait this long, and let a later message with the same --dedupe-id replace it')
     .option('-H, --header <key=value>', 'add a header (repeatable)', gather);
   examples(send, [
     `queue send emails '{"to":"a@example.org"}' --delay 10m --priority 1`,

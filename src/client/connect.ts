@@ -15,6 +15,7 @@ import { PASSWORD_MECHANISMS, passwordLogin, tokenLogin } from './sasl.ts';
 import type { SaslLogin } from './sasl.ts';
 
 export type * from './api/client-types.ts';
+export type * from './api/dedupe-types.ts';
 export { deduplicate } from './api/deduplicate.ts';
 export type { DeduplicateOptions, DeduplicationStore } from './api/deduplicate.ts';
 export { JobAbortedError } from './api/job-aborted-error.ts';

@@ -50,6 +50,7 @@ export { openBatches } from './open-batches.ts';
 export { openClient } from './api/client.ts';
 export type { Client } from './api/client-types.ts';
 export type { ErrorListener, Message } from './api/topic-types.ts';
+export { DedupeSender } from './api/dedupe-sender.ts';
 export { messageId, parseMessageId, sendRecord } from './api/message.ts';
 export type { StoredRecord } from './api/message.ts';
 export type { Queue, QueueMessage } from './api/queue-types.ts';

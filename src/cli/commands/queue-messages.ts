@@ -1,6 +1,7 @@
 /** `flotilla queue send | receive | peek`: put messages into a queue, take them out, or only look at them. */
 import {
   ClientError,
+  DedupeSender,
   PEEK_STATES,
   Producer,
   QueueAdmin,
@@ -16,7 +17,7 @@ import type {
   SettleAction,
   SettleOutcome,
 } from '../../client/index.ts';
-import { errorSummary, invalidHeaders, optionHeaders, readErrors } from '../../message/index.ts';
+import { errorSummary, invalidHeaders, isDedupeId, optionHeaders, readErrors } from '../../message/index.ts';
 import { queueLabel } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -38,6 +39,9 @@ export interface SendOptions {
   readonly attempts?: number;
   readonly backoff?: string;
   readonly tag?: string;
+  readonly dedupeId?: string;
+  readonly dedupeWindow?: string;
+  readonly debounce?: string;
   readonly header?: readonly string[];
 }
 
@@ -69,8 +73,12 @@ export async function sendToQueue(
   if (fault !== null) throw new CliError(EXIT.usage, fault);
   const queue = await requireQueue(context, name);
   if (typeof input !== 'string') return produceInput(context, name, recordOptions, input);
-  const sent = await sendRecord(new Producer(context.access.kafka, { deliveryTimeoutMs: context.timeoutMs }), record);
-  await show(context, { value: sent, table: () => printable(`sent ${sent.id ?? `to ${queueLabel(queue)}`}`) });
+  const { kafka } = context.access;
+  const producer = new Producer(kafka, { deliveryTimeoutMs: context.timeoutMs });
+  const hasId = record.headers?.some(isDedupeId) === true;
+  const sent = await (hasId ? new DedupeSender(kafka, producer).send(record) : sendRecord(producer, record));
+  const outcome = sent.duplicate === true ? 'duplicate of' : 'sent';
+  await show(context, { value: sent, table: () => printable(`${outcome} ${sent.id ?? `to ${queueLabel(queue)}`}`) });
 }
 
 async function settleAll(
