@@ -27,6 +27,7 @@ function withPolicy(command: Command): Command {
     )
     .option('--lock <duration>', 'how long a consumer may hold a message without renewing it (default 30s)')
     .option('--ttl <duration>', 'dead-letter messages that wait longer than this')
+    .option('--history <duration>', 'keep finished and purged messages this long, for `queue replay`')
     .option('--order-by <order>', 'none (default), key or strict', choice('--order-by', ['none', 'key', 'strict']));
 }
 
@@ -61,7 +62,10 @@ function addQueueAdmin(queue: Command, on: On): void {
     onQueue(queue, 'describe', 'show the policy and counts of a queue, and where its messages went'),
     async (context, [name = '']) => (await load()).describeQueue(context, name),
   );
-  const purge = withGroup(onQueue(queue, 'purge', 'discard all ready, delayed and buried messages'));
+  const purge = withGroup(onQueue(queue, 'purge', 'discard all ready, delayed and buried messages')).option(
+    '--erase-history',
+    'also make all finished and purged messages unreadable',
+  );
   on(purge, async (context, [name = ''], options) => (await load()).purgeQueue(context, name, options));
   const kick = withGroup(onQueue(queue, 'kick', 'make buried messages ready'))
     .option('--delayed', 'kick delayed messages instead')

@@ -2,6 +2,7 @@
 import {
   ClientError,
   createIfMissing,
+  HistoryAdmin,
   ignoredLayout,
   overriddenConfigs,
   policyConfigs,
@@ -34,6 +35,7 @@ interface PolicyFlags extends FlowFlags {
   readonly maxAttempts?: number;
   readonly lock?: string;
   readonly ttl?: string;
+  readonly history?: string;
   readonly orderBy?: 'none' | 'key' | 'strict';
   readonly config?: readonly string[];
 }
@@ -81,13 +83,14 @@ export async function requireSource(
 }
 
 function policyOf(flags: PolicyFlags): Record<string, string> {
-  const { retry, maxAttempts, lock, ttl, orderBy } = flags;
+  const { retry, maxAttempts, lock, ttl, history, orderBy } = flags;
   return policyConfigs({
     ...flowOptions(flags),
     ...(retry !== undefined && { retry: retry.split(',').map((step) => durationOption('--retry', step)) }),
     ...(maxAttempts !== undefined && { maxAttempts }),
     ...(lock !== undefined && { lock: durationOption('--lock', lock) }),
     ...(ttl !== undefined && { ttl: durationOption('--ttl', ttl) }),
+    ...(history !== undefined && { history: durationOption('--history', history) }),
     ...(orderBy !== undefined && { orderBy }),
   });
 }
@@ -263,10 +266,21 @@ export async function subscribeGroup(context: CliContext, name: string, options:
   await showChange(context, source, { subscribed: true }, 'subscribed to');
 }
 
-export async function purgeQueue(context: CliContext, name: string, options: GroupOption): Promise<void> {
+export async function purgeQueue(
+  context: CliContext,
+  name: string,
+  options: GroupOption & { readonly eraseHistory?: boolean },
+): Promise<void> {
   const source = await requireSource(context, name, options);
-  const purged = await new QueueAdmin(context.access.kafka).purge(source);
-  await showChange(context, source, { purged }, `purged ${counted(purged, 'message')} from`);
+  const { kafka } = context.access;
+  const erases = options.eraseHistory === true;
+  const purged = await (erases ? new HistoryAdmin(kafka, source).purgeAndErase() : new QueueAdmin(kafka).purge(source));
+  await showChange(
+    context,
+    source,
+    { purged },
+    `purged ${counted(purged, 'message')} ${erases ? 'and erased the history of' : 'from'}`,
+  );
 }
 
 export async function kickQueue(
