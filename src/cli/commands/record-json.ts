@@ -30,5 +30,5 @@ export function parseMessageJson(line: Buffer): Omit<OutgoingRecord, 'topic'> {
     if (typeof json !== 'object' || json === null || !('id' in json && 'offset' in json)) return recordFromJson(json);
     const { key, value, headers } = json as Readonly<Record<string, unknown>>;
     return recordFromJson({ key, value, headers });
-  }, 'all earlier lines were sent; each line must be a record such as {"key":"k","value":"v"}; without --input, each line is sent as it is');
+  }, 'all earlier lines were sent; a line must be a record such as {"key":"k","value":"v"}; without --input, it is sent as it is');
 }
