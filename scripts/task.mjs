@@ -31,6 +31,7 @@ const TASKS = {
   'interop:stomp': ['bin', 'interop/stomp/main.ts', 'compare the STOMP clients'],
   'jobs:speed': ['bin', 'bench/jobs/main.ts', 'compare jobs a second with BullMQ on Redis'],
   'jobs:dedupe': ['bin', 'bench/dedupe.ts', 'send 10 million deduplication ids'],
+  'jobs:rate-limit': ['bin', 'bench/rate-limit.ts', 'measure a rate limit across workers and a failover'],
   'log:open': ['all', 'bench/log-open.ts', 'time and size of opening flotilla/log from the tarball'],
   'log:fixture': ['none', 'test/e2e/compatibility/write-log-fixture.ts', 'archive the directories of embedded logs'],
   'log:speed': ['none', 'bench/log/main.ts', 'compare flotilla/log with etcd and DLedger'],

@@ -3,12 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { QueueAdmin } from '../../src/client/index.ts';
 import { optionHeaders } from '../../src/message/index.ts';
+import { queueMetrics } from '../../src/protocols/http/node-metrics.ts';
 import { routingStory } from './routing-rig.ts';
 import { ACCEPT, ShareMember } from './share-member.ts';
 
 const upTo = (count) => Array.from({ length: count }, (_, index) => index);
 const peak = (times, periodMs) =>
   Math.max(...times.map((from) => times.filter((at) => at >= from && at < from + periodMs).length));
+
+const gauge = (cluster, name) =>
+  queueMetrics(cluster.simulation.node(1).node).filter(
+    (each) => each.name.endsWith(`queue_${name}`) && each.value === 1,
+  ).length;
 
 async function start(options, nodes: 1 | 3 = 1) {
   const cluster = await startCluster({ nodes, clock: 'virtual', seed: 1 });
@@ -65,8 +71,9 @@ describe('a rate limit', () => {
     await fill(12, (index) => `${index % 2}`);
     const receive = async (max) => (await cluster.until(queue.receive({ max }))).length;
     expect([await receive(1), await receive(7), await receive(5), await receive(5)]).toEqual([1, 7, 1, 0]);
+    expect(gauge(cluster, 'throttled')).toBeGreaterThan(0);
     await cluster.until(client.queue('q', { rateLimit: null }));
-    expect(await receive(5)).toBe(3);
+    expect([await receive(5), gauge(cluster, 'throttled')]).toEqual([3, 0]);
   });
 });
 
@@ -123,7 +130,7 @@ it('a pause outlasts a restart, and takes sends', async () => {
   cluster.kill(1);
   await cluster.start(1);
   await cluster.pass(3000);
-  expect(seen.starts).toEqual([]);
+  expect([seen.starts, gauge(cluster, 'paused')]).toEqual([[], 2]);
   await cluster.until(queue.resume());
   await cluster.until(() => seen.starts.length === 4, 1000);
 });

@@ -4,7 +4,7 @@
 import { LATENCY_BOUNDS_MS } from '../../../storage/index.ts';
 import type { LatencyHistogram } from '../../../storage/index.ts';
 import type { LagReport } from '../../coordinators/index.ts';
-import type { SubscriptionStats } from '../../queue/index.ts';
+import type { Subscription, SubscriptionStats } from '../../queue/index.ts';
 import { counter, gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { ClusterStatusView } from './admin-view.ts';
@@ -187,6 +187,18 @@ function subscriptionMetrics(stats: SubscriptionStats, labels: MetricSample['lab
   ];
 }
 
+function flowMetrics({ policy, flow }: Subscription, labels: MetricSample['labels']): MetricSample[] {
+  return [
+    gauge('queue_paused', '1 while queue.paused is set.', Number(policy.isPaused === true), labels),
+    gauge(
+      'queue_throttled',
+      '1 while a rate or concurrency limit holds messages back.',
+      Number(flow.isThrottled),
+      labels,
+    ),
+  ];
+}
+
 /** The totals are replicated and move with a partition's leader, so each partition has its own series. */
 export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
   const led = node.queueEngine.subscriptions().flatMap((subscription) => {
@@ -194,7 +206,12 @@ export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
     const topic = node.image().topicsById.get(topicId)?.name;
     if (topic === undefined) return [];
     const ids = index === 0 ? node.queueEngine.leader(subscription.partition)?.dedupe?.idCount : undefined;
-    return { labels: { topic, partition: String(index), group: subscription.group }, stats: subscription.stats(), ids };
+    return {
+      labels: { topic, partition: String(index), group: subscription.group },
+      subscription,
+      stats: subscription.stats(),
+      ids,
+    };
   });
   if (led.length === 0) return [];
   const now = node.options.ports.clock.wallNow();
@@ -205,6 +222,7 @@ export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
     ...[...idCounts].map(([topic, ids]) =>
       gauge('queue_dedupe_ids', 'Deduplication ids that a topic remembers.', ids, { topic }),
     ),
+    ...largest.flatMap(({ subscription, labels }) => flowMetrics(subscription, labels)),
     gauge('queue_partitions_omitted', 'Queue partitions over the series limit.', led.length - largest.length),
   ];
 }
