@@ -116,8 +116,8 @@ beforeAll(async () => {
       ...['mail:failed', 'orders'].map((name) => ({ name, vhost: 'shop' })),
       { name: 'a:1', arguments: dlx('outer') },
       { name: 'b', arguments: dlx('outer', 'key') },
-      { name: 'work', arguments: dlx('', 'retry') },
-      { name: 'retry', arguments: dlx('', 'work') },
+      { name: 'tasks', arguments: dlx('', 'retry') },
+      { name: 'retry', arguments: dlx('', 'tasks') },
     ],
     bindings: [bind('outer', 'inner', 'exchange'), bind('inner', 'graves', 'queue', { 'x-match': 'all' })],
   });
@@ -234,14 +234,14 @@ describe('dead letters', () => {
   });
 
   it('of a retry loop stay where they are when its other queue is redriven', async () => {
-    await fail('work', ['looping']);
-    const { text, notes } = await cli('dlq redrive work');
+    await fail('tasks', ['looping']);
+    const { text, notes } = await cli('dlq redrive tasks');
     expect([text, notes]).toEqual([
-      'redrove 0 messages from work\n',
-      'flotilla: what fails in work goes to retry, which holds 1 message',
+      'redrove 0 messages from tasks\n',
+      'flotilla: what fails in tasks goes to retry, which holds 1 message',
     ]);
-    await publish('work', ['healthy']);
-    expect(values((await api.ok('GET /queues/work/dead-letters')).messages)).toEqual(['looping']);
+    await publish('tasks', ['healthy']);
+    expect(values((await api.ok('GET /queues/tasks/dead-letters')).messages)).toEqual(['looping']);
   });
 
   it('of a topic with subscriptions belong to their groups', async () => {
