@@ -45,6 +45,18 @@ it('hashes ids as the stored rows expect', () => {
   expect(new Set([...words.flat(), ...rowOf('job-1\0', 0, 0, 0).slice(0, 3)]).size).toBe(6003);
 });
 
+it('encodes numbers of every size and sign as varints', () => {
+  const numbers = [0, 6, 7, 13, 30, 31, 32, 52].flatMap((bits) => [
+    2 ** bits - 1,
+    2 ** bits,
+    -(2 ** bits),
+    -(2 ** bits) - 1,
+  ]);
+  const encoder = new Encoder();
+  encoder.numbers(numbers);
+  expect(new Decoder(encoder.finish()).numbers()).toEqual(numbers);
+});
+
 it('locates every id of the kept chunks, and frees the others', () => {
   const [locator, random] = [new IdLocator(), seededRandom(1)];
   const first = 2 ** 24 - 100;

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { openClient } from '../../src/client/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
+import { serveApi } from './http-api-rig.ts';
 import { QueueRig, texts } from './queue-rig.ts';
 import * as rocketmq from './rocketmq-grpc-rig.ts';
 import * as stomp from './stomp-rig.ts';
@@ -199,6 +200,16 @@ it('deduplicates AMQP messages in each queue, also behind a delayed exchange and
         expect(got.sort(), name).toEqual(['a1 a', 'b b', 'd2 d']);
       }
     });
+  }));
+
+it('deduplicates HTTP publishes', () =>
+  tell({ nodes: 1 }, async ({ cluster }) => {
+    const { ok } = serveApi(cluster);
+    await ok('POST /queues', { name: 'jobs' });
+    for (const value of ['first', 'second'])
+      await ok('POST /queues/jobs/messages?dedupeId=a&dedupeWindow=1m', { records: [{ value }] });
+    const { messages } = await ok('POST /queues/jobs/receive?max=10');
+    expect(messages.map(({ value }) => value)).toEqual(['first']);
   }));
 
 it('deduplicates STOMP messages', async () => {

@@ -9,7 +9,7 @@ const TABLES = 256;
 const SLOT_WORDS = 3;
 const RANGE = 2 ** 24;
 const LOAD_MAX = 0.85;
-const LOAD_AFTER_RESIZE = 0.6;
+const LOAD_AFTER_RESIZE = 0.68;
 const SLOTS_MIN = 8;
 const NONE: readonly number[] = [];
 

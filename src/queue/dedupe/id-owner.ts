@@ -26,8 +26,8 @@ import type { IdStore } from './id-store.ts';
 export const IDS_MAX = 50_000_000;
 /** Rows outlive their windows by this, for claims that arrive late. */
 const LATE_MS = 60_000;
-/** An upper estimate of a logged row. */
-const ROW_BYTES = 32;
+/** What a row counts as in the log. It takes about 20 bytes; the rest makes the reclaimer repeat it less often. */
+const ROW_BYTES = 96;
 /** Chunks that one step loads, drops or repeats. */
 const STEP_CHUNKS = 64;
 

@@ -17,10 +17,18 @@ export class Encoder {
 
   number(value: number): void {
     this.#reserve(VARINT_BYTES_MAX);
-    if (value >= 0 && value < 0x40) {
-      this.#buffer[this.#length] = value << 1;
-      this.#length += 1;
-    } else this.#length = writeVarint(this.#buffer, this.#length, value);
+    const small = value | 0;
+    if (small !== value) {
+      this.#length = writeVarint(this.#buffer, this.#length, value);
+      return;
+    }
+    // The same bytes, without floating-point division.
+    const buffer = this.#buffer;
+    let at = this.#length;
+    let rest = (small << 1) ^ (small >> 31);
+    for (; (rest & ~0x7f) !== 0; rest >>>= 7, at += 1) buffer[at] = rest | 0x80;
+    buffer[at] = rest;
+    this.#length = at + 1;
   }
 
   numbers(values: readonly number[]): void {
