@@ -1,4 +1,4 @@
-/** Groups failed messages by their last error. */
+/** Groups the retrying, buried and dead-lettered messages of a queue by their last error. The caller reads the messages. */
 import { readDeadLetter } from '../message/index.ts';
 import type { AttemptError } from '../message/index.ts';
 

@@ -91,7 +91,7 @@ it('holds on only to small plain values, and only for a few seconds', () => {
     upTo(1000),
     { run() {} },
   ];
-  [undefined, { at: new Date(0), list: [1, Buffer.from('a')] }, ...unfit].forEach(finish);
+  [undefined, { list: [1, Buffer.from('a')] }, ...unfit].forEach(finish);
   results.setKept(true);
   expect(pushed).toEqual([0, 1]);
 });

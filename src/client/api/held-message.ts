@@ -143,7 +143,8 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
       if (this.#result !== null) return false;
       // Callers often do not wait, and a node that is briefly away must not end their process.
       const [sent] = await Promise.allSettled([this.#send('renew', undefined, next.report)]);
-      if (sent.status === 'rejected' && (sent.reason as ClientError).code === 'UNSUPPORTED_VERSION') throw sent.reason;
+      const error: unknown = sent.status === 'rejected' ? sent.reason : null;
+      if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') throw error;
       return sent.status === 'fulfilled' && sent.value;
     };
     const next = { report, isSent: false, stored: (earlier?.stored ?? Promise.resolve()).then(send, send) };

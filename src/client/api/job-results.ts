@@ -112,7 +112,8 @@ export class ResultWaiter {
     checkOptions('result', options, ['timeout', 'signal']);
     const { signal } = options;
     const timeoutMs = durationWithin('timeout', options.timeout);
-    if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid('signal', 'an AbortSignal', signal);
+    if (signal !== undefined && typeof signal?.throwIfAborted !== 'function')
+      throw invalid('signal', 'an AbortSignal', signal);
     signal?.throwIfAborted();
     const { clock } = this.#kafka.ports;
     const { partition, offset } = place;

@@ -47,7 +47,7 @@ function resultReport(value: unknown): Uint8Array {
 function roomAfter(value: unknown, room: number): number {
   if (typeof value === 'string') return room - value.length;
   if (typeof value === 'function') return -1;
-  if (typeof value !== 'object' || value === null || value instanceof Date) return room;
+  if (typeof value !== 'object' || value === null) return room;
   if (ArrayBuffer.isView(value)) return value.buffer.byteLength > POOL_BYTES ? -1 : room - value.byteLength;
   let left = room;
   if (Array.isArray(value)) {
@@ -55,7 +55,8 @@ function roomAfter(value: unknown, room: number): number {
     return left;
   }
   const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return -1;
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null)
+    return Object.prototype.toString.call(value) === '[object Date]' ? room : -1;
   for (const key in value) {
     const field = Object.getOwnPropertyDescriptor(value, key);
     left = left < FIELD_BYTES || field?.get !== undefined ? -1 : roomAfter(field?.value, left - FIELD_BYTES);

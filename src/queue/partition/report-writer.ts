@@ -91,7 +91,7 @@ export class ReportWriter implements TransitionObserver {
     return outcomes;
   }
 
-  /** For a finished message without an outcome: its worker acknowledged it before it knew that results are kept. Its attempts are forgotten. */
+  /** For a message that was acknowledged before its worker knew that results are kept. Its attempts are forgotten by now. */
   addLateResult(offset: number, result: Uint8Array): void {
     const keepMs = this.#keepMs(DEFAULT_RESULTS_MS);
     if (keepMs > 0) this.#addOutcome(offset, offset, { cause: 'acked', attempts: 1 }, keepMs, result);
