@@ -1,4 +1,4 @@
-/** Reads the value of a quota as a user types it. */
+/** Reads the value of a quota as a user types it: a number, or for a byte rate a size such as 10MB. */
 import { sizeOrNull } from '../platform/units/index.ts';
 import { InvalidInput } from './invalid-input.ts';
 

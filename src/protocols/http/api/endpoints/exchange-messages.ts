@@ -1,4 +1,4 @@
-/** The endpoint that publishes to an exchange. */
+/** The endpoint that publishes to an exchange, with the routing and permissions of an AMQP publish. */
 import { Type } from '@sinclair/typebox';
 import { findExchange } from '../../../../cluster/metadata/routing/index.ts';
 import { HEADERS, textHeader } from '../../../../message/index.ts';

@@ -1,4 +1,4 @@
-/** Endpoints that list and change client quotas. */
+/** Endpoints that list and change client quotas. A change responds once this node has applied it. */
 import { QuotaAdmin } from '../../../../client/index.ts';
 import { QUOTA_ENTITY_TYPES, quotaKey } from '../../../../cluster/metadata/index.ts';
 import { quotaValue } from '../../../../operations/index.ts';

@@ -1,4 +1,4 @@
-/** Schemas of users, ACLs and quotas. */
+/** Schemas of the endpoints that manage access: users with their passwords, ACLs and quotas. */
 import { Type } from '@sinclair/typebox';
 import { QUOTA_NAMES, SCRAM_MECHANISMS } from '../../../../cluster/metadata/index.ts';
 import { AclEntry } from './definitions.ts';
