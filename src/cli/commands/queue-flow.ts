@@ -1,4 +1,4 @@
-/** `flotilla queue pause | resume`. */
+/** `flotilla queue pause | resume`: stop and restart the deliveries of a queue or a subscription, for all consumers. */
 import { setPaused } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
 import { requireSource, showChange } from './queue.ts';
