@@ -24,7 +24,7 @@ import type {
   SubscriptionState,
   SubscriptionStats,
 } from '../machine/index.ts';
-import type { JobQuery, JobStatus } from './report-reader.ts';
+import type { JobQuery, JobStatus } from './job-status.ts';
 import type { SealableLeader } from './seal.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';

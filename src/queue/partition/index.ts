@@ -10,7 +10,7 @@ export type {
   QueueObserver,
   Subscription,
 } from './api.ts';
-export type { JobQuery, JobStatus } from './report-reader.ts';
+export type { JobQuery, JobStatus } from './job-status.ts';
 export { resultsMsOf, subscriptionPolicy } from './policy.ts';
 export { bytesMaxOf, messageBytes, PATH_MAX } from './forward-check.ts';
 export { NodeQueueEngine } from './node-queue-engine.ts';

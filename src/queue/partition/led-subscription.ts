@@ -34,7 +34,7 @@ import type { MessageReader } from './message-reader.ts';
 import { applyEntry } from './partition-state.ts';
 import type { StoredSubscription } from './partition-state.ts';
 import { ReportReader } from './report-reader.ts';
-import type { JobQuery, JobStatus } from './report-reader.ts';
+import type { JobQuery, JobStatus } from './job-status.ts';
 import { ReportWriter } from './report-writer.ts';
 
 /** What a subscription needs from the partition's leader. */

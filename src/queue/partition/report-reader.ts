@@ -6,32 +6,12 @@ import type { AttemptError } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import type { Cause, MessageState } from '../machine/index.ts';
+import type { Cause } from '../machine/index.ts';
+import type { JobQuery, JobStatus } from './job-status.ts';
 import type { MessageReader } from './message-reader.ts';
 import type { StoredSubscription } from './partition-state.ts';
 import type { StoredReport } from './report-index.ts';
 import { decodeOutcome, PROGRESS_SLOT } from './report-record.ts';
-
-export interface JobQuery {
-  readonly offsets: readonly number[];
-  /** Set: leaves out the messages that may still be processed, and waits this long for the first outcome. */
-  readonly waitMs: number | null;
-}
-
-/** What is known of a message, finished or not. */
-export interface JobStatus {
-  readonly offset: number;
-  /** `failed`: dead-lettered. `removed`: finished by anything else but an ack. `unknown`: there is no message and no outcome. */
-  readonly state: MessageState | 'completed' | 'failed' | 'removed' | 'unknown';
-  readonly cause: Cause | null;
-  readonly attempts: number;
-  readonly finishedAt: number | null;
-  /** Oldest first. */
-  readonly errors: readonly AttemptError[];
-  /** As the worker sent them. */
-  readonly progress: Uint8Array | null;
-  readonly result: Uint8Array | null;
-}
 
 export interface ReportReaderHost {
   readonly partition: Partition;

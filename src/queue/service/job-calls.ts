@@ -2,23 +2,11 @@
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type * as engine from '../index.ts';
+import type { Jobs } from './jobs.ts';
 import { RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
 import { outOfRange } from './limits.ts';
-import type { StoredMessage } from './messages.ts';
 import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';
-
-interface Job extends engine.JobStatus {
-  /** Set for an unfinished message, unless the query waits. */
-  readonly message: StoredMessage | null;
-  readonly dueAt: number | null;
-}
-
-export interface Jobs {
-  /** The leader's `queue.results.ms`; null if it is not set. */
-  readonly resultsMs: number | null;
-  readonly jobs: readonly Job[];
-}
 
 export function refuseQuery(image: MetadataImage, { offsets }: engine.JobQuery): QueueError | null {
   if (image.featureLevel < FeatureLevel.V3)

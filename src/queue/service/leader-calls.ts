@@ -4,7 +4,7 @@ import { hasFields } from '../../replication/rpc/index.ts';
 import type * as engine from '../index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import { readJobs } from './job-calls.ts';
-import type { Jobs } from './job-calls.ts';
+import type { Jobs } from './jobs.ts';
 import { readRange, RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
 import { outOfRange } from './limits.ts';
 import type { MessageState, PeekedMessage, RecordRange, StartPosition } from './messages.ts';

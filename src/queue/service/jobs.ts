@@ -1,0 +1,15 @@
+/** Messages as the queue service reports them when they are looked up by id. All of it is plain data. */
+import type * as engine from '../index.ts';
+import type { StoredMessage } from './messages.ts';
+
+interface Job extends engine.JobStatus {
+  /** Set for an unfinished message, unless the query waits. */
+  readonly message: StoredMessage | null;
+  readonly dueAt: number | null;
+}
+
+export interface Jobs {
+  /** The leader's `queue.results.ms`; null if it is not set. */
+  readonly resultsMs: number | null;
+  readonly jobs: readonly Job[];
+}
