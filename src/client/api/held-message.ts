@@ -83,6 +83,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
   }
 
   get signal(): AbortSignal {
+    // oxlint-disable-next-line no-restricted-globals -- handlers expect a signal; no real timer is involved
     this.#controller ??= new AbortController();
     if (this.#abortReason !== null) this.#controller.abort(this.#abortReason);
     return this.#controller.signal;
