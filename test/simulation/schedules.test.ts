@@ -4,6 +4,7 @@ import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { deleteSchedule, listSchedules, setSchedule } from '../../src/cli/commands/schedule.ts';
 import { textHeader } from '../../src/message/index.ts';
+import { scheduleMetrics } from '../../src/protocols/http/node-metrics.ts';
 import { nextRun, intervalTimetable } from '../../src/queue/schedule/next-run.ts';
 import { serveApi } from './http-api-rig.ts';
 
@@ -126,11 +127,7 @@ it('waits for room in a full queue and for free space, and says why', async () =
   expect(await run(queue.schedules())).toMatchObject([
     { nextRunAt: nextRunAt + 2000, problem: expect.stringContaining('full') },
   ]);
-  const metrics = () =>
-    simulation
-      .node(1)
-      .node.messages.schedules.metrics()
-      .map(({ value }) => value);
+  const metrics = () => scheduleMetrics(simulation.node(1).node).map(({ value }) => value);
   expect(metrics()).toEqual([1, 1, 2]);
   const timesOf = watch();
   await cluster.pass(2000);

@@ -1,4 +1,4 @@
-/** The public types of `flotilla/client` for schedules. */
+/** The public types of `flotilla/client` for cron and interval schedules. */
 import type { Duration } from './topic-types.ts';
 
 /** A cron expression with 5 fields, or 6 with seconds first. Or an interval of at least a second, counted from now. */

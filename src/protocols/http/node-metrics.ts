@@ -227,6 +227,18 @@ export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
   ];
 }
 
+/** Beyond the series limit, queues with blocked schedules come first. */
+export function scheduleMetrics({ messages }: ObservedNode): readonly MetricSample[] {
+  const queues = messages.schedules.usage().toSorted((left, right) => right.blocked - left.blocked);
+  return queues
+    .slice(0, SUBSCRIPTIONS_MAX)
+    .flatMap(({ topic, schedules, blocked, runs }) => [
+      gauge('queue_schedules', 'Schedules of a queue.', schedules, { topic }),
+      gauge('queue_schedules_blocked', 'Schedules whose due run cannot be enqueued.', blocked, { topic }),
+      counter('queue_scheduled_runs_total', 'Runs that this leader has enqueued.', runs, { topic }),
+    ]);
+}
+
 export function temporaryQueueMetrics({ routing: { usage } }: ObservedNode): readonly MetricSample[] {
   return [
     gauge('temporary_queues', 'Exclusive queues and direct reply addresses on this node.', usage.temporaryQueues),

@@ -32,7 +32,14 @@ import type {
   TopicView,
 } from './admin-view.ts';
 import { membershipView, voterProblems } from './membership-view.ts';
-import { nodeMetrics, protocolMetrics, temporaryQueueMetrics, queueMetrics, workloadMetrics } from './node-metrics.ts';
+import {
+  nodeMetrics,
+  protocolMetrics,
+  temporaryQueueMetrics,
+  queueMetrics,
+  scheduleMetrics,
+  workloadMetrics,
+} from './node-metrics.ts';
 import type { ObservedNode } from './observed-node.ts';
 import type { LagReport } from '../../coordinators/index.ts';
 
@@ -93,7 +100,7 @@ export class NodeView implements AdminView {
       ...nodeMetrics(this.#node, this.status(), writeFailure(this.#node) === null),
       ...workloadMetrics(this.#node, this.#lag),
       ...queueMetrics(this.#node),
-      ...this.#node.messages.schedules.metrics(),
+      ...scheduleMetrics(this.#node),
       ...temporaryQueueMetrics(this.#node),
       ...protocolMetrics(this.#node),
     ];

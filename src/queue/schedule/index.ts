@@ -12,8 +12,6 @@ import {
 } from '../../message/index.ts';
 import type { ScheduleDefinition, ScheduleMessage, ScheduleStatus } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { counter, gauge } from '../../platform/metrics/index.ts';
-import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { CronPort } from '../../platform/ports/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Operation, Security } from '../../security/index.ts';
@@ -24,8 +22,6 @@ import { ok, queueError } from '../service/index.ts';
 import type { LeaderCall, PartitionRef, QueueError, Result } from '../service/index.ts';
 import { Scheduler } from './scheduler.ts';
 
-/** Each has three series. */
-const METRIC_QUEUES_MAX = 500;
 const NEEDS_LEVEL_3 = queueError('unsupported', 'schedules need feature level 3: run `flotilla cluster upgrade`');
 
 /** `missed` comes from the wire. */
@@ -38,6 +34,15 @@ export interface Schedules {
   delete(topic: string, name: string): Promise<Result<boolean>>;
   /** By name. Needs DESCRIBE, and READ for the messages. */
   list(topic: string): Promise<Result<readonly ScheduleStatus[]>>;
+}
+
+export interface ScheduleUsage {
+  readonly topic: string;
+  readonly schedules: number;
+  /** Schedules whose due run is refused. */
+  readonly blocked: number;
+  /** Enqueued in this term. */
+  readonly runs: number;
 }
 
 const home = ({ id }: Topic): PartitionRef => ({ topicId: id, partition: 0 });
@@ -108,18 +113,11 @@ export class NodeSchedules {
     };
   }
 
-  /** Of the queues whose schedules this node runs. Those with blocked schedules come first. */
-  metrics(): readonly MetricSample[] {
+  /** Of the queues whose schedules this node runs. */
+  usage(): readonly ScheduleUsage[] {
     return [...this.#schedulers.values()]
       .filter(({ leader }) => !leader.closed)
-      .map(({ leader, runs, counts }) => ({ labels: { topic: leader.partition.id.topic }, runs, ...counts }))
-      .sort((left, right) => right.blocked - left.blocked)
-      .slice(0, METRIC_QUEUES_MAX)
-      .flatMap(({ labels, runs, schedules, blocked }) => [
-        gauge('queue_schedules', 'Schedules of a queue.', schedules, labels),
-        gauge('queue_schedules_blocked', 'Schedules whose due run cannot be enqueued.', blocked, labels),
-        counter('queue_scheduled_runs_total', 'Runs that this leader has enqueued.', runs, labels),
-      ]);
+      .map(({ leader, runs, counts }) => ({ topic: leader.partition.id.topic, runs, ...counts }));
   }
 
   #isEnabled(): boolean {
