@@ -1,11 +1,13 @@
 /** The scenarios of the job features of `flotilla/client`, by name. */
 import type { Scenario } from '../scenario.ts';
+import { dedupeJobs } from './dedupe.ts';
 import { jobsFlow } from './flow.ts';
 import { jobResults } from './results.ts';
 import { scheduledJobs } from './schedule.ts';
 import { jobWorkers } from './workers.ts';
 
 export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'jobs-dedupe': dedupeJobs,
   'jobs-flow': jobsFlow,
   'jobs-results': jobResults,
   'jobs-schedule': scheduledJobs,
