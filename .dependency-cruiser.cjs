@@ -156,9 +156,10 @@ const forbidden = [
   },
   {
     name: 'product-needs-no-development-package',
-    comment: 'put the package into "dependencies"; those of the console are built into its bundle.',
+    comment:
+      'put the package into "dependencies" or "peerDependencies"; those of the console are built into its bundle.',
     from: { path: rooms, pathNot: '^src/console/' },
-    to: { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'] },
+    to: { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['npm-peer'] },
   },
 ];
 

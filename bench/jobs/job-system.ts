@@ -1,4 +1,4 @@
-/** What the comparison needs from a job queue. */
+/** What the comparison needs from a job queue: bulk sends, a worker, results and a count of unfinished jobs. */
 
 export interface Email {
   readonly to: string;

@@ -1,6 +1,13 @@
 /** `import { connect } from 'flotilla/client'`: the public client on real sockets and the real clock. */
 import { emitWarning } from 'node:process';
-import { loadTls, NodeClock, NodeCrypto, NodeNetwork, nodeRandom } from '../platform/runtime/index.ts';
+import {
+  loadTls,
+  NodeClock,
+  NodeCrypto,
+  NodeNetwork,
+  nodeOpenTelemetry,
+  nodeRandom,
+} from '../platform/runtime/index.ts';
 import type { SocketSecurity } from '../platform/runtime/index.ts';
 import { parseAddress } from './address.ts';
 import type { Address } from './address.ts';
@@ -38,7 +45,9 @@ export async function connect(bootstrap: string | readonly string[], options: Co
   checkOptions('connect', options, ['clientId', 'tls', 'sasl', 'timeout', 'onError', 'telemetry']);
   const { clientId = 'flotilla-client', tls = false, sasl, timeout = '30s', onError = printError } = options;
   checkFunction('onError', onError);
-  const findTracer = flag('telemetry', options.telemetry ?? true) ? findOpenTelemetry(warn) : undefined;
+  const findTracer = flag('telemetry', options.telemetry ?? true)
+    ? findOpenTelemetry(nodeOpenTelemetry, warn)
+    : undefined;
   const network = new NodeNetwork(() => undefined).secured(await socketSecurity(tls));
   const kafka = new KafkaClient(
     { clock: new NodeClock(), network, random: nodeRandom(), sendsStacks: true },

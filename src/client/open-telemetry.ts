@@ -2,26 +2,33 @@
  * Traces sends and jobs through the application's own `@opentelemetry/api`, which is loaded only once an SDK has registered itself.
  * Span names and attributes follow OpenTelemetry's semantic conventions for messaging.
  */
-import { createRequire } from 'node:module';
 import type * as Api from '@opentelemetry/api';
 import { textHeader } from '../message/index.ts';
 import { VERSION } from '../version.ts';
 import type { FindTracer, Tracer } from './api/tracing.ts';
 
-/** Where every 1.x copy of the API keeps what an SDK has registered. */
-const REGISTRY = Symbol.for('opentelemetry.js.api.1');
+export interface OpenTelemetrySource {
+  /** Undefined until an SDK has registered one. */
+  tracerProvider(): unknown;
+  /** Returns the API's module, or throws. */
+  load(): unknown;
+}
 
-const isRegistered = (): boolean => (globalThis as { [REGISTRY]?: { trace?: unknown } })[REGISTRY]?.trace !== undefined;
-
-export function findOpenTelemetry(onWarning: (message: string) => void): FindTracer {
+export function findOpenTelemetry(source: OpenTelemetrySource, onWarning: (message: string) => void): FindTracer {
   let tracer: Tracer | null | undefined;
   return () => {
-    if (!isRegistered()) return null;
+    const provider = source.tracerProvider();
+    if (provider === undefined) return null;
     if (tracer !== undefined) return tracer;
     try {
-      return (tracer = tracerOf(createRequire(import.meta.url)('@opentelemetry/api') as typeof Api));
+      const api = source.load() as typeof Api;
+      // A copy that is newer than the SDK's silently records nothing.
+      if (api.trace.getTracerProvider() !== provider) throw new Error('the SDK uses an older copy of it');
+      return (tracer = tracerOf(api));
     } catch (error) {
-      onWarning(`jobs are not traced; install @opentelemetry/api or set telemetry: false (${String(error)})`);
+      onWarning(
+        `jobs are not traced; install one version of @opentelemetry/api, or set telemetry: false (${String(error)})`,
+      );
       return (tracer = null);
     }
   };

@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { openClient } from '../../src/client/index.ts';
 import { findOpenTelemetry } from '../../src/client/open-telemetry.ts';
+import { nodeOpenTelemetry } from '../../src/platform/runtime/index.ts';
 
 const { context, propagation, trace, ROOT_CONTEXT, SpanStatusCode } = createRequire(import.meta.url)(
   '@opentelemetry/api',
@@ -45,7 +46,7 @@ it('continues the trace of a send in its handler, once an SDK is registered', as
     cluster.client(),
     () => {},
     undefined,
-    findOpenTelemetry((warning) => expect.fail(warning)),
+    findOpenTelemetry(nodeOpenTelemetry, (warning) => expect.fail(warning)),
   );
   const queue = await cluster.until(client.queue('q'));
   await cluster.until(queue.send('untraced'));
@@ -69,4 +70,13 @@ it('continues the trace of a send in its handler, once an SDK is registered', as
   ]);
   expect(active).toEqual(spans.slice(2));
   expect([spans[0], spans[3]].map(({ attributes }) => attributes['messaging.message.id'])).toEqual([sent.id, sent.id]);
+});
+
+it.each([
+  ['is missing', () => createRequire(import.meta.url)('@opentelemetry/missing'), 'Cannot find module'],
+  ['cannot see the provider', nodeOpenTelemetry.load, 'older copy'],
+])('warns once if the API %s', (_title, load, cause) => {
+  const warnings = [];
+  const find = findOpenTelemetry({ tracerProvider: () => ({}), load }, (warning) => warnings.push(warning));
+  expect([find(), find(), warnings]).toEqual([null, null, [expect.stringContaining(cause)]]);
 });

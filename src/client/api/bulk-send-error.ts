@@ -1,4 +1,4 @@
-/** The error of `sendBulk`. */
+/** The error of `sendBulk`, which tells the caller which messages were stored and which were not. */
 import { ClientError } from '../client-error.ts';
 import type { Sent } from './topic-types.ts';
 

@@ -1,4 +1,4 @@
-/** The reason of an aborted `job.signal`. */
+/** The reason of an aborted `job.signal`. After a timeout it is also the error of the failed attempt. */
 
 /** `lock-lost`: the lock expired or could not be renewed in time, or the job was cancelled. */
 export type JobAbortKind = 'timeout' | 'shutdown' | 'lock-lost';

@@ -1,4 +1,4 @@
-/** Limits how long a handler may run. */
+/** Limits how long a handler may run: at the timeout its job fails and its signal is aborted. */
 import { millis } from '../../../raft/index.ts';
 import type { Clock } from '../../platform/ports/index.ts';
 import type { HeldMessage } from './held-message.ts';

@@ -87,6 +87,7 @@ export class RecordContent {
   protected shownFields(): object {
     const { topic, key, value, headers, timestamp } = this;
     const shown = value !== null && isUtf8(value) ? value.toString() : value;
+    // oxlint-disable-next-line no-restricted-globals -- it formats a stored time and reads no clock
     return { topic, key, value: shown, headers, timestamp: new Date(timestamp) };
   }
 }

@@ -1,4 +1,4 @@
-/** `queue.peek`: unfinished messages, without a lock. */
+/** `queue.peek`: reads the unfinished messages of one state or of all states, without locking them. */
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import { readErrors } from '../../message/index.ts';
 import type { AttemptError } from '../../message/index.ts';

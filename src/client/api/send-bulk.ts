@@ -29,7 +29,7 @@ export async function sendBulk<Result extends Sent>(
   const results = (await Promise.allSettled(records.map(send))).map((settled) => {
     if (settled.status === 'fulfilled') return settled.value;
     if (settled.reason instanceof ClientError) return settled.reason;
-    throw settled.reason;
+    throw settled.reason as Error;
   });
   const failure = results.find((result) => result instanceof ClientError);
   if (failure instanceof ClientError) throw new BulkSendError(failure, results);

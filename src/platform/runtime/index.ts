@@ -11,6 +11,7 @@ export { NodeNetwork } from './node-network.ts';
 export { NodeCron } from './node-cron.ts';
 export { NodePatterns } from './node-patterns.ts';
 export { nodeRandom } from './node-random.ts';
+export { nodeOpenTelemetry } from './open-telemetry-api.ts';
 export { openFileLimit } from './open-file-limit.ts';
 export { absolutePath, expandHome, realPath } from './user-path.ts';
 export { readYamlFile } from './yaml-file.ts';
