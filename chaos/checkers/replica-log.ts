@@ -7,7 +7,7 @@ import type { BatchHeader, LogRecord } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
 import { byteCount } from '../../raft/index.ts';
 import type { BatchPosition } from '../../raft/index.ts';
-import { readForwardId } from '../../src/message/index.ts';
+import { isForwardedBatch } from '../../src/message/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
 
 /** Who wrote a batch, by its header. `epoch` is the wire's word for the life of a producer; it is no term. */
@@ -46,8 +46,8 @@ const RECORD_BYTES = 1 << 24;
 
 function producerOf(header: BatchHeader, batch: Uint8Array): BatchProducer | null {
   const { producerId: id, producerEpoch: epoch, baseSequence, control, transactional } = header;
-  // Forwarded batches share one producer id and have no sequences. Q5 checks them.
-  if (id < 0 || readForwardId(batch, header) !== null) return null;
+  // Forwarded and replayed batches share one producer id and have no sequences. Q5 and J5 check them.
+  if (id < 0 || isForwardedBatch(header)) return null;
   const record = control ? readControlBatch(batch)?.[0] : undefined;
   const isMarker = record?.type === 'commit' || record?.type === 'abort';
   const marker = isMarker

@@ -1,5 +1,6 @@
 /** The scenarios of the job features of `flotilla/client`, by name. */
 import type { Scenario } from '../scenario.ts';
+import { jobHistory } from './history.ts';
 import { dedupeJobs } from './dedupe.ts';
 import { jobsFlow } from './flow.ts';
 import { jobResults } from './results.ts';
@@ -7,6 +8,7 @@ import { scheduledJobs } from './schedule.ts';
 import { jobWorkers } from './workers.ts';
 
 export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'jobs-history': jobHistory,
   'jobs-dedupe': dedupeJobs,
   'jobs-flow': jobsFlow,
   'jobs-results': jobResults,
