@@ -206,7 +206,7 @@ export interface Change {
   readonly last: number;
   readonly state: MessageState | 'done';
   readonly cause: Cause;
-  /** The token (acquired), the due time (delayed), the position in line (buried, forwarding) or the finish time (history.ts); otherwise 0. */
+  /** The token (acquired), the due time (delayed), the position in line (buried, forwarding) or the finish time (history.ts); else 0. */
   readonly mark: number;
   /** The new priority, or null to keep it. */
   readonly priority: number | null;

@@ -1,4 +1,4 @@
-/** Schemas of a queue's history and its replay. */
+/** Schemas of a queue's finished messages, and of the request and response of a replay. */
 import { Type } from '@sinclair/typebox';
 import { HISTORY_CAUSES } from '../../../../message/index.ts';
 import { Count, input, nullable, oneOf, Time } from './parts.ts';
