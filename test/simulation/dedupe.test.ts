@@ -194,7 +194,7 @@ it('deduplicates AMQP messages in each queue, also behind a delayed exchange and
     await cluster.run(3000);
     await client(async () => {
       for (const name of names) {
-        const got = [];
+        const got: string[] = [];
         for (let message; (message = await channel.get(name, { noAck: true }));)
           got.push(`${message.content} ${message.properties.headers['original-dedupe-id']}`);
         expect(got.sort(), name).toEqual(['a1 a', 'b b', 'd2 d']);

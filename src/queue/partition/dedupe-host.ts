@@ -1,4 +1,4 @@
-/** Connects deduplication to a partition's leader. */
+/** Connects deduplication to the leader of a partition: its log, its message reader and the subscriptions that it serves. */
 import { applyToMessages, Deduplicator } from '../dedupe/index.ts';
 import type { DedupeEntry, DedupeLink } from '../dedupe/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
