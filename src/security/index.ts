@@ -4,7 +4,7 @@ export type { Operation, ResourceType } from '../cluster/metadata/index.ts';
 export { AccessKeys, parseAccessKeys } from './access-keys.ts';
 export { Authorizer, describeVerdict, parseSuperUsers } from './authorizer.ts';
 export { parseMappingRules } from './principal-mapping.ts';
-export { ANONYMOUS, callerOf, canonicalHost, hostOf, permanentLogin, userName } from './principal.ts';
+export { ANONYMOUS, callerOf, canonicalHost, hostOf, isAddress, permanentLogin, userName } from './principal.ts';
 export type { AuthFailure, AuthResult, Caller, Login, Principal } from './principal.ts';
 export { credentialOf, saltPassword, SCRAM_HASH } from './scram-keys.ts';
 export { SASL_MECHANISMS, Security } from './security.ts';

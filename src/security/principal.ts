@@ -65,3 +65,13 @@ export function canonicalHost(host: string): string {
     .flatMap((word) => [word >> 8, word & 255])
     .join('.');
 }
+
+/** True for one IP address in the form of {@link canonicalHost}. */
+export function isAddress(text: string): boolean {
+  const host = text.includes(':') ? `[${text}]` : text;
+  return (
+    /^(\[.{2,45}\]|[\d.]{6,14}\d)$/.test(host) &&
+    URL.canParse(`http://${host}`) &&
+    new URL(`http://${host}`).hostname === host
+  );
+}

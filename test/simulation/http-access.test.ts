@@ -77,6 +77,8 @@ it('sets, lists and removes quotas, and names bad input', async () => {
     ['POST /users', { name: 'new', password: 'two\nlines' }, 'password: expected one line'],
     ['POST /users', { name: 'new', password: 'ä'.repeat(2049) }, 'at most 4096 bytes'],
     ['POST /acls', acl('read', 'topic', 'orders*'), 'would not act as a wildcard'],
+    ['POST /acls', acl('read', 'topic', 'orders', { host: '10.0.0.0/8' }), 'host: expected one IP address or *'],
+    ['POST /acls', acl('read', 'topic', 'orders', { host: 'db.example' }), 'host: expected one IP address or *'],
     ['POST /acls', acl('read', 'topic', 'orders', { principal: 'alice' }), 'User:'],
   ])
     expect(await send(line, body), error).toMatchObject({ status: 400, error: expect.stringContaining(error) });

@@ -8,7 +8,7 @@ import type {
   DescribeClientQuotasRequest,
   DescribeClientQuotasResponse,
 } from '../../../kafka-wire/index.ts';
-import { canonicalHost } from '../../../security/index.ts';
+import { canonicalHost, isAddress } from '../../../security/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { itemError, submitItems } from './security-admin.ts';
@@ -88,15 +88,6 @@ function parseChange({ entity: parts, ops }: AlterClientQuotasRequest['entries']
   }
   if (ops.some(({ value, remove }) => !remove && !Number.isFinite(value))) return 'a quota must be a finite number';
   return { entity, changes: ops.map(({ key, value, remove }) => ({ key, value: remove ? null : value })) };
-}
-
-function isAddress(text: string): boolean {
-  const host = text.includes(':') ? `[${text}]` : text;
-  return (
-    /^(\[.{2,45}\]|[\d.]{6,14}\d)$/.test(host) &&
-    URL.canParse(`http://${host}`) &&
-    new URL(`http://${host}`).hostname === host
-  );
 }
 
 function isApplied(security: SecurityImage, { entity, changes }: QuotaChange): boolean {

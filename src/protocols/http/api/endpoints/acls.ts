@@ -4,6 +4,7 @@ import { refuseUnlessOk } from '../../../../client/index.ts';
 import { aclKey, encodeAcl, encodeAclFilter } from '../../../../cluster/metadata/index.ts';
 import type { Acl } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
+import { canonicalHost, isAddress } from '../../../../security/index.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
@@ -56,7 +57,9 @@ const add = endpoint({
   path: '/acls',
   summary: 'Add an ACL',
   async handle(call) {
-    const { name, pattern } = call.body;
+    const { name, pattern, host } = call.body;
+    if (host !== '*' && !isAddress(canonicalHost(host)))
+      throw new ApiError(400, 'host: expected one IP address or *; ACLs do not match host names or address ranges');
     if (name.endsWith('*') && (name !== '*' || pattern === 'prefixed'))
       throw new ApiError(
         400,

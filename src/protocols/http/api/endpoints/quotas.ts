@@ -2,6 +2,7 @@
 import { QuotaAdmin } from '../../../../client/index.ts';
 import { QUOTA_ENTITY_TYPES, quotaKey } from '../../../../cluster/metadata/index.ts';
 import { quotaValue } from '../../../../operations/index.ts';
+import { canonicalHost } from '../../../../security/index.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
@@ -36,7 +37,8 @@ const change = endpoint({
   body: QuotaChange,
   returns: Done,
   async handle(call) {
-    const { entity } = call.body;
+    const { ip } = call.body.entity;
+    const entity = { ...call.body.entity, ...(typeof ip === 'string' && { ip: canonicalHost(ip) }) };
     const changes = Object.entries(call.body.values).map(
       ([key, value = null]) => [key, typeof value === 'string' ? quotaValue(key, value) : value] as const,
     );
