@@ -1,9 +1,10 @@
 /** The cluster page: health, the map of nodes, the timeline, traffic, reassignments and each node's figures. */
 import type { VNode } from 'preact';
-import { Badge, Card, Heading, Loaded, Meter, NameLink, Notice, Stat } from '../parts/basics.tsx';
+import { Badge, Card, Heading, Loaded, Meter, Notice, Stat } from '../parts/basics.tsx';
 import type { Tone } from '../parts/basics.tsx';
 import { NodeMap } from '../parts/node-map.tsx';
 import type { MapLink } from '../parts/node-map.tsx';
+import { QueueLink } from '../parts/queue-name.tsx';
 import { PagedTable, Table } from '../parts/table.tsx';
 import { ClusterEvents } from '../parts/timeline.tsx';
 import { Traffic } from '../parts/traffic.tsx';
@@ -112,7 +113,7 @@ function Moves(): VNode {
             rows={moves}
             keyOf={({ topic, partition }) => `${topic}-${partition}`}
             columns={[
-              { title: 'Topic', cell: ({ topic }) => <NameLink to="topics" name={topic} /> },
+              { title: 'Topic', cell: (move) => <QueueLink to="topics" of={move} /> },
               { title: 'Partition', kind: 'number', cell: ({ partition }) => partition },
               { title: 'Adding', cell: ({ adding }) => adding.join(', ') || '–' },
               { title: 'Removing', cell: ({ removing }) => removing.join(', ') || '–' },

@@ -1,15 +1,16 @@
 /** One consumer group: its lag, members and rebalances, and the offset reset with its preview. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { Card, Heading, Loaded, Meter, NameLink, Stat, Tabs, Badge } from '../parts/basics.tsx';
+import { Card, Heading, Loaded, Meter, Stat, Tabs, Badge } from '../parts/basics.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { Action, Field } from '../parts/dialog.tsx';
 import type { Fields } from '../parts/dialog.tsx';
+import { labelOf, QueueLink } from '../parts/queue-name.tsx';
 import { PagedTable, Table } from '../parts/table.tsx';
 import { Moments } from '../parts/timeline.tsx';
 import { apiUrl, request } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { clipped, count, counted, duration, short } from '../state/format.ts';
+import { clipped, count, counted, duration, short, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { go, link } from '../state/router.ts';
 import { GroupState } from './groups.tsx';
@@ -53,7 +54,7 @@ function ResetOffsets({ group }: { group: string }): VNode {
           rows={preview.offsets.slice(0, 200)}
           keyOf={partitionKey}
           columns={[
-            { title: 'Partition', kind: 'wide', cell: partitionKey },
+            { title: 'Partition', kind: 'wide', cell: (row) => visible(`${labelOf(row)}-${row.partition}`) },
             { title: 'Now', kind: 'number', cell: ({ previous }) => count(previous) },
             { title: 'New', kind: 'number', cell: ({ offset }) => <b>{count(offset)}</b> },
             { title: 'Lag then', kind: 'number', cell: ({ lag }) => count(lag) },
@@ -97,7 +98,7 @@ function Lag({ group, oldestMs }: { group: Group; oldestMs: number }): VNode {
           keyOf={partitionKey}
           empty="The group has no assignments or commits."
           columns={[
-            { title: 'Topic', cell: ({ topic }) => <NameLink to="topics" name={topic} /> },
+            { title: 'Topic', cell: (row) => <QueueLink to="topics" of={row} /> },
             { title: 'Partition', kind: 'number', cell: ({ partition }) => partition },
             {
               title: 'Member',
@@ -162,9 +163,9 @@ function Members({ group }: { group: Group }): VNode {
             kind: 'wide',
             cell: ({ assignment }) => (
               <div class="wrap">
-                {assignment.map(({ topic, partitions }) => (
-                  <div key={topic}>
-                    <NameLink to="topics" name={topic} /> {clipped(partitions.join(', '), 300)}
+                {assignment.map((each) => (
+                  <div key={each.topic}>
+                    <QueueLink to="topics" of={each} /> {clipped(each.partitions.join(', '), 300)}
                   </div>
                 ))}
               </div>

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact';
 import { Badge, Card, Heading, Loaded, NameLink } from '../parts/basics.tsx';
 import { Sparkline } from '../parts/chart.tsx';
+import { QueueLink } from '../parts/queue-name.tsx';
 import { Pager, SearchBox, Table, useOffset } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
@@ -22,10 +23,12 @@ const COLUMNS: readonly Column<Api<'Groups'>['groups'][number]>[] = [
   { title: 'Protocol', cell: ({ type }) => type },
   {
     title: 'Topics',
-    cell: ({ topics }) => (
+    cell: ({ topicNames: topics }) => (
       <span class="list">
-        {topics.slice(0, 3).map((topic) => (
-          <NameLink key={topic} to="topics" name={topic} />
+        {topics.slice(0, 3).map((each) => (
+          <span key={each.topic}>
+            <QueueLink to="topics" of={each} />
+          </span>
         ))}
         {topics.length > 3 && `+${topics.length - 3}`}
       </span>

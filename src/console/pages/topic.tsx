@@ -23,7 +23,7 @@ export function headersOf(fields: Fields): Api<'Headers'> {
   return pairsOf('Headers', fields('headers')).map(([key, value]) => ({ key, value }));
 }
 
-function Produce({ topic }: { topic: string }): VNode {
+function Produce({ of }: { of: Named }): VNode {
   const produce = async (fields: Fields): Promise<string> => {
     const value = fields('tombstone') === '' ? fields('value') : null;
     const record = {
@@ -32,14 +32,14 @@ function Produce({ topic }: { topic: string }): VNode {
       partition: numberOf(fields('partition')),
       headers: headersOf(fields),
     };
-    const { results } = await request<Api<'Produced'>>(apiUrl(['topics', topic, 'records']), {
+    const { results } = await request<Api<'Produced'>>(apiUrl(['topics', of.topic, 'records']), {
       method: 'POST',
       body: { records: [record] },
     });
     return `Committed to partition ${results[0]?.partition} at offset ${results[0]?.offset}`;
   };
   return (
-    <Action label="Produce" title={`Produce to ${topic}`} primary submit="Send" onSubmit={produce}>
+    <Action label="Produce" title={`Produce to ${labelOf(of)}`} primary submit="Send" onSubmit={produce}>
       <Field label="Value" name="value" type="lines" />
       <div class="row">
         <Field label="Key" name="key" hint="none" />
@@ -70,18 +70,24 @@ export function DeleteTopic({ of, list }: { of: Named; list: string }): VNode {
   );
 }
 
-function AddPartitions({ topic: { topic, partitions } }: { topic: Api<'TopicSummary'> }): VNode {
+function AddPartitions({ topic }: { topic: Api<'TopicSummary'> }): VNode {
   const grow = async (fields: Fields): Promise<string> => {
-    await request(apiUrl(['topics', topic, 'partitions']), {
+    await request(apiUrl(['topics', topic.topic, 'partitions']), {
       method: 'POST',
       body: { partitions: numberOf(fields('partitions')) },
     });
-    return `${topic} now has ${fields('partitions')} partitions`;
+    return `${labelOf(topic)} now has ${fields('partitions')} partitions`;
   };
   return (
     <Action label="Add partitions" submit="Add" onSubmit={grow}>
       <p>The count can only increase, and keys will map to other partitions.</p>
-      <Field label="New partition count" name="partitions" type="number" initial={String(partitions + 1)} required />
+      <Field
+        label="New partition count"
+        name="partitions"
+        type="number"
+        initial={String(topic.partitions + 1)}
+        required
+      />
     </Action>
   );
 }
@@ -108,7 +114,7 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
           <>
             <DeleteTopic of={data} list="topics" />
             <AddPartitions topic={data} />
-            <Produce topic={name} />
+            <Produce of={data} />
           </>
         )}
       </Heading>

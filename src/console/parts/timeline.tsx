@@ -6,6 +6,7 @@ import { counted, time, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { Badge, Empty, Loaded } from './basics.tsx';
 import type { Tone } from './basics.tsx';
+import { labelOf } from './queue-name.tsx';
 
 export interface Moment {
   readonly time: number;
@@ -44,8 +45,9 @@ export function Moments({ moments, empty }: { moments: readonly Moment[]; empty:
 
 function subjectOf({ topics: [first], topicCount, partitionCount }: ClusterEvent): string {
   if (topicCount > 1) return `${counted(partitionCount, 'partition')} of ${counted(topicCount, 'topic')}`;
-  if (partitionCount > 4) return `${counted(partitionCount, 'partition')} of ${first?.topic}`;
-  return `${first?.topic}-${first?.partitions.join(', -')}`;
+  const name = first && labelOf(first);
+  if (partitionCount > 4) return `${counted(partitionCount, 'partition')} of ${name}`;
+  return `${name}-${first?.partitions.join(', -')}`;
 }
 
 function momentOf(event: ClusterEvent): Moment {
@@ -56,7 +58,7 @@ function momentOf(event: ClusterEvent): Moment {
     return {
       time: event.time,
       tone: 'plain',
-      text: `${topicCount === 1 ? `Topic ${topics[0]?.topic}` : counted(topicCount, 'topic')} ${reason}`,
+      text: `${topicCount === 1 ? `Topic ${topics[0] && labelOf(topics[0])}` : counted(topicCount, 'topic')} ${reason}`,
     };
   if (kind === 'node') {
     const [what, tone] = NODE_CHANGES[reason] ?? [reason, 'plain'];

@@ -21,6 +21,7 @@ import { REPORTS } from '../../peer-methods.ts';
 import { orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
+import { namesOf } from '../queue-calls.ts';
 import { Cluster, Count, Findings, input, Page, Reassignments, Timeline } from '../schemas/index.ts';
 
 const CHANGE_WAIT_MS = 2000;
@@ -82,14 +83,16 @@ const changes = endpoint({
   },
 });
 
-function shownEvent({ partitions, ...event }: TimelineEvent, only: string | undefined) {
+function shownEvent(call: ApiCall, { partitions, ...event }: TimelineEvent, only: string | undefined) {
   const topics = only === undefined ? [...partitions] : [[only, partitions.get(only) ?? []] as const];
   return {
     ...event,
     explanation: PARTITION_REASONS[event.reason] ?? null,
     partitionCount: topics.reduce((sum, [, indexes]) => sum + indexes.length, 0),
     topicCount: topics.length,
-    topics: topics.slice(0, 5).map(([topic, indexes]) => ({ topic, partitions: indexes.slice(0, 20) })),
+    topics: topics
+      .slice(0, 5)
+      .map(([topic, indexes]) => ({ ...namesOf(call, topic), partitions: indexes.slice(0, 20) })),
   };
 }
 
@@ -100,13 +103,14 @@ const events = endpoint({
   requires: onCluster('describe'),
   query: input({ topic: Type.Optional(Type.String()), limit: Page.limit }),
   returns: Timeline,
-  async handle({ timeline, query: { topic, limit } }) {
-    const all = (await timeline.events()).filter(({ partitions }) => topic === undefined || partitions.has(topic));
+  async handle(call) {
+    const { topic, limit } = call.query;
+    const all = (await call.timeline.events()).filter(({ partitions }) => topic === undefined || partitions.has(topic));
     return {
       events: all
         .slice(-limit)
         .reverse()
-        .map((event) => shownEvent(event, topic)),
+        .map((event) => shownEvent(call, event, topic)),
     };
   },
 });
@@ -127,7 +131,7 @@ const reassignments = endpoint({
       total: moves.length,
       bytes: sum('bytes'),
       copiedBytes: sum('copiedBytes'),
-      moves: moves.slice(0, MOVES_MAX),
+      moves: moves.slice(0, MOVES_MAX).map((move) => ({ ...move, ...namesOf(call, move.topic) })),
     };
   },
 });

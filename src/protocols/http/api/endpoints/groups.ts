@@ -10,6 +10,7 @@ import { REPORTS } from '../../peer-methods.ts';
 import { ApiError, orClientError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
+import { namesOf } from '../queue-calls.ts';
 import { Done, Group, Groups, input, Page, Rebalances, Search, Seek, Sought } from '../schemas/index.ts';
 import { parsePosition, selectPartitions } from './records.ts';
 
@@ -21,6 +22,10 @@ function onGroup(operation: Operation): Permission {
 
 function totalLag(lags: readonly PartitionLag[]): number {
   return lags.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
+}
+
+function withNames<Row extends { readonly topic: string }>(call: ApiCall, rows: readonly Row[]) {
+  return rows.map((row) => ({ ...row, ...namesOf(call, row.topic) }));
 }
 
 async function groupsOn(kafka: KafkaClient, coordinator: number) {
@@ -85,7 +90,11 @@ const list = endpoint({
       const progress = await orClientError(progressOf(kafka, row.group));
       return progress instanceof ClientError ? { ...unknown, error: progress.message } : { ...row, ...progress };
     });
-    return { total: all.length, groups, missingNodes: nodes.filter((_, at) => listed[at] instanceof ClientError) };
+    return {
+      total: all.length,
+      groups: groups.map((row) => ({ ...row, topicNames: row.topics.map((topic) => namesOf(call, topic)) })),
+      missingNodes: nodes.filter((_, at) => listed[at] instanceof ClientError),
+    };
   },
 });
 
@@ -100,7 +109,16 @@ const describe = endpoint({
       call.param('group'),
     );
     const partitions = await groupLag(call.kafka(), { group, members, protocolType });
-    return { group, state, protocolType, assignor, coordinator, members, lag: totalLag(partitions), partitions };
+    return {
+      group,
+      state,
+      protocolType,
+      assignor,
+      coordinator,
+      members: members.map((each) => ({ ...each, assignment: withNames(call, each.assignment) })),
+      lag: totalLag(partitions),
+      partitions: withNames(call, partitions),
+    };
   },
 });
 
@@ -150,7 +168,7 @@ const seek = endpoint({
     if (offsets.length === 0)
       throw new ApiError(404, `group ${group} has no committed offsets to move; set them with topic and to`);
     const failed = dryRun ? undefined : await orClientError(groups.commit(group, offsets));
-    if (failed === undefined) return { dryRun, offsets };
+    if (failed === undefined) return { dryRun, offsets: withNames(call, offsets) };
     throw failed.code === 'UNKNOWN_MEMBER_ID'
       ? new ApiError(409, `group ${group} has active members; stop its consumers first`)
       : failed;

@@ -1,6 +1,7 @@
 /** Schemas of the cluster's state, its timeline, reassignments, doctor findings and the caller's session. */
 import { Type } from '@sinclair/typebox';
 import { Count, MissingNodes, Nodes, nullable, oneOf, Rates, Time } from './parts.ts';
+import { QueueName } from './topics.ts';
 
 export const NodeSummary = Type.Object({
   role: Type.String({ description: 'In the metadata quorum.' }),
@@ -65,7 +66,7 @@ export const Timeline = Type.Object({
       unclean: Type.Boolean(),
       partitionCount: Count,
       topicCount: Count,
-      topics: Type.Array(Type.Object({ topic: Type.String(), partitions: Nodes }), {
+      topics: Type.Array(Type.Object({ ...QueueName.properties, partitions: Nodes }), {
         description: 'At most 5 topics, with at most 20 partitions each.',
       }),
     }),
@@ -78,7 +79,7 @@ export const Reassignments = Type.Object({
   copiedBytes: Count,
   moves: Type.Array(
     Type.Object({
-      topic: Type.String(),
+      ...QueueName.properties,
       partition: Count,
       target: Nodes,
       adding: Nodes,

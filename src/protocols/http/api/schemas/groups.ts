@@ -1,6 +1,7 @@
 /** Schemas of consumer groups, their lag, offset resets and rebalances. */
 import { Type } from '@sinclair/typebox';
 import { Count, input, MissingNodes, Name, Nodes, nullable, Time } from './parts.ts';
+import { QueueName } from './topics.ts';
 
 export const Groups = Type.Object({
   total: Count,
@@ -12,6 +13,7 @@ export const Groups = Type.Object({
       coordinator: Count,
       members: nullable(Count),
       topics: Type.Array(Type.String()),
+      topicNames: Type.Array(QueueName, { description: 'The same topics, with their own names.' }),
       lag: nullable(Count),
       error: nullable(Type.String(), 'Why the lag is unknown or incomplete.'),
     }),
@@ -31,13 +33,13 @@ export const Group = Type.Object({
       instance: nullable(Type.String()),
       clientId: Type.String(),
       host: Type.String(),
-      assignment: Type.Array(Type.Object({ topic: Type.String(), partitions: Nodes })),
+      assignment: Type.Array(Type.Object({ ...QueueName.properties, partitions: Nodes })),
     }),
   ),
   lag: Count,
   partitions: Type.Array(
     Type.Object({
-      topic: Type.String(),
+      ...QueueName.properties,
       partition: Count,
       offset: nullable(Count),
       end: nullable(Count, 'Null, like the lags, if the leader is unavailable.'),
@@ -63,7 +65,7 @@ export const Sought = Type.Object({
   dryRun: Type.Boolean(),
   offsets: Type.Array(
     Type.Object({
-      topic: Type.String(),
+      ...QueueName.properties,
       partition: Count,
       previous: nullable(Count),
       offset: Count,
