@@ -1,7 +1,7 @@
 /** Finds the topic behind a name that a user typed. A stored name always means itself. */
 import { QueueAdmin } from '../client/index.ts';
 import type { QueueDescription } from '../client/index.ts';
-import { invalidTopicName, queueOfTopic, topicOfQueue, topicOfQueueName } from '../cluster/metadata/index.ts';
+import { invalidTopicName, queueOfTopic, topicOfQueue } from '../cluster/metadata/index.ts';
 import { DEFAULT_VHOST } from '../cluster/metadata/routing/index.ts';
 import { queueNames } from '../operations/index.ts';
 import type { QueueNames } from '../operations/index.ts';
@@ -12,21 +12,20 @@ import { CliError, EXIT } from './exit-code.ts';
 
 const topicOf = (vhost: string, name: string): string => topicOfQueue(new NodeCrypto(), vhost, name);
 
-/** The name as it was given if no topic is behind it, so that the command reports it. */
+/** A valid topic name means itself, also if that topic is missing. So does a name with no topic behind it, which the command reports. */
 export async function storedTopic({ access }: CliContext, name: string): Promise<string> {
-  if (topicOfQueueName(name) === name) return name;
-  const topics = await access.topicNames();
-  return [name, topicOf(DEFAULT_VHOST, name)].find((topic) => topics.includes(topic)) ?? name;
+  if (invalidTopicName(name) === null) return name;
+  const topic = topicOf(DEFAULT_VHOST, name);
+  return (await access.topicNames()).includes(topic) ? topic : name;
 }
 
 /** Never looks in another virtual host than the one that was asked for: the command may be a purge. */
 export async function storedQueue(context: CliContext, name: string, vhost: string | undefined): Promise<string> {
-  if (vhost === undefined) {
-    const stored = await storedTopic(context, name);
-    if (invalidTopicName(stored) === null) return stored;
-  }
+  // A queue that a client names like an internal topic is stored under an escaped name.
+  if (vhost === undefined && invalidTopicName(name) === null && !name.startsWith('__')) return name;
   const topics = await context.access.topicNames();
-  if (topics.includes(name) && (await namesOfTopics(context, [name]))(name).vhost === vhost) return name;
+  if (topics.includes(name) && (await namesOfTopics(context, [name]))(name).vhost === (vhost ?? DEFAULT_VHOST))
+    return name;
   const topic = topicOf(vhost ?? DEFAULT_VHOST, name);
   if (topics.includes(topic)) return topic;
   throw await unknownQueue(context, topic, { displayName: name, vhost: vhost ?? DEFAULT_VHOST });

@@ -184,6 +184,31 @@ describe('names', () => {
     );
   });
 
+  it('are sorted by own name in the table, which marks what is paused', async () => {
+    expect((await cli('queue list --search _')).text).not.toContain('PAUSED');
+    await api.ok('POST /queues/q--a-3a1/pause');
+    const rows = (await cli('queue list --vhost /')).text.split('\n').slice(0, 4);
+    await api.ok('POST /queues/q--a-3a1/resume');
+    expect(rows.map((row) => row.replace(/ .* /, ' '))).toEqual(['QUEUE PAUSED', '__private no', 'a:1 yes', 'b no']);
+    expect((await json('queue list'))[0].name).toBe('b');
+  });
+
+  it('are in the responses about groups and the cluster', async () => {
+    const names = { topic: 'q--shop--orders', displayName: 'orders', vhost: 'shop' };
+    const sought = await api.ok('POST /groups/reader/offsets', { topic: names.topic, to: 'end' });
+    expect(sought.offsets).toMatchObject([names]);
+    expect((await api.ok('GET /groups')).groups).toMatchObject([{ topics: [names.topic], topicNames: [names] }]);
+    expect((await api.ok('GET /groups/reader')).partitions).toMatchObject([names]);
+    expect((await api.ok(`GET /cluster/events?topic=${names.topic}`)).events[0].topics).toMatchObject([names]);
+  });
+
+  it('do not make a missing topic stand for another one', async () => {
+    const context = { access: { topicNames: async () => ['q--q-2d-2da-2d3ab', 'q--__consumer_offsets'] } };
+    for (const name of ['q--a-3ab', '__consumer_offsets']) expect(await storedTopic(context, name)).toBe(name);
+    expect(await storedQueue(context, 'q--a-3ab', undefined)).toBe('q--a-3ab');
+    expect(await storedQueue(context, 'q--a-3ab', '/')).toBe('q--q-2d-2da-2d3ab');
+  });
+
   it('are never guessed', async () => {
     await expect(cli('queue delete orders')).rejects.toMatchObject({
       exitCode: 65,
@@ -231,6 +256,16 @@ describe('dead letters', () => {
     expect(await json('dlq redrive a:1')).toMatchObject({ redriven: 1, skipped: 0 });
     expect(await api.ok('POST /queues/graves/redrive', { origin: 'jobs' })).toMatchObject({ redriven: 0 });
     expect(await api.ok('POST /queues/graves/redrive', { origin: 'b' })).toMatchObject({ redriven: 12 });
+  });
+
+  it('from another virtual host have an origin that does not name a queue of /', async () => {
+    await cli('queue create orders.failed');
+    await api.ok('PATCH /topics/q--shop--orders/configs', {
+      'queue.dead.letter': 'topic',
+      'queue.dead.letter.topic': 'orders.failed',
+    });
+    await fail('q--shop--orders', ['x']);
+    expect((await cli('dlq show orders --vhost shop')).text).toContain(' q--shop--orders:0:0 ');
   });
 
   it('of a retry loop stay where they are when its other queue is redriven', async () => {
@@ -301,6 +336,7 @@ describe('dead letters', () => {
       queues: [],
       notes: [expect.stringContaining('hidden by ACLs')],
     });
+    expect(await seen('jobs/failures', ['read', 'jobs'])).toMatchObject({ groups: [], complete: false });
     expect(await seen('jobs/dead-letters', ['read', 'jobs'], ['describe', 'graves'])).toMatchObject({
       messages: [],
       notes: [expect.stringContaining('needs read')],

@@ -1,9 +1,11 @@
 /** `flotilla dlq list | show | redrive`: inspect dead letters, and send them back to where they came from. */
 import { ClientError, MessageAdmin, messageId, QueueAdmin } from '../../client/index.ts';
 import type { PeekedMessage } from '../../client/index.ts';
+import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
 import { MESSAGE_BATCH_MAX, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import { errorSummary, readDeadLetter } from '../../message/index.ts';
 import { deadLetterQueuesAmong, originFilter, queueLabel, queueNames } from '../../operations/index.ts';
+import type { QueueNames } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -78,6 +80,11 @@ async function lettersFrom(
   return found;
 }
 
+/** An id has no virtual host, so outside `/` the own name would mean another queue. */
+function originId(origin: Parameters<typeof messageId>[0] & QueueNames): string {
+  return messageId(origin.vhost === DEFAULT_VHOST ? { ...origin, topic: origin.displayName } : origin);
+}
+
 export async function showDeadLetters(
   context: CliContext,
   name: string,
@@ -102,7 +109,7 @@ export async function showDeadLetters(
     context.note(`flotilla: these are not dead letters; see \`flotilla dlq list\` for the dead-letter queues`);
   const rows = items.map(({ id, deadLetter }, at) => [
     id,
-    deadLetter === null ? null : messageId({ ...deadLetter.origin, topic: deadLetter.origin.displayName }),
+    deadLetter === null ? null : originId(deadLetter.origin),
     deadLetter?.group ?? null,
     deadLetter?.reason ?? null,
     deadLetter?.attempts ?? null,

@@ -12,7 +12,7 @@ import {
 import type { QueueDescription, QueueSource, SubscriptionCounts } from '../../client/index.ts';
 import { invalidTopicName } from '../../cluster/metadata/index.ts';
 import { DEFAULT_VHOST } from '../../cluster/metadata/routing/index.ts';
-import { matchesQueue, queueAccounting, queueLabel, queueNames } from '../../operations/index.ts';
+import { byQueueName, matchesQueue, queueAccounting, queueLabel, queueNames } from '../../operations/index.ts';
 import type { QueueAccounting, QueueFilter, QueueNames } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -142,19 +142,43 @@ function countCells({ ready, delayed, acquired, buried, consumers, oldestAgeMs }
   return [ready, delayed, acquired, buried, consumers, durationText(oldestAgeMs)];
 }
 
+function isPaused(queue: QueueDescription, subscription?: SubscriptionCounts): boolean {
+  return (subscription?.configs['queue.paused'] ?? queue.configs['queue.paused'])?.toLowerCase() === 'true';
+}
+
 export async function listQueues(context: CliContext, filter: QueueFilter = {}): Promise<void> {
   const all = (await new QueueAdmin(context.access.kafka).list()).map((each) => ({ ...each, ...namesOfQueue(each) }));
   const items = all.filter((each) => matchesQueue(each.name, each, { search: filter.search, vhost: filter.vhost }));
   for (const each of items)
     if (each.problem !== null) context.note(printable(`flotilla: no counts for ${queueLabel(each)}: ${each.problem}`));
   const hasVhosts = items.some(({ vhost }) => vhost !== DEFAULT_VHOST);
-  const rows = items.flatMap(({ displayName, vhost, partitions, subscriptions }) => {
-    const names = hasVhosts ? [displayName, vhost] : [displayName];
-    return subscriptions.length === 0
-      ? [[...names, null, partitions, ...COUNT_HEADERS.map(() => null)]]
-      : subscriptions.map((each) => [...names, each.group, partitions, ...countCells(each)]);
-  });
-  const headers = ['queue', ...(hasVhosts ? ['vhost'] : []), 'group', 'partitions', ...COUNT_HEADERS];
+  // JSON keeps the order of the stored names.
+  const lines = [...items]
+    .sort(byQueueName)
+    .flatMap((queue) =>
+      (queue.subscriptions.length === 0 ? [undefined] : queue.subscriptions).map((counts) => ({
+        queue,
+        counts,
+        paused: isPaused(queue, counts),
+      })),
+    );
+  const hasPaused = lines.some(({ paused }) => paused);
+  const rows = lines.map(({ queue, counts, paused }) => [
+    queue.displayName,
+    ...(hasVhosts ? [queue.vhost] : []),
+    counts?.group ?? null,
+    queue.partitions,
+    ...(counts === undefined ? COUNT_HEADERS.map(() => null) : countCells(counts)),
+    ...(hasPaused ? [paused ? 'yes' : 'no'] : []),
+  ]);
+  const headers = [
+    'queue',
+    ...(hasVhosts ? ['vhost'] : []),
+    'group',
+    'partitions',
+    ...COUNT_HEADERS,
+    ...(hasPaused ? ['paused'] : []),
+  ];
   await show(
     context,
     listing(items, all.length === 0 ? 'no queues' : `no match among ${counted(all.length, 'queue')}`, headers, rows),
