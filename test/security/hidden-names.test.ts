@@ -56,6 +56,10 @@ it.each([
   ...sourced('pause', 1),
   ...sourced('receive', { max: 1, waitMs: 0 }),
   ...sourced('settle', { ...ID, token: 1 }, { kind: 'ack' }),
+  ...['history', 'replay'].map((method) => [method, (topic) => alice.messages[method]({ topic }, { max: 1 })]),
+  ['dry run of a replay', (topic) => alice.messages.replay({ topic }, { max: 1, dryRun: true })],
+  ['erase', (topic) => alice.messages.eraseHistory({ topic })],
+  ['erase for a group', (topic) => alice.messages.eraseHistory({ topic, group: 'g' })],
   ['subscribe', (topic) => alice.queues.subscribe({ topic, group: 'g' }, 'latest')],
   ['unsubscribe', (topic) => alice.queues.unsubscribe({ topic, group: 'g' })],
   ['prepare', (topic) => alice.messages.prepare('g', topic, { value: null })],
@@ -99,3 +103,27 @@ it.each(['there', 'locked'])(
     expect((await rig.result(rig.admin.publish(exchange, ''))).message).toMatch(/limit|queue\.max/);
   },
 );
+
+it('each history call needs its own permissions', async () => {
+  const outcomes = {};
+  for (const operations of ['read', 'write', 'read write', 'delete']) {
+    const topic = `kept-${operations.replace(' ', '-')}`;
+    await rig.ok(rig.admin.queues.declare(topic, { configs: { 'queue.history': '1h' } }));
+    await rig.cluster.setAcls(operations.split(' ').map((operation) => acl(operation, 'topic', topic)));
+    const calls = {
+      history: () => alice.messages.history({ topic }, { max: 1 }),
+      dryRun: () => alice.messages.replay({ topic }, { max: 1, dryRun: true }),
+      replay: () => alice.messages.replay({ topic }, { max: 1, cursor: '0:0:9:9' }),
+      erase: () => alice.messages.eraseHistory({ topic }),
+    };
+    outcomes[operations] = [];
+    for (const [name, call] of Object.entries(calls))
+      if ((await rig.result(call())).code !== 'denied') outcomes[operations].push(name);
+  }
+  expect(outcomes).toEqual({
+    read: ['history', 'dryRun'],
+    write: [],
+    'read write': ['history', 'dryRun', 'replay'],
+    delete: ['erase'],
+  });
+});

@@ -9,10 +9,11 @@ const RELEASED = [
   'rocketmq-group rocketmq-commit rocketmq-committed rocketmq-await-reply rocketmq-reply',
   'rocketmq-pull rocketmq-extent rocketmq-at-time rocketmq-message rocketmq-search',
 ].flatMap((names) => names.split(' '));
+const ADDED = ['history-bounds', 'history-list', 'history-replay', 'history-erase', 'permits'];
 
 const JUNK = [null, 7, 'text', [], {}, { group: '' }, Buffer.from('bytes')];
 
-it('serves the released methods, whatever a peer sends to them', () =>
+it('serves the released and the added methods, whatever a peer sends to them', () =>
   tell({ settings: ['protocols=rocketmq'] }, async (stage) => {
     const { cluster } = stage;
     await stage.topic('jobs', { configs: { 'queue.mode': 'queue' } });
@@ -21,7 +22,7 @@ it('serves the released methods, whatever a peer sends to them', () =>
     const { node } = cluster.node(cluster.numbers().find((number) => number !== leader));
     const target = { topicId: node.image().topicsByName.get('jobs').id, partition: 0 };
     const unsupported = new Set<string>();
-    for (const name of RELEASED) {
+    for (const name of [...RELEASED, ...ADDED]) {
       for (const junk of JUNK) {
         const onEnd = ({ code }) => code === 'unsupported' && unsupported.add(name);
         const stream = node.rpc.streams.open(leader, { name }, junk, { onEnd }, target);
@@ -48,6 +49,7 @@ const CONSUMER = {
   reclaim: [RECEIPT],
   unsettled: [RECEIPT],
 };
+const FINISHED = { group: '', from: 0, to: 10 ** 14, causes: ['acked', 'deleted', 'purged'], max: 1 };
 /** A method, its request, and the commands that follow. */
 const SAMPLES = [
   ['read', { from: 0, max: 1, bytesMax: 1000 }],
@@ -75,6 +77,15 @@ const SAMPLES = [
     { kind: 'acquire', offset: 0 },
     { kind: 'adopt', receipt: RECEIPT },
     { kind: 'close', seen: [0], release: true, holdings: { held: [RECEIPT], settling: [RECEIPT], release: true } },
+  ],
+  ['history-bounds', { group: '' }],
+  ['history-list', { ...FINISHED, before: { time: 10 ** 14, offset: 0 }, bytesMax: 1000 }],
+  ['history-replay', { ...FINISHED, start: 0, end: 999, offsets: [0], again: true, dryRun: false }],
+  ['history-erase', { group: '' }],
+  [
+    'permits',
+    { group: 'g', partition: 1, term: 1, logEnd: 1 },
+    { received: 0, slots: 1, pending: 1, delivered: 1, returned: 1, wanted: 1 },
   ],
   ['routing-applied', 1],
   [
@@ -119,7 +130,8 @@ function* spoiled(value, isPart = false) {
 it.each(['queue', 'subscriptions'])('survives a well-formed request with a bad value, with queue.mode=%s', (mode) =>
   tell({ settings: ['protocols=rocketmq'] }, async (stage) => {
     const { cluster } = stage;
-    await stage.topic('jobs', { configs: { 'queue.mode': mode } });
+    const features = mode === 'queue' ? { 'queue.history': '1h' } : { 'queue.concurrency': '1000' };
+    await stage.topic('jobs', { configs: { 'queue.mode': mode, ...features } });
     await cluster.run(200);
     const leader = cluster.leader('jobs', 0);
     const { node } = cluster.node(cluster.numbers().find((number) => number !== leader));
