@@ -293,3 +293,15 @@ it('needs feature level 3, and purges nothing that it cannot erase', () =>
     await expect(cluster.wait(queue.purge({ eraseHistory: true }))).rejects.toThrow('feature level 3');
     expect(await cluster.wait(queue.counts())).toMatchObject({ ready: 1 });
   }));
+
+it('counts empty headers towards the size of a page and of a replayed batch', () =>
+  tell({ nodes: 1 }, async (stage) => {
+    const { cluster, rig, queue, run } = await withHistory(stage, '1h');
+    const { queues } = cluster.node(1).node;
+    const headers = Array.from({ length: 4000 }, () => ({ key: '', value: null }));
+    for (let index = 0; index < 3; index += 1) await run(queues.internal.publish('q', { value: null, headers }));
+    await run(queue.purge());
+    const { history } = rig.leader;
+    const filter = { from: 0, to: 10 ** 14, causes: ['purged'] };
+    expect((await run(history.list('', filter, { time: 10 ** 14, offset: 0 }, 9, 100_000))).messages).toHaveLength(1);
+  }));

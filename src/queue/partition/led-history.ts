@@ -28,6 +28,8 @@ import type { PartitionState } from './partition-state.ts';
 const FORGET_RUNS_MAX = 2000;
 const SCAN_RUNS_MAX = 5000;
 const REPLAY_BYTES_MAX = 512 << 10;
+/** Counted for each header, since an empty one takes space too. */
+const HEADER_BYTES = 16;
 const ERASE_WAIT_MS = 8000;
 const ERASE_POLL_MS = 100;
 /** Replayed batches are checked like those of this Produce version. */
@@ -50,7 +52,7 @@ type Copy = readonly [offset: number, record: Omit<NewRecord, 'timestamp'>];
 
 function bytesOf({ key, value, headers }: LogRecord): number {
   return headers.reduce(
-    (sum, each) => sum + each.key.length + (each.value?.length ?? 0),
+    (sum, each) => sum + HEADER_BYTES + each.key.length + (each.value?.length ?? 0),
     (key?.length ?? 0) + (value?.length ?? 0),
   );
 }
