@@ -240,6 +240,18 @@ it.each(['queue', 'none'])(
   },
 );
 
+it('copies messages that have deduplication ids into a queue', async () => {
+  const { internal } = cluster.simulation.node(1).node.queues;
+  const valueOf = async (call) => (await cluster.until(call)).value;
+  await valueOf(internal.declare('jobs'));
+  const value = Buffer.from('a');
+  await valueOf(internal.publish('jobs', { value, headers: [{ key: 'flotilla-dedupe-id', value }] }));
+  await run(copyTopic, 'jobs', 'saved', {});
+  await cluster.until(client.sleep(1000));
+  const copies = await valueOf(internal.peek({ topic: 'saved' }, { state: 'ready', max: 5 }));
+  expect(copies.map(({ headers }) => headers.map(({ key }) => key))).toEqual([['original-dedupe-id']]);
+});
+
 it('does not report the saved progress of a copy as a stuck consumer', async () => {
   await run(copyTopic, 't', 'u', { until: second(6) });
   const context = { ...open().context, attempt: (request) => request };

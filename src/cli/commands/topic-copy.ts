@@ -7,7 +7,7 @@ import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { ClientError, TransactionalProducer } from '../../client/index.ts';
 import type { KnownTopic, TransactionalRecord } from '../../client/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
-import { ADMIN_CLIENT_ID, isForwardedBatch } from '../../message/index.ts';
+import { ADMIN_CLIENT_ID, isForwardedBatch, spendDedupeId } from '../../message/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -132,7 +132,9 @@ async function runCopy(
   while (!reader.done && !state.interrupted) {
     const records = (await reader.poll()).flatMap((chunk) =>
       chunk.records.map((record): TransactionalRecord => {
-        const { key, value, headers, timestamp } = record;
+        const { key, value, timestamp } = record;
+        // A queue refuses a deduplication id in a transaction.
+        const headers = rules.isQueue ? spendDedupeId(record.headers) : record.headers;
         const copy = { topic: target, partition: route(chunk.partition, record), key, value, headers, timestamp };
         const rejected = rejection(copy, rules);
         if (rejected === null) return copy;
