@@ -1,7 +1,7 @@
 /** The owner of deduplication ids against a model, and the parts that it is made of. */
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../raft/index.ts';
-import { DedupeState, readDedupeEvent, writeDedupeEvent } from '../../src/queue/dedupe/index.ts';
+import { DedupeState, readDedupeEvent, RecentIds, writeDedupeEvent } from '../../src/queue/dedupe/index.ts';
 import { IdHash } from '../../src/queue/dedupe/id-hash.ts';
 import { IdLocator } from '../../src/queue/dedupe/id-locator.ts';
 import { IdOwner } from '../../src/queue/dedupe/id-owner.ts';
@@ -113,4 +113,10 @@ it('lets a late claim through unless its window overlaps, and never lets two deb
   expect(replaced).toEqual([[1, 7]]);
   failOver(1050);
   expect(replaced.slice(1)).toEqual([[1, 7]]);
+});
+
+it('tells ids that are not text apart in a temporary queue', () => {
+  const ids = new RecentIds();
+  const claim = (byte, offset) => ids.claim([{ key: 'flotilla-dedupe-id', value: Uint8Array.of(byte) }], offset, 0);
+  expect([200, 201, 200].map(claim)).toEqual([null, null, 'duplicate']);
 });

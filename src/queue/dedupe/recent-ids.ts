@@ -1,5 +1,5 @@
 /** Deduplication for a temporary queue, which lives in memory and so remembers only its most recent ids. */
-import { DEFAULT_DEDUPE_WINDOW_MS, readOptions } from '../../message/index.ts';
+import { DEFAULT_DEDUPE_WINDOW_MS, isDedupeId, readOptions } from '../../message/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { hashOf } from '../machine/index.ts';
 
@@ -10,8 +10,10 @@ export class RecentIds {
 
   /** Returns `duplicate`, or the offset of the debounced message that this one replaces, or null. */
   claim(headers: readonly RecordHeader[], offset: number, now: number): 'duplicate' | number | null {
-    const { dedupeId, debounce, dedupeWindow = DEFAULT_DEDUPE_WINDOW_MS } = readOptions(headers).options;
-    const key = hashOf(`${debounce === undefined} ${dedupeId}`);
+    const { debounce, dedupeWindow = DEFAULT_DEDUPE_WINDOW_MS } = readOptions(headers).options;
+    // An id is bytes. As UTF-8, different ones can read the same.
+    const id = Buffer.from(headers.findLast(isDedupeId)?.value ?? []).toString('latin1');
+    const key = hashOf(`${debounce === undefined} ${id}`);
     const earlier = this.#windows.get(key);
     const isOpen = earlier !== undefined && now < earlier.end;
     if (isOpen && debounce === undefined) return 'duplicate';
