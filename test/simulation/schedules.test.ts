@@ -1,5 +1,5 @@
 /** Schedules in the virtual cluster: exactly once across faults, missed runs, bad input, permissions, the CLI and the HTTP API. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
 import { deleteSchedule, listSchedules, setSchedule } from '../../src/cli/commands/schedule.ts';
@@ -137,6 +137,20 @@ it('waits for room in a full queue and for free space, and says why', async () =
   cluster.freeDisk(1);
   await cluster.until(() => timesOf('s').length >= 20);
   expect(timesOf('s').sort((left, right) => left - right)).toEqual(steps(nextRunAt, timesOf('s').length));
+});
+
+it('retries less often when many schedules are refused', async () => {
+  const { cluster, simulation, queue, run, watch } = await start({ maxLength: 1 });
+  await run(queue.send('full'));
+  await run(Promise.all(steps(0, 50, 1).map((n) => queue.schedule(`s${n}`, { every: '1h' }, 0))));
+  await cluster.advanceTime('1h');
+  await cluster.pass(2000);
+  const produce = vi.spyOn(simulation.replica(1, 'q', 0), 'produce');
+  await cluster.pass(2000);
+  expect(produce.mock.calls.length).toBeGreaterThan(0);
+  expect(produce.mock.calls.length).toBeLessThanOrEqual(110);
+  const timesOf = watch();
+  await cluster.until(() => steps(0, 50, 1).every((n) => timesOf(`s${n}`).length === 1));
 });
 
 it('is not moved by a republished, dead-lettered or redriven run', async () => {

@@ -25,6 +25,8 @@ import type { StoredSchedule } from './stored-schedule.ts';
 /** The wall clock can jump, so it is read again after this long. */
 const SLEEP_MS_MAX = 1000;
 const RETRY_MS = 500;
+/** Between two retries of any schedules. Planning an overdue cron run takes over a millisecond. */
+const RETRY_GAP_MS = 20;
 const INDEX_POLL_MS = 10;
 /** Bounds the cron arithmetic of one turn. */
 const ROUND_RUNS_MAX = 32;
@@ -66,6 +68,8 @@ export class Scheduler {
   readonly #loaded: Promise<void>;
   #turns: Promise<unknown>;
   #timer: Timer | null = null;
+  /** The monotonic time of the last retry that is planned. */
+  #retryAt = -Infinity;
 
   /** `onEnd` is called within a second after the leader has closed. */
   constructor(leader: QueueLeader, ports: SchedulerPorts, onEnd: () => void) {
@@ -212,7 +216,9 @@ export class Scheduler {
     if (leader.closed) return;
     this.#plan(entry);
     if (entry.lastRunAt === run.time) return this.#onEnqueued(entry, run);
-    entry.wakeAt = this.#now() + RETRY_MS;
+    const now = this.#ports.clock.now();
+    this.#retryAt = Math.max(now + RETRY_MS, this.#retryAt + RETRY_GAP_MS);
+    entry.wakeAt = this.#now() + Math.ceil(this.#retryAt - now);
     this.#block(entry, 'reason' in outcome ? outcome.reason : outcome.kind.replaceAll('-', ' '));
   }
 
