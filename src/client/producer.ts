@@ -14,7 +14,7 @@
 import { millis } from '../../raft/index.ts';
 import type { Timer } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
-import { readBatchFit } from '../message/index.ts';
+import { debouncedId, readBatchFit } from '../message/index.ts';
 import type { BatchFit } from '../message/index.ts';
 import { ClientError, refusal } from './client-error.ts';
 import type { KafkaClient } from './kafka-client.ts';
@@ -217,7 +217,10 @@ export class Producer {
     if (this.#closed !== null) return delivered(this.#closed);
     const count = this.#client.metadata.topics.get(record.topic)?.partitions.length ?? 0;
     const index =
-      record.partition ?? (count === 0 ? 0 : this.#partitioner.choose(record.topic, count, record.key, size));
+      record.partition ??
+      (count === 0
+        ? 0
+        : this.#partitioner.choose(record.topic, count, record.key ?? debouncedId(record.headers), size));
     if (index >= count) return delivered(refusal(3, `partition ${index} of topic ${record.topic}, which has ${count}`));
     const queue = this.#queueOf(record.topic, index);
     const { clock } = this.#client.ports;

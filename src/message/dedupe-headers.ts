@@ -9,6 +9,13 @@ export const DEDUPE_HEADERS: readonly string[] = [HEADERS.dedupeId, HEADERS.dedu
 
 export const isDedupeId = ({ key }: { readonly key: string }): boolean => key === HEADERS.dedupeId;
 
+const isDebounce = ({ key }: RecordHeader): boolean => key === HEADERS.debounce;
+
+/** Chooses the partition of a debounced message without a key. Only one log can tell which message of a burst was the last. */
+export function debouncedId(headers: readonly RecordHeader[] | undefined): Uint8Array | null {
+  return headers?.some(isDebounce) === true ? (headers.findLast(isDedupeId)?.value ?? null) : null;
+}
+
 /** The headers as a consumer or a forwarded copy gets them. Returns its input if there is no id. */
 export function spendDedupeId(headers: readonly RecordHeader[]): readonly RecordHeader[] {
   const id = headers.findLast(isDedupeId);

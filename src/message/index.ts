@@ -19,6 +19,7 @@ export type { MessageOptions } from './message-options.ts';
 export { deadLetterHeaders, originHeaders, readDeadLetter, readOrigin } from './origin.ts';
 export type { Origin } from './origin.ts';
 export {
+  debouncedId,
   DEDUPE_HEADERS,
   DEFAULT_DEDUPE_WINDOW_MS,
   isDedupeId,

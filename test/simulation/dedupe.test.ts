@@ -1,6 +1,7 @@
 /** Deduplication and debounce in simulated clusters: through the client, with the other features, and over the other protocols. */
 import { expect, it } from 'vitest';
 import { openClient } from '../../src/client/index.ts';
+import { optionHeaders } from '../../src/message/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
 import { serveApi } from './http-api-rig.ts';
 import { QueueRig, texts } from './queue-rig.ts';
@@ -104,6 +105,32 @@ it.each([1, 3])('delivers only the last debounced message, with %i partitions', 
     await cluster.run(500);
     await run(queue.send('next', { dedupeId: 'page', debounce: '1s' }));
     expect([await drain(queue), await finished('q', 'debounced')]).toEqual([['7'], 7]);
+  }),
+);
+
+it.each(['the client', 'the service'])('delivers the last of a burst of debounced messages from %s', (sender) =>
+  withClient({}, async ({ cluster, client, run, drain }) => {
+    const queue = await run(client.queue('q', { partitions: 4 }));
+    const { node } = cluster.node(1);
+    const options = { dedupeId: 'page', debounce: '1s' };
+    // The client leaves a partition after 64 KiB, and the service after one turn.
+    const values = upTo(4).map((n) => Buffer.alloc(64 << 10, `${n}`));
+    const publish = async (value) =>
+      (await node.queues.internal.publish('q', { value, headers: optionHeaders(options) })).value;
+    const burst = async () => {
+      const sends: Promise<unknown>[] = [];
+      for (const value of values) {
+        sends.push(sender === 'the client' ? queue.send(value, options) : publish(value));
+        if (sender === 'the service') await new Promise((done) => node.options.ports.clock.defer(done));
+      }
+      return Promise.all(sends);
+    };
+    for (const _round of upTo(3)) {
+      const sent = await run(burst());
+      await cluster.run(1000);
+      expect((await drain(queue)).map(([first]) => first)).toEqual(['3']);
+      expect(new Set(sent.map(({ partition }) => partition)).size).toBe(1);
+    }
   }),
 );
 

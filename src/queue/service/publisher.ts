@@ -2,6 +2,7 @@
 import { integerOf, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
+import { debouncedId } from '../../message/index.ts';
 import { MESSAGE_BYTES_MAX } from '../partition/publish-check.ts';
 import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
@@ -60,7 +61,7 @@ export class Publisher {
     if (topic === undefined) return Promise.resolve(queueError('not-found', `no queue or topic is named ${name}`));
     const publishers = this.#publishersOf(topic.id);
     const bytes = sizeOf(message);
-    const partition = message.partition ?? this.#choosePartition(topic, publishers, message.key ?? null);
+    const partition = message.partition ?? this.#choosePartition(topic, publishers, message);
     const refusal = this.#refuse(topic, partition, bytes);
     if (refusal !== null) return Promise.resolve(refusal);
     const publisher =
@@ -115,8 +116,9 @@ export class Publisher {
     return publishers.batchBytesMax;
   }
 
-  #choosePartition({ partitions }: Topic, publishers: TopicPublishers, key: Uint8Array | null): number {
+  #choosePartition({ partitions }: Topic, publishers: TopicPublishers, message: NewMessage): number {
     if (partitions.length === 1) return 0;
+    const key = message.key ?? debouncedId(message.headers);
     if (key !== null) return partitionOfKey(key, partitions.length);
     if (!publishers.isRotating) {
       const start = publishers.rotation + 1;
