@@ -20,7 +20,7 @@ import { pollMessages, settleMessages } from '../queue/queue-requests.ts';
 import type { QueueSource, Receipt, ReceivedMessage } from '../queue/queue-requests.ts';
 import { queueNode } from '../queue/queue-route.ts';
 import { Settler } from '../queue/settler.ts';
-import type { ConsumerSession, SettleOutcome } from '../queue/settler.ts';
+import type { ConsumerSession, Report, SettleOutcome } from '../queue/settler.ts';
 import { describeError, WorkerResults } from '../queue/worker-results.ts';
 import { BackgroundTask } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
@@ -63,6 +63,8 @@ interface Lease {
   readonly receivedAt: number;
   lockedAt: number;
   isRenewing: boolean;
+  /** A node has said so. The message's `lockLost` is also set when no node responds. */
+  isLost: boolean;
 }
 
 /** One of the `concurrency` loops that run handlers. */
@@ -236,7 +238,7 @@ export class QueueWorker extends BackgroundTask {
   #revoke(receipts: readonly Receipt[]): void {
     const keyOf = ({ partition, offset, token }: Receipt): string => `${partition}:${offset}:${token}`;
     const revoked = new Set(receipts.map(keyOf));
-    for (const { received, message } of this.#leases.values()) if (revoked.has(keyOf(received))) message.loseLock();
+    for (const lease of this.#leases.values()) if (revoked.has(keyOf(lease.received))) lose(lease);
   }
 
   #accept(messages: readonly ReceivedMessage[]): void {
@@ -245,7 +247,7 @@ export class QueueWorker extends BackgroundTask {
     [this.#waiting, this.#nextWaiting] = [this.#waiting.slice(this.#nextWaiting), 0];
     for (const received of messages) {
       const message = new HeldMessage(this.#plan.source.topic, received, this.#settleHeld);
-      const lease = { received, message, receivedAt: lockedAt, lockedAt, isRenewing: false };
+      const lease = { received, message, receivedAt: lockedAt, lockedAt, isRenewing: false, isLost: false };
       this.#leases.set(received, lease);
       this.#waiting.push(lease);
       this.#scheduleRenewal(received.lockMs);
@@ -291,7 +293,7 @@ export class QueueWorker extends BackgroundTask {
       if (!this.#leases.has(received)) continue;
       if (message.wasInterrupted) this.#return(received);
       else {
-        const report = hasFailed ? describeError(value) : this.#results.report(received, value);
+        const report = hasFailed ? describeError(value) : this.#resultOf(lease, value);
         this.#settle(
           received,
           hasFailed ? 'retry' : 'ack',
@@ -312,15 +314,22 @@ export class QueueWorker extends BackgroundTask {
     return tracer === null ? handler(message) : tracer.process(source, message, () => handler(message));
   }
 
+  /** A job that this worker has lost gets no result from it: the node would take that for the late result of an acknowledged job. */
+  #resultOf(lease: Lease | undefined, value: unknown, given?: Report): Report | undefined {
+    if (lease === undefined || lease.isLost) return undefined;
+    return given ?? this.#results.report(lease.received, value);
+  }
+
   /** For the calls of a handler, which may also come after its job was settled. */
   readonly #settleHeld: Settle = (receipt, action, durationMs, done, report) => {
-    if (action === 'renew' && report !== undefined && !this.#leases.has(receipt)) return done('stale');
+    const lease = this.#leases.get(receipt);
+    if (action === 'renew' && report !== undefined && lease === undefined) return done('stale');
     this.#settle(
       receipt,
       action,
       durationMs,
       done,
-      report ?? (action === 'ack' ? this.#results.report(receipt, undefined) : undefined),
+      action === 'ack' ? this.#resultOf(lease, undefined, report) : report,
     );
   };
 
@@ -369,9 +378,14 @@ export class QueueWorker extends BackgroundTask {
     this.#settle(lease.received, 'renew', undefined, (outcome) => {
       lease.isRenewing = false;
       if (outcome === 'ok') lease.lockedAt = this.#now();
-      else if (!(outcome instanceof ClientError) && this.#leases.has(lease.received)) lease.message.loseLock();
+      else if (!(outcome instanceof ClientError) && this.#leases.has(lease.received)) lose(lease);
     });
   }
+}
+
+function lose(lease: Lease): void {
+  lease.isLost = true;
+  lease.message.loseLock();
 }
 
 /** A topic that stays unknown for a whole call timeout was deleted. */

@@ -23,7 +23,7 @@ import type { JobOutcome, Report } from './report-record.ts';
 
 /** Of one outcome with results, all of which is decoded to read one of them. */
 const OUTCOME_RESULTS_MAX = 512;
-/** While `queue.results.ms` is not set, a job that failed is remembered this long, for the first caller of `result()`. */
+/** While `queue.results.ms` is not set, a job that failed or was cancelled while it ran is remembered this long, for the first caller of `result()`. */
 const FAILURE_MS = 10_000;
 /** Beyond this, failures that nobody reported get no error. That takes a consumer that is lost with thousands of messages. */
 const UNWRITTEN_BYTES_MAX = 256 << 10;
@@ -110,12 +110,14 @@ export class ReportWriter implements TransitionObserver {
     if (this.#reported.size > 0 && cause === 'acked') return this.#addResults(first, last);
     if (this.#isWithheld) return;
     const mayHaveFailed = cause !== 'acked' && (this.#hasUnwrittenErrors || !this.#stored.reports.isEmpty);
-    const keepMs = this.#keepMs(mayHaveFailed ? FAILURE_MS : 0);
+    const isCancelled = cause === 'deleted' && this.#host.policy().hasRequeues === true;
+    const keepMs = this.#keepMs(mayHaveFailed || isCancelled ? FAILURE_MS : 0);
     if (keepMs === 0) return;
     const isSet = this.#keepMs(0) > 0;
     for (const run of this.#stored.state.runs(first, last)) {
       const ending = { cause: run.state === 'forwarding' ? run.cause : cause, attempts: run.attempts };
-      if (isSet || ending.cause === 'attempts' || ending.cause === 'rejected')
+      const wasRunning = isCancelled && run.state === 'acquired';
+      if (isSet || wasRunning || ending.cause === 'attempts' || ending.cause === 'rejected')
         this.#addOutcome(run.first, run.last, ending, keepMs, null);
     }
   }
