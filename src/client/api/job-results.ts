@@ -74,6 +74,8 @@ export async function getJob(
 }
 
 interface Caller {
+  /** From the first response. A new queue of the same name uses the same job ids again. */
+  topicId?: string;
   resolve(result: unknown): void;
   reject(error: unknown): void;
 }
@@ -90,6 +92,10 @@ interface PartitionWaits {
   /** The wait times of the polls that are running. */
   readonly polls: Set<number>;
 }
+
+/** A topic that stays unknown for a whole call timeout was deleted. */
+const isOutage = (error: unknown): boolean =>
+  error instanceof ClientError && error.retriable && error.code !== 'UNKNOWN_TOPIC_OR_PARTITION';
 
 /** Lends a client with its own connections. */
 export type WithPoller = <T>(poll: (poller: KafkaClient) => Promise<T>) => Promise<T>;
@@ -153,7 +159,8 @@ export class ResultWaiter {
       try {
         await this.#ask(partition, batch, batch.size === MESSAGE_BATCH_MAX ? SHORT_WAIT_MS : lane);
       } catch (error) {
-        for (const { callers } of batch.values()) for (const caller of callers) caller.reject(error);
+        if (isOutage(error)) await this.#kafka.sleep(SHORT_WAIT_MS);
+        else for (const { callers } of batch.values()) for (const caller of callers) caller.reject(error);
       }
       polls.delete(lane);
       for (const [offset, job] of batch) {
@@ -166,7 +173,9 @@ export class ResultWaiter {
 
   async #ask(partition: number, batch: ReadonlyMap<number, Awaited>, waitMs: number): Promise<void> {
     const { resultsMs, messages } = await this.#withPoller((poller) =>
-      getJobs(poller, this.#source, partition, [...batch.keys()], this.#areKept ? waitMs : 0),
+      getJobs(poller, this.#source, partition, [...batch.keys()], this.#areKept ? waitMs : 0, (id) =>
+        this.#checkTopic(batch, id),
+      ),
     );
     for (const found of messages) {
       const job = batch.get(found.offset);
@@ -174,6 +183,17 @@ export class ResultWaiter {
     }
     this.#areKept = resultsMs > 0;
     if (!this.#areKept) await this.#keepResults(resultsMs);
+  }
+
+  #checkTopic(batch: ReadonlyMap<number, Awaited>, topicId: string): void {
+    for (const { callers } of batch.values())
+      for (const caller of callers)
+        if ((caller.topicId ??= topicId) !== topicId)
+          caller.reject(
+            new ClientError('refused', `${this.#source.topic} was deleted with the job`, {
+              code: 'RESOURCE_NOT_FOUND',
+            }),
+          );
   }
 
   #settle(awaited: Awaited, job: Job, isUnknown: boolean): void {

@@ -20,6 +20,8 @@ export const messageGet = {
   },
   response: {
     ...STATUS,
+    /** Of the topic when the request arrived, also with an error. Zero if there was none. */
+    topicId: 'uuid',
     /** The value of `queue.results.ms`. */
     resultsMs: 'int64 = -1',
     /** Times are -1 where they do not apply. `timestamp` is -1 without content. `errors` is a JSON list. */

@@ -1,5 +1,5 @@
 /** The errors, results and progress that QueueSettle carries, and MessageGet, which reads them. */
-import { API_TABLE, MESSAGE_BATCH_MAX, QUEUE_LIMITS, REPORT_SUPPORT } from '../../../../kafka-wire/index.ts';
+import { API_TABLE, MESSAGE_BATCH_MAX, QUEUE_LIMITS, REPORT_SUPPORT, ZERO_UUID } from '../../../../kafka-wire/index.ts';
 import { readErrorReport, REPORT_LIMITS } from '../../../../message/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { resultsMsOf } from '../../../../queue/index.ts';
@@ -48,11 +48,12 @@ export function messageGetHandler(broker: QueueBroker): ApiHandler {
   return apiHandler(API_TABLE.messageGet, async (request, { caller }) => {
     const { topic, partition, offsets } = request;
     const waitMs = request.waitMs < 0 ? null : request.waitMs;
+    const topicId = broker.image().topicsByName.get(topic)?.id ?? ZERO_UUID;
     const jobs =
       outOfRange('waitMs', request.waitMs, -1, QUEUE_LIMITS.waitMs) ??
       outOfRange('the number of offsets', offsets.length, 1, waitMs === null ? 1 : MESSAGE_BATCH_MAX) ??
       (await broker.queues.as(caller, 'MessageGet').jobs(sourceOf(request), partition, { offsets, waitMs }));
-    if (jobs.kind === 'error') return respond({ ...statusOf(broker, topic, jobs), messages: [] });
+    if (jobs.kind === 'error') return respond({ ...statusOf(broker, topic, jobs), topicId, messages: [] });
     const messages = jobs.value.jobs.map(({ message, errors, dueAt, finishedAt, ...job }) => ({
       ...(message ?? NO_CONTENT),
       ...job,
@@ -60,6 +61,6 @@ export function messageGetHandler(broker: QueueBroker): ApiHandler {
       finishedAt: finishedAt ?? -1,
       errors: errors.length === 0 ? null : JSON.stringify(errors),
     }));
-    return respond({ ...NO_ERROR, resultsMs: jobs.value.resultsMs ?? -1, messages });
+    return respond({ ...NO_ERROR, topicId, resultsMs: jobs.value.resultsMs ?? -1, messages });
   });
 }
