@@ -3,7 +3,7 @@
  *
  * A handler's value leaves the process only while the queue keeps results, which each response from a node tells. The first
  * `result()` turns that on, and its job may finish before the worker hears of it. So the worker remembers the small values of its
- * last jobs, without serializing them, and then acknowledges those jobs again with their results.
+ * last jobs, and then acknowledges those jobs again with their results.
  */
 import { droppedReport, encodeReport, errorDetails } from '../../message/index.ts';
 import type { ErrorDetails } from '../../message/index.ts';
@@ -19,6 +19,7 @@ const FIELD_BYTES = 64;
 const POOL_BYTES = 64 << 10;
 /** Partition, offset, token and time. */
 const FIELDS = 4;
+const UNFIT = Symbol('unfit');
 
 /** Takes whatever was thrown. */
 export function describeError(error: unknown): ErrorDetails {
@@ -42,34 +43,41 @@ function resultReport(value: unknown): Uint8Array {
 
 /**
  * Subtracts the size of a value from `room`. It stops below 0, so a huge or circular value costs no more than a small one.
- * Only plain data fits: another object may hold a socket or a file until it is collected, as a `Response` does.
+ * An instance of a class fits only `withInstances`, and only if its fields are all of its JSON form.
  */
-function roomAfter(value: unknown, room: number): number {
+function roomAfter(value: unknown, room: number, withInstances: boolean): number {
   if (typeof value === 'string') return room - value.length;
   if (typeof value === 'function') return -1;
   if (typeof value !== 'object' || value === null) return room;
   if (ArrayBuffer.isView(value)) return value.buffer.byteLength > POOL_BYTES ? -1 : room - value.byteLength;
   let left = room;
   if (Array.isArray(value)) {
-    for (let at = 0; at < value.length && left >= 0; at += 1) left = roomAfter(value[at], left - FIELD_BYTES);
+    for (let at = 0; at < value.length && left >= 0; at += 1)
+      left = roomAfter(value[at], left - FIELD_BYTES, withInstances);
     return left;
   }
   const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null)
-    return Object.prototype.toString.call(value) === '[object Date]' ? room : -1;
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
+    const tag = Object.prototype.toString.call(value);
+    if (tag === '[object Date]') return room;
+    if (!withInstances || tag !== '[object Object]' || 'toJSON' in value) return -1;
+  }
   for (const key in value) {
     const field = Object.getOwnPropertyDescriptor(value, key);
-    left = left < FIELD_BYTES || field?.get !== undefined ? -1 : roomAfter(field?.value, left - FIELD_BYTES);
+    left =
+      left < FIELD_BYTES || field?.get !== undefined ? -1 : roomAfter(field?.value, left - FIELD_BYTES, withInstances);
     if (left < 0) break;
   }
   return left;
 }
 
-function isSmall(value: unknown): boolean {
+/** The value or a copy, or {@link UNFIT}. An instance is copied, because its private fields may hold a socket or much memory. */
+function remembered(value: unknown): unknown {
   try {
-    return roomAfter(value, RECENT_BYTES) >= 0;
+    if (roomAfter(value, RECENT_BYTES, false) >= 0) return value;
+    return roomAfter(value, RECENT_BYTES, true) >= 0 ? JSON.parse(JSON.stringify(value)) : UNFIT;
   } catch {
-    return false;
+    return UNFIT;
   }
 }
 
@@ -90,13 +98,14 @@ export class WorkerResults {
   /** Undefined while the queue keeps no results. */
   report({ partition, offset, token }: Receipt, value: unknown): Uint8Array | undefined {
     if (this.#areKept) return resultReport(value);
-    if (value !== undefined && !isSmall(value)) return undefined;
+    const kept = remembered(value);
+    if (kept === UNFIT) return undefined;
     const at = this.#next * FIELDS;
     this.#receipts[at] = partition;
     this.#receipts[at + 1] = offset;
     this.#receipts[at + 2] = token;
     this.#receipts[at + 3] = this.#now();
-    this.#values[this.#next] = value;
+    this.#values[this.#next] = kept;
     this.#next = (this.#next + 1) % RECENT_JOBS;
     return undefined;
   }
