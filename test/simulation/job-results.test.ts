@@ -1,6 +1,7 @@
 /** The errors, results and progress of jobs, through `flotilla/client` in a simulated cluster. */
 import { expect, it } from 'vitest';
 import {
+  AdminClient,
   JobError,
   KafkaClient,
   openClient,
@@ -9,6 +10,8 @@ import {
   settleMessages,
 } from '../../src/client/index.ts';
 import { WorkerResults } from '../../src/client/queue/worker-results.ts';
+import { propertiesOf } from '../../src/protocols/amqp/record-mapping.ts';
+import { fromRecord } from '../../src/protocols/rocketmq/message.ts';
 import { serveApi } from './http-api-rig.ts';
 import { QueueRig } from './queue-rig.ts';
 import { tell } from './story.ts';
@@ -56,6 +59,95 @@ it('resolves the first result() on a plain queue, even if another process has fi
     });
     const later = await run(queue.send(6));
     expect(await run(queue.result(later, { timeout: 200 }))).toEqual({ half: 3 });
+  });
+});
+
+it('resolves the first result() to an instance of a class', async () => {
+  class Receipt {
+    id = 7;
+  }
+  await story({}, async ({ client, run, pass }) => {
+    const queue = await run(client.queue('q'));
+    queue.work(() => ({ receipt: new Receipt() }));
+    const sent = await run(queue.send('job'));
+    await pass(500);
+    expect(await run(queue.result(sent))).toEqual({ receipt: { id: 7 } });
+  });
+});
+
+it.each([
+  ['at once', undefined, 0, { name: 'JobError', state: 'removed' }],
+  ['much later', undefined, 20_000, { code: 'RESOURCE_NOT_FOUND' }],
+  ['after keepResults', '1s', 3000, { code: 'RESOURCE_NOT_FOUND' }],
+])('gives no result to a cancelled job whose handler returns %s', async (_, keepResults, delayMs, expected) => {
+  await story({}, async ({ cluster, client, run, pass, failure }) => {
+    const queue = await run(client.queue('q', { keepResults }));
+    let finish = null;
+    queue.work(() => new Promise((resolve) => (finish = resolve)));
+    const sent = await run(queue.send('job'));
+    await cluster.until(() => finish !== null, 5000, 'the handler starts');
+    await run(queue.cancel(sent, { running: true }));
+    if (delayMs > 0) await pass(delayMs);
+    finish('done');
+    await pass(100);
+    expect(await failure(queue.result(sent))).toMatchObject(expected);
+  });
+});
+
+it('does not end a wait with the result of a job in a new queue of the same name', async () => {
+  await story({}, async ({ client, connect, run, pass }) => {
+    const queue = await run(client.queue('q', { keepResults: '1h' }));
+    const sent = await run(queue.send('alice'));
+    const waiting = queue.result(sent).catch((error) => error);
+    await pass(300);
+    const other = connect('other');
+    await run(new AdminClient(other.kafka).deleteTopic('q'));
+    const again = await run(other.queue('q', { keepResults: '1h' }));
+    const second = await run(again.send('bob'));
+    again.work((job) => job.text());
+    expect(second.id).toBe(sent.id);
+    expect(await run(waiting)).toMatchObject({
+      code: 'RESOURCE_NOT_FOUND',
+      message: expect.stringContaining('deleted'),
+    });
+    expect(await run(queue.result(second))).toBe('bob');
+  });
+});
+
+it('waits for a result through an outage that is longer than the call timeout', async () => {
+  await story({}, async ({ cluster, client, run, pass }) => {
+    const queue = await run(client.queue('q', { keepResults: '1h' }));
+    const waiting = queue.result(await run(queue.send('job')), { timeout: '1h' }).catch((error) => error);
+    cluster.kill(1);
+    await pass(client.kafka.callTimeoutMs + 10_000);
+    cluster.startDead();
+    queue.work(() => 'done');
+    expect(await run(waiting)).toBe('done');
+  });
+});
+
+it('gives a dead letter no header that the last release refuses to send, or that AMQP and RocketMQ show', async () => {
+  await story({}, async ({ client, run, failure }) => {
+    const config = { 'max.message.bytes': '1000' };
+    const letters = await run(client.queue('letters', { config }));
+    const queue = await run(client.queue('q', { maxAttempts: 1, deadLetterTopic: 'letters', config }));
+    queue.work(() => Promise.reject(new Error('x'.repeat(2000))));
+    await failure(queue.result(await run(queue.send('job')), { timeout: '20s' }));
+    const [letter] = await run(letters.peek());
+    expect(letter.deadLetter.error.name).toBe('Error');
+    // That client throws for any `flotilla-` header that it does not know.
+    expect(Object.keys(letter.headers).filter((name) => name.startsWith('flotilla-'))).toEqual(
+      [
+        'forward-id',
+        'origin-topic',
+        'origin-partition',
+        'origin-offset',
+        'dead-letter-reason',
+        'dead-letter-attempts',
+      ].map((name) => `flotilla-${name}`),
+    );
+    const record = { key: null, value: null, headers: letter.rawHeaders, timestamp: 0, attempts: 1 };
+    expect([propertiesOf(record, []).headers, fromRecord(record).properties.size]).toEqual([undefined, 0]);
   });
 });
 
@@ -172,14 +264,14 @@ it('gives a dead letter the error of each attempt, and a redriven message starts
       message: expect.stringMatching(/^two\nlines é+\.\.\.$/),
     });
     expect(Buffer.byteLength(deadLetter.error.stack)).toBeLessThanOrEqual(4096);
-    expect(headers['flotilla-dead-letter-error']).toMatch(/^TypeError: two lines é/);
+    expect(headers['x-flotilla-error']).toMatch(/^TypeError: two lines é/);
     await run(queue.redrive());
     const [again] = await run(queue.receive({ wait: '5s' }));
-    expect([
-      again.deadLetter,
-      again.headers['flotilla-dead-letter-errors'],
-      (await run(queue.get(again.id))).errors,
-    ]).toEqual([null, undefined, []]);
+    expect([again.deadLetter, again.headers['x-flotilla-errors'], (await run(queue.get(again.id))).errors]).toEqual([
+      null,
+      undefined,
+      [],
+    ]);
   });
 });
 

@@ -7,6 +7,7 @@ import {
   DURATION_MAX_MS,
   HEADER_PREFIX,
   HEADERS,
+  HISTORY_HEADERS,
   ROUTING_HEADER_PREFIX,
   textHeader,
   USER_ID_HEADER,
@@ -133,7 +134,7 @@ function propertyValue(name: PropertyName, value: Buffer): Buffer | number | big
 
 function isHidden(key: string): boolean {
   if (key.startsWith(HEADER_PREFIX)) return !SHOWN_OPTIONS.includes(key);
-  return key === TYPES_HEADER || key.startsWith(ROUTING_HEADER_PREFIX);
+  return key === TYPES_HEADER || key.startsWith(ROUTING_HEADER_PREFIX) || HISTORY_HEADERS.includes(key);
 }
 
 function deathField({ count, reason, queue, time, exchange, routingKeys: keys, ttlMs }: Death): Field {

@@ -14,6 +14,7 @@ import {
   DEFAULT_PRIORITY,
   HEADER_PREFIX,
   HEADERS,
+  HISTORY_HEADERS,
   readOptions,
   textHeader,
 } from '../../message/index.ts';
@@ -134,7 +135,7 @@ function textOf(value: Uint8Array): string {
 function propertyOf(header: string): string | null {
   const mapped = PROPERTY_OF_HEADER.get(header);
   if (mapped !== undefined) return mapped;
-  if (header.startsWith(HEADER_PREFIX) || SEPARATORS.test(header)) return null;
+  if (header.startsWith(HEADER_PREFIX) || HISTORY_HEADERS.includes(header) || SEPARATORS.test(header)) return null;
   return header.startsWith(ESCAPE) ? header.slice(ESCAPE.length) : header;
 }
 
