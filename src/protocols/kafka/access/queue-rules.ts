@@ -1,4 +1,5 @@
 /** What Flotilla's queue requests require. The queue service checks again, and ends a consumer whose permission is revoked. */
+import { ZERO_UUID } from '../../../kafka-wire/index.ts';
 import type { Operation, RequestAccess } from '../../../security/index.ts';
 import { check, whole } from './rule.ts';
 import type { Denial, Rules } from './rule.ts';
@@ -40,7 +41,7 @@ export const QUEUE_RULES = {
   queueReceive: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
   queueSettle: whole(checkRead, (denial) => ({ ...denial, results: [] })),
   queuePeek: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
-  messageGet: whole(checkRead, (denial) => ({ ...denial, messages: [] })),
+  messageGet: whole(checkRead, (denial) => ({ ...denial, topicId: ZERO_UUID, messages: [] })),
   /** A list leaves out the topics and groups that the caller may not describe. */
   queueDescribe: whole(
     ({ topic }, access) => (topic === null ? null : check(access, 'describe', 'topic', topic)),
