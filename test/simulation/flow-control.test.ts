@@ -66,6 +66,22 @@ describe('a rate limit', () => {
     expect(peak(seen.starts, 1000)).toBeLessThanOrEqual(40);
   });
 
+  it('counts the jobs that a stopping worker interrupts, but not those that it never started', async () => {
+    const { cluster, queue, fill } = await start({ rateLimit: { max: 5, per: '1h' } });
+    await fill(20);
+    let starts = 0;
+    const untilAborted = ({ signal }) => {
+      starts += 1;
+      return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+    };
+    for (let round = 0; round < 4; round += 1) {
+      const worker = queue.work(untilAborted, { concurrency: 2 });
+      await cluster.pass(300);
+      await cluster.until(worker.stop({ timeout: 0 }));
+    }
+    expect(starts).toBe(5);
+  });
+
   it('serves a receive without a wait on every partition, and ends when it is removed', async () => {
     const { cluster, client, queue, fill } = await start({ partitions: 3, rateLimit: { max: 9, per: '1h' } });
     await fill(12, (index) => `${index % 2}`);

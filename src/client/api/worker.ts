@@ -223,8 +223,9 @@ export class QueueWorker extends BackgroundTask {
     for (const received of unstarted) this.#return(received);
   }
 
-  #return(received: ReceivedMessage): void {
-    this.#settle(received, 'return', undefined, () => undefined);
+  /** A job that was started keeps counting against a rate limit. */
+  #return(received: ReceivedMessage, wasStarted = false): void {
+    this.#settle(received, 'return', wasStarted ? 0 : undefined, () => undefined);
   }
 
   #returnSurplus(prefetch: number): void {
@@ -291,7 +292,7 @@ export class QueueWorker extends BackgroundTask {
       slot.message = null;
       this.#prefetch.finished(received.value?.length ?? 0);
       if (!this.#leases.has(received)) continue;
-      if (message.wasInterrupted) this.#return(received);
+      if (message.wasInterrupted) this.#return(received, true);
       else {
         const report = hasFailed ? describeError(value) : this.#resultOf(lease, value);
         this.#settle(

@@ -163,7 +163,7 @@ export class Transitions {
         continue;
       }
       this.locks.delete(offset);
-      if (settlement.kind === 'return') this.onReturned?.(token);
+      if (settlement.kind === 'return' && settlement.wasStarted !== true) this.onReturned?.(token);
       if (offset !== range.last + 1) {
         flush();
         range.first = offset;

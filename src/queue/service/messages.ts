@@ -79,6 +79,8 @@ export type Settlement =
       readonly priority?: number;
       /** The consumer never saw it, so it was no attempt. */
       readonly uncounted?: boolean;
+      /** With `uncounted`: its handler had started after all, so it still counts against a rate limit. */
+      readonly wasStarted?: boolean;
       /** False: it is redelivered, but does not count towards the delivery limit. Needs feature level 3. */
       readonly failed?: boolean;
     }

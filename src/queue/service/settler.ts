@@ -40,7 +40,8 @@ function engineSettlement(settlement: Settlement): engine.Settlement {
   if (settlement.kind === 'ack' && settlement.withholdsResult === true) return WITHHOLDING_ACK;
   if (settlement.kind === 'ack') return settlement.mayLinger === true ? LINGERING_ACK : ACK;
   if (settlement.kind !== 'release') return settlement;
-  if (settlement.uncounted === true) return { kind: 'return' };
+  if (settlement.uncounted === true)
+    return settlement.wasStarted === true ? { kind: 'return', wasStarted: true } : { kind: 'return' };
   if (settlement.failed === false) return settlement;
   return settlement.delayMs === undefined && settlement.priority === undefined ? { kind: 'retry' } : settlement;
 }

@@ -20,6 +20,7 @@ type SettleResponse = Encodable<typeof API_TABLE.queueSettle.schema.response>;
 const SESSIONS_MAX = 20_000;
 const INT32_MAX = 0x7fff_ffff;
 const WORKER_ACK: Settlement = { kind: 'ack', mayLinger: true };
+const INTERRUPTED: Settlement = { kind: 'release', delayMs: 0, uncounted: true, wasStarted: true };
 const WITHHOLDING_ACK: Settlement = { ...WORKER_ACK, withholdsResult: true };
 
 /** Null for an unknown action or a duration out of range. */
@@ -27,7 +28,7 @@ function settlementOf({ action, durationMs }: SettleRequest['settlements'][numbe
   if (durationMs < -1 || durationMs > DURATION_MAX_MS) return null;
   const kind = SETTLE_ACTIONS[action];
   if (kind === undefined) return null;
-  if (kind === 'return') return RETURN;
+  if (kind === 'return') return durationMs < 0 ? RETURN : INTERRUPTED;
   if (kind === 'retry') return durationMs < 0 ? { kind: 'release' } : { kind: 'release', delayMs: durationMs };
   return kind === 'renew' && durationMs > 0 ? { kind, lockMs: durationMs } : { kind };
 }
