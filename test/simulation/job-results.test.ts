@@ -275,6 +275,18 @@ it('gives a dead letter the error of each attempt, and a redriven message starts
   });
 });
 
+it.each(['retry', 'bury'])('redrives a dead-letter queue that has no ready message after a %s', async (action) => {
+  await story({}, async ({ client, run, pass }) => {
+    const queue = await run(client.queue('q'));
+    await run(queue.send('job'));
+    await run((await run(queue.receive()))[0].reject());
+    await pass(1000);
+    const letters = await run(client.queue('q.dlq'));
+    await run((await run(letters.receive()))[0][action]({ delay: '1h' }));
+    expect(await run(letters.redrive())).toEqual({ redriven: 1, skipped: 0 });
+  });
+});
+
 it('keeps the last ten errors, and the latest progress, of each subscription', async () => {
   await story({}, async ({ cluster, client, run }) => {
     const topic = await run(client.fanout('t'));

@@ -1,13 +1,13 @@
 /** `queue.redrive`: moves dead letters back, whether it is called on their origin or on the queue that holds them. */
-import { HEADERS, readDeadLetter } from '../../message/index.ts';
+import { HEADERS } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import { MessageAdmin } from '../queue/message-admin.ts';
-import { QueueAdmin } from '../queue/queue-admin.ts';
 import type { SubscriptionCounts } from '../queue/queue-admin.ts';
 import { sourceName } from '../queue/queue-requests.ts';
 import type { QueueSource } from '../queue/queue-requests.ts';
 import { checkOptions, integer, text } from './arguments.ts';
+import { peek } from './peek.ts';
 import type { RedriveOptions, RedriveResult } from './queue-types.ts';
 
 const STEP_MAX = 1000;
@@ -23,8 +23,8 @@ function originFilter({ topic, group }: QueueSource): string {
 
 async function holdsDeadLetters(kafka: KafkaClient, source: QueueSource): Promise<boolean> {
   if (source.group !== undefined) return false;
-  const [next] = await new QueueAdmin(kafka).peek(source, { state: 'ready', max: 1 });
-  return next !== undefined && readDeadLetter(next.headers) !== null;
+  const [next] = await peek(kafka, source, { max: 1 });
+  return next !== undefined && next.deadLetter !== null;
 }
 
 function deadLetterQueuesOf(
