@@ -5,6 +5,7 @@
  *
  * What was acknowledged must be read back; first occurrences rise; an idempotent producer leaves each number once.
  */
+import assert from 'node:assert/strict';
 import type { Producer } from 'kafkajs';
 import type { ReadRecord } from './stock-client.ts';
 import { kafkaOf } from './stock-client.ts';
@@ -13,7 +14,9 @@ import { until } from './deadline.ts';
 export class NumberedProducer {
   readonly #topic: string;
   readonly #partitions: number;
-  readonly #producer: Producer;
+  readonly #create: () => Producer;
+  /** The last one is in use. */
+  readonly #producers: Producer[] = [];
   readonly #acknowledged: number[];
   #lanes: Promise<void>[] = [];
   #stopping = false;
@@ -23,11 +26,8 @@ export class NumberedProducer {
   constructor(brokers: readonly string[], topic: string, partitions: number, idempotent: boolean) {
     this.#topic = topic;
     this.#partitions = partitions;
-    this.#producer = kafkaOf(brokers).producer({
-      idempotent,
-      maxInFlightRequests: idempotent ? 1 : 5,
-      allowAutoTopicCreation: false,
-    });
+    this.#create = () =>
+      kafkaOf(brokers).producer({ idempotent, maxInFlightRequests: idempotent ? 1 : 5, allowAutoTopicCreation: false });
     this.#acknowledged = Array.from({ length: partitions }, () => 0);
   }
 
@@ -44,7 +44,7 @@ export class NumberedProducer {
   }
 
   async start(): Promise<void> {
-    await this.#producer.connect();
+    await this.#connect();
     this.#lastAck = performance.now();
     this.#lanes = Array.from({ length: this.#partitions }, (_, partition) => this.#lane(partition));
   }
@@ -60,17 +60,32 @@ export class NumberedProducer {
   async stop(): Promise<void> {
     this.#stopping = true;
     await Promise.all(this.#lanes);
-    await this.#producer.disconnect();
+    for (const producer of this.#producers) await producer.disconnect();
+  }
+
+  async #connect(): Promise<void> {
+    const producer = this.#create();
+    await producer.connect();
+    this.#producers.push(producer);
+  }
+
+  /**
+   * If its seed connection closes during a metadata refresh, kafkajs 2.2 gives one broker another's id. From then on it resolves the
+   * sends to that broker with an empty list, and has sent no record. Only a new producer recovers.
+   */
+  async #send(partition: number, number: number): Promise<void> {
+    const messages = [{ partition, key: String(partition), value: String(number) }];
+    const send = () => this.#producers.at(-1)?.send({ topic: this.#topic, acks: -1, messages });
+    if ((await send())?.length === 1) return;
+    console.log(`${this.#topic}-${partition}: kafkajs resolved record ${number} without an offset; reconnecting`);
+    await this.#connect();
+    assert.equal((await send())?.length, 1, 'a produce response without the partition');
   }
 
   /** A failed send ends the lane: retries are the client's matter, and it has been given enough. */
   async #lane(partition: number): Promise<void> {
     for (let number = 0; !this.#stopping; number += 1) {
-      await this.#producer.send({
-        topic: this.#topic,
-        acks: -1,
-        messages: [{ partition, key: String(partition), value: String(number) }],
-      });
+      await this.#send(partition, number);
       const now = performance.now();
       this.#gapMs = Math.max(this.#gapMs, now - this.#lastAck);
       this.#lastAck = now;
