@@ -177,13 +177,13 @@ export const API_TABLE = {
   halfPrepare: whole(halfPrepare),
   halfDecide: whole(halfDecide),
   halfCheckBacks: whole(halfCheckBacks),
+  messageGet: whole(messageGet),
   scheduleSet: whole(scheduleSet),
   scheduleDelete: whole(scheduleDelete),
   scheduleList: whole(scheduleList),
   queueHistory: whole(queueHistory),
   queueReplay: whole(queueReplay),
   queueEraseHistory: whole(queueEraseHistory),
-  messageGet: whole(messageGet),
   queueDuplicates: whole(queueDuplicates),
 } as const satisfies { readonly [name: string]: ServedApi };
 

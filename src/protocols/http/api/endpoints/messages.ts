@@ -52,7 +52,7 @@ export function shown<Message extends StoredMessage, More>(
   messages: readonly Message[],
   more: (message: Message) => More,
   topic = call.param('topic'),
-) {
+): { messages: (ReturnType<typeof recordJson> & More)[] } {
   accountOf(call).charge(
     'consumer_byte_rate',
     messages.reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0),
