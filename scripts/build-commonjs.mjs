@@ -23,7 +23,6 @@ async function buildLog(target, options) {
     entryPoints: [`${LOG_ENTRY}.ts`],
     outfile,
     minifyIdentifiers: true,
-    // Node prints the line of an uncaught error.
     lineLimit: 200,
     sourcemap: 'external',
     // It also prints the name of the error's class.
@@ -50,8 +49,8 @@ export async function buildCommonJs(root, options, logPlugins) {
     entryPoints: ENTRIES.map((entry) => `${entry}.ts`),
     outbase: root,
     outdir: target,
-    minifyWhitespace: false,
-    minifySyntax: false,
+    // Node prints the line of an uncaught error.
+    lineLimit: 200,
     sourcemap: false,
   });
   writeFileSync(join(target, 'package.json'), '{"type":"commonjs"}\n');
