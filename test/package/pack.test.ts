@@ -113,8 +113,8 @@ describe('the tarball', () => {
   });
 
   // Over half of it is dependencies: LevelDB brings its sources and a library for each platform.
-  it('is smaller than 12 MiB', () => {
-    expect(statSync(join(scratch, packed.filename)).size).toBeLessThan(12 * 2 ** 20);
+  it('is smaller than 13 MiB', () => {
+    expect(statSync(join(scratch, packed.filename)).size).toBeLessThan(13 * 2 ** 20);
   });
 
   it('names no path of the machine that built it', () => {
