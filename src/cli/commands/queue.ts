@@ -153,15 +153,13 @@ export async function listQueues(context: CliContext, filter: QueueFilter = {}):
     if (each.problem !== null) context.note(printable(`flotilla: no counts for ${queueLabel(each)}: ${each.problem}`));
   const hasVhosts = items.some(({ vhost }) => vhost !== DEFAULT_VHOST);
   // JSON keeps the order of the stored names.
-  const lines = [...items]
-    .sort(byQueueName)
-    .flatMap((queue) =>
-      (queue.subscriptions.length === 0 ? [undefined] : queue.subscriptions).map((counts) => ({
-        queue,
-        counts,
-        paused: isPaused(queue, counts),
-      })),
-    );
+  const lines = [...items].sort(byQueueName).flatMap((queue) =>
+    (queue.subscriptions.length === 0 ? [undefined] : queue.subscriptions).map((counts) => ({
+      queue,
+      counts,
+      paused: isPaused(queue, counts),
+    })),
+  );
   const hasPaused = lines.some(({ paused }) => paused);
   const rows = lines.map(({ queue, counts, paused }) => [
     queue.displayName,
