@@ -75,6 +75,11 @@ export class SimConnection implements Connection, PipeReader {
     return this.#state === 'closed';
   }
 
+  /** Closed, and nothing is left to send: a kernel retransmits the last bytes and the end of the stream after the close. */
+  get isFinished(): boolean {
+    return this.gone && (this.#out?.isWireEmpty ?? true);
+  }
+
   /** Gives the connection its handler, once, in the turn in which it is announced. */
   attach(handler: ConnectionHandler): void {
     assert(this.#handler === null, 'a connection has one handler');

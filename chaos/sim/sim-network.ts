@@ -249,7 +249,7 @@ export class SimNetwork {
     const open = new Set<SimConnection>();
     for (const connection of this.#connections) {
       if (concerns(connection)) connection.wake();
-      if (!connection.gone) open.add(connection);
+      if (!connection.isFinished) open.add(connection);
     }
     this.#connections = open;
   }
@@ -257,7 +257,7 @@ export class SimNetwork {
   #remember(...ends: readonly SimConnection[]): void {
     for (const end of ends) this.#connections.add(end);
     if (this.#connections.size % 256 === 0) {
-      this.#connections = new Set([...this.#connections].filter((connection) => !connection.gone));
+      this.#connections = new Set([...this.#connections].filter((connection) => !connection.isFinished));
     }
   }
 

@@ -100,6 +100,10 @@ export class Pipe {
     this.#share = parts.chance.fraction();
   }
 
+  get isWireEmpty(): boolean {
+    return this.#wire.length === 0;
+  }
+
   cutAfter(bytes: number, how: CutKind): void {
     this.#cutAfter = bytes;
     this.#cutKind = how;

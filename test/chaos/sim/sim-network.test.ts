@@ -17,6 +17,21 @@ describe('partitions', () => {
     expect(seen.server.join('')).toBe('one two three');
   });
 
+  test('a close that meets a blocked link comes after the heal, even if another link heals first', async () => {
+    for (const seed of [1, 2, 3, 4]) {
+      const { world, a, b, client, network, seen } = await connected(seed);
+      network.partition([a], [b]);
+      client.destroy();
+      await world.runFor(100);
+      network.unblock(b, a);
+      await world.runFor(100);
+      expect(seen.server).toEqual([]);
+      network.unblock(a, b);
+      await world.runFor(100);
+      expect(seen.server).toEqual(['closed: ended']);
+    }
+  });
+
   test('a one-way block stops one direction only', async () => {
     const { world, a, b, client, server, network, seen } = await connected(1);
     network.block(a, b);
