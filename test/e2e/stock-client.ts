@@ -132,18 +132,23 @@ export async function readAll(
     ends.filter(({ high }) => Number(high) > 0).map(({ partition, high }) => [partition, Number(high)]),
   );
   const records: ReadRecord[] = [];
+  const seen = new Set<string>();
   if (missing.size === 0) return records;
   await withConsumer(brokers, `read-${topic}-${process.pid}-${performance.now()}`, async (consumer) => {
     await consumer.subscribe({ topic, fromBeginning: true });
     await consumer.run({
       eachBatch: ({ batch }) => {
         for (const { offset, key, value } of batch.messages) {
-          records.push({
+          const record = {
             partition: batch.partition,
             offset: Number(offset),
             key: key?.toString() ?? null,
             value: value?.toString() ?? null,
-          });
+          };
+          // A consumer that rejoins its group reads again from its last commit. Another record at the same offset is kept.
+          const identity = JSON.stringify(record);
+          if (!seen.has(identity)) records.push(record);
+          seen.add(identity);
         }
         if (Number(batch.lastOffset()) + 1 >= (missing.get(batch.partition) ?? 0)) missing.delete(batch.partition);
         return Promise.resolve();
