@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { isCordoned } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
-import { applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
+import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
 import { decideCreateTopics, delayTopicOf } from './decide-topic.ts';
 import { partitionCreated } from './topic-placement.ts';
@@ -47,9 +47,9 @@ function impliedRecords(
   if (change.kind === 'delete-vhost') return inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic));
   if (change.kind !== 'set-policy' && change.kind !== 'delete-policy') return [];
   const after = applyRouting(image.routing, change);
-  return inVhost(change.vhost).flatMap((queue) =>
-    configRecords(image, queue, queueConfigs(after, queue, image.featureLevel)),
-  );
+  return inVhost(change.vhost)
+    .filter(affectedByPolicies(image.routing.vhosts, after.vhosts))
+    .flatMap((queue) => configRecords(image, queue, queueConfigs(after, queue, image.featureLevel)));
 }
 
 /** Applies the arguments of existing queues that only the new feature level honours. */

@@ -71,7 +71,7 @@ export function judgeRouting(image: MetadataImage, command: ChangeRouting): Rout
     case 'set-policy':
       return judgePolicy(image, change.vhost, change.policy);
     case 'delete-policy':
-      return table.vhosts.get(change.vhost)?.some(({ name }) => name === change.name) ? 'apply' : 'unchanged';
+      return table.vhosts.get(change.vhost)?.byName.has(change.name) ? 'apply' : 'unchanged';
     case 'declare-exchange':
       return judgeExchange(image, change.exchange);
     case 'delete-exchange':
@@ -97,12 +97,25 @@ function admit({ routing: table }: MetadataImage, vhost: string, bytes: number):
 }
 
 function judgePolicy(image: MetadataImage, vhost: string, policy: routing.Policy): RoutingVerdict {
-  const policies = image.routing.vhosts.get(vhost) ?? [];
-  const existing = policies.find(({ name }) => name === policy.name);
+  const policies = image.routing.vhosts.get(vhost);
+  if (policies === undefined) return unknownVhost(vhost);
+  const existing = policies.byName.get(policy.name);
   if (existing !== undefined && routing.canonical({ ...existing }) === routing.canonical({ ...policy }))
     return 'unchanged';
-  if (existing === undefined && policies.length >= LIMITS.policiesPerVhost)
+  const others = policies.without(policy.name);
+  const complexMax = LIMITS.complexPoliciesPerVhost;
+  if (others.byName.size >= LIMITS.policiesPerVhost)
     return refuse('full', `a vhost has at most ${LIMITS.policiesPerVhost} policies`);
+  if (others.byName.size >= complexMax && image.featureLevel < FeatureLevel.V3)
+    return refuse(
+      'full',
+      `a vhost has at most ${complexMax} policies below feature level 3: run \`flotilla cluster upgrade\``,
+    );
+  if (others.complexCount >= complexMax && !routing.isPlainPattern(policy.pattern))
+    return refuse(
+      'full',
+      `a vhost has at most ${complexMax} policies whose pattern has more than text, dots and anchors: use one like ^orders$`,
+    );
   return admit(image, vhost, routing.sizeOf(policy));
 }
 

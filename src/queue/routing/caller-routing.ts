@@ -83,7 +83,9 @@ export class CallerRouting implements api.Routing {
     const vhosts = this.#parts.access.allows('describe', 'cluster')
       ? [...this.#parts.context.image().routing.vhosts]
       : [];
-    const all = vhosts.flatMap(([owner, policies]) => policies.map((policy) => ({ ...policy, vhost: owner })));
+    const all = vhosts.flatMap(([owner, policies]) =>
+      [...policies.byName.values()].map((policy) => ({ ...policy, vhost: owner })),
+    );
     return sorted(all, vhost, ({ name }) => name);
   }
 

@@ -98,7 +98,7 @@ export class NodeRouting implements RoutingService {
         void owner.close();
         onEnd?.(unknownVhost(owner.vhost));
       }
-      this.#parts.keepers.onPolicies();
+      this.#parts.keepers.onPolicies(before);
     }
     this.#parts.temporaries.onTable(before, table);
   }

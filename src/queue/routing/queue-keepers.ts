@@ -1,6 +1,7 @@
 /** The keepers of the queues that this node leads, and the calls that reach a queue's keeper from any node. */
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { queueSettings } from '../../cluster/metadata/routing/index.ts';
+import { affectedByPolicies, queueSettings } from '../../cluster/metadata/routing/index.ts';
+import type { RoutingTable } from '../../cluster/metadata/routing/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { ServerListener, ServerStream } from '../../replication/rpc/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
@@ -52,8 +53,13 @@ export class QueueKeepers {
     return ok(total);
   }
 
-  onPolicies(): void {
-    for (const subscription of this.#context.engine.subscriptions()) this.#review(subscription);
+  onPolicies(before: RoutingTable): void {
+    const { vhosts, queues } = this.#context.image().routing;
+    const isAffected = affectedByPolicies(before.vhosts, vhosts);
+    for (const subscription of this.#context.engine.subscriptions()) {
+      const entry = queues.get(subscription.partition.id.topic);
+      if (entry !== undefined && isAffected(entry)) this.#review(subscription);
+    }
   }
 
   #review(subscription: Subscription): void {

@@ -127,7 +127,7 @@ export function writeRouting({ version, vhosts, exchanges, queues, bindings }: R
   const changes: RoutingChange[] = [];
   for (const [vhost, policies] of vhosts) {
     changes.push({ kind: 'create-vhost', vhost });
-    for (const policy of policies) changes.push({ kind: 'set-policy', vhost, policy });
+    for (const policy of policies.byName.values()) changes.push({ kind: 'set-policy', vhost, policy });
   }
   for (const exchange of exchanges.values()) changes.push({ kind: 'declare-exchange', exchange });
   for (const queue of queues.values()) changes.push({ kind: 'declare-queue', queue });

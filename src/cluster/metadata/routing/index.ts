@@ -1,5 +1,6 @@
 /** Public API of the routing table: its entries, what their arguments and policies mean, and which changes are valid. */
 export * from './ignored.ts';
+export { affectedByPolicies, isPlainPattern } from './policy-set.ts';
 export { DEFAULT_LOCK_MS, isQuorum } from './settings.ts';
 export { exchangeSettings, policyOfExchange, policyOfQueue, queueConfigs, queueSettings } from './settings.ts';
 export type { QueueSettings } from './settings.ts';

@@ -74,13 +74,7 @@ interface DelayedRetry {
 }
 
 function policyOf(table: RoutingTable, vhost: string, name: string, targets: readonly string[]): Policy | null {
-  let best: Policy | null = null;
-  for (const policy of table.vhosts.get(vhost) ?? []) {
-    const applies = policy.applyTo === 'all' || targets.includes(policy.applyTo);
-    if (applies && policy.priority > (best?.priority ?? -Infinity) && new RegExp(policy.pattern).test(name))
-      best = policy;
-  }
-  return best;
+  return table.vhosts.get(vhost)?.find(name, targets) ?? null;
 }
 
 export const isQuorum = (given: Arguments): boolean => given['x-queue-type'] === 'quorum';

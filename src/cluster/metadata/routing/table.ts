@@ -1,5 +1,6 @@
 /** The routing table in the metadata image, and how changes apply to it. A change copies only the paths that it touches. */
 import { PersistentMap } from '../persistent-map.ts';
+import { PolicySet } from './policy-set.ts';
 import type { ArgumentValue, Binding, DeclaredQueue, Exchange, ExchangeType, Policy, RoutingChange } from './types.ts';
 
 export const DEFAULT_VHOST = '/';
@@ -13,7 +14,7 @@ export interface RoutingTable {
   /** The sum of {@link sizeOf} over policies, exchanges, queues and bindings. */
   readonly bytes: number;
   /** Each virtual host with its policies. */
-  readonly vhosts: PersistentMap<readonly Policy[]>;
+  readonly vhosts: PersistentMap<PolicySet>;
   /** By {@link exchangeKey}, without the built-in ones. */
   readonly exchanges: PersistentMap<Exchange>;
   /** By topic name. */
@@ -39,7 +40,7 @@ const BUILT_IN: ReadonlyMap<string, ExchangeType> = new Map([
 
 export function emptyRouting(): RoutingTable {
   const empty = PersistentMap.from<never>();
-  const vhosts = PersistentMap.from<readonly Policy[]>([[DEFAULT_VHOST, []]]);
+  const vhosts = PersistentMap.from([[DEFAULT_VHOST, PolicySet.EMPTY]]);
   return {
     version: 0,
     bytes: 0,
@@ -113,14 +114,14 @@ export function withoutTemporaryQueues(table: RoutingTable, node: number, incarn
 function applyChange(draft: Draft, change: RoutingChange): void {
   switch (change.kind) {
     case 'create-vhost':
-      draft.vhosts = draft.vhosts.with(change.vhost, draft.vhosts.get(change.vhost) ?? []);
+      draft.vhosts = draft.vhosts.with(change.vhost, draft.vhosts.get(change.vhost) ?? PolicySet.EMPTY);
       return;
     case 'delete-vhost':
       return deleteVhost(draft, change.vhost);
     case 'set-policy':
-      return replacePolicy(draft, change.vhost, change.policy.name, [change.policy]);
+      return replacePolicy(draft, change.vhost, change.policy.name, change.policy);
     case 'delete-policy':
-      return replacePolicy(draft, change.vhost, change.name, []);
+      return replacePolicy(draft, change.vhost, change.name, null);
     case 'declare-exchange':
       draft.exchanges = draft.exchanges.with(exchangeKey(change.exchange.vhost, change.exchange.name), change.exchange);
       draft.bytes += sizeOf(change.exchange);
@@ -140,12 +141,11 @@ function applyChange(draft: Draft, change: RoutingChange): void {
   }
 }
 
-function replacePolicy(draft: Draft, vhost: string, name: string, added: readonly Policy[]): void {
-  const before = draft.vhosts.get(vhost) ?? [];
-  const after = [...before.filter((policy) => policy.name !== name), ...added];
-  for (const policy of before) draft.bytes -= sizeOf(policy);
-  for (const policy of after) draft.bytes += sizeOf(policy);
-  draft.vhosts = draft.vhosts.with(vhost, after);
+function replacePolicy(draft: Draft, vhost: string, name: string, added: Policy | null): void {
+  const policies = draft.vhosts.get(vhost) ?? PolicySet.EMPTY;
+  const old = policies.byName.get(name);
+  draft.bytes += (added === null ? 0 : sizeOf(added)) - (old === undefined ? 0 : sizeOf(old));
+  draft.vhosts = draft.vhosts.with(vhost, added === null ? policies.without(name) : policies.with(added));
 }
 
 function deleteVhost(draft: Draft, vhost: string): void {
@@ -154,7 +154,7 @@ function deleteVhost(draft: Draft, vhost: string): void {
   for (const { topic } of [...draft.queues.values()].filter(isInside)) deleteQueue(draft, topic);
   for (const { name } of [...draft.exchanges.values()].filter(isInside))
     removeExchange(draft, exchangeKey(vhost, name));
-  for (const policy of draft.vhosts.get(vhost) ?? []) draft.bytes -= sizeOf(policy);
+  for (const policy of draft.vhosts.get(vhost)?.byName.values() ?? []) draft.bytes -= sizeOf(policy);
   draft.vhosts = draft.vhosts.without(vhost);
 }
 

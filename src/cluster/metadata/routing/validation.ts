@@ -11,7 +11,9 @@ export const ROUTING_LIMITS = {
   /** Of one set of arguments, as JSON. */
   argumentsBytes: 16 << 10,
   vhosts: 1000,
-  policiesPerVhost: 256,
+  policiesPerVhost: 20_000,
+  /** Of those whose pattern is not plain. Below feature level 3, of all. */
+  complexPoliciesPerVhost: 256,
   /** Of all entries, as JSON. */
   tableBytes: 16 << 20,
 } as const;

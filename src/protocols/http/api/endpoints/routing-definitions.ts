@@ -148,7 +148,7 @@ export class RoutingImport {
   #policy({ vhost = this.#defaultVhost, name, pattern, priority = 0, ...item }: Item<'policies'>, field: string): Step {
     const definition = argumentsOf(field, item.definition);
     const policy: Policy = { name, pattern, priority, applyTo: item['apply-to'] ?? 'all', definition };
-    const exists = this.#image.routing.vhosts.get(vhost)?.some((each) => each.name === name) === true;
+    const exists = this.#image.routing.vhosts.get(vhost)?.byName.has(name) === true;
     const isRepeated = this.#policies.has(`${vhost}\0${name}`);
     this.#policies.add(`${vhost}\0${name}`);
     const apply = (): Promise<RoutingResult> => routingOf(this.#call).setPolicy(vhost, policy);
