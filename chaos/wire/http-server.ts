@@ -1,5 +1,5 @@
 /** The admin port of a simulated node, with the HTTP API. Requests arrive on the streams of `framed-streams.ts`. */
-import { adminPort } from '../../src/node/admin-port.ts';
+import { httpPorts } from '../../src/node/admin-port.ts';
 import type { ClusterNode } from '../../src/node/cluster-node.ts';
 import type {
   BodyProgress,
@@ -9,11 +9,16 @@ import type {
   HttpSocket,
 } from '../../src/platform/ports/index.ts';
 import * as api from '../../src/protocols/http/api/index.ts';
+import type { HttpPorts } from '../../src/protocols/http/index.ts';
 import { framedHttp2 } from './framed-streams.ts';
 import { HTTP_PORT } from './http-client.ts';
 
 export function adminAnswerer(node: ClusterNode): HttpAnswerer {
-  return adminPort(node, {
+  return httpAnswerers(node).admin;
+}
+
+export function httpAnswerers(node: ClusterNode): HttpPorts {
+  return httpPorts(node, {
     isReady: () => true,
     openFileLimit: () => 65_536,
     faultController: null,

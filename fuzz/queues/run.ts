@@ -11,7 +11,7 @@ import type { Random } from '../../raft/index.ts';
 import { findCoordinator, QueueAdmin } from '../../src/client/index.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { errorName } from '../../src/kafka-wire/index.ts';
-import { adminPort } from '../../src/node/admin-port.ts';
+import { httpPorts } from '../../src/node/admin-port.ts';
 import { queueAccounting } from '../../src/operations/index.ts';
 import * as api from '../../src/protocols/http/api/index.ts';
 import { QUEUE_INDEX_DIRECTORY } from '../../storage/index.ts';
@@ -183,7 +183,7 @@ class QueueFuzz {
     node: number,
     { method, route, target, body }: Extract<Request, { kind: 'http' }>,
   ): Promise<[string, string, unknown]> {
-    const serve = adminPort(present(this.cluster.node(node), `node ${node}`).node, {
+    const { admin: serve } = httpPorts(present(this.cluster.node(node), `node ${node}`).node, {
       isReady: () => true,
       openFileLimit: () => 65_536,
       faultController: null,

@@ -1,6 +1,5 @@
-/** Puts together what a node serves on its admin port: the status routes, and on first use the HTTP API and the console. */
+/** Puts together what a node serves over HTTP: the status routes, and on first use the APIs and the console. */
 import { Buffer } from 'node:buffer';
-import type { HttpAnswerer } from '../platform/ports/index.ts';
 import type * as Api from '../protocols/http/api/index.ts';
 import {
   adminRoutes,
@@ -11,6 +10,7 @@ import {
   serveRoutes,
   trackConnections,
 } from '../protocols/http/index.ts';
+import type { HttpPorts } from '../protocols/http/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
 
 export interface AdminPortOptions extends Pick<Api.ApiOptions, 'faultController' | 'readConsoleFile'> {
@@ -19,10 +19,10 @@ export interface AdminPortOptions extends Pick<Api.ApiOptions, 'faultController'
   readonly loadApi: () => Promise<typeof Api>;
 }
 
-export function adminPort(
+export function httpPorts(
   node: ClusterNode,
   { isReady, openFileLimit, loadApi, ...given }: AdminPortOptions,
-): HttpAnswerer {
+): HttpPorts {
   const { config } = node.options;
   const view = new NodeView(node, isReady);
   const inspection = new Inspection(node, view, openFileLimit);
@@ -39,5 +39,8 @@ export function adminPort(
   // Peers are served also with admin.api=off: the node's partitions must stay reachable through the API of the others.
   const api = lazyApi(node, async () => (await loadApi()).httpApi(options), status);
   node.rpc.serve(RELAY_REQUEST, ({ client, frame }) => node.server.serveRelayed(client, Buffer.concat(frame)));
-  return trackConnections(node.clients, config.adminApi === 'off' ? status : api);
+  return {
+    admin: trackConnections(node.clients, config.adminApi === 'off' ? status : api.admin),
+    management: trackConnections(node.clients, api.management),
+  };
 }

@@ -34,7 +34,7 @@ import {
   readYamlFile,
 } from '../platform/runtime/index.ts';
 import { persistRebalances } from '../coordinators/groups/index.ts';
-import { adminPort } from './admin-port.ts';
+import { httpPorts } from './admin-port.ts';
 import { listenRefusal } from './listen-refusal.ts';
 import { realPorts } from './real-ports.ts';
 import type { RealPorts } from './real-ports.ts';
@@ -296,7 +296,7 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   const saveRebalances = persistRebalances(running.node.coordinators.groups.rebalances, config.dataDirectory, ports);
   let ready = false;
   const http = new NodeHttp(undefined, config.admin.tls === null ? {} : tls?.security(config.admin.tls));
-  const answer = adminPort(running.node, {
+  const { admin: answer } = httpPorts(running.node, {
     isReady: () => ready,
     openFileLimit,
     faultController: hooks.faultController ?? null,

@@ -1,6 +1,7 @@
 /** Dispatches HTTP requests: finds the route, checks Host and Origin, authenticates, authorizes, and audits changes. */
 import { assert } from '../../../raft/index.ts';
 import { adminRequiresLogin, isLoopback } from '../../config/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/index.ts';
 import { ANONYMOUS, callerOf } from '../../security/index.ts';
 import type { Caller, Login, Security } from '../../security/index.ts';
@@ -33,9 +34,8 @@ export function serveRoutes(
   { security, options }: Pick<NodeServices, 'security' | 'options'>,
   findSession: SessionLookup = () => null,
 ): TrackedAnswerer {
-  const { admin, listeners, adminAllowedHosts: allowedHosts } = options.config;
-  const ownHosts = [admin, ...listeners].flatMap(({ host, advertised }) => [host, advertised.host]);
-  const site = { ownHosts, allowedHosts, loopback: isLoopback(admin.host) };
+  const { admin, listeners } = options.config;
+  const site = siteRules(options.config, admin);
   const access = { security, site, requiresLogin: adminRequiresLogin(listeners), findSession };
   return (request) => {
     const match = findRoute(routes, request);
@@ -44,6 +44,11 @@ export function serveRoutes(
     const caller = callerOf(ANONYMOUS, request.remote);
     return match.route.respond({ ...match.input, request, caller, login: null, allows: () => false });
   };
+}
+
+export function siteRules({ listeners, adminAllowedHosts }: NodeConfig, port: NodeConfig['admin']): SiteRules {
+  const ownHosts = [port, ...listeners].flatMap(({ host, advertised }) => [host, advertised.host]);
+  return { ownHosts, allowedHosts: adminAllowedHosts, loopback: isLoopback(port.host) };
 }
 
 function findRoute(routes: readonly Route[], { method, target }: HttpRequest): Match | HttpAnswer {
@@ -130,15 +135,29 @@ async function identify(access: Access, request: HttpRequest, route: Route): Pro
 
 /** The response to a denied request, or null. */
 function authorize(security: Security, caller: Caller, { route, input }: Match): HttpAnswer | null {
+  const refusal = accessRefusal(security, caller, nameOf(route), route.requires, input);
+  if (refusal === null) return null;
+  if (refusal.status === 503) return failure(503, refusal.message, { 'retry-after': '1' });
+  return caller.principal === ANONYMOUS ? challenge(security, refusal.message) : failure(403, refusal.message);
+}
+
+/** Why the caller may not make the request, or null. A denial is audited. */
+export function accessRefusal(
+  security: Security,
+  caller: Caller,
+  request: string,
+  requires: Route['requires'],
+  input: RouteInput,
+): { readonly status: 403 | 503; readonly message: string } | null {
   const { authorizer } = security;
   if (authorizer.enabled && !security.isReady() && !authorizer.isSuperUser(caller))
-    return failure(503, 'the node has not loaded the current ACLs; retry', { 'retry-after': '1' });
-  if (route.requires === 'filtered' || route.requires === 'public') return null;
-  const { operation, type } = route.requires;
-  const name = route.requires.resource(input);
-  if (authorizer.authorize(caller, operation, type, name, nameOf(route))) return null;
-  const error = `access denied: ${caller.principal} needs ${operation} on ${type} ${JSON.stringify(name)}`;
-  return caller.principal === ANONYMOUS ? challenge(security, error) : failure(403, error);
+    return { status: 503, message: 'the node has not loaded the current ACLs; retry' };
+  if (requires === 'filtered' || requires === 'public') return null;
+  const { operation, type } = requires;
+  const name = requires.resource(input);
+  if (authorizer.authorize(caller, operation, type, name, request)) return null;
+  const message = `access denied: ${caller.principal} needs ${operation} on ${type} ${JSON.stringify(name)}`;
+  return { status: 403, message };
 }
 
 function nameOf({ method, path }: Route): string {

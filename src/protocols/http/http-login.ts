@@ -1,8 +1,9 @@
 /** Finds the principal of an HTTP request: from the Authorization header, else the client certificate, else anonymous. */
 import { Buffer } from 'node:buffer';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/index.ts';
-import type { AuthResult, Login, Security } from '../../security/index.ts';
+import type { AuthFailure, AuthResult, Login, Security } from '../../security/index.ts';
 import { ClientLogin } from '../../server/index.ts';
+import type { Credentials } from '../../server/index.ts';
 import type { TrackedRequest } from './http-connection.ts';
 import { failure } from './route.ts';
 
@@ -39,11 +40,18 @@ export async function logIn(
 }
 
 export function checkAuthorization(security: Security, header: string): AuthResult | Promise<AuthResult> {
+  const given = credentialsOf(header);
+  if ('kind' in given) return given;
+  return given.user === '' ? security.checkToken(given.password) : security.checkPassword(given.user, given.password);
+}
+
+/** Reads an Authorization header. */
+export function credentialsOf(header: string): Credentials | AuthFailure {
   const [, scheme, credentials = ''] = /^(basic|bearer) +([\w+/.~-]+=*)$/i.exec(header) ?? [];
   if (scheme === undefined) return { kind: 'failed', reason: 'the Authorization header is neither Basic nor Bearer' };
-  if (scheme.toLowerCase() === 'bearer') return security.checkToken(credentials);
+  if (scheme.toLowerCase() === 'bearer') return { user: '', password: credentials };
   const text = Buffer.from(credentials, 'base64').toString();
   const colon = text.indexOf(':');
   if (colon < 1) return { kind: 'failed', reason: 'the Basic credentials are not user:password' };
-  return security.checkPassword(text.slice(0, colon), text.slice(colon + 1));
+  return { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }

@@ -18,5 +18,6 @@ export { Inspection } from './inspection/inspection.ts';
 export type { PartitionHistoryView, RebalanceHistoryView } from './inspection/inspection.ts';
 export type { Finding } from '../../operations/index.ts';
 export { lazyApi } from './lazy-api.ts';
+export type { HttpPorts } from './lazy-api.ts';
 export { RELAY_REQUEST } from './peer-methods.ts';
 export { trackConnections } from './http-connection.ts';

@@ -1,4 +1,4 @@
-/** Sends requests for the HTTP API, the console and node reports to their code, which is loaded when the first one arrives. */
+/** Sends requests for the HTTP APIs, the console and node reports to their code, which is loaded when the first one arrives. */
 import type { HttpAnswerer } from '../../platform/ports/index.ts';
 import type { NodeServices } from '../index.ts';
 import type { NodeReports } from './api/node-reports.ts';
@@ -9,11 +9,18 @@ const API_TARGET = /^\/(api\/|console\/|\?|$)/;
 
 export interface LoadedApi {
   readonly answer: HttpAnswerer;
+  readonly management: HttpAnswerer;
   readonly reports: NodeReports;
 }
 
-/** @param others serves all other paths */
-export function lazyApi(node: NodeServices, load: () => Promise<LoadedApi>, others: HttpAnswerer): HttpAnswerer {
+export interface HttpPorts {
+  readonly admin: HttpAnswerer;
+  /** RabbitMQ's management API. */
+  readonly management: HttpAnswerer;
+}
+
+/** @param others serves all other paths of the admin port */
+export function lazyApi(node: NodeServices, load: () => Promise<LoadedApi>, others: HttpAnswerer): HttpPorts {
   let loading: Promise<LoadedApi | null> | null = null;
   const loaded = (): Promise<LoadedApi | null> =>
     (loading ??= load().then(undefined, (error: unknown) => {
@@ -28,8 +35,13 @@ export function lazyApi(node: NodeServices, load: () => Promise<LoadedApi>, othe
       if (api === null) throw new Error(unavailable);
       return api.reports[name](argument as never);
     });
-  return (request) =>
-    API_TARGET.test(request.target)
-      ? loaded().then((api) => api?.answer(request) ?? failure(503, unavailable))
-      : others(request);
+  const lazy =
+    (part: 'answer' | 'management'): HttpAnswerer =>
+    async (request) =>
+      (await loaded())?.[part](request) ?? failure(503, unavailable);
+  const api = lazy('answer');
+  return {
+    admin: (request) => (API_TARGET.test(request.target) ? api : others)(request),
+    management: lazy('management'),
+  };
 }

@@ -17,7 +17,11 @@ export interface SiteRules {
 }
 
 /** Why the request is refused, or null. */
-export function foreignSite(rules: SiteRules, { headers }: HttpRequest, route: Route): string | null {
+export function foreignSite(
+  rules: SiteRules,
+  { headers }: HttpRequest,
+  route: Pick<Route, 'anyHost'> & { readonly method: string },
+): string | null {
   const { host, origin } = headers;
   if (origin !== undefined && !isOwnOrigin(rules, origin, host)) return refusal('Origin', origin);
   if (host === undefined || isKnownHost(rules, parseUrl(`http://${host}`)?.hostname ?? '')) return null;

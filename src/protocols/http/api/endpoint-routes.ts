@@ -3,7 +3,6 @@ import { ClientError } from '../../../client/index.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { InvalidInput } from '../../../operations/index.ts';
 import type { HttpAnswer, HttpWrite } from '../../../platform/ports/index.ts';
-import { ANONYMOUS } from '../../../security/index.ts';
 import { challenge } from '../http-login.ts';
 import { failure, json } from '../route.ts';
 import type { Route, RouteCall } from '../route.ts';
@@ -14,22 +13,16 @@ import type { ApiServices, Endpoint, EventStream } from './endpoint.ts';
 import { accountOf, untilAdmitted } from './queue-calls.ts';
 import type { QuotaCall } from './queue-calls.ts';
 import { BODY_BYTES_MAX, parseBody, readBytes, readQuery, refuseLoneSurrogates } from './request-input.ts';
+import { ownerOf, RequestSlots, RUNNING_MAX } from './request-slots.ts';
 import { input } from './schemas/index.ts';
 
-/** Together they stay below the port's 100 connections, which leaves room for health checks. */
-const RUNNING_MAX = { requests: 48, streams: 40 };
-/** Beyond those, each caller may still run this many, so that one who is throttled or waits does not shut out the others. */
-const OWN_SLOTS = 8;
-/** With the callers' own slots, as a multiple of {@link RUNNING_MAX}. */
-const OVERBOOKING_MAX = 4;
 /** Short, so that a silent node costs a page one row and not its freshness. */
 const READ_TIMEOUT_MS = 2000;
 const UPLOAD_BYTES_MIN = 64 << 10;
 const NO_QUERY = input({});
 
 export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServices): readonly Route[] {
-  /** The owner of each running request. */
-  const running = { requests: [] as string[], streams: [] as string[] };
+  const slots = { requests: new RequestSlots('requests'), streams: new RequestSlots('streams') };
   /** The last throttled upload of each owner. They wait for their quota one by one, with their bodies still in the sockets. */
   const uploads = new Map<string, Promise<void>>();
   const inTurn = async (owner: string, call: QuotaCall, start: (onSmall: () => void) => Promise<HttpAnswer>) => {
@@ -51,18 +44,11 @@ export function endpointRoutes(endpoints: readonly Endpoint[], services: ApiServ
       if (changes && services.node.options.config.adminApi === 'read-only')
         return failure(403, 'the HTTP API of this node is read-only (admin.api=read-only)');
       const kind = endpoint.streams === true || endpoint.waits === true ? 'streams' : 'requests';
-      const { principal, host } = call.caller;
-      const [owners, owner] = [running[kind], principal === ANONYMOUS ? host : principal];
-      const hasOwnSlot = owners.filter((each) => each === owner).length < OWN_SLOTS;
-      if (owners.length >= RUNNING_MAX[kind] * (hasOwnSlot ? OVERBOOKING_MAX : 1))
-        return failure(429, `this node already serves ${RUNNING_MAX[kind]} ${kind}; retry, or use another node`, {
-          'retry-after': '1',
-        });
-      owners.push(owner);
-      const start = (onSmall?: () => void): Promise<HttpAnswer> =>
-        serve(endpoint, services, call, () => void owners.splice(owners.indexOf(owner), 1), onSmall);
+      const release = slots[kind].take(call.caller);
+      if (release === null) return failure(429, slots[kind].refusal, { 'retry-after': '1' });
+      const start = (onSmall?: () => void): Promise<HttpAnswer> => serve(endpoint, services, call, release, onSmall);
       const own = { node: services.node, ...call };
-      return isThrottledUpload(endpoint, own) ? inTurn(owner, own, start) : start();
+      return isThrottledUpload(endpoint, own) ? inTurn(ownerOf(call.caller), own, start) : start();
     },
   }));
 }
@@ -144,7 +130,7 @@ async function stream(events: EventStream, services: ApiServices, write: HttpWri
 }
 
 /** Handlers change the node's state only through Kafka requests, so a bug in one need not stop the node. */
-function explain(error: unknown, { node }: ApiServices): ApiError {
+export function explain(error: unknown, { node }: ApiServices): ApiError {
   if (error instanceof ApiError) return error;
   if (error instanceof ClientError) return apiErrorOf(error);
   if (error instanceof InvalidInput) return new ApiError(400, error.message);

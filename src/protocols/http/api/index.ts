@@ -1,4 +1,4 @@
-/** The HTTP API and the console. This is a bundle of its own, which a node loads on first use. */
+/** The HTTP API, the console and RabbitMQ's management API. This is a bundle of its own, which a node loads on first use. */
 import { Type } from '@sinclair/typebox';
 import { WorkBudget } from '../../../../storage/index.ts';
 import { ClusterTimeline } from '../../../cluster/metadata-log/index.ts';
@@ -6,6 +6,7 @@ import type { Finding } from '../../../operations/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
 import { serveRoutes } from '../admin-server.ts';
 import type { LoadedApi } from '../lazy-api.ts';
+import { managementApi } from '../rabbitmq/server.ts';
 import { CallerClients } from './caller-clients.ts';
 import { consoleRoutes } from './console-routes.ts';
 import type { ReadConsoleFile } from './console-routes.ts';
@@ -83,6 +84,7 @@ export function httpApi({ node, view, faultController, findings, readConsoleFile
   return {
     answer: async (request) =>
       'flotilla-console' in request.headers ? withoutChallenge(await answer(request)) : answer(request),
+    management: managementApi(services),
     reports: nodeReports(node, view, findings),
   };
 }

@@ -1,0 +1,4 @@
+/** The routes for users, permissions and definitions. */
+import type { ManagementRoute } from '../route.ts';
+
+export const ACCESS_ROUTES: readonly ManagementRoute[] = [];

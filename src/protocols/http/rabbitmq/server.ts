@@ -1,0 +1,114 @@
+/** Serves RabbitMQ's management API: checks Host and Origin, authenticates, finds the route, authorizes, and words errors as RabbitMQ does. */
+import { Buffer } from 'node:buffer';
+import { assert } from '../../../../raft/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import type { HttpAnswer } from '../../../platform/ports/index.ts';
+import { ANONYMOUS, callerOf } from '../../../security/index.ts';
+import { accessRefusal, siteRules } from '../admin-server.ts';
+import { WRITE_TIMEOUT_MS } from '../api/caller-clients.ts';
+import { explain } from '../api/endpoint-routes.ts';
+import type { ApiServices } from '../api/endpoint.ts';
+import { untilAdmitted } from '../api/queue-calls.ts';
+import { readBytes } from '../api/request-input.ts';
+import { RequestSlots } from '../api/request-slots.ts';
+import type { TrackedAnswerer, TrackedRequest } from '../http-connection.ts';
+import type { RouteCall, RouteInput } from '../route.ts';
+import { foreignSite } from '../site-check.ts';
+import { badRequest, ManagementError, managementErrorOf, notFound, unavailable } from './errors.ts';
+import { parseObject } from './fields.ts';
+import { logIn } from './login.ts';
+import { reply } from './replies.ts';
+import type { ManagementRoute } from './route.ts';
+import { MANAGEMENT_ROUTES } from './routes/index.ts';
+import { unsupportedRoute } from './unsupported.ts';
+
+const TABLE = MANAGEMENT_ROUTES.map((route) => ({ route, pattern: `api${route.path}`.split('/') }));
+const RETRY = { 'retry-after': '1' };
+const HEADERS: Readonly<Record<number, HttpAnswer['headers']>> = {
+  401: { 'www-authenticate': 'Basic realm="RabbitMQ Management"' },
+  429: RETRY,
+  503: RETRY,
+};
+
+export function managementApi(services: ApiServices): TrackedAnswerer {
+  const { node } = services;
+  const { config } = node.options;
+  const site = siteRules(config, config.admin);
+  const slots = new RequestSlots('requests');
+  const answer = async (request: TrackedRequest): Promise<HttpAnswer> => {
+    const foreign = foreignSite(site, request, { method: request.method === 'HEAD' ? 'GET' : request.method });
+    if (foreign !== null) {
+      node.security.audit.denied(callerOf(ANONYMOUS, request.remote), { request: 'management API', reason: foreign });
+      throw new ManagementError(403, 'forbidden', foreign);
+    }
+    const outcome = await logIn(node, true, request);
+    if (outcome.kind === 'unavailable') throw unavailable(outcome.message);
+    if (outcome.kind !== 'authenticated') throw new ManagementError(401, 'not_authorized', outcome.message);
+    const { caller, login } = outcome;
+    if (request.connection !== undefined) request.connection.principal = caller.principal;
+    const match = findRoute(request);
+    if ('status' in match) return match;
+    const { route, input } = match;
+    const name = `${route.method} /api${route.path}`;
+    const refusal = accessRefusal(node.security, caller, name, route.requires, input);
+    if (refusal !== null) throw managementErrorOf(refusal);
+    if (route.audited === true) node.security.audit.change(caller, name, { path: pathOf(request) });
+    const release = slots.take(caller);
+    if (release === null) throw new ManagementError(429, 'too_many_requests', slots.refusal);
+    const allows: RouteCall['allows'] = (...permission) => node.security.authorizer.allows(caller, ...permission);
+    return serve(route, services, { ...input, request, caller, login, allows }).finally(release);
+  };
+  return (request) =>
+    answer(request).then(undefined, (thrown: unknown) => {
+      const { status, error, message } =
+        thrown instanceof ManagementError ? thrown : managementErrorOf(explain(thrown, services));
+      return reply({ error, reason: message }, status, HEADERS[status]);
+    });
+}
+
+async function serve(route: ManagementRoute, services: ApiServices, call: RouteCall): Promise<HttpAnswer> {
+  await untilAdmitted({ node: services.node, caller: call.caller }, [['request_rate', 1]]);
+  const bytes = route.method === 'PUT' || route.method === 'POST' ? await readBytes(call.request) : Buffer.alloc(0);
+  const body = route.rawBody === true ? {} : parseObject(bytes);
+  let client: KafkaClient | undefined;
+  const kafka = (): KafkaClient => (client ??= services.clients.open(call.caller, WRITE_TIMEOUT_MS));
+  try {
+    return await route.handle({ ...services, ...call, body, bytes, kafka });
+  } finally {
+    client?.close();
+  }
+}
+
+function pathOf({ target }: TrackedRequest): string {
+  return target.split('?', 1)[0] ?? '';
+}
+
+/** The path is split before it is decoded, because the default virtual host is `%2F`. An empty segment names the default exchange. */
+function segmentsOf(path: string): readonly string[] {
+  try {
+    return path.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent);
+  } catch (error) {
+    throw error instanceof URIError ? badRequest('the path is not percent-encoded UTF-8') : error;
+  }
+}
+
+function findRoute(request: TrackedRequest): { route: ManagementRoute; input: RouteInput } | HttpAnswer {
+  const segments = segmentsOf(pathOf(request));
+  const atPath = TABLE.filter(
+    ({ pattern }) =>
+      pattern.length === segments.length && pattern.every((part, at) => part.startsWith(':') || part === segments[at]),
+  );
+  const found = atPath.find(({ route }) => route.method === (request.method === 'HEAD' ? 'GET' : request.method));
+  if (found === undefined) {
+    const refusal = unsupportedRoute(request.method, segments);
+    if (refusal !== null || atPath.length === 0) throw refusal ?? notFound();
+    const allow = [...new Set(atPath.map(({ route }) => route.method))].join(', ').replace('GET', 'GET, HEAD');
+    return reply({ error: 'method_not_allowed', reason: `only ${allow} is allowed` }, 405, { allow });
+  }
+  const param = (name: string): string => {
+    const value = segments[found.pattern.indexOf(`:${name}`)];
+    assert(value !== undefined, () => `${found.route.path} has no parameter ${name}`);
+    return value;
+  };
+  return { route: found.route, input: { param, query: new URLSearchParams(request.target.replace(/^[^?]*/, '')) } };
+}
