@@ -17,6 +17,7 @@ import { UNPAUSED_BYTES } from './request-memory.ts';
 import type { RequestAccount, RequestMemory } from './request-memory.ts';
 import type { ReadTurns } from './read-turns.ts';
 import type { ResponseMemory } from './response-memory.ts';
+import type { SessionDetails } from './session-details.ts';
 import type { SessionMemory } from './session-memory.ts';
 import type { CloseCause, ConsumerInfo, Session } from './session.ts';
 
@@ -201,6 +202,10 @@ export class ClientConnection implements ConnectionInfo {
 
   consumers(): readonly ConsumerInfo[] {
     return [...(this.#session.consumers?.() ?? [])];
+  }
+
+  details(): SessionDetails | null {
+    return this.#session.details?.() ?? null;
   }
 
   /** Starts `session`, and returns the handler of the socket's events. */

@@ -1,6 +1,7 @@
 /** The registry of a node's client connections, on all ports. */
 import { hostOf } from '../security/index.ts';
 import type { Principal } from '../security/index.ts';
+import type { SessionDetails } from './session-details.ts';
 import type { CloseCause, ConsumerInfo } from './session.ts';
 
 /** What an operator sees of a connection. `clientName` and the consumers' names come from the client. */
@@ -20,11 +21,14 @@ export interface ConnectionInfo {
   readonly published: number;
   readonly delivered: number;
   consumers(): readonly ConsumerInfo[];
+  details?(): SessionDetails | null;
   close(cause: CloseCause): void;
 }
 
 /** A connection stays registered until its socket and its session have both ended. */
 export class ConnectionRegistry {
+  /** Of connections to virtual hosts, and their channels. Their sessions count here. */
+  readonly churn = { connections: { opened: 0, closed: 0 }, channels: { opened: 0, closed: 0 } };
   readonly #byId = new Map<number, ConnectionInfo>();
   /** By protocol, and by protocol and address. */
   readonly #counts = new Map<string, number>();

@@ -12,3 +12,5 @@ export { OrderedReplies } from './replies.ts';
 export type { CloseCause, ConsumerInfo, Session } from './session.ts';
 export { startHeartbeat } from './heartbeat.ts';
 export { CONSUMER_BYTES, MemoryCharge, noSessionMemory, UNACKNOWLEDGED_BYTES } from './memory-charge.ts';
+export { shownFields } from './session-details.ts';
+export type { ChannelDetails, ConsumerDetails, SessionDetails, ShownFields } from './session-details.ts';

@@ -1,4 +1,5 @@
 /** The contract between a connection and the protocol that is spoken on it. */
+import type { SessionDetails } from './session-details.ts';
 
 /** Why a connection is closed. `message` may be sent to the client. */
 export interface CloseCause {
@@ -66,4 +67,6 @@ export interface Session<Request = unknown> {
   /** Called once. Releases what the client holds. What it writes is still sent. */
   onClose(cause: CloseCause): void;
   consumers?(): Iterable<ConsumerInfo>;
+  /** Null unless it has opened a virtual host. */
+  details?(): SessionDetails | null;
 }

@@ -58,6 +58,11 @@ export class NodeTls implements Tls {
     return this.#network.secured(this.security(policy));
   }
 
+  expiresAt({ files }: TlsPolicy): number {
+    const { current } = present(this.#credentials.get(JSON.stringify(files)), 'loaded TLS files');
+    return Date.parse(new X509Certificate(current.cert).validTo);
+  }
+
   security(policy: TlsPolicy): SocketSecurity {
     const credentials = present(this.#credentials.get(JSON.stringify(policy.files)), 'loaded TLS files');
     const contexts = new WeakMap<Credentials, SecureContext>();

@@ -4,6 +4,7 @@
  */
 import type { Session } from '../../queue/routing/index.ts';
 import { MemoryCharge } from '../../server/index.ts';
+import type { ChannelDetails } from '../../server/index.ts';
 import type { ChannelContext, ConnectionContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import type { Command } from './codec/command-reader.ts';
@@ -61,6 +62,16 @@ export class Channel {
     this.#waiting.push(command);
     this.#context.connection.hold(bytes);
     this.#context.onBacklog(bytes);
+  }
+
+  details(): ChannelDetails {
+    const number = this.#context.id;
+    return {
+      number,
+      isTransactional: this.#isTransactional,
+      ...this.#publishing.details(),
+      ...this.consuming.details(),
+    };
   }
 
   /** The connection is closing: finishes the received commands and sends their confirms. */

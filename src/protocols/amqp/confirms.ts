@@ -19,6 +19,11 @@ export class Confirms {
     return this.#ackedUpTo > this.#sentUpTo || this.#unsent.size > 0;
   }
 
+  /** Publishes whose confirm has not been sent. */
+  get pending(): number {
+    return this.#lastTag - this.#sentUpTo - this.#sentEarly.size;
+  }
+
   nextTag(): number {
     return ++this.#lastTag;
   }

@@ -10,7 +10,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { Owner } from '../../queue/routing/index.ts';
 import { userName } from '../../security/index.ts';
-import { Admission, noSessionMemory, startHeartbeat } from '../../server/index.ts';
+import { Admission, noSessionMemory, shownFields, startHeartbeat } from '../../server/index.ts';
 import type {
   ClientConnection,
   CloseCause,
@@ -18,6 +18,8 @@ import type {
   Credentials,
   LoginRefusal,
   Session,
+  SessionDetails,
+  ShownFields,
 } from '../../server/index.ts';
 import { BlockedNotices } from './blocked-notices.ts';
 import type { ClientTraits, ConnectionContext, Server } from './channel-context.ts';
@@ -27,6 +29,7 @@ import { AmqpError } from './codec/amqp-error.ts';
 import { CommandReader, PROTOCOL_HEADER } from './codec/command-reader.ts';
 import type { Command } from './codec/command-reader.ts';
 import type { Fields, MethodName } from './codec/methods.ts';
+import { argumentsOf } from './header-values.ts';
 import { clientNameOf, credentialsOf, logIn, startFields, traitsOf } from './login.ts';
 import { Output } from './output.ts';
 
@@ -45,6 +48,7 @@ interface Client {
   /** Empty for a token or a certificate. */
   readonly loginName: string;
   readonly traits: ClientTraits;
+  readonly properties: ShownFields;
 }
 
 interface Open {
@@ -69,6 +73,7 @@ export class AmqpConnection implements Session<Command> {
   #state: State = { name: 'header' };
   /** The heartbeat, and later the wait for `close-ok`. */
   #timer: Timer | null = null;
+  #heartbeatSeconds = 0;
   #backlog = 0;
   /** What the unfinished messages of several channels hold beyond the size of one. Only the client can end them. */
   #interleavedBytes = 0;
@@ -169,6 +174,28 @@ export class AmqpConnection implements Session<Command> {
     return [...this.#channels.values()].flatMap(({ consuming }) => consuming.list());
   }
 
+  details(): SessionDetails | null {
+    if (!('owner' in this.#state)) return null;
+    const { client, context } = this.#state;
+    const { channelMax, frameBytesMax } = this.#reader.limits;
+    return {
+      protocol: 'AMQP 0-9-1',
+      vhost: context.vhost,
+      user: context.user,
+      mechanism: client.mechanism,
+      heartbeatSeconds: this.#heartbeatSeconds,
+      frameBytesMax,
+      channelMax,
+      clientProperties: client.properties,
+      isBlocked: this.#waitsForMemory || this.#waitsForQueues,
+      channels: [...this.#channels.values()].map((channel) => channel.details()),
+    };
+  }
+
+  get #churn(): Server['node']['clients']['connections']['churn'] {
+    return this.#server.node.clients.connections.churn;
+  }
+
   #fail(error: AmqpError, cause: MethodName | null): void {
     if (this.#state.name === 'closing' || this.#state.name === 'closed') return;
     this.#connection.report(error.message);
@@ -189,8 +216,10 @@ export class AmqpConnection implements Session<Command> {
     this.#timer?.cancel();
     this.#notices.stop();
     for (const channel of this.#channels.values()) channel.abandon();
+    this.#churn.channels.closed += this.#channels.size;
     this.#channels.clear();
     if (!('owner' in state)) return;
+    this.#churn.connections.closed += 1;
     state.context.admission.close();
     void state.owner.close();
   }
@@ -269,6 +298,7 @@ export class AmqpConnection implements Session<Command> {
     if (!this.#connection.retain(CHANNEL_BYTES))
       return this.#fail(new AmqpError('RESOURCE_ERROR', noSessionMemory('another channel')), command.name);
     this.#channels.set(id, new Channel(context, id, owner.session()));
+    this.#churn.channels.opened += 1;
     this.#output.method(id, 'channel.open-ok', {});
   }
 
@@ -304,7 +334,8 @@ export class AmqpConnection implements Session<Command> {
     connection.clientName = clientNameOf(clientProperties);
     void this.#checkSecret(mechanism, credentials, (refusal) => {
       if (refusal === null) {
-        this.#state = { name: 'tune', client: { mechanism, traits, loginName: credentials?.user ?? '' } };
+        const properties = shownFields(argumentsOf(clientProperties));
+        this.#state = { name: 'tune', client: { mechanism, traits, properties, loginName: credentials?.user ?? '' } };
         // The login's deadline has ended, but the handshake has not.
         connection.limits.idleMs = connection.limits.loginMs;
         const heartbeat = this.#server.heartbeatSeconds;
@@ -345,6 +376,7 @@ export class AmqpConnection implements Session<Command> {
     this.#state = { name: 'vhost', client };
     this.#reader.limits = { channelMax, frameBytesMax, bodyBytesMax };
     this.#output.frameBytesMax = frameBytesMax;
+    this.#heartbeatSeconds = tuned.heartbeat;
     this.#timer = startHeartbeat(connection, clock, {
       sendMs: tuned.heartbeat * 500,
       checkMs: tuned.heartbeat * 500,
@@ -385,13 +417,18 @@ export class AmqpConnection implements Session<Command> {
       traits: client.traits,
       lastProperties: { encoded: Buffer.alloc(0), mapped: null },
       failConnection: (error, cause) => this.#fail(error, cause),
-      onClosed: (id) => this.#channels.delete(id) && connection.unretain(CHANNEL_BYTES),
+      onClosed: (id) => {
+        if (!this.#channels.delete(id)) return;
+        connection.unretain(CHANNEL_BYTES);
+        this.#churn.channels.closed += 1;
+      },
       onBacklog: (change) => {
         this.#backlog += change;
         if (change < 0) connection.flushSoon();
       },
     };
     this.#state = { name: 'open', client, owner: owner.value, context };
+    this.#churn.connections.opened += 1;
     this.#output.method(0, 'connection.open-ok', {});
   }
 }

@@ -6,14 +6,15 @@ import { millis } from '../../../raft/index.ts';
 import { DIRECT_REPLY, readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import type { QueueConsumer, QueueTraits, RoutingError, RoutingResult } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
-import { CONSUMER_BYTES, noSessionMemory, UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
-import type { ConsumerInfo } from '../../server/index.ts';
+import { CONSUMER_BYTES, noSessionMemory, shownFields, UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
+import type { ChannelDetails, ConsumerDetails, ConsumerInfo } from '../../server/index.ts';
 import { amqpErrorOf } from './channel-context.ts';
 import type { ChannelContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { COPY_BYTES_MAX } from './codec/frame-writer.ts';
 import type { Fields } from './codec/methods.ts';
 import { consumerOptions, lockOptions } from './consumer-options.ts';
+import { argumentsOf } from './header-values.ts';
 import { propertiesOf } from './record-mapping.ts';
 import { Unacked } from './unacked.ts';
 import type { Held } from './unacked.ts';
@@ -47,6 +48,7 @@ interface ChannelConsumer {
   readonly noAck: boolean;
   readonly traits: QueueTraits;
   readonly handle: QueueConsumer;
+  readonly shown: Pick<ConsumerDetails, 'isExclusive' | 'arguments' | 'lockMs'>;
 }
 
 export class Consuming {
@@ -85,6 +87,22 @@ export class Consuming {
     });
   }
 
+  details(): Pick<ChannelDetails, 'prefetch' | 'unacknowledged' | 'uncommittedAcks' | 'consumers'> {
+    const { node, vhost } = this.#channel;
+    const limit = (prefetch: number): number | null => (prefetch === Infinity ? null : prefetch);
+    const consumers = [...this.#consumers.values()].map(({ queue, tag, noAck, handle, shown }) => ({
+      ...shown,
+      queue,
+      topic: topicOfQueue(node.security.crypto, vhost, queue),
+      tag,
+      prefetch: limit(handle.prefetch),
+      requiresAck: !noAck,
+      holders: handle.holders ?? [],
+    }));
+    const uncommittedAcks = this.#uncommitted.reduce((sum, { taken }) => sum + taken.length, 0);
+    return { prefetch: limit(this.#prefetch), unacknowledged: this.#unacked.size, uncommittedAcks, consumers };
+  }
+
   qos({ prefetchSize, prefetchCount, global }: Fields<'basic.qos'>): Outcome {
     if (prefetchSize !== 0) return new AmqpError('NOT_IMPLEMENTED', `prefetch_size!=0 (${prefetchSize})`);
     const prefetch = prefetchCount || Infinity;
@@ -119,7 +137,9 @@ export class Consuming {
     if (!isOpen()) return undefined;
     const resource = `a consumer of queue '${queue}' in vhost '${vhost}'`;
     for (const [option, effect] of ignored) node.ignoredOptions.report({ protocol: 'amqp', option, resource, effect });
-    consumer = { tag, queue, noAck, traits, handle: started.value };
+    const given = shownFields(argumentsOf(method.arguments));
+    const shown = { isExclusive: exclusive, arguments: given, lockMs: options.lockMs ?? null };
+    consumer = { tag, queue, noAck, traits, handle: started.value, shown };
     this.#consumers.set(tag, consumer);
     if (!method.noWait) output.method(id, 'basic.consume-ok', { consumerTag: tag });
     this.#isLimited = true;

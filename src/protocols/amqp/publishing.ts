@@ -2,6 +2,7 @@
 import { DIRECT_REPLY, memoryOf } from '../../queue/routing/index.ts';
 import type { RoutedMessage, RoutingResult } from '../../queue/routing/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
+import type { ChannelDetails } from '../../server/index.ts';
 import { amqpErrorOf } from './channel-context.ts';
 import type { ChannelContext, Outcome } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
@@ -34,6 +35,11 @@ export class Publishing {
 
   get isConfirming(): boolean {
     return this.#confirms !== null;
+  }
+
+  details(): Pick<ChannelDetails, 'isConfirming' | 'unconfirmed' | 'uncommitted'> {
+    const unconfirmed = this.#confirms?.pending ?? 0;
+    return { isConfirming: this.isConfirming, unconfirmed, uncommitted: this.#uncommitted.length };
   }
 
   selectConfirms(): void {

@@ -19,6 +19,10 @@ export class Unacked {
   /** In tag order. */
   #held = new Map<number, Held>();
 
+  get size(): number {
+    return this.#held.size;
+  }
+
   nextTag(): number {
     return ++this.#lastTag;
   }

@@ -21,6 +21,8 @@ export const REPORTS: {
   clock: reportMethod('clock', REPORT_TIMEOUT_MS),
   connections: defineMethod('connections.list', { timeoutMs: 2000 }),
   closeConnections: defineMethod('connections.close', { timeoutMs: 2000 }),
+  sessions: defineMethod('connections.sessions', { timeoutMs: 5000 }),
+  facts: defineMethod('node.facts', { timeoutMs: 5000 }),
 };
 
 /** Its timeout is longer than any of the clients that use it. */

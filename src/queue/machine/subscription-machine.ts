@@ -109,6 +109,10 @@ export class SubscriptionMachine extends SubscriptionView {
     return this.#consumers.size;
   }
 
+  get activeHolder(): string | null {
+    return this.#consumers.active?.options.holder ?? null;
+  }
+
   get hasPriorities(): boolean {
     return this.#consumers.hasPriorities;
   }

@@ -109,6 +109,8 @@ export interface Subscription {
   attach(options: ConsumerOptions): Consumer;
   /** The holder names of the attached consumers. */
   holders(): readonly string[];
+  /** Of the consumer that is chosen when only one may be active. */
+  activeHolder(): string | null;
   /** Needs no consumer: the token is the proof. */
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null>;
 

@@ -187,6 +187,10 @@ export class LedSubscription implements Subscription {
     return [...this.#consumers.keys()];
   }
 
+  activeHolder(): string | null {
+    return this.#machine.activeHolder;
+  }
+
   settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null> {
     const writer = this.#reportWriter;
     const hasReports = receipts.some(({ report }) => report !== undefined);

@@ -22,6 +22,8 @@ export interface RoutingService {
    * bound to the exchange directly. Not authorized.
    */
   deadLetterTargets(topic: string): readonly string[] | null;
+  /** The holder name of each partition's single active consumer. Null if the queue serves all its consumers. Not authorized. */
+  activeHolders(topic: string): Promise<RoutingResult<readonly string[] | null>>;
 }
 
 /** What this node holds in memory, and what it has discarded from there. */
@@ -31,6 +33,8 @@ export interface RoutingUsage {
   readonly temporaryBytes: number;
   /** Messages by reason, including those that went on to a dead-letter exchange. */
   readonly discarded: ReadonlyMap<string, number>;
+  /** Through this node. */
+  readonly queueChurn: Readonly<Record<'declared' | 'created' | 'deleted', number>>;
 }
 
 export interface Routing {

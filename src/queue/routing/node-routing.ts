@@ -63,6 +63,7 @@ export class NodeRouting implements RoutingService {
       temporaryQueues: size,
       temporaryBytes: totals.bytes,
       discarded: totals.discarded,
+      queueChurn: this.#parts.writer.queueChurn,
     };
   }
 
@@ -82,6 +83,10 @@ export class NodeRouting implements RoutingService {
       },
     };
     return new CallerRouting(parts, (vhost, onEnd) => this.#connect(parts, vhost, onEnd));
+  }
+
+  activeHolders(topic: string): Promise<RoutingResult<readonly string[] | null>> {
+    return this.#parts.keepers.activeHolders(topic);
   }
 
   onImage(image: MetadataImage): void {

@@ -1,4 +1,5 @@
 /** The keepers of the queues that this node leads, and the calls that reach a queue's keeper from any node. */
+import { topicConfig } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { affectedByPolicies, queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { RoutingTable } from '../../cluster/metadata/routing/index.ts';
@@ -27,6 +28,7 @@ export class QueueKeepers {
   readonly #takenOverAt = new WeakMap<Subscription, number>();
   readonly #served = new WeakSet<Partition>();
   readonly #status: (target: PartitionRef, isUse: boolean) => Promise<Result<QueueCounts>>;
+  readonly #active: (target: PartitionRef, _: null) => Promise<Result<string | null>>;
 
   constructor(context: RoutingContext, writer: TableWriter) {
     this.#context = context;
@@ -34,6 +36,7 @@ export class QueueKeepers {
     const { leaders } = context.queues;
     leaders.serve(PRESENCE, (partition, exclusive, stream) => this.#servePresence(partition, exclusive, stream));
     this.#status = leaders.define('routing-status', (partition, isUse: boolean) => this.#serveStatus(partition, isUse));
+    this.#active = leaders.define('routing-active', (partition, _: null) => this.#serveActive(partition));
     context.engine.onSubscription((subscription) => {
       this.#takeOver(subscription);
       this.#review(subscription);
@@ -51,6 +54,17 @@ export class QueueKeepers {
       for (const field of ['messages', 'unacknowledged', 'consumers'] as const) total[field] += result.value[field];
     }
     return ok(total);
+  }
+
+  async activeHolders(name: string): Promise<Result<readonly string[] | null>> {
+    const image = this.#context.image();
+    const topic = image.topicsByName.get(name);
+    if (topic === undefined || topicConfig(image, topic, 'queue.single.active.consumer') !== 'true') return OK;
+    const results = await Promise.all(
+      topic.partitions.map(({ topicId, index }) => this.#active({ topicId, partition: index }, null)),
+    );
+    const holders = results.flatMap((result) => (result.kind === 'ok' ? (result.value ?? []) : []));
+    return results.find((result) => result.kind === 'error') ?? ok(holders);
   }
 
   onPolicies(before: RoutingTable): void {
@@ -100,6 +114,14 @@ export class QueueKeepers {
         if (isUse) keeper.touch();
         resolve(ok(keeper.counts()));
       }),
+    );
+  }
+
+  #serveActive(partition: Partition): Promise<Result<string | null>> {
+    return new Promise((resolve) =>
+      withSubscription(this.#context.engine, partition, { group: QUEUE_GROUP }, (found) =>
+        resolve('kind' in found ? found : ok(found.activeHolder())),
+      ),
     );
   }
 

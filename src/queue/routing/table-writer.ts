@@ -27,6 +27,7 @@ const HAS_APPLIED: StreamMethod<number, Result<boolean>> = { name: 'routing-appl
 
 export class TableWriter {
   readonly shares = new TableShares(() => this.#context.image());
+  readonly queueChurn = { declared: 0, created: 0, deleted: 0 };
   readonly #context: RoutingContext;
   readonly #lease: TableLease;
   /** A version that every unfenced node has applied. */
@@ -49,10 +50,15 @@ export class TableWriter {
     const command = { kind: 'change-routing', change, ...conditions } as const;
     const verdict = judgeRouting(this.#context.image(), command);
     if (typeof verdict !== 'string' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
+    if (change.kind === 'declare-queue') this.queueChurn.declared += 1;
     if (verdict === 'unchanged')
       return (await this.#confirm(this.#context.image().routing.version, deadline)) ? ok(false) : NOT_APPLIED;
     const submit = (): Promise<RoutingResult<boolean>> => this.#submit(command, deadline);
-    return access === undefined ? submit() : this.shares.charge(change, access, submit);
+    const result = await (access === undefined ? submit() : this.shares.charge(change, access, submit));
+    const isChanged = result.kind === 'ok' && result.value;
+    if (isChanged && change.kind === 'declare-queue') this.queueChurn.created += 1;
+    if (isChanged && change.kind === 'delete-queue') this.queueChurn.deleted += 1;
+    return result;
   }
 
   async #submit(command: ChangeRouting, deadline: number): Promise<RoutingResult<boolean>> {

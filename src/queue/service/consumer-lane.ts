@@ -75,6 +75,10 @@ export class ConsumerLane implements SettlementOwner {
     this.#attachment = this.#attach();
   }
 
+  get holder(): string {
+    return this.#request.holder;
+  }
+
   get isOpen(): boolean {
     return this.#attachment.isOpen;
   }

@@ -278,6 +278,10 @@ export class NodeConsumer implements Consumer, LaneOwner {
     return lane;
   }
 
+  get holders(): readonly string[] {
+    return [...this.#lanes].map((lane) => lane.holder);
+  }
+
   waitedMs(): number | undefined {
     return this.#roomSince === null ? undefined : this.#context.router.context.clock.now() - this.#roomSince;
   }

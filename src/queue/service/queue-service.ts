@@ -184,6 +184,8 @@ export interface QueueConsumer {
   readonly prefetch: number;
   /** Deliveries that count against the prefetch. */
   readonly unacknowledged: number;
+  /** Its names at the leaders of its partitions. Absent unless it consumes replicated queues. */
+  readonly holders?: readonly string[];
   /** Frees a place in the prefetch whatever the result, except for `renew`. Requeue with `{ kind: 'release', delayMs: 0 }`. */
   settle(delivery: SourcedReceipt, settlement: Settlement): Promise<Result>;
   setPrefetch(prefetch: number): void;

@@ -64,7 +64,7 @@ export class NodeConnections {
       return (
         each.protocol === (protocol ?? each.protocol) &&
         name === (user ?? name) &&
-        [this.#idOf(each), name ?? '', each.remote, each.clientName].some((text) =>
+        [this.idOf(each), name ?? '', each.remote, each.clientName].some((text) =>
           text.toLowerCase().includes(search),
         ) &&
         (topic == null || each.consumers().some((consumer) => consumer.topic === topic))
@@ -76,18 +76,24 @@ export class NodeConnections {
     };
   }
 
+  /** By the connections' numbers. */
+  async rates(): Promise<ReadonlyMap<number, Traffic>> {
+    await this.#updateRates();
+    return this.#sampler.rates;
+  }
+
   /** Returns the ids of those that it closed. */
   close({ ids, user, message, except }: CloseRequest): readonly string[] {
     const wanted = new Set(ids);
     const isWanted = (each: ConnectionInfo): boolean =>
-      user === null ? wanted.has(this.#idOf(each)) : userOf(each.principal) === user && each.remote !== except;
+      user === null ? wanted.has(this.idOf(each)) : userOf(each.principal) === user && each.remote !== except;
     const closed = this.#node.clients.connections.list().filter(isWanted);
     for (const each of closed) each.close({ kind: 'operator', message });
-    return closed.map((each) => this.#idOf(each));
+    return closed.map((each) => this.idOf(each));
   }
 
   /** The numbers start again after a restart. The last part keeps an old id from naming a new connection. */
-  #idOf({ id, connectedAt }: ConnectionInfo): string {
+  idOf({ id, connectedAt }: ConnectionInfo): string {
     return `${this.#node.options.config.node}-${id}-${Math.floor(connectedAt).toString(36).slice(-5)}`;
   }
 
@@ -95,7 +101,7 @@ export class NodeConnections {
     const { protocol, clientName, connectedAt } = connection;
     const consumers = connection.consumers().filter((each) => each.topic === (topic ?? each.topic));
     return {
-      id: this.#idOf(connection),
+      id: this.idOf(connection),
       node: this.#node.options.config.node,
       protocol,
       user: userOf(connection.principal),

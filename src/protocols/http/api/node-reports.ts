@@ -3,9 +3,12 @@ import type { Static } from '@sinclair/typebox';
 import type { Rebalance } from '../../../coordinators/groups/index.ts';
 import type { Finding } from '../../../operations/index.ts';
 import type { Partition } from '../../../partition/index.ts';
+import type { Principal } from '../../../security/index.ts';
 import type { AdminView } from '../admin-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import { NodeConnections } from './node-connections.ts';
+import { nodeFacts, sessionPage } from './node-sessions.ts';
+import type { NodeFacts, SessionPage, SessionQuery } from './node-sessions.ts';
 import type { NodeSummary, ReplicaLog } from './schemas/index.ts';
 import { addRates, NO_RATE, TopicRates } from './topic-rates.ts';
 import type { Rate } from './topic-rates.ts';
@@ -39,6 +42,8 @@ export interface NodeReports {
   readonly clock: (_: null) => number;
   readonly connections: NodeConnections['list'];
   readonly closeConnections: NodeConnections['close'];
+  readonly sessions: (query: SessionQuery & { readonly after: number }) => Promise<SessionPage>;
+  readonly facts: (principal: Principal | null) => NodeFacts;
 }
 
 function leads(partition: Partition): boolean {
@@ -61,6 +66,8 @@ export function nodeReports(
     clock: () => node.options.ports.clock.wallNow(),
     connections: (query) => connections.list(query),
     closeConnections: (request) => connections.close(request),
+    sessions: (query) => sessionPage(node, connections, query),
+    facts: (principal) => nodeFacts(node, principal),
   };
 }
 
