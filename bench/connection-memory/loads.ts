@@ -1,6 +1,6 @@
 /** What a client of each protocol sends to make a node hold as much as its limits allow, and the small exchange of a healthy client. */
 import { stompFrame } from '../../chaos/wire/index.ts';
-import type { ProtocolName } from '../../src/config/index.ts';
+import type { AdapterName } from '../../src/config/index.ts';
 import { API_TABLE, requestFrame, WireCodec } from '../../src/kafka-wire/index.ts';
 import { PROTOCOL_HEADER } from '../../src/protocols/amqp/codec/command-reader.ts';
 import { tableOf, VOID } from '../../src/protocols/amqp/codec/field-table.ts';
@@ -122,7 +122,7 @@ function grpcReceive(topic: string): GrpcCall {
   return { method: 'ReceiveMessage', body: frame(v2.ReceiveMessageRequest, request) };
 }
 
-export const LOADS: Readonly<Record<ProtocolName | 'kafka', ProtocolLoads>> = {
+export const LOADS: Readonly<Record<AdapterName | 'kafka', ProtocolLoads>> = {
   kafka: {
     // One partition, number 0, with error code 0.
     probe: [produce(batchOf(100, 1024)), /stream\0\0\0\x01\0{6}/],

@@ -85,6 +85,8 @@ export interface RealNode {
   readonly rocketmq?: string;
   readonly rocketmqGrpc?: string;
   readonly amqp?: string;
+  /** URL of RabbitMQ's management API, if it is served. */
+  readonly management?: string;
 }
 
 /** What `up -o json` printed when the cluster was ready. */

@@ -2,7 +2,7 @@
 import { SECURITY_PROTOCOLS } from '../platform/ports/index.ts';
 import type { ClientAuth, Endpoint, SecurityProtocol, TlsFiles, TlsPolicy } from '../platform/ports/index.ts';
 import { CLIENT_AUTH_MODES } from './listener-settings.ts';
-import { enabledProtocols, parentProtocol, PROTOCOLS } from './protocols.ts';
+import { enabledProtocols, followedProtocol, PROTOCOLS } from './protocols.ts';
 import type { ProtocolName } from './protocols.ts';
 import type { SettingKey } from './settings.ts';
 
@@ -18,7 +18,7 @@ export interface ListenerConfig extends PortConfig {
 
 export interface ProtocolConfig extends PortConfig {
   readonly name: ProtocolName;
-  /** The values of the settings in its row of `PROTOCOLS`. */
+  /** The values of the settings in its row of `PROTOCOLS`, and in that of the protocol that it follows. */
   readonly settings: Readonly<Record<string, string | null>>;
 }
 
@@ -184,12 +184,12 @@ function adminTls(text: SettingText, problems: string[]): TlsPolicy | null {
 }
 
 function protocolConfig(text: SettingText, name: ProtocolName, problems: string[]): ProtocolConfig {
-  const parent = parentProtocol(name) ?? name;
+  const parent = followedProtocol(name) ?? name;
   const host = text(`${name}.host`) ?? text(`${parent}.host`) ?? text('host') ?? '';
   const port = Number(text(`${name}.port`));
   const mode = text(`${name}.tls`) ?? text(`${parent}.tls`) ?? 'false';
   const tls = mode === 'false' ? null : tlsPolicy(text, name, mode === 'mutual' ? 'required' : 'none', problems);
-  const keys = Object.keys(PROTOCOLS[name].settings) as SettingKey[];
+  const keys = Object.keys({ ...PROTOCOLS[parent].settings, ...PROTOCOLS[name].settings }) as SettingKey[];
   const settings = Object.fromEntries(keys.map((key) => [key, text(key)]));
   const principal = settings[`${name}.principal`];
   if (typeof principal === 'string' && !/^User:./.test(principal))

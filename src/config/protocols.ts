@@ -13,6 +13,8 @@ interface ProtocolDefinition {
   readonly login: 'password' | 'signature' | 'none';
   /** Null if its clients must authenticate. Otherwise, what the operator can do about that. */
   whenOpen(setting: (key: string) => string | null, kafkaRequiresLogin: boolean): string | null;
+  /** `all` leaves it out, so that an upgrade opens no port. */
+  readonly onlyByName?: true;
   /** Besides `NAME.host`, `NAME.port` and `NAME.tls`. */
   readonly settings: Readonly<Record<string, Setting>>;
 }
@@ -22,14 +24,19 @@ const REQUIRE_LOGIN = 'require a login on a Kafka listener';
 const whenUnsigned: ProtocolDefinition['whenOpen'] = (setting, kafkaRequiresLogin) =>
   kafkaRequiresLogin || setting('rocketmq.credentials.file') !== null ? null : 'set rocketmq.credentials.file';
 
+const whenGuestIsRemote: ProtocolDefinition['whenOpen'] = (setting, kafkaRequiresLogin) =>
+  kafkaRequiresLogin || setting('amqp.guest.loopback.only') !== 'false' ? null : REQUIRE_LOGIN;
+
+/** RabbitMQ's management API. It is served like the admin port, and the others by their adapters. */
+export const MANAGEMENT = 'rabbitmq-management';
+
 export const PROTOCOLS = {
   amqp: {
     title: 'AMQP 0-9-1',
     defaultPort: 5672,
     basePortDistance: 300,
     login: 'password',
-    whenOpen: (setting, kafkaRequiresLogin) =>
-      kafkaRequiresLogin || setting('amqp.guest.loopback.only') !== 'false' ? null : REQUIRE_LOGIN,
+    whenOpen: whenGuestIsRemote,
     settings: {
       'amqp.guest.loopback.only': {
         kind: { kind: 'flag' },
@@ -66,6 +73,15 @@ export const PROTOCOLS = {
         doc: 'Largest job body. `max.message.bytes` of the tube applies too.',
       },
     },
+  },
+  [MANAGEMENT]: {
+    title: 'RabbitMQ management',
+    defaultPort: 15_672,
+    basePortDistance: 450,
+    login: 'password',
+    whenOpen: whenGuestIsRemote,
+    onlyByName: true,
+    settings: {},
   },
   rocketmq: {
     title: 'RocketMQ',
@@ -116,6 +132,7 @@ export const PROTOCOLS = {
 } as const satisfies Readonly<Record<string, ProtocolDefinition>>;
 
 export type ProtocolName = keyof typeof PROTOCOLS;
+export type AdapterName = Exclude<ProtocolName, typeof MANAGEMENT>;
 export const PROTOCOL_NAMES = Object.keys(PROTOCOLS) as readonly ProtocolName[];
 
 export type ProtocolSettingKey = {
@@ -124,14 +141,19 @@ export type ProtocolSettingKey = {
 
 const CHOICES = `a list of ${PROTOCOL_NAMES.join(', ')}, or all or none`;
 
-/** `PARENT.PART` is a second port of a protocol. It opens with the parent, and takes its host and TLS mode by default. */
-export function parentProtocol(name: ProtocolName): ProtocolName | null {
+/** `PARENT.PART` is a second port of a protocol. It opens with the parent. */
+function parentProtocol(name: ProtocolName): ProtocolName | null {
   return PROTOCOL_NAMES.find((other) => name.startsWith(`${other}.`)) ?? null;
+}
+
+/** The protocol whose host and TLS mode this one takes by default, and whose settings it may read. */
+export function followedProtocol(name: ProtocolName): ProtocolName | null {
+  return name === MANAGEMENT ? 'amqp' : parentProtocol(name);
 }
 
 function settingsOf(name: ProtocolName): readonly (readonly [string, Setting])[] {
   const { title, defaultPort, settings } = PROTOCOLS[name];
-  const parent = parentProtocol(name);
+  const parent = followedProtocol(name);
   const inherited = parent === null ? '' : ` Default: the value of \`${parent}.tls\`.`;
   return Object.entries<Setting>({
     [`${name}.host`]: {
@@ -157,7 +179,7 @@ export const PROTOCOL_SETTINGS = {
   protocols: {
     kind: { kind: 'list', allowed: CHOICES },
     default: null,
-    doc: "Protocols to serve besides Kafka's.",
+    doc: `Protocols to serve besides Kafka's. all leaves out ${MANAGEMENT}.`,
   },
   ...(Object.fromEntries(PROTOCOL_NAMES.flatMap(settingsOf)) as Readonly<Record<ProtocolSettingKey, Setting>>),
 } as const satisfies Readonly<Record<string, Setting>>;
@@ -166,5 +188,7 @@ export const PROTOCOL_SETTINGS = {
 export function enabledProtocols(items: readonly string[], problems: string[]): readonly ProtocolName[] {
   const known: readonly string[] = ['all', 'none', ...PROTOCOL_NAMES];
   for (const item of items) if (!known.includes(item)) problems.push(`protocols: "${item}" is unknown; use ${CHOICES}`);
-  return PROTOCOL_NAMES.filter((name) => items.some((item) => [name, parentProtocol(name), 'all'].includes(item)));
+  const namesOf = (name: ProtocolName): readonly (string | null)[] =>
+    'onlyByName' in PROTOCOLS[name] ? [name] : [name, parentProtocol(name), 'all'];
+  return PROTOCOL_NAMES.filter((name) => items.some((item) => namesOf(name).includes(item)));
 }

@@ -74,7 +74,7 @@ const KAFKA_EQUIVALENTS: ReadonlyMap<string, string> = new Map([
 ]);
 
 function variableOf(key: string): string {
-  return PREFIX + key.toUpperCase().replaceAll('.', '_');
+  return PREFIX + key.toUpperCase().replaceAll(/[.-]/g, '_');
 }
 
 function flatten(content: unknown, prefix: string, place: string, into: Written[]): string | null {

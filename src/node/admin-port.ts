@@ -12,6 +12,7 @@ import {
 } from '../protocols/http/index.ts';
 import type { HttpPorts } from '../protocols/http/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
+import { loadAmqpMessages } from './protocol-servers.ts';
 
 export interface AdminPortOptions extends Pick<Api.ApiOptions, 'faultController' | 'readConsoleFile'> {
   readonly isReady: () => boolean;
@@ -34,6 +35,7 @@ export function httpPorts(
     ...given,
     node,
     view,
+    loadAmqpMessages,
     findings: () => inspection.findings(),
   };
   // Peers are served also with admin.api=off: the node's partitions must stay reachable through the API of the others.

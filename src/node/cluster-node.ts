@@ -281,6 +281,7 @@ export class ClusterNode implements NodeServices {
       incarnation,
       ports,
       security: this.security,
+      hosting: this.hosting,
       engine: this.queueEngine,
       streams: this.rpc.streams,
       queues: this.queues,
@@ -397,7 +398,10 @@ export class ClusterNode implements NodeServices {
   async start(): Promise<void> {
     await this.security.start();
     await this.transport.start();
-    for (const each of this.options.config.protocols) this.protocols[each.name] = await loadProtocol(this, each);
+    for (const each of this.options.config.protocols) {
+      const server = await loadProtocol(this, each);
+      if (server !== null) this.protocols[each.name] = server;
+    }
     for (const [name, server] of Object.entries(this.protocols)) this.#boundPorts.set(name, await server.start());
     const opened = await this.#openMetadata();
     if ('failed' in opened) {

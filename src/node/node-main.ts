@@ -10,6 +10,7 @@
  */
 import type { NodeId } from '../../raft/index.ts';
 import {
+  MANAGEMENT,
   memoryBudget,
   nodeConfig,
   openListeners,
@@ -219,20 +220,20 @@ function openPorts({ settings }: Configured): RealPorts & { readonly ports: Port
   return { ...real, ports: { ...real.ports, log: new ReportingLog(real.ports.log, {}) } };
 }
 
-async function openAdmin(
-  http: NodeHttp,
-  configured: Configured,
-  real: RealPorts,
-  running: RunningNode,
+/** @param name of the port, in its settings */
+async function openHttp(
+  { real, tls, running }: { readonly real: RealPorts; readonly tls: NodeTls | null; readonly running: RunningNode },
+  name: string,
+  port: NodeConfig['admin'],
   answer: HttpAnswerer,
 ): Promise<Listener> {
-  const { config } = configured;
+  const http = new NodeHttp(undefined, port.tls === null ? {} : tls?.security(port.tls));
   try {
-    return await http.listen(config.admin.host, config.admin.port, answer);
+    return await http.listen(port.host, port.port, answer);
   } catch (error) {
     if (!(error instanceof ListenError)) throw error;
     await running.stop();
-    const { message, next } = listenRefusal(error, 'admin.port');
+    const { message, next } = listenRefusal(error, `${name}.port`);
     return refuse(CONFIG, message, next, real);
   }
 }
@@ -278,6 +279,20 @@ async function watchVoters({ node, ready }: RunningNode, { voters: configured, n
   if (node.options.config.join.length === 0) tellOtherVoters(configured, assigned, log);
 }
 
+/**
+ * Waits a turn, so that the report is out before winston takes its 40 ms. Other flags of V8 make it refuse the code that node keeps
+ * compiled, so they come last.
+ */
+function afterStart(config: NodeConfig, real: RealPorts): void {
+  setImmediate(
+    () =>
+      void real.log.load().then(() => {
+        keepHeapRoom(memoryBudget(config, real.ports.host).heapRoom);
+        optimizeEarly(real.network);
+      }),
+  );
+}
+
 export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   const given = readArguments(process.argv.slice(2));
   const read = await configure(given);
@@ -295,22 +310,23 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   hooks.onStarted?.(running);
   const saveRebalances = persistRebalances(running.node.coordinators.groups.rebalances, config.dataDirectory, ports);
   let ready = false;
-  const http = new NodeHttp(undefined, config.admin.tls === null ? {} : tls?.security(config.admin.tls));
-  const { admin: answer } = httpPorts(running.node, {
+  const { admin: answer, management } = httpPorts(running.node, {
     isReady: () => ready,
     openFileLimit,
     faultController: hooks.faultController ?? null,
     loadApi: () => import('../protocols/http/api/index.ts'),
     readConsoleFile: (name) => readPackageFile(`console/${name}`, ports.log),
   });
-  const admin = await openAdmin(http, configured, real, running, hooks.http?.(answer) ?? answer);
+  const admin = await openHttp({ real, tls, running }, 'admin', config.admin, hooks.http?.(answer) ?? answer);
+  const managementPort = config.protocols.find(({ name }) => name === MANAGEMENT);
+  const managed = managementPort && (await openHttp({ real, tls, running }, MANAGEMENT, managementPort, management));
   shutdownOnSignals(
     real,
     given.stay,
     () => running.node.lifecycle.stop(),
     async () => {
       await Promise.all([saveRebalances(), running.stop()]);
-      await admin.close();
+      await Promise.all([admin.close(), managed?.close()]);
     },
   );
   void running.ended.then((end) => {
@@ -331,13 +347,5 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
     kafkaPort: running.node.kafkaPort,
     adminPort: admin.port,
   });
-  // After a turn, so that the report is out before winston takes its 40 ms. Other flags of V8 make it refuse the code that
-  // node keeps compiled, so they come last.
-  setImmediate(
-    () =>
-      void real.log.load().then(() => {
-        keepHeapRoom(memoryBudget(config, real.ports.host).heapRoom);
-        optimizeEarly(real.network);
-      }),
-  );
+  afterStart(config, real);
 }

@@ -1,27 +1,38 @@
 /** Loads the code of the protocols that a node has enabled. The build gives each of these imports a bundle of its own. */
-import type { ProtocolConfig, ProtocolName } from '../config/index.ts';
-import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
+import { MANAGEMENT } from '../config/index.ts';
+import type { AdapterName, ProtocolConfig, ProtocolName } from '../config/index.ts';
+import type { AmqpMessages, NodeServices, ProtocolServer } from '../protocols/index.ts';
 
 interface ProtocolModule {
   readonly createServer: (node: NodeServices, config: ProtocolConfig) => ProtocolServer;
 }
 
 // oxlint-disable flotilla/no-dynamic-import -- the simulator preloads them
-const MODULES: Readonly<Record<ProtocolName, () => Promise<ProtocolModule>>> = {
+const MODULES = {
   amqp: () => import('../protocols/amqp/index.ts'),
   beanstalk: () => import('../protocols/beanstalk/index.ts'),
   rocketmq: () => import('../protocols/rocketmq/index.ts'),
   'rocketmq.grpc': () => import('../protocols/rocketmq/grpc/index.ts'),
   stomp: () => import('../protocols/stomp/index.ts'),
-};
+} satisfies Readonly<Record<AdapterName, () => Promise<ProtocolModule>>>;
 
 const preloaded = new Map<ProtocolName, ProtocolModule>();
+let amqpMessages: AmqpMessages | undefined;
 
 /** For the simulator, in which a node cannot wait for an import. */
-export async function preloadProtocols(protocols: readonly ProtocolConfig[]): Promise<void> {
-  for (const { name } of protocols) preloaded.set(name, await MODULES[name]());
+export async function preloadProtocols(protocols: readonly Pick<ProtocolConfig, 'name'>[]): Promise<void> {
+  for (const { name } of protocols) {
+    if (name === MANAGEMENT) await loadAmqpMessages();
+    else preloaded.set(name, await MODULES[name]());
+  }
 }
 
-export async function loadProtocol(node: NodeServices, config: ProtocolConfig): Promise<ProtocolServer> {
+export async function loadAmqpMessages(): Promise<AmqpMessages> {
+  return (amqpMessages ??= (await MODULES.amqp()).AMQP_MESSAGES);
+}
+
+/** Null for the management API, which is loaded with the HTTP API. */
+export async function loadProtocol(node: NodeServices, config: ProtocolConfig): Promise<ProtocolServer | null> {
+  if (config.name === MANAGEMENT) return null;
   return (preloaded.get(config.name) ?? (await MODULES[config.name]())).createServer(node, config);
 }

@@ -1,6 +1,9 @@
 /** RabbitMQ's management API on the nodes of a simulated cluster. */
 import { expect } from 'vitest';
 import { httpAnswerers } from '../../chaos/wire/index.ts';
+import { preloadProtocols } from '../../src/node/protocol-servers.ts';
+
+await preloadProtocols([{ name: 'rabbitmq-management' }]);
 
 export function basic(user, password) {
   return { headers: { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` } };

@@ -9,7 +9,7 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parentProtocol, PROTOCOL_NAMES } from '../../../src/config/protocols.ts';
+import { followedProtocol, PROTOCOL_NAMES } from '../../../src/config/protocols.ts';
 import type { FaultEndpoint, FaultTarget, NodeLaunch } from '../../../src/node/index.ts';
 import { formatAddress } from '../../../src/platform/ports/index.ts';
 import { nodeRandom } from '../../../src/platform/runtime/index.ts';
@@ -56,7 +56,7 @@ export function proxiedPorts({ nodes, setting }: FaultTarget): readonly ProxiedP
     ...PROTOCOL_NAMES.flatMap((name) => {
       const [port, own] = [
         protocolPorts[name],
-        setting(`${name}.host`) ?? setting(`${parentProtocol(name) ?? name}.host`),
+        setting(`${name}.host`) ?? setting(`${followedProtocol(name) ?? name}.host`),
       ];
       return port === undefined ? [] : [{ node, key: `${name}.port`, host: own ?? host, port }];
     }),

@@ -7,7 +7,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
-import { PROTOCOL_NAMES, readEnvironment } from '../../config/index.ts';
+import { MANAGEMENT, PROTOCOL_NAMES, readEnvironment } from '../../config/index.ts';
 import type { ProtocolName } from '../../config/index.ts';
 import { expandHome, nodeRandom, reservePorts } from '../../platform/runtime/index.ts';
 import { VERSION } from '../../version.ts';
@@ -57,13 +57,22 @@ export interface UpLine {
   } & Readonly<Partial<Record<FieldOf<ProtocolName>, string>>>)[];
 }
 
-type FieldOf<Name extends string> = Name extends `${infer Parent}.${infer Part}`
-  ? `${Parent}${Capitalize<Part>}`
-  : Name;
+type FieldOf<Name extends string> = Name extends typeof MANAGEMENT
+  ? 'management'
+  : Name extends `${infer Parent}.${infer Part}`
+    ? `${Parent}${Capitalize<Part>}`
+    : Name;
 
 /** `rocketmq.grpc` is listed as `rocketmqGrpc`. */
 function fieldOf<Name extends string>(protocol: Name): FieldOf<Name> {
+  if (protocol === MANAGEMENT) return 'management' as FieldOf<Name>;
   return protocol.replace(/\.(\w)/, (_, letter: string) => letter.toUpperCase()) as FieldOf<Name>;
+}
+
+/** `host:port`, or for the management API a URL. */
+function protocolAddress(cluster: LocalCluster, name: string, port: number): string {
+  const address = addressOf(cluster, port);
+  return name === MANAGEMENT ? `${plaintextPorts(cluster).includes(name) ? 'http' : 'https'}://${address}` : address;
 }
 
 export function upLine(
@@ -78,7 +87,10 @@ export function upLine(
     kafka: kafkaAddress(cluster, node),
     admin: adminUrl(cluster, node),
     ...Object.fromEntries(
-      Object.entries(node.protocolPorts ?? {}).map(([name, port]) => [fieldOf(name), addressOf(cluster, port)]),
+      Object.entries(node.protocolPorts ?? {}).map(([name, port]) => [
+        fieldOf(name),
+        protocolAddress(cluster, name, port),
+      ]),
     ),
     dataDir: node.dataDir,
   }));

@@ -7,7 +7,7 @@ import { dirname, resolve } from 'node:path';
 import {
   enabledProtocols,
   nodeConfig,
-  parentProtocol,
+  followedProtocol,
   PROTOCOL_NAMES,
   PROTOCOLS,
   readEnvironment,
@@ -231,8 +231,8 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
   return [
     ...secure.map((setting) => setting.join('=')),
     ...(cluster.requireTls === true ? PROTOCOL_NAMES : PASSWORD_PROTOCOLS)
-      // A second port takes its parent's mode, which may be mutual.
-      .filter((name) => cluster.secure === true && name in ports && !((parentProtocol(name) ?? '') in ports))
+      // A port that follows another takes its mode, which may be mutual.
+      .filter((name) => cluster.secure === true && name in ports && !((followedProtocol(name) ?? '') in ports))
       .map((name) => `${name}.tls=true`),
     ...cluster.settings.map((setting) => setting.replaceAll('{id}', String(node.id))),
     ...own,

@@ -5,6 +5,8 @@ import type { NodeServices, ProtocolServer } from '../index.ts';
 import type { Server } from './channel-context.ts';
 import { AmqpConnection } from './connection.ts';
 
+export { AMQP_MESSAGES } from './json-properties.ts';
+
 export function createServer(node: NodeServices, config: ProtocolConfig): ProtocolServer {
   const { clock, log, crypto } = node.options.ports;
   const server: Server = {

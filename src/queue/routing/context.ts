@@ -3,6 +3,7 @@ import type { NodeId } from '../../../raft/index.ts';
 import type { CommandPort } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
+import type { Hosting } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { Streams } from '../../replication/rpc/index.ts';
 import type { Security } from '../../security/index.ts';
@@ -14,6 +15,7 @@ export interface RoutingContext {
   readonly incarnation: string;
   readonly ports: Pick<Ports, 'clock' | 'log' | 'crypto'>;
   readonly security: Security;
+  readonly hosting: Pick<Hosting, 'partition'>;
   readonly engine: QueueEngine;
   readonly streams: Streams;
   readonly queues: NodeQueues;

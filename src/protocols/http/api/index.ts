@@ -6,6 +6,7 @@ import type { Finding } from '../../../operations/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
 import { serveRoutes } from '../admin-server.ts';
 import type { LoadedApi } from '../lazy-api.ts';
+import type { ManagementServices } from '../rabbitmq/route.ts';
 import { managementApi } from '../rabbitmq/server.ts';
 import { CallerClients } from './caller-clients.ts';
 import { consoleRoutes } from './console-routes.ts';
@@ -39,6 +40,7 @@ import { Sessions } from './sessions.ts';
 export interface ApiOptions extends Pick<ApiServices, 'node' | 'view' | 'faultController'> {
   readonly findings: () => Promise<readonly Finding[]>;
   readonly readConsoleFile: ReadConsoleFile;
+  readonly loadAmqpMessages: ManagementServices['loadAmqpMessages'];
 }
 
 export const ENDPOINTS: readonly Endpoint[] = [
@@ -71,7 +73,14 @@ export const ENDPOINTS: readonly Endpoint[] = [
   }),
 ];
 
-export function httpApi({ node, view, faultController, findings, readConsoleFile }: ApiOptions): LoadedApi {
+export function httpApi({
+  node,
+  view,
+  faultController,
+  findings,
+  readConsoleFile,
+  loadAmqpMessages,
+}: ApiOptions): LoadedApi {
   const { ports } = node.options;
   const sessions = new Sessions(ports);
   const timeline = new ClusterTimeline(node.history, WorkBudget.of(ports.clock));
@@ -84,7 +93,7 @@ export function httpApi({ node, view, faultController, findings, readConsoleFile
   return {
     answer: async (request) =>
       'flotilla-console' in request.headers ? withoutChallenge(await answer(request)) : answer(request),
-    management: managementApi(services),
+    management: managementApi({ ...services, loadAmqpMessages }),
     reports: nodeReports(node, view, findings),
   };
 }

@@ -1,5 +1,6 @@
 /** Responses of the management API, with RabbitMQ's query parameters for them: `columns`, `sort`, paging and name filters. */
-import { WorkBudget } from '../../../../storage/index.ts';
+import { Buffer } from 'node:buffer';
+import { mapInTurns } from '../../../platform/ports/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
 import { isObject } from './fields.ts';
 import { badRequest, ManagementError, notFound } from './errors.ts';
@@ -8,8 +9,8 @@ import type { JsonObject, ManagementCall } from './route.ts';
 const CONTENT_TYPE = 'application/json';
 const PAGE_SIZE = 100;
 const PAGE_SIZE_MAX = 500;
-/** Rows between two checks of the work budget. */
-const ROWS_PER_STEP = 100;
+/** Of a part of a long response that is encoded in one step. */
+const CHUNK_LENGTH = 32 << 10;
 
 export function reply(value: unknown, status = 200, headers: HttpAnswer['headers'] = {}): HttpAnswer {
   return { status, contentType: CONTENT_TYPE, headers, body: JSON.stringify(value) };
@@ -59,18 +60,12 @@ export function item(call: ManagementCall, value: object | null | undefined): Ht
 }
 
 /** Maps many rows without holding up the node's other work. */
-export async function mapInSlices<Row, Result>(
+export function mapInSlices<Row, Result>(
   { node }: Pick<ManagementCall, 'node'>,
   rows: readonly Row[],
   map: (row: Row) => Result,
 ): Promise<Result[]> {
-  const budget = WorkBudget.of(node.options.ports.clock);
-  const results: Result[] = [];
-  for (const row of rows) {
-    if (results.length % ROWS_PER_STEP === 0 && budget.exhausted()) await budget.nextSlice();
-    results.push(map(row));
-  }
-  return results;
+  return mapInTurns(node.options.ports.clock, rows, map);
 }
 
 /** Numbers sort before text, and a missing value counts as 0. */
@@ -95,14 +90,23 @@ function sorted<Row extends object>({ query }: ManagementCall, rows: readonly Ro
   return query.get('sort_reverse') === 'true' ? ascending.toReversed() : ascending;
 }
 
-async function arrayText(call: ManagementCall, rows: readonly object[]): Promise<string> {
+async function encodeArray(call: ManagementCall, rows: readonly object[]): Promise<Buffer> {
   const columns = columnsOf(call);
-  return `[${(await mapInSlices(call, rows, (row) => JSON.stringify(project(row, columns)))).join(',')}]`;
+  const chunks: Buffer[] = [];
+  let [text, separator] = ['[', ''];
+  await mapInSlices(call, rows, (row) => {
+    text += separator + JSON.stringify(project(row, columns));
+    separator = ',';
+    if (text.length < CHUNK_LENGTH) return;
+    chunks.push(Buffer.from(text));
+    text = '';
+  });
+  return Buffer.concat([...chunks, Buffer.from(`${text}]`)]);
 }
 
 /** A plain array, for the routes that RabbitMQ does not page. Pass the rows in their default order. */
 export async function list(call: ManagementCall, rows: readonly object[]): Promise<HttpAnswer> {
-  return { status: 200, contentType: CONTENT_TYPE, body: await arrayText(call, sorted(call, rows)) };
+  return { status: 200, contentType: CONTENT_TYPE, body: await encodeArray(call, sorted(call, rows)) };
 }
 
 function pagingOf({ query }: ManagementCall): { readonly page: number; readonly size: number } | null {

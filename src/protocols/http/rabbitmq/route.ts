@@ -1,13 +1,18 @@
 /** The form of a route of RabbitMQ's management API. It cannot be written without stating who may call it. */
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
-import type { ApiCall } from '../api/endpoint.ts';
+import type { AmqpMessages } from '../../index.ts';
+import type { ApiCall, ApiServices } from '../api/endpoint.ts';
 import type { Permission } from '../route.ts';
 import { notFound } from './errors.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
+export interface ManagementServices extends ApiServices {
+  readonly loadAmqpMessages: () => Promise<AmqpMessages>;
+}
+
 /** It is an `ApiCall`, so the helpers of `/api/v1` take it. `body` is `{}` if the request has none. */
-export interface ManagementCall extends ApiCall<URLSearchParams, JsonObject> {
+export interface ManagementCall extends ApiCall<URLSearchParams, JsonObject>, ManagementServices {
   /** The body as it was sent. */
   readonly bytes: Buffer;
 }

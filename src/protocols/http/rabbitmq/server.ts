@@ -2,12 +2,12 @@
 import { Buffer } from 'node:buffer';
 import { assert } from '../../../../raft/index.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { MANAGEMENT } from '../../../config/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
 import { ANONYMOUS, callerOf } from '../../../security/index.ts';
 import { accessRefusal, siteRules } from '../admin-server.ts';
 import { WRITE_TIMEOUT_MS } from '../api/caller-clients.ts';
 import { explain } from '../api/endpoint-routes.ts';
-import type { ApiServices } from '../api/endpoint.ts';
 import { untilAdmitted } from '../api/queue-calls.ts';
 import { readBytes } from '../api/request-input.ts';
 import { RequestSlots } from '../api/request-slots.ts';
@@ -18,7 +18,7 @@ import { badRequest, ManagementError, managementErrorOf, notFound, unavailable }
 import { parseObject } from './fields.ts';
 import { logIn } from './login.ts';
 import { reply } from './replies.ts';
-import type { ManagementRoute } from './route.ts';
+import type { ManagementRoute, ManagementServices } from './route.ts';
 import { MANAGEMENT_ROUTES } from './routes/index.ts';
 import { unsupportedRoute } from './unsupported.ts';
 
@@ -30,10 +30,12 @@ const HEADERS: Readonly<Record<number, HttpAnswer['headers']>> = {
   503: RETRY,
 };
 
-export function managementApi(services: ApiServices): TrackedAnswerer {
+export function managementApi(services: ManagementServices): TrackedAnswerer {
   const { node } = services;
   const { config } = node.options;
-  const site = siteRules(config, config.admin);
+  const port = config.protocols.find(({ name }) => name === MANAGEMENT);
+  const site = siteRules(config, port ?? config.admin);
+  const isGuestLocal = port?.settings['amqp.guest.loopback.only'] !== 'false';
   const slots = new RequestSlots('requests');
   const answer = async (request: TrackedRequest): Promise<HttpAnswer> => {
     const foreign = foreignSite(site, request, { method: request.method === 'HEAD' ? 'GET' : request.method });
@@ -41,7 +43,7 @@ export function managementApi(services: ApiServices): TrackedAnswerer {
       node.security.audit.denied(callerOf(ANONYMOUS, request.remote), { request: 'management API', reason: foreign });
       throw new ManagementError(403, 'forbidden', foreign);
     }
-    const outcome = await logIn(node, true, request);
+    const outcome = await logIn(node, isGuestLocal, request);
     if (outcome.kind === 'unavailable') throw unavailable(outcome.message);
     if (outcome.kind !== 'authenticated') throw new ManagementError(401, 'not_authorized', outcome.message);
     const { caller, login } = outcome;
@@ -66,7 +68,7 @@ export function managementApi(services: ApiServices): TrackedAnswerer {
     });
 }
 
-async function serve(route: ManagementRoute, services: ApiServices, call: RouteCall): Promise<HttpAnswer> {
+async function serve(route: ManagementRoute, services: ManagementServices, call: RouteCall): Promise<HttpAnswer> {
   await untilAdmitted({ node: services.node, caller: call.caller }, [['request_rate', 1]]);
   const bytes = route.method === 'PUT' || route.method === 'POST' ? await readBytes(call.request) : Buffer.alloc(0);
   const body = route.rawBody === true ? {} : parseObject(bytes);
