@@ -37,6 +37,8 @@ export interface PeersOwner {
 export class Peers {
   readonly #owner: PeersOwner;
   readonly #hellos = new Map<NodeId, { readonly incarnation: Incarnation; readonly log: PeerLog }>();
+  /** They must hear of every change, even if their own hello has not arrived yet. */
+  readonly #greeted = new Set<NodeId>();
   /** Those that the core knows as connected. */
   readonly #linked = new Map<NodeId, PeerIdentity>();
   #founders: Founders | null;
@@ -55,7 +57,7 @@ export class Peers {
 
   /** Tells the peers that the owner is closing or gone. Resolves when they have heard it, or after `timeoutMs`. */
   async announce(timeoutMs?: number): Promise<void> {
-    await Promise.all([...this.#hellos.keys()].map((node) => this.#send(node, false, timeoutMs)));
+    await Promise.all(this.#known().map((node) => this.#send(node, false, timeoutMs)));
   }
 
   /** Null: it is not connected, or does not have this log open. */
@@ -114,6 +116,10 @@ export class Peers {
         : `node ${node}${address === undefined ? '' : ` at ${formatAddress(address)}`} ${problem}`;
     });
     return this.#founders === null ? ['the first start of a group needs all its voters', ...problems] : problems;
+  }
+
+  #known(): NodeId[] {
+    return [...new Set([...this.#hellos.keys(), ...this.#greeted])];
   }
 
   #whyUnlinked(node: NodeId): string | null {
@@ -204,7 +210,7 @@ export class Peers {
         if (owner.stopped !== null) return;
         this.#founders = founders;
         owner.replica.input({ kind: 'bootstrap', voters: founders });
-        for (const node of [...this.#hellos.keys()]) this.onConnected(node);
+        for (const node of this.#known()) this.onConnected(node);
       },
       (error: unknown) => {
         const known = storageError(error);
@@ -225,6 +231,7 @@ export class Peers {
 
   #greet(node: NodeId, wantsReply: boolean): void {
     const { host } = this.#owner;
+    this.#greeted.add(node);
     void this.#send(node, wantsReply).then((result) => {
       // A new connection begins with a hello anyway.
       if (result.kind === 'ok' || (result.code !== 'failed' && result.code !== 'timeout')) return;
