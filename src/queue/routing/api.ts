@@ -22,6 +22,8 @@ export interface RoutingService {
    * bound to the exchange directly. Not authorized.
    */
   deadLetterTargets(topic: string): readonly string[] | null;
+  /** In the same order; null for a queue that is gone. `unavailable` if any is unknown. Needs feature level 3. Not authorized. */
+  statistics(queues: readonly RoutedQueueInfo[]): Promise<RoutingResult<readonly (QueueStatistics | null)[]>>;
   /** The holder name of each partition's single active consumer. Null if the queue serves all its consumers. Not authorized. */
   activeHolders(topic: string): Promise<RoutingResult<readonly string[] | null>>;
 }
@@ -45,9 +47,12 @@ export interface Routing {
   vhosts(): readonly string[];
   exchanges(vhost?: string): readonly ExchangeInfo[];
   /** Without the implicit bindings of the default exchange. */
-  bindings(vhost?: string): readonly BindingInfo[];
+  bindings(vhost?: string, ends?: BindingEnds): readonly BindingInfo[];
   /** Includes temporary queues, and in `/` the queues that other protocols created. */
   queues(vhost?: string): readonly RoutedQueueInfo[];
+  /** The same list, made over many turns of the event loop. */
+  listQueues(vhost?: string): Promise<readonly RoutedQueueInfo[]>;
+  queue(vhost: string, name: string): RoutedQueueInfo | undefined;
   policies(vhost?: string): readonly (Policy & { readonly vhost: string })[];
   /** Of any queue, also another connection's. It does not count as a use for `x-expires`. */
   counts(vhost: string, queue: string): Promise<RoutingResult<QueueCounts>>;
@@ -229,6 +234,13 @@ export interface QueueCounts {
   readonly consumers: number;
 }
 
+/** With totals since the queue was created. */
+export interface QueueStatistics extends QueueCounts {
+  readonly published: number;
+  readonly delivered: number;
+  readonly acknowledged: number;
+}
+
 export interface QueueStatus extends QueueCounts {
   readonly name: string;
 }
@@ -241,6 +253,12 @@ export interface ExchangeInfo extends Required<ExchangeDeclaration> {
 
 export interface BindingInfo extends Required<BindingDeclaration> {
   readonly vhost: string;
+}
+
+/** Selects bindings within one virtual host. */
+export interface BindingEnds {
+  readonly source?: string;
+  readonly destination?: { readonly type: BindingDeclaration['destinationType']; readonly name: string };
 }
 
 export interface RoutedQueueInfo {

@@ -1,14 +1,17 @@
 /** Routing for one caller: connections, listings, virtual hosts and policies. */
 import { isReachable, notFound } from '../../cluster/controller/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import {
   builtInExchanges,
   DEFAULT_VHOST,
+  exchangeKey,
   ignoredPolicyKeys,
   policyOfExchange,
   policyOfQueue,
 } from '../../cluster/metadata/routing/index.ts';
-import type { Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
+import type { Binding, Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
+import { mapInTurns } from '../../platform/ports/index.ts';
 import { queueNameOfTopic } from '../service/index.ts';
 import { denied } from '../service/denials.ts';
 import type * as api from './api.ts';
@@ -28,6 +31,15 @@ function sorted<Item extends { readonly vhost: string }>(
     .map((item) => ({ item, key: `${item.vhost}\0${keyOf(item)}` }))
     .sort((left, right) => Number(left.key > right.key) - Number(left.key < right.key))
     .map(({ item }) => item);
+}
+
+/** A queue that another protocol created. */
+const FOREIGN_QUEUE = { node: null, durable: true, exclusive: false, autoDelete: false, arguments: {}, policy: null };
+
+/** The topics that may be queues, and the names of temporary queues in the table. */
+function* queueTopics({ topicsByName, routing }: MetadataImage): Iterable<string> {
+  yield* topicsByName.keys();
+  for (const topic of routing.queues.keys()) if (!topicsByName.has(topic)) yield topic;
 }
 
 export class CallerRouting implements api.Routing {
@@ -51,8 +63,10 @@ export class CallerRouting implements api.Routing {
       .map((exchange) => ({ ...exchange, policy: policyOfExchange(table, exchange)?.name ?? null }));
   }
 
-  bindings(vhost?: string): readonly api.BindingInfo[] {
-    const all = [...this.#parts.context.image().routing.bindings.values()];
+  bindings(vhost?: string, ends: api.BindingEnds = {}): readonly api.BindingInfo[] {
+    const all = [...this.#bindingsTo(vhost ?? DEFAULT_VHOST, ends)].filter(
+      ({ source }) => source === (ends.source ?? source),
+    );
     return sorted(all, vhost, ({ source, destination, routingKey }) => `${source}\0${destination}\0${routingKey}`)
       .filter((binding) => this.#showsExchange(binding.vhost, binding.source))
       .filter((binding) =>
@@ -63,20 +77,23 @@ export class CallerRouting implements api.Routing {
 
   queues(vhost?: string): readonly api.RoutedQueueInfo[] {
     const image = this.#parts.context.image();
-    const table = image.routing;
-    const declared = [...table.queues.values()]
-      .filter(({ topic, home }) => this.#shows(topic) && (home === null || isReachable(image, home)))
-      .map((queue): api.RoutedQueueInfo => {
-        const { configs: _configs, home, topic, ...fields } = queue;
-        const place = { topic: home === null ? topic : null, node: home?.node ?? null, exclusive: home !== null };
-        return { ...fields, ...place, policy: policyOfQueue(table, queue)?.name ?? null };
-      });
-    const foreign = this.#parts.queues.list().flatMap(({ topic }): api.RoutedQueueInfo[] => {
-      const name = table.queues.has(topic) ? null : queueNameOfTopic(topic);
-      const fixed = { node: null, durable: true, exclusive: false, autoDelete: false, arguments: {}, policy: null };
-      return name === null ? [] : [{ vhost: DEFAULT_VHOST, name, topic, ...fixed }];
+    const all = [...queueTopics(image)].flatMap((topic) => this.#queueOfTopic(image, topic, vhost) ?? []);
+    return sorted(all, vhost, ({ name }) => name);
+  }
+
+  async listQueues(vhost?: string): Promise<readonly api.RoutedQueueInfo[]> {
+    const [image, { clock }] = [this.#parts.context.image(), this.#parts.context.ports];
+    const byKey = new Map<string, api.RoutedQueueInfo>();
+    await mapInTurns(clock, queueTopics(image), (topic) => {
+      const queue = this.#queueOfTopic(image, topic, vhost);
+      if (queue !== undefined) byKey.set(`${queue.vhost}\0${queue.name}`, queue);
     });
-    return sorted([...declared, ...foreign], vhost, ({ name }) => name);
+    return mapInTurns(clock, [...byKey.keys()].sort(), (key) => byKey.get(key) as api.RoutedQueueInfo);
+  }
+
+  queue(vhost: string, name: string): api.RoutedQueueInfo | undefined {
+    const { image, ports } = this.#parts.context;
+    return this.#queueOfTopic(image(), topicOfQueue(ports.crypto, vhost, name), vhost);
   }
 
   policies(vhost?: string): readonly (Policy & { readonly vhost: string })[] {
@@ -128,6 +145,41 @@ export class CallerRouting implements api.Routing {
     if (this.#parts.access.denies('alter', 'cluster'))
       return routingError('denied', 'not authorized to alter the cluster');
     return applyAudited(this.#parts, change, description);
+  }
+
+  /** From an index, if one end is given. */
+  #bindingsTo(vhost: string, { source, destination }: api.BindingEnds): Iterable<Binding> {
+    const { image, ports } = this.#parts.context;
+    const { bindings, bySource, byDestination } = image().routing;
+    if (destination === undefined)
+      return (source === undefined ? bindings : bySource.get(exchangeKey(vhost, source)))?.values() ?? [];
+    const { type, name } = destination;
+    const key = type === 'queue' ? topicOfQueue(ports.crypto, vhost, name) : exchangeKey(vhost, name);
+    return byDestination.get(key)?.values() ?? [];
+  }
+
+  #queueOfTopic(image: MetadataImage, topic: string, only: string | undefined): api.RoutedQueueInfo | undefined {
+    const queue = image.routing.queues.get(topic);
+    const vhost = queue?.vhost ?? DEFAULT_VHOST;
+    if (vhost !== (only ?? vhost) || !this.#shows(topic)) return undefined;
+    if (queue === undefined) {
+      const found = image.topicsByName.get(topic);
+      const name = found !== undefined && queueMode(found) === 'queue' ? queueNameOfTopic(topic) : null;
+      return name === null ? undefined : { vhost, name, topic, ...FOREIGN_QUEUE };
+    }
+    const { name, durable, autoDelete, home } = queue;
+    if (home !== null && !isReachable(image, home)) return undefined;
+    return {
+      vhost,
+      name,
+      durable,
+      autoDelete,
+      arguments: queue.arguments,
+      topic: home === null ? topic : null,
+      node: home?.node ?? null,
+      exclusive: home !== null,
+      policy: policyOfQueue(image.routing, queue)?.name ?? null,
+    };
   }
 
   #shows(resource: string): boolean {

@@ -7,13 +7,14 @@ import type { ExchangeRouter } from '../forwarding/index.ts';
 import { ok } from '../service/index.ts';
 import { ROUTED_HOLDER } from '../service/node-queues.ts';
 import { AbandonedQueues } from './abandoned-queues.ts';
-import type { Owner, Routing, RoutingService, RoutingUsage } from './api.ts';
+import type { Owner, RoutedQueueInfo, Routing, RoutingService, RoutingUsage } from './api.ts';
 import { CallerRouting } from './caller-routing.ts';
 import { ConnectionOwner } from './connection-owner.ts';
 import type { RoutingContext } from './context.ts';
 import { exchangeRouter } from './exchange-router.ts';
 import type { CallerParts, NodeParts } from './parts.ts';
 import { QueueKeepers } from './queue-keepers.ts';
+import { readStatistics, serveStatistics } from './queue-statistics.ts';
 import { routeDeadLetter } from './rerouting.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
@@ -51,6 +52,7 @@ export class NodeRouting implements RoutingService {
       publisher,
       keepers: new QueueKeepers(context, writer),
     };
+    serveStatistics(this.#parts);
     this.#abandoned = new AbandonedQueues(context, writer);
     this.#seen = context.image();
     this.router = exchangeRouter(this.#parts);
@@ -69,6 +71,10 @@ export class NodeRouting implements RoutingService {
 
   deadLetterTargets(topic: string): readonly string[] | null {
     return this.#parts.routes.deadLetterTargets(topic);
+  }
+
+  statistics(queues: readonly RoutedQueueInfo[]): ReturnType<RoutingService['statistics']> {
+    return readStatistics(this.#parts, queues);
   }
 
   as(caller: Caller, request: string, protocol = request): Routing {

@@ -13,7 +13,7 @@ import { queueError } from '../service/index.ts';
 import type { QueueError } from '../service/index.ts';
 import { LEADERSHIP_LOST } from '../service/leader-calls.ts';
 import { ROUTED_HOLDER } from '../service/node-queues.ts';
-import type { QueueCounts } from './api.ts';
+import type { QueueCounts, QueueStatistics } from './api.ts';
 import { TIMER_MAX_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
 import { IN_USE } from './deletion-check.ts';
@@ -55,10 +55,22 @@ export class QueueKeeper {
   }
 
   counts(): QueueCounts {
-    const { ready, acquired } = this.#subscription.stats().counts;
+    const { messages, unacknowledged, consumers } = this.statistics();
+    return { messages, unacknowledged, consumers };
+  }
+
+  statistics(): QueueStatistics {
+    const { counts, events, finished } = this.#subscription.stats();
     // Other consumers attach to every partition.
     const others = this.#subscription.partition.id.index === 0 ? this.#otherConsumers() : 0;
-    return { messages: ready, unacknowledged: acquired, consumers: this.#consumers.size + others };
+    return {
+      messages: counts.ready,
+      unacknowledged: counts.acquired,
+      consumers: this.#consumers.size + others,
+      published: events.published,
+      delivered: events.delivered,
+      acknowledged: finished.acked,
+    };
   }
 
   /** Null if the partition is certain to have no consumer. */

@@ -11,7 +11,7 @@ import { OK, ok, queueError } from '../service/index.ts';
 import type { PartitionRef, QueueError, Result } from '../service/index.ts';
 import { withSubscription } from '../service/leader-calls.ts';
 import type { LeaderMethod } from '../service/relay/router.ts';
-import type { QueueCounts } from './api.ts';
+import type { QueueCounts, QueueStatistics } from './api.ts';
 import type { RoutingContext } from './context.ts';
 import { QueueDeletions } from './queue-deletions.ts';
 import { QueueKeeper } from './queue-keeper.ts';
@@ -65,6 +65,13 @@ export class QueueKeepers {
     );
     const holders = results.flatMap((result) => (result.kind === 'ok' ? (result.value ?? []) : []));
     return results.find((result) => result.kind === 'error') ?? ok(holders);
+  }
+
+  /** At the partition's leader. Null if it is not ready. */
+  statisticsAt(partition: Partition): Promise<QueueStatistics | null> {
+    return new Promise((resolve) =>
+      this.#withKeeper(partition, (keeper) => resolve('kind' in keeper ? null : keeper.statistics())),
+    );
   }
 
   onPolicies(before: RoutingTable): void {

@@ -13,7 +13,7 @@ import { readAttributes } from '../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
 import type { Delivery, NewMessage, Result, Settlement, Source } from '../service/index.ts';
 import { WITH_RESERVE } from '../service/user-bytes.ts';
-import type { QueueCounts } from './api.ts';
+import type { QueueCounts, QueueStatistics } from './api.ts';
 import { TIMER_MAX_MS } from './context.ts';
 import type { Death } from './envelope.ts';
 import type { RoutingError } from './result.ts';
@@ -96,6 +96,8 @@ export class TemporaryQueue {
   /** Of the bodies of ready messages. */
   #readyBytes = 0;
   #nextOffset = 0;
+  #delivered = 0;
+  #acknowledged = 0;
   #ids: RecentIds | null = null;
   #usedAt: number;
   #timer: Timer | null = null;
@@ -122,6 +124,15 @@ export class TemporaryQueue {
 
   counts(): QueueCounts {
     return { messages: this.#ready.length, unacknowledged: this.#unacknowledged, consumers: this.#consumers.size };
+  }
+
+  statistics(): QueueStatistics {
+    return {
+      ...this.counts(),
+      published: this.#nextOffset,
+      delivered: this.#delivered,
+      acknowledged: this.#acknowledged,
+    };
   }
 
   /** Restarts `x-expires`. */
@@ -205,7 +216,10 @@ export class TemporaryQueue {
     if (this.#ended) return;
     this.#unacknowledged -= 1;
     this.schedule();
-    if (settlement.kind === 'ack') return this.#account(-message.bytes);
+    if (settlement.kind === 'ack') {
+      this.#acknowledged += 1;
+      return this.#account(-message.bytes);
+    }
     if (settlement.kind !== 'release') return this.#kill(message, 'rejected');
     if (settlement.uncounted === true) message.attempts -= 1;
     else if (settlement.failed === false) message.requeues += 1;
@@ -344,6 +358,7 @@ export class TemporaryQueue {
     message.attempts += 1;
     message.token += 1;
     this.#unacknowledged += 1;
+    this.#delivered += 1;
     consumer.take(message);
     if (consumer.room > 0) able.push(consumer);
     if (this.#rotation.size > 1 && this.#rotation.delete(consumer)) this.#rotation.add(consumer);

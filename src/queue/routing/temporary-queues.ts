@@ -15,7 +15,7 @@ import { ok, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
 import { denied } from '../service/denials.ts';
-import type { QueueCounts } from './api.ts';
+import type { QueueCounts, QueueStatistics } from './api.ts';
 import { RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
 import { DIRECT_REPLY, exchangeResource } from './names.ts';
@@ -137,6 +137,11 @@ export class TemporaryQueues {
 
   counts(home: QueueHome): Promise<Result<QueueCounts>> {
     return this.#context.streams.call(home.node as NodeId, COUNTS, homeInstance(home), REQUEST_TIMEOUT_MS / 6);
+  }
+
+  /** Of a queue on this node. Null if it has ended. */
+  statistics(address: string): QueueStatistics | null {
+    return this.#owned.get(address)?.queue.statistics() ?? null;
   }
 
   onTable(before: RoutingTable, table: RoutingTable): void {

@@ -1,0 +1,54 @@
+/** The routes for policies. */
+import type { Policy } from '../../../../queue/routing/index.ts';
+import { valueOf } from '../../api/queue-calls.ts';
+import { routingOf } from '../../api/routing-calls.ts';
+import { onCluster } from '../../route.ts';
+import { badRequest, notFound } from '../errors.ts';
+import { integerField, tableField, textField } from '../fields.ts';
+import { item, list, NO_CONTENT, stored } from '../replies.ts';
+import { perVhost, route, vhostOf } from '../route.ts';
+import type { ManagementCall, ManagementRoute } from '../route.ts';
+
+function policyRow(vhost: string, { name, pattern, applyTo, definition, priority }: Policy): object {
+  return { vhost, name, pattern, 'apply-to': applyTo, definition, priority };
+}
+
+function policyOf(call: ManagementCall): Policy | undefined {
+  return call.node.image().routing.vhosts.get(call.param('vhost'))?.byName.get(call.param('policy'));
+}
+
+export const POLICY_ROUTES: readonly ManagementRoute[] = [
+  ...perVhost('/policies', onCluster('describe'), (call, vhost) => {
+    const rows = routingOf(call)
+      .policies(vhost)
+      .map((policy) => policyRow(policy.vhost, policy));
+    return list(call, rows);
+  }),
+
+  route('GET /policies/:vhost/:policy', onCluster('describe'), (call) => {
+    const policy = policyOf(call);
+    return item(call, policy && policyRow(call.param('vhost'), policy));
+  }),
+
+  route('PUT /policies/:vhost/:policy', onCluster('alter'), async (call) => {
+    const [vhost, { body }] = [vhostOf(call), call];
+    const policy = {
+      name: call.param('policy'),
+      pattern: textField(body, 'pattern'),
+      // Routing refuses an unknown target by name.
+      applyTo: textField(body, 'apply-to', 'all') as Policy['applyTo'],
+      priority: integerField(body, 'priority', 0),
+      definition: tableField(body, 'definition'),
+    };
+    if (Object.keys(policy.definition).length === 0) throw badRequest('Validation failed\n\nno policy provided\n');
+    const existed = policyOf(call) !== undefined;
+    valueOf(await routingOf(call).setPolicy(vhost, policy));
+    return stored(existed);
+  }),
+
+  route('DELETE /policies/:vhost/:policy', onCluster('alter'), async (call) => {
+    if (policyOf(call) === undefined) throw notFound();
+    valueOf(await routingOf(call).deletePolicy(call.param('vhost'), call.param('policy')));
+    return NO_CONTENT;
+  }),
+];
