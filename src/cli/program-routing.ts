@@ -84,6 +84,7 @@ function definitionCommands(definitions: Command, on: On): void {
   const imported = add(definitions, 'import', 'create and update what a file defines; nothing is deleted')
     .argument('<file>', 'an export of Flotilla or RabbitMQ')
     .option('--dry-run', 'only report what would change')
+    .option('--users', "also import RabbitMQ's users and their permissions")
     .option('--vhost <name>', 'the virtual host of items that name none');
   examples(imported, ['definitions import rabbitmq.json --dry-run']);
   on(imported, async (context, [file = ''], options) => (await commands()).importDefinitions(context, file, options));

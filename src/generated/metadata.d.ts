@@ -2146,6 +2146,333 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of a PasswordHash.
+         * @deprecated Use flotilla.metadata.PasswordHash.$Properties instead.
+         */
+        interface IPasswordHash extends flotilla.metadata.PasswordHash.$Properties {
+        }
+
+        /** Represents a PasswordHash. */
+        class PasswordHash {
+
+            /**
+             * Constructs a new PasswordHash.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.PasswordHash.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PasswordHash algorithm. */
+            algorithm: string;
+
+            /** PasswordHash saltedHash. */
+            saltedHash: string;
+
+            /**
+             * Encodes the specified PasswordHash message. Does not implicitly {@link flotilla.metadata.PasswordHash.verify|verify} messages.
+             * @param message PasswordHash message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.PasswordHash.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PasswordHash message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.PasswordHash & flotilla.metadata.PasswordHash.$Shape} PasswordHash
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.PasswordHash & flotilla.metadata.PasswordHash.$Shape;
+        }
+
+        namespace PasswordHash {
+
+            /** Properties of a PasswordHash. */
+            interface $Properties {
+
+                /** PasswordHash algorithm */
+                algorithm?: (string|null);
+
+                /** PasswordHash saltedHash */
+                saltedHash?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PasswordHash. */
+            type $Shape = flotilla.metadata.PasswordHash.$Properties;
+        }
+
+        /**
+         * Properties of an Account.
+         * @deprecated Use flotilla.metadata.Account.$Properties instead.
+         */
+        interface IAccount extends flotilla.metadata.Account.$Properties {
+        }
+
+        /** Represents an Account. */
+        class Account {
+
+            /**
+             * Constructs a new Account.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.Account.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Account tags. */
+            tags: string[];
+
+            /** Account passwordHash. */
+            passwordHash?: (flotilla.metadata.PasswordHash.$Properties|null);
+
+            /**
+             * Encodes the specified Account message. Does not implicitly {@link flotilla.metadata.Account.verify|verify} messages.
+             * @param message Account message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.Account.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an Account message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.Account & flotilla.metadata.Account.$Shape} Account
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.Account & flotilla.metadata.Account.$Shape;
+        }
+
+        namespace Account {
+
+            /** Properties of an Account. */
+            interface $Properties {
+
+                /** Account tags */
+                tags?: (string[]|null);
+
+                /** Account passwordHash */
+                passwordHash?: (flotilla.metadata.PasswordHash.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an Account. */
+            type $Shape = flotilla.metadata.Account.$Properties;
+        }
+
+        /**
+         * Properties of an AccountSet.
+         * @deprecated Use flotilla.metadata.AccountSet.$Properties instead.
+         */
+        interface IAccountSet extends flotilla.metadata.AccountSet.$Properties {
+        }
+
+        /** Represents an AccountSet. */
+        class AccountSet {
+
+            /**
+             * Constructs a new AccountSet.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.AccountSet.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AccountSet name. */
+            name: string;
+
+            /** AccountSet account. */
+            account?: (flotilla.metadata.Account.$Properties|null);
+
+            /**
+             * Encodes the specified AccountSet message. Does not implicitly {@link flotilla.metadata.AccountSet.verify|verify} messages.
+             * @param message AccountSet message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.AccountSet.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AccountSet message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.AccountSet & flotilla.metadata.AccountSet.$Shape} AccountSet
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.AccountSet & flotilla.metadata.AccountSet.$Shape;
+        }
+
+        namespace AccountSet {
+
+            /** Properties of an AccountSet. */
+            interface $Properties {
+
+                /** AccountSet name */
+                name?: (string|null);
+
+                /** AccountSet account */
+                account?: (flotilla.metadata.Account.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AccountSet. */
+            type $Shape = flotilla.metadata.AccountSet.$Properties;
+        }
+
+        /**
+         * Properties of a PermissionPatterns.
+         * @deprecated Use flotilla.metadata.PermissionPatterns.$Properties instead.
+         */
+        interface IPermissionPatterns extends flotilla.metadata.PermissionPatterns.$Properties {
+        }
+
+        /** Represents a PermissionPatterns. */
+        class PermissionPatterns {
+
+            /**
+             * Constructs a new PermissionPatterns.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.PermissionPatterns.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PermissionPatterns configure. */
+            configure: string;
+
+            /** PermissionPatterns write. */
+            write: string;
+
+            /** PermissionPatterns read. */
+            read: string;
+
+            /**
+             * Encodes the specified PermissionPatterns message. Does not implicitly {@link flotilla.metadata.PermissionPatterns.verify|verify} messages.
+             * @param message PermissionPatterns message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.PermissionPatterns.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PermissionPatterns message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.PermissionPatterns & flotilla.metadata.PermissionPatterns.$Shape} PermissionPatterns
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.PermissionPatterns & flotilla.metadata.PermissionPatterns.$Shape;
+        }
+
+        namespace PermissionPatterns {
+
+            /** Properties of a PermissionPatterns. */
+            interface $Properties {
+
+                /** PermissionPatterns configure */
+                configure?: (string|null);
+
+                /** PermissionPatterns write */
+                write?: (string|null);
+
+                /** PermissionPatterns read */
+                read?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PermissionPatterns. */
+            type $Shape = flotilla.metadata.PermissionPatterns.$Properties;
+        }
+
+        /**
+         * Properties of a PermissionSet.
+         * @deprecated Use flotilla.metadata.PermissionSet.$Properties instead.
+         */
+        interface IPermissionSet extends flotilla.metadata.PermissionSet.$Properties {
+        }
+
+        /** Represents a PermissionSet. */
+        class PermissionSet {
+
+            /**
+             * Constructs a new PermissionSet.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.PermissionSet.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PermissionSet user. */
+            user: string;
+
+            /** PermissionSet vhost. */
+            vhost: string;
+
+            /** PermissionSet patterns. */
+            patterns?: (flotilla.metadata.PermissionPatterns.$Properties|null);
+
+            /**
+             * Encodes the specified PermissionSet message. Does not implicitly {@link flotilla.metadata.PermissionSet.verify|verify} messages.
+             * @param message PermissionSet message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.PermissionSet.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PermissionSet message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.PermissionSet & flotilla.metadata.PermissionSet.$Shape} PermissionSet
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.PermissionSet & flotilla.metadata.PermissionSet.$Shape;
+        }
+
+        namespace PermissionSet {
+
+            /** Properties of a PermissionSet. */
+            interface $Properties {
+
+                /** PermissionSet user */
+                user?: (string|null);
+
+                /** PermissionSet vhost */
+                vhost?: (string|null);
+
+                /** PermissionSet patterns */
+                patterns?: (flotilla.metadata.PermissionPatterns.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PermissionSet. */
+            type $Shape = flotilla.metadata.PermissionSet.$Properties;
+        }
+
+        /**
          * Properties of a SecurityRecord.
          * @deprecated Use flotilla.metadata.SecurityRecord.$Properties instead.
          */
@@ -2179,8 +2506,14 @@ export namespace flotilla {
             /** SecurityRecord quotaSet. */
             quotaSet?: (flotilla.metadata.Quota.$Properties|null);
 
+            /** SecurityRecord accountSet. */
+            accountSet?: (flotilla.metadata.AccountSet.$Properties|null);
+
+            /** SecurityRecord permissionSet. */
+            permissionSet?: (flotilla.metadata.PermissionSet.$Properties|null);
+
             /** SecurityRecord record. */
-            record?: ("userSet"|"userBootstrapped"|"aclAdded"|"aclRemoved"|"quotaSet");
+            record?: ("userSet"|"userBootstrapped"|"aclAdded"|"aclRemoved"|"quotaSet"|"accountSet"|"permissionSet");
 
             /**
              * Encodes the specified SecurityRecord message. Does not implicitly {@link flotilla.metadata.SecurityRecord.verify|verify} messages.
@@ -2221,8 +2554,14 @@ export namespace flotilla {
                 /** SecurityRecord quotaSet */
                 quotaSet?: (flotilla.metadata.Quota.$Properties|null);
 
+                /** SecurityRecord accountSet */
+                accountSet?: (flotilla.metadata.AccountSet.$Properties|null);
+
+                /** SecurityRecord permissionSet */
+                permissionSet?: (flotilla.metadata.PermissionSet.$Properties|null);
+
                 /** SecurityRecord record */
-                record?: ("userSet"|"userBootstrapped"|"aclAdded"|"aclRemoved"|"quotaSet");
+                record?: ("userSet"|"userBootstrapped"|"aclAdded"|"aclRemoved"|"quotaSet"|"accountSet"|"permissionSet");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2235,9 +2574,11 @@ export namespace flotilla {
               aclAdded?: flotilla.metadata.Acl.$Shape|null;
               aclRemoved?: flotilla.metadata.Acl.$Shape|null;
               quotaSet?: flotilla.metadata.Quota.$Shape|null;
+              accountSet?: flotilla.metadata.AccountSet.$Shape|null;
+              permissionSet?: flotilla.metadata.PermissionSet.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ record?: undefined; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet?: null }|{ record?: "userSet"; userSet: flotilla.metadata.User.$Shape; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet?: null }|{ record?: "userBootstrapped"; userSet?: null; userBootstrapped: flotilla.metadata.User.$Shape; aclAdded?: null; aclRemoved?: null; quotaSet?: null }|{ record?: "aclAdded"; userSet?: null; userBootstrapped?: null; aclAdded: flotilla.metadata.Acl.$Shape; aclRemoved?: null; quotaSet?: null }|{ record?: "aclRemoved"; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved: flotilla.metadata.Acl.$Shape; quotaSet?: null }|{ record?: "quotaSet"; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet: flotilla.metadata.Quota.$Shape })
+              ({ record?: undefined; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet?: null; accountSet?: null; permissionSet?: null }|{ record?: "userSet"; userSet: flotilla.metadata.User.$Shape; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet?: null; accountSet?: null; permissionSet?: null }|{ record?: "userBootstrapped"; userSet?: null; userBootstrapped: flotilla.metadata.User.$Shape; aclAdded?: null; aclRemoved?: null; quotaSet?: null; accountSet?: null; permissionSet?: null }|{ record?: "aclAdded"; userSet?: null; userBootstrapped?: null; aclAdded: flotilla.metadata.Acl.$Shape; aclRemoved?: null; quotaSet?: null; accountSet?: null; permissionSet?: null }|{ record?: "aclRemoved"; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved: flotilla.metadata.Acl.$Shape; quotaSet?: null; accountSet?: null; permissionSet?: null }|{ record?: "quotaSet"; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet: flotilla.metadata.Quota.$Shape; accountSet?: null; permissionSet?: null }|{ record?: "accountSet"; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet?: null; accountSet: flotilla.metadata.AccountSet.$Shape; permissionSet?: null }|{ record?: "permissionSet"; userSet?: null; userBootstrapped?: null; aclAdded?: null; aclRemoved?: null; quotaSet?: null; accountSet?: null; permissionSet: flotilla.metadata.PermissionSet.$Shape })
             );
         }
 
@@ -2858,6 +3199,81 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of a RoutingParameter.
+         * @deprecated Use flotilla.metadata.RoutingParameter.$Properties instead.
+         */
+        interface IRoutingParameter extends flotilla.metadata.RoutingParameter.$Properties {
+        }
+
+        /** Represents a RoutingParameter. */
+        class RoutingParameter {
+
+            /**
+             * Constructs a new RoutingParameter.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.RoutingParameter.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RoutingParameter component. */
+            component: string;
+
+            /** RoutingParameter owner. */
+            owner: string;
+
+            /** RoutingParameter name. */
+            name: string;
+
+            /** RoutingParameter valueJson. */
+            valueJson: string;
+
+            /**
+             * Encodes the specified RoutingParameter message. Does not implicitly {@link flotilla.metadata.RoutingParameter.verify|verify} messages.
+             * @param message RoutingParameter message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.RoutingParameter.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RoutingParameter message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.RoutingParameter & flotilla.metadata.RoutingParameter.$Shape} RoutingParameter
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.RoutingParameter & flotilla.metadata.RoutingParameter.$Shape;
+        }
+
+        namespace RoutingParameter {
+
+            /** Properties of a RoutingParameter. */
+            interface $Properties {
+
+                /** RoutingParameter component */
+                component?: (string|null);
+
+                /** RoutingParameter owner */
+                owner?: (string|null);
+
+                /** RoutingParameter name */
+                name?: (string|null);
+
+                /** RoutingParameter valueJson */
+                valueJson?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RoutingParameter. */
+            type $Shape = flotilla.metadata.RoutingParameter.$Properties;
+        }
+
+        /**
          * Properties of a RoutingChange.
          * @deprecated Use flotilla.metadata.RoutingChange.$Properties instead.
          */
@@ -2906,8 +3322,20 @@ export namespace flotilla {
             /** RoutingChange unbind. */
             unbind?: (flotilla.metadata.Binding.$Properties|null);
 
+            /** RoutingChange setParameter. */
+            setParameter?: (flotilla.metadata.RoutingParameter.$Properties|null);
+
+            /** RoutingChange deleteParameter. */
+            deleteParameter?: (flotilla.metadata.RoutingParameter.$Properties|null);
+
+            /** RoutingChange setOperatorPolicy. */
+            setOperatorPolicy?: (flotilla.metadata.RoutingPolicy.$Properties|null);
+
+            /** RoutingChange deleteOperatorPolicy. */
+            deleteOperatorPolicy?: (flotilla.metadata.RoutingName.$Properties|null);
+
             /** RoutingChange change. */
-            change?: ("createVhost"|"deleteVhost"|"setPolicy"|"deletePolicy"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind");
+            change?: ("createVhost"|"deleteVhost"|"setPolicy"|"deletePolicy"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind"|"setParameter"|"deleteParameter"|"setOperatorPolicy"|"deleteOperatorPolicy");
 
             /**
              * Encodes the specified RoutingChange message. Does not implicitly {@link flotilla.metadata.RoutingChange.verify|verify} messages.
@@ -2963,8 +3391,20 @@ export namespace flotilla {
                 /** RoutingChange unbind */
                 unbind?: (flotilla.metadata.Binding.$Properties|null);
 
+                /** RoutingChange setParameter */
+                setParameter?: (flotilla.metadata.RoutingParameter.$Properties|null);
+
+                /** RoutingChange deleteParameter */
+                deleteParameter?: (flotilla.metadata.RoutingParameter.$Properties|null);
+
+                /** RoutingChange setOperatorPolicy */
+                setOperatorPolicy?: (flotilla.metadata.RoutingPolicy.$Properties|null);
+
+                /** RoutingChange deleteOperatorPolicy */
+                deleteOperatorPolicy?: (flotilla.metadata.RoutingName.$Properties|null);
+
                 /** RoutingChange change */
-                change?: ("createVhost"|"deleteVhost"|"setPolicy"|"deletePolicy"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind");
+                change?: ("createVhost"|"deleteVhost"|"setPolicy"|"deletePolicy"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind"|"setParameter"|"deleteParameter"|"setOperatorPolicy"|"deleteOperatorPolicy");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2982,9 +3422,13 @@ export namespace flotilla {
               deleteQueue?: flotilla.metadata.RoutingName.$Shape|null;
               bind?: flotilla.metadata.Binding.$Shape|null;
               unbind?: flotilla.metadata.Binding.$Shape|null;
+              setParameter?: flotilla.metadata.RoutingParameter.$Shape|null;
+              deleteParameter?: flotilla.metadata.RoutingParameter.$Shape|null;
+              setOperatorPolicy?: flotilla.metadata.RoutingPolicy.$Shape|null;
+              deleteOperatorPolicy?: flotilla.metadata.RoutingName.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ change?: undefined; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "createVhost"; createVhost: flotilla.metadata.RoutingName.$Shape; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deleteVhost"; createVhost?: null; deleteVhost: flotilla.metadata.RoutingName.$Shape; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "setPolicy"; createVhost?: null; deleteVhost?: null; setPolicy: flotilla.metadata.RoutingPolicy.$Shape; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deletePolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy: flotilla.metadata.RoutingName.$Shape; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "declareExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange: flotilla.metadata.Exchange.$Shape; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deleteExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange: flotilla.metadata.RoutingName.$Shape; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "declareQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue: flotilla.metadata.DeclaredQueue.$Shape; deleteQueue?: null; bind?: null; unbind?: null }|{ change?: "deleteQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue: flotilla.metadata.RoutingName.$Shape; bind?: null; unbind?: null }|{ change?: "bind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind: flotilla.metadata.Binding.$Shape; unbind?: null }|{ change?: "unbind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind: flotilla.metadata.Binding.$Shape })
+              ({ change?: undefined; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "createVhost"; createVhost: flotilla.metadata.RoutingName.$Shape; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteVhost"; createVhost?: null; deleteVhost: flotilla.metadata.RoutingName.$Shape; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setPolicy"; createVhost?: null; deleteVhost?: null; setPolicy: flotilla.metadata.RoutingPolicy.$Shape; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deletePolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy: flotilla.metadata.RoutingName.$Shape; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "declareExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange: flotilla.metadata.Exchange.$Shape; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteExchange"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange: flotilla.metadata.RoutingName.$Shape; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "declareQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue: flotilla.metadata.DeclaredQueue.$Shape; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteQueue"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue: flotilla.metadata.RoutingName.$Shape; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "bind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind: flotilla.metadata.Binding.$Shape; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "unbind"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind: flotilla.metadata.Binding.$Shape; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setParameter"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter: flotilla.metadata.RoutingParameter.$Shape; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "deleteParameter"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter: flotilla.metadata.RoutingParameter.$Shape; setOperatorPolicy?: null; deleteOperatorPolicy?: null }|{ change?: "setOperatorPolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy: flotilla.metadata.RoutingPolicy.$Shape; deleteOperatorPolicy?: null }|{ change?: "deleteOperatorPolicy"; createVhost?: null; deleteVhost?: null; setPolicy?: null; deletePolicy?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; setParameter?: null; deleteParameter?: null; setOperatorPolicy?: null; deleteOperatorPolicy: flotilla.metadata.RoutingName.$Shape })
             );
         }
 

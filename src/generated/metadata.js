@@ -3160,6 +3160,472 @@ export const flotilla = $root.flotilla = (() => {
             return Quota;
         })();
 
+        metadata.PasswordHash = (function() {
+            const PasswordHash = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            PasswordHash.prototype.algorithm = "";
+            PasswordHash.prototype.saltedHash = "";
+            PasswordHash.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.algorithm != null && $Object.hasOwnProperty.call(message, "algorithm") && message.algorithm !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.algorithm);
+                if (message.saltedHash != null && $Object.hasOwnProperty.call(message, "saltedHash") && message.saltedHash !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.saltedHash);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            PasswordHash.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.PasswordHash();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.algorithm = value;
+                            else
+                                delete message.algorithm;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.saltedHash = value;
+                            else
+                                delete message.saltedHash;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return PasswordHash;
+        })();
+
+        metadata.Account = (function() {
+            const Account = function (properties) {
+                this.tags = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Account.prototype.tags = $util.emptyArray;
+            Account.prototype.passwordHash = null;
+            Account.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.tags != null && message.tags.length)
+                    for (let i = 0; i < message.tags.length; ++i)
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.tags[i]);
+                if (message.passwordHash != null && $Object.hasOwnProperty.call(message, "passwordHash"))
+                    $root.flotilla.metadata.PasswordHash.encode(message.passwordHash, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Account.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.Account();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.tags && message.tags.length))
+                                message.tags = [];
+                            message.tags.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.passwordHash = $root.flotilla.metadata.PasswordHash.decode(reader, reader.size(), $undefined, _depth + 1, message.passwordHash);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return Account;
+        })();
+
+        metadata.AccountSet = (function() {
+            const AccountSet = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            AccountSet.prototype.name = "";
+            AccountSet.prototype.account = null;
+            AccountSet.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+                if (message.account != null && $Object.hasOwnProperty.call(message, "account"))
+                    $root.flotilla.metadata.Account.encode(message.account, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            AccountSet.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.AccountSet();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.account = $root.flotilla.metadata.Account.decode(reader, reader.size(), $undefined, _depth + 1, message.account);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return AccountSet;
+        })();
+
+        metadata.PermissionPatterns = (function() {
+            const PermissionPatterns = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            PermissionPatterns.prototype.configure = "";
+            PermissionPatterns.prototype.write = "";
+            PermissionPatterns.prototype.read = "";
+            PermissionPatterns.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.configure != null && $Object.hasOwnProperty.call(message, "configure") && message.configure !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.configure);
+                if (message.write != null && $Object.hasOwnProperty.call(message, "write") && message.write !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.write);
+                if (message.read != null && $Object.hasOwnProperty.call(message, "read") && message.read !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.read);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            PermissionPatterns.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.PermissionPatterns();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.configure = value;
+                            else
+                                delete message.configure;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.write = value;
+                            else
+                                delete message.write;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.read = value;
+                            else
+                                delete message.read;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return PermissionPatterns;
+        })();
+
+        metadata.PermissionSet = (function() {
+            const PermissionSet = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            PermissionSet.prototype.user = "";
+            PermissionSet.prototype.vhost = "";
+            PermissionSet.prototype.patterns = null;
+            PermissionSet.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.user != null && $Object.hasOwnProperty.call(message, "user") && message.user !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.user);
+                if (message.vhost != null && $Object.hasOwnProperty.call(message, "vhost") && message.vhost !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.vhost);
+                if (message.patterns != null && $Object.hasOwnProperty.call(message, "patterns"))
+                    $root.flotilla.metadata.PermissionPatterns.encode(message.patterns, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            PermissionSet.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.PermissionSet();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.user = value;
+                            else
+                                delete message.user;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.vhost = value;
+                            else
+                                delete message.vhost;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.patterns = $root.flotilla.metadata.PermissionPatterns.decode(reader, reader.size(), $undefined, _depth + 1, message.patterns);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return PermissionSet;
+        })();
+
         metadata.SecurityRecord = (function() {
             const SecurityRecord = function (properties) {
                 if (properties)
@@ -3172,11 +3638,13 @@ export const flotilla = $root.flotilla = (() => {
             SecurityRecord.prototype.aclAdded = null;
             SecurityRecord.prototype.aclRemoved = null;
             SecurityRecord.prototype.quotaSet = null;
+            SecurityRecord.prototype.accountSet = null;
+            SecurityRecord.prototype.permissionSet = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(SecurityRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["userSet", "userBootstrapped", "aclAdded", "aclRemoved", "quotaSet"]),
+                get: $util.oneOfGetter($oneOfFields = ["userSet", "userBootstrapped", "aclAdded", "aclRemoved", "quotaSet", "accountSet", "permissionSet"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             SecurityRecord.encode = function (message, writer, _depth) {
@@ -3196,6 +3664,10 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.Acl.encode(message.aclRemoved, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.quotaSet != null && $Object.hasOwnProperty.call(message, "quotaSet"))
                     $root.flotilla.metadata.Quota.encode(message.quotaSet, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                if (message.accountSet != null && $Object.hasOwnProperty.call(message, "accountSet"))
+                    $root.flotilla.metadata.AccountSet.encode(message.accountSet, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.permissionSet != null && $Object.hasOwnProperty.call(message, "permissionSet"))
+                    $root.flotilla.metadata.PermissionSet.encode(message.permissionSet, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3256,6 +3728,18 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.quotaSet = $root.flotilla.metadata.Quota.decode(reader, reader.size(), $undefined, _depth + 1, message.quotaSet);
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.accountSet = $root.flotilla.metadata.AccountSet.decode(reader, reader.size(), $undefined, _depth + 1, message.accountSet);
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.permissionSet = $root.flotilla.metadata.PermissionSet.decode(reader, reader.size(), $undefined, _depth + 1, message.permissionSet);
                             continue;
                         }
                     }
@@ -4210,6 +4694,120 @@ export const flotilla = $root.flotilla = (() => {
             return Binding;
         })();
 
+        metadata.RoutingParameter = (function() {
+            const RoutingParameter = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            RoutingParameter.prototype.component = "";
+            RoutingParameter.prototype.owner = "";
+            RoutingParameter.prototype.name = "";
+            RoutingParameter.prototype.valueJson = "";
+            RoutingParameter.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.component != null && $Object.hasOwnProperty.call(message, "component") && message.component !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.component);
+                if (message.owner != null && $Object.hasOwnProperty.call(message, "owner") && message.owner !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.owner);
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.name);
+                if (message.valueJson != null && $Object.hasOwnProperty.call(message, "valueJson") && message.valueJson !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.valueJson);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            RoutingParameter.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.RoutingParameter();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.component = value;
+                            else
+                                delete message.component;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.owner = value;
+                            else
+                                delete message.owner;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.valueJson = value;
+                            else
+                                delete message.valueJson;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return RoutingParameter;
+        })();
+
         metadata.RoutingChange = (function() {
             const RoutingChange = function (properties) {
                 if (properties)
@@ -4227,11 +4825,15 @@ export const flotilla = $root.flotilla = (() => {
             RoutingChange.prototype.deleteQueue = null;
             RoutingChange.prototype.bind = null;
             RoutingChange.prototype.unbind = null;
+            RoutingChange.prototype.setParameter = null;
+            RoutingChange.prototype.deleteParameter = null;
+            RoutingChange.prototype.setOperatorPolicy = null;
+            RoutingChange.prototype.deleteOperatorPolicy = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(RoutingChange.prototype, "change", {
-                get: $util.oneOfGetter($oneOfFields = ["createVhost", "deleteVhost", "setPolicy", "deletePolicy", "declareExchange", "deleteExchange", "declareQueue", "deleteQueue", "bind", "unbind"]),
+                get: $util.oneOfGetter($oneOfFields = ["createVhost", "deleteVhost", "setPolicy", "deletePolicy", "declareExchange", "deleteExchange", "declareQueue", "deleteQueue", "bind", "unbind", "setParameter", "deleteParameter", "setOperatorPolicy", "deleteOperatorPolicy"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             RoutingChange.encode = function (message, writer, _depth) {
@@ -4261,6 +4863,14 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.Binding.encode(message.bind, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
                 if (message.unbind != null && $Object.hasOwnProperty.call(message, "unbind"))
                     $root.flotilla.metadata.Binding.encode(message.unbind, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+                if (message.setParameter != null && $Object.hasOwnProperty.call(message, "setParameter"))
+                    $root.flotilla.metadata.RoutingParameter.encode(message.setParameter, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+                if (message.deleteParameter != null && $Object.hasOwnProperty.call(message, "deleteParameter"))
+                    $root.flotilla.metadata.RoutingParameter.encode(message.deleteParameter, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+                if (message.setOperatorPolicy != null && $Object.hasOwnProperty.call(message, "setOperatorPolicy"))
+                    $root.flotilla.metadata.RoutingPolicy.encode(message.setOperatorPolicy, writer.uint32(/* id 13, wireType 2 =*/106).fork(), _depth + 1).ldelim();
+                if (message.deleteOperatorPolicy != null && $Object.hasOwnProperty.call(message, "deleteOperatorPolicy"))
+                    $root.flotilla.metadata.RoutingName.encode(message.deleteOperatorPolicy, writer.uint32(/* id 14, wireType 2 =*/114).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4351,6 +4961,30 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.unbind = $root.flotilla.metadata.Binding.decode(reader, reader.size(), $undefined, _depth + 1, message.unbind);
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.setParameter = $root.flotilla.metadata.RoutingParameter.decode(reader, reader.size(), $undefined, _depth + 1, message.setParameter);
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            message.deleteParameter = $root.flotilla.metadata.RoutingParameter.decode(reader, reader.size(), $undefined, _depth + 1, message.deleteParameter);
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 2)
+                                break;
+                            message.setOperatorPolicy = $root.flotilla.metadata.RoutingPolicy.decode(reader, reader.size(), $undefined, _depth + 1, message.setOperatorPolicy);
+                            continue;
+                        }
+                    case 14: {
+                            if (wireType !== 2)
+                                break;
+                            message.deleteOperatorPolicy = $root.flotilla.metadata.RoutingName.decode(reader, reader.size(), $undefined, _depth + 1, message.deleteOperatorPolicy);
                             continue;
                         }
                     }

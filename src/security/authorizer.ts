@@ -1,10 +1,12 @@
 /** Decides whether a caller may perform an operation on a resource. Every protocol asks here. */
-import { describeAcl } from '../cluster/metadata/index.ts';
+import { describeAcl, VHOST_RESOURCE } from '../cluster/metadata/index.ts';
 import type { Acl, Operation, ResourceType } from '../cluster/metadata/index.ts';
 import { AclIndex } from './acl-index.ts';
 import type { AclMatch } from './acl-index.ts';
 import type { AuditLog } from './audit-log.ts';
 import type { Caller } from './principal.ts';
+import { operationOf, vhostQuestion } from './vhost-access.ts';
+import type { Action } from './vhost-access.ts';
 
 export interface AuthorizerSettings {
   readonly authorizer: boolean;
@@ -20,14 +22,29 @@ export interface Verdict {
 /** The current ACLs; null while the node has not caught up with the metadata log. */
 type AclSource = () => ReadonlyMap<string, Acl> | null;
 
+interface Indexes {
+  readonly acls: ReadonlyMap<string, Acl>;
+  readonly all: AclIndex;
+  /** Only the ACLs on virtual hosts, so that `*` and short prefixes do not match their names. Null if there are none. */
+  readonly inVhosts: AclIndex | null;
+}
+
 export class Authorizer {
   readonly enabled: boolean;
   readonly #settings: AuthorizerSettings;
   readonly #acls: AclSource;
   readonly #audit: AuditLog | null;
-  #cached: { readonly acls: ReadonlyMap<string, Acl>; readonly index: AclIndex } | null = null;
+  readonly #isPlainTopic: (name: string) => boolean;
+  #cached: Indexes | null = null;
 
-  constructor(settings: AuthorizerSettings, acls: AclSource, audit: AuditLog | null) {
+  /** @param isPlainTopic whether a topic exists and is no queue. ACLs on virtual hosts do not cover it. */
+  constructor(
+    settings: AuthorizerSettings,
+    acls: AclSource,
+    audit: AuditLog | null,
+    isPlainTopic: (name: string) => boolean = () => false,
+  ) {
+    this.#isPlainTopic = isPlainTopic;
     this.enabled = settings.authorizer;
     this.#settings = settings;
     this.#acls = acls;
@@ -47,12 +64,12 @@ export class Authorizer {
    * For a resource that the caller asked for: a denial is audited.
    * @param request the API or route, for the audit log
    */
-  authorize(caller: Caller, operation: Operation, type: ResourceType, name: string, request = ''): boolean {
-    const verdict = this.explain(caller, operation, type, name);
+  authorize(caller: Caller, action: Action, type: ResourceType, name: string, request = ''): boolean {
+    const verdict = this.explain(caller, action, type, name);
     if (!verdict.allowed)
       this.#audit?.denied(caller, {
         request,
-        operation,
+        operation: operationOf(action),
         resourceType: type,
         resource: name,
         reason: describeVerdict(verdict),
@@ -67,31 +84,50 @@ export class Authorizer {
 
   /** Whether the operation is allowed on at least one possible resource of the type. */
   allowsAny(caller: Caller, operation: Operation, type: ResourceType): boolean {
-    const names = ['', ...(this.#index()?.namesOf(caller, operation, type, 'allow') ?? [])];
+    const names = ['', ...(this.#indexes()?.all.namesOf(caller, operation, type, 'allow') ?? [])];
     return names.some((name) => this.allows(caller, operation, type, name));
   }
 
   /** Whether the operation is allowed on every resource of the type, also on those that do not exist yet. */
   allowsAll(caller: Caller, operation: Operation, type: ResourceType): boolean {
     const { by } = this.explain(caller, operation, type, '*');
-    const names = ['*', ...(this.#index()?.namesOf(caller, operation, type, 'deny') ?? [])];
+    const names = ['*', ...(this.#indexes()?.all.namesOf(caller, operation, type, 'deny') ?? [])];
     // With `allow.everyone.if.no.acl.found`, any ACL of another user closes its resource.
     return by !== 'no-acls' && names.every((name) => this.allows(caller, operation, type, name));
   }
 
-  explain(caller: Caller, operation: Operation, type: ResourceType, name: string): Verdict {
+  explain(caller: Caller, action: Action, type: ResourceType, name: string): Verdict {
     if (!this.enabled) return { allowed: true, by: 'authorizer-off' };
     if (this.isSuperUser(caller)) return { allowed: true, by: 'super-user' };
-    const by = this.#index()?.match(caller, operation, type, name) ?? 'not-ready';
+    const by = this.#match(caller, action, type, name);
     if (typeof by !== 'string') return { allowed: by.permission === 'allow', by };
     return { allowed: by === 'no-acls' && this.#settings.allowIfNoAcl, by };
   }
 
-  #index(): AclIndex | null {
+  /** An ACL on the stored name decides first, so its deny beats a permission on the virtual host. */
+  #match(caller: Caller, action: Action, type: ResourceType, name: string): AclMatch | 'not-ready' {
+    const indexes = this.#indexes();
+    if (indexes === null) return 'not-ready';
+    const direct = indexes.all.match(caller, operationOf(action), type, name);
+    if (typeof direct !== 'string' || indexes.inVhosts === null || type !== 'topic' || this.#isPlainTopic(name))
+      return direct;
+    const question = vhostQuestion(action, name);
+    const granted = question && indexes.inVhosts.match(caller, question.operation, type, question.name);
+    return granted === null || granted === 'no-acls' ? direct : granted;
+  }
+
+  #indexes(): Indexes | null {
     const acls = this.#acls();
     if (acls === null) return null;
-    if (this.#cached?.acls !== acls) this.#cached = { acls, index: new AclIndex(acls.values()) };
-    return this.#cached.index;
+    if (this.#cached?.acls !== acls) {
+      const inVhosts = [...acls.values()].filter(({ name }) => name.startsWith(VHOST_RESOURCE));
+      this.#cached = {
+        acls,
+        all: new AclIndex(acls.values()),
+        inVhosts: inVhosts.length > 0 ? new AclIndex(inVhosts) : null,
+      };
+    }
+    return this.#cached;
   }
 }
 

@@ -3,6 +3,7 @@ import { CLUSTER_RESOURCE } from '../cluster/metadata/index.ts';
 import type { Operation, ResourceType } from '../cluster/metadata/index.ts';
 import type { Authorizer } from './authorizer.ts';
 import type { Caller } from './principal.ts';
+import type { Action } from './vhost-access.ts';
 
 export class RequestAccess {
   /** Who is charged for shared resources. Null while the authorizer is off. */
@@ -24,8 +25,8 @@ export class RequestAccess {
   }
 
   /** Audits a denial. */
-  denies(operation: Operation, type: ResourceType, name: string = CLUSTER_RESOURCE): boolean {
-    return !this.#authorizer.authorize(this.#caller, operation, type, name, this.#request);
+  denies(action: Action, type: ResourceType, name: string = CLUSTER_RESOURCE): boolean {
+    return !this.#authorizer.authorize(this.#caller, action, type, name, this.#request);
   }
 
   /** Audits nothing: for listings, and for the first of two alternatives. */

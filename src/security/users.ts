@@ -4,8 +4,8 @@
  * An unknown user gets a decoy credential and goes through the same steps, so a client cannot tell which names exist.
  */
 import { Buffer } from 'node:buffer';
-import { SCRAM_ITERATIONS } from '../cluster/metadata/index.ts';
-import type { ScramCredential, ScramMechanism, SecurityImage } from '../cluster/metadata/index.ts';
+import { HASH_SALT_BYTES, hasUser, SCRAM_ITERATIONS } from '../cluster/metadata/index.ts';
+import type { PasswordHash, ScramCredential, ScramMechanism, SecurityImage } from '../cluster/metadata/index.ts';
 import type { CryptoPort } from '../platform/ports/index.ts';
 import type { AuthResult } from './principal.ts';
 import { credentialOf, saltFrom, saltPassword, SCRAM_HASH } from './scram-keys.ts';
@@ -49,7 +49,8 @@ export class Users {
     if (proven && !isRevoked())
       return { kind: 'authenticated', login: { principal: `User:${name}`, expiresAt: null, isRevoked } };
     if (!this.#source.isReady()) return { kind: 'unavailable', reason: 'the node has not loaded the current users' };
-    if (this.#source.credentialsOf(name).length === 0) return { kind: 'failed', reason: 'unknown user' };
+    if (this.#source.credentialsOf(name).length === 0 && !hasUser(this.#source.image(), name))
+      return { kind: 'failed', reason: 'unknown user' };
     return {
       kind: 'failed',
       user: name,
@@ -59,6 +60,29 @@ export class Users {
 
   /** Checks against the credential that was set last. */
   async checkPassword(name: string, password: string): Promise<AuthResult> {
+    const imported = this.#importedHash(name);
+    if (imported === null) return this.#checkScram(name, password);
+    const salted = Buffer.from(imported.saltedHash, 'base64');
+    const hash = this.#crypto.hash(
+      imported.algorithm,
+      Buffer.concat([salted.subarray(0, HASH_SALT_BYTES), Buffer.from(password)]),
+    );
+    // RabbitMQ refuses an empty password, also if it is the user's.
+    if (this.#crypto.equal(hash, salted.subarray(HASH_SALT_BYTES)) && password !== '') {
+      const isRevoked = (): boolean => this.#importedHash(name)?.saltedHash !== imported.saltedHash;
+      return { kind: 'authenticated', login: { principal: `User:${name}`, expiresAt: null, isRevoked } };
+    }
+    // The decoy makes a wrong password take as long as an unknown user.
+    const result = await this.#checkScram(name, password);
+    return result.kind === 'failed' ? { ...result, reason: 'wrong password' } : result;
+  }
+
+  #importedHash(name: string): PasswordHash | null {
+    const hash = this.#source.image().accounts.get(name)?.passwordHash ?? null;
+    return hash !== null && this.#source.credentialsOf(name).length === 0 ? hash : null;
+  }
+
+  async #checkScram(name: string, password: string): Promise<AuthResult> {
     const crypto = this.#crypto;
     const credential = this.credentialOrDecoy(
       name,

@@ -1,9 +1,9 @@
 /** `flotilla acl`: adds, removes and lists ACLs, and evaluates them with the same authorizer as the nodes. */
 import { refuseUnlessOk } from '../../client/index.ts';
-import { aclKey, decodeAcl, encodeAcl, encodeAclFilter } from '../../cluster/metadata/index.ts';
+import { aclKey, decodeAcl, encodeAcl, encodeAclFilter, VHOST_RESOURCE } from '../../cluster/metadata/index.ts';
 import type { Acl, AclFilter } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
-import { Authorizer, canonicalHost, describeVerdict, parseSuperUsers } from '../../security/index.ts';
+import { Authorizer, canonicalHost, describeVerdict, parseSuperUsers, vhostQuestion } from '../../security/index.ts';
 import type { Principal } from '../../security/index.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
@@ -56,7 +56,11 @@ export async function aclCheck(context: CliContext, options: AclOptions): Promis
       'list the operations, such as --operation read,write',
     );
   const settings = await authorizerSettings(context);
-  const filters = questions.map((each): AclFilter => ({
+  const inVhosts = questions.flatMap((each) => {
+    const question = each.resourceType === 'topic' ? vhostQuestion(each.operation, each.name) : null;
+    return question === null ? [] : [{ ...each, ...question }];
+  });
+  const filters = [...questions, ...inVhosts].map((each): AclFilter => ({
     ...each,
     pattern: 'match',
     principal: null,
@@ -88,6 +92,8 @@ export async function aclCheck(context: CliContext, options: AclOptions): Promis
       acl,
     };
   });
+  if (results.some(({ acl }) => acl?.name.startsWith(VHOST_RESOURCE) === true))
+    context.note('an ACL on a virtual host applies only if the topic is a queue or does not exist');
   const rows = results.map((each) => [
     each.allowed ? 'allowed' : 'denied',
     each.principal,

@@ -42,7 +42,7 @@ const showImport = (context: CliContext, imported: Imported): Promise<void> =>
 export async function importDefinitions(
   context: CliContext,
   name: string,
-  { dryRun, vhost }: { readonly dryRun?: boolean; readonly vhost?: string },
+  { dryRun, users, vhost }: { readonly dryRun?: boolean; readonly users?: boolean; readonly vhost?: string },
 ): Promise<number> {
   const file = await readTextFile(name, 'definitions file', FILE_BYTES_MAX);
   if ('problem' in file) throw new CliError(EXIT.data, file.problem);
@@ -50,7 +50,7 @@ export async function importDefinitions(
   try {
     const imported = (await context.access.api(
       'POST',
-      apiPath(['definitions'], { dryRun, vhost }),
+      apiPath(['definitions'], { dryRun, users, vhost }),
       file.text,
     )) as Imported;
     await showImport(context, imported);

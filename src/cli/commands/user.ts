@@ -55,8 +55,10 @@ export async function userSet(
 
 export async function userDelete(context: CliContext, name: string): Promise<void> {
   const { credentialInfos } = requireUser(await describeUsers(context), name);
+  // An imported user has no SCRAM credential. Removing any deletes it.
+  const credentials = credentialInfos.length > 0 ? credentialInfos : [{ mechanism: 1 }];
   await alterUser(context, 'delete', {
-    deletions: credentialInfos.map(({ mechanism }) => ({ name, mechanism })),
+    deletions: credentials.map(({ mechanism }) => ({ name, mechanism })),
     upsertions: [],
   });
   await show(context, { value: { name }, table: () => `deleted user ${printable(name)}; its ACLs are unchanged` });
@@ -72,7 +74,10 @@ export async function userList(context: CliContext): Promise<void> {
       })),
     }))
     .sort((left, right) => (left.name < right.name ? -1 : 1));
-  const rows = users.map(({ name, credentials }) => [name, credentials.map(({ mechanism }) => mechanism).join(', ')]);
+  const rows = users.map(({ name, credentials }) => [
+    name,
+    credentials.map(({ mechanism }) => mechanism).join(', ') || 'imported',
+  ]);
   await show(context, listing(users, 'no users', ['user', 'credentials'], rows));
 }
 

@@ -51,7 +51,7 @@ export function orNone(value: number): number | null {
 }
 
 /** Fields of the metadata from which a password could be guessed offline. */
-const SECRET_FIELDS: ReadonlySet<string> = new Set(['storedKey', 'serverKey', 'decoySeed']);
+const SECRET_FIELDS: ReadonlySet<string> = new Set(['storedKey', 'serverKey', 'decoySeed', 'saltedHash']);
 
 /** Any decoded message as a fact: bigints as numbers or text, bytes as {@link bytesFact}. */
 export function toFact(value: unknown): Fact {

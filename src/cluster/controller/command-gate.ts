@@ -16,6 +16,7 @@ import type {
 } from './command.ts';
 import {
   ACL_OPERATIONS,
+  HASH_ALGORITHMS,
   PATTERN_TYPES,
   PERMISSIONS,
   QUOTA_ENTITY_TYPES,
@@ -24,6 +25,7 @@ import {
   SUBSCRIPTION_STARTS,
 } from '../metadata/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
+import type { AccountChange } from './security-command.ts';
 
 /** Commands that travel as JSON. */
 export type JsonCommand =
@@ -108,6 +110,21 @@ const aclFilter = object({
   ...Object.fromEntries(Object.entries(acl).map(([field, shape]) => [field, nullable(shape)])),
   pattern: nullable(oneOf(...PATTERN_TYPES, 'match')),
 });
+const accountChange = union<AccountChange>({
+  'put-user': object({
+    user: text,
+    tags: list(text),
+    passwordHash: nullable(object({ algorithm: oneOf(...HASH_ALGORITHMS), saltedHash: text })),
+    credentials: nullable(list(credential)),
+    ifMissing: flag,
+  }),
+  'delete-user': object({ user: text }),
+  'set-permission': object({
+    user: text,
+    vhost: text,
+    patterns: nullable(object({ configure: text, write: text, read: text })),
+  }),
+});
 const quotaChange = object({
   entity: list(object({ type: oneOf(...QUOTA_ENTITY_TYPES), name: nullable(text) })),
   changes: list(object({ key: text, value: nullable(numeric) })),
@@ -157,6 +174,7 @@ const COMMAND = union<JsonCommand>({
     users: list(object({ name: text, set: list(credential), remove: list(mechanism) })),
     bootstrap: flag,
   }),
+  'change-account': object({ change: accountChange }),
   'alter-quotas': object({ entries: list(quotaChange), validateOnly: flag }),
   'create-topics': object({
     topics: list(

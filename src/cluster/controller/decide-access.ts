@@ -41,11 +41,14 @@ export function decideDeleteAcls(image: MetadataImage, { filters }: DeleteAcls):
 }
 
 export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Decision<Answers['alter-users']> {
-  const { users, bootstrapped } = image.security;
+  const { users, accounts, bootstrapped } = image.security;
   return decideItems(image, command.users, (change, records) => {
     const { name, set, remove } = change;
     const before = users.get(name) ?? [];
-    const invalid = invalidUserChange(change, before);
+    const account = accounts.get(name);
+    // Kafka's request can name only SCRAM credentials, so removing any of them deletes an imported user that has none.
+    const isImported = account !== undefined && before.length === 0;
+    const invalid = invalidUserChange(isImported ? { ...change, remove: [] } : change, before);
     if (invalid !== null) return invalid;
     if (command.bootstrap) {
       if (bootstrapped.includes(name)) return done(null);
@@ -56,6 +59,12 @@ export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Dec
     const changed = [...remove, ...set.map(({ mechanism }) => mechanism)];
     const kept = before.filter(({ mechanism }) => !changed.includes(mechanism));
     records.push({ kind: 'user-set', name, credentials: [...kept, ...set] });
+    if (account !== undefined && changed.length > 0)
+      records.push({
+        kind: 'account-set',
+        name,
+        account: kept.length + set.length > 0 ? { ...account, passwordHash: null } : null,
+      });
     return done(null);
   });
 }

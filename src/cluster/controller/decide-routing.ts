@@ -4,6 +4,7 @@ import { isCordoned } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
+import { permissionRemovals } from './decide-accounts.ts';
 import { decideCreateTopics, delayTopicOf } from './decide-topic.ts';
 import { partitionCreated } from './topic-placement.ts';
 import type { Decision, DecisionContext } from './decision.ts';
@@ -44,7 +45,11 @@ function impliedRecords(
   if (change.kind === 'declare-queue') return queueRecords(image, change.queue, context);
   // Only conditional and automatic deletes have `partitions`. They did not count the delayed messages, so those stay.
   if (change.kind === 'delete-queue') return topicRemoval(image, change.topic, partitions !== undefined);
-  if (change.kind === 'delete-vhost') return inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic));
+  if (change.kind === 'delete-vhost')
+    return [
+      ...inVhost(change.vhost).flatMap(({ topic }) => topicRemoval(image, topic)),
+      ...permissionRemovals(image.security, ({ vhost }) => vhost === change.vhost),
+    ];
   if (change.kind !== 'set-policy' && change.kind !== 'delete-policy') return [];
   const after = applyRouting(image.routing, change);
   return inVhost(change.vhost)

@@ -1,5 +1,13 @@
 /** Controller commands that change users, ACLs and quotas. They carry derived keys, never passwords. */
-import type { Acl, AclFilter, QuotaEntity, ScramCredential, ScramMechanism } from '../metadata/index.ts';
+import type {
+  Acl,
+  AclFilter,
+  PasswordHash,
+  PermissionPatterns,
+  QuotaEntity,
+  ScramCredential,
+  ScramMechanism,
+} from '../metadata/index.ts';
 
 export interface CreateAcls {
   readonly kind: 'create-acls';
@@ -22,6 +30,33 @@ export interface AlterUsers {
   readonly users: readonly UserChange[];
   /** Creates each user at most once in the life of the cluster, and never replaces one. */
   readonly bootstrap: boolean;
+}
+
+/** Creates or replaces a user. */
+export interface PutUser {
+  readonly kind: 'put-user';
+  readonly user: string;
+  readonly tags: readonly string[];
+  readonly passwordHash: PasswordHash | null;
+  /** Null keeps the current ones. */
+  readonly credentials: readonly ScramCredential[] | null;
+  /** Leaves an existing user as it is. */
+  readonly ifMissing: boolean;
+}
+
+/** Replaces the user's ACLs on the virtual host. Null removes them. */
+export interface SetPermission {
+  readonly kind: 'set-permission';
+  readonly user: string;
+  readonly vhost: string;
+  readonly patterns: PermissionPatterns | null;
+}
+
+export type AccountChange = PutUser | SetPermission | { readonly kind: 'delete-user'; readonly user: string };
+
+export interface ChangeAccount {
+  readonly kind: 'change-account';
+  readonly change: AccountChange;
 }
 
 export interface QuotaChange {

@@ -23,6 +23,8 @@ export const ACL_OPERATIONS = [
 
 /** The name of the only resource of type `cluster`. */
 export const CLUSTER_RESOURCE = 'kafka-cluster';
+/** Starts the topic resources that name queues and exchanges by their virtual host (vhost-permissions.ts). */
+export const VHOST_RESOURCE = 'vhost:';
 /** Longest principal, user, host or resource name, in UTF-16 code units. */
 export const SECURITY_NAME_MAX = 1024;
 
@@ -87,7 +89,7 @@ export function describeAcl({ permission, principal, operation, resourceType, pa
 }
 
 /** Why `acl` cannot be stored, or null. */
-export function invalidAcl({ resourceType, name, principal, host }: Acl): string | null {
+export function invalidAcl({ resourceType, name, principal, host, permission }: Acl): string | null {
   for (const [field, value] of Object.entries({ 'resource name': name, principal, host })) {
     if (value.length === 0 || value.length > SECURITY_NAME_MAX)
       return `the ${field} has ${value.length} characters; expected 1 to ${SECURITY_NAME_MAX}`;
@@ -95,6 +97,8 @@ export function invalidAcl({ resourceType, name, principal, host }: Acl): string
   if (!principal.includes(':')) return `invalid principal "${principal}": expected User:<name>`;
   if (resourceType === 'cluster' && name !== CLUSTER_RESOURCE)
     return `invalid cluster resource name "${name}": expected ${CLUSTER_RESOURCE}`;
+  if (resourceType === 'topic' && permission === 'deny' && name.startsWith(VHOST_RESOURCE))
+    return `an ACL on ${VHOST_RESOURCE} can only allow; deny the stored name of the queue or exchange instead`;
   return null;
 }
 

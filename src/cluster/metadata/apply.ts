@@ -131,6 +131,8 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       return;
     case 'user-set':
     case 'user-bootstrapped':
+    case 'account-set':
+    case 'permission-set':
     case 'acl-added':
     case 'acl-removed':
     case 'quota-set':

@@ -59,15 +59,32 @@ export type { NodeAvailability } from './reassignment.ts';
 export { brokersOn, DEFAULT_LISTENER, listenerEndpoint, readListeners } from './broker-listeners.ts';
 export type { ListenerEndpoint } from './broker-listeners.ts';
 export * from './acl.ts';
-export { QUOTA_ENTITY_TYPES, QUOTA_NAMES, quotaKey, SCRAM_ITERATIONS, SCRAM_MECHANISMS } from './security-image.ts';
+export {
+  HASH_ALGORITHMS,
+  HASH_SALT_BYTES,
+  hasUser,
+  permissionKey,
+  QUOTA_ENTITY_TYPES,
+  QUOTA_NAMES,
+  quotaKey,
+  SCRAM_ITERATIONS,
+  SCRAM_MECHANISMS,
+  userNames,
+} from './security-image.ts';
 export type {
+  Account,
+  PasswordHash,
+  PermissionPatterns,
   QuotaEntity,
   QuotaEntry,
   QuotaName,
   ScramCredential,
   ScramMechanism,
   SecurityImage,
+  VhostPermission,
 } from './security-image.ts';
+export { namesOfPattern } from './name-pattern.ts';
+export { aclsOfPermission, findPermission, listPermissions, vhostGrants, vhostResource } from './vhost-permissions.ts';
 export * from './acl-codes.ts';
 export {
   defaultDeadLetterTopic,
@@ -94,7 +111,7 @@ export {
   subscriptionsOf,
 } from './subscriptions.ts';
 export type { SubscriptionStart, TopicSubscription } from './image.ts';
-export { queueNameOfTopic, queueOfTopic, topicOfQueue, topicOfQueueName } from './queue-name.ts';
+export { queueNameOfTopic, queueOfStoredName, queueOfTopic, topicOfQueue, topicOfQueueName } from './queue-name.ts';
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';

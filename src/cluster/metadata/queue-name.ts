@@ -11,6 +11,7 @@ const PREFIX = 'q--';
 const KEPT = /[A-Za-z0-9._]/;
 const TOPIC_LENGTH_MAX = 249;
 const KEPT_LENGTH = 200;
+const PARTIAL_CHARACTER = /(?:-[cd].|-e.(?:-[89ab].)?|-f.(?:-[89ab].){0,2})$/;
 
 /** The result can exceed the length limit of topic names, which `declare` reports. */
 export function topicOfQueueName(name: string): string {
@@ -63,4 +64,24 @@ export function queueOfTopic(topic: string): { readonly vhost: string; readonly 
   const vhost = at < 0 ? DEFAULT_VHOST : unescapeQueueName(topic.slice(PREFIX.length, at));
   const name = unescapeQueueName(topic.slice(at < 0 ? PREFIX.length : at + 2));
   return vhost !== '' && name !== '' && fullTopicOf(vhost, name) === topic ? { vhost, name } : null;
+}
+
+/**
+ * Like {@link queueOfTopic}, but only for what {@link topicOfQueue} returns. A truncated topic gives the start of its name, if that shows
+ * the virtual host: one in `/` looks like one in a virtual host with a very long name.
+ */
+export function queueOfStoredName(
+  topic: string,
+): { readonly vhost: string; readonly name: string; readonly isTruncated: boolean } | null {
+  const isTruncated = topic.startsWith(PREFIX) && /^-x[0-9a-f]{32}$/.test(topic.slice(KEPT_LENGTH));
+  // The cut may fall inside an escape or a character.
+  const kept = isTruncated
+    ? topic
+        .slice(0, KEPT_LENGTH)
+        .replace(/-[0-9a-f]?$/, '')
+        .replace(PARTIAL_CHARACTER, '')
+    : topic;
+  const found = queueOfTopic(kept);
+  if (found === null || fullTopicOf(found.vhost, found.name) !== kept) return null;
+  return isTruncated && found.vhost === DEFAULT_VHOST ? null : { ...found, isTruncated };
 }

@@ -121,6 +121,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { producerIdsAllocated: { life: lifeMessage(record), next: record.next } };
     case 'user-set':
     case 'user-bootstrapped':
+    case 'account-set':
+    case 'permission-set':
     case 'acl-added':
     case 'acl-removed':
     case 'quota-set':

@@ -24,7 +24,8 @@ const BASE_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
 /** Whether the controller may append `record` while the cluster is at `level`. */
 export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean {
   const { kind } = record;
-  if (kind === 'subscription-set') return level >= FeatureLevel.V3;
+  if (kind === 'subscription-set' || kind === 'account-set' || kind === 'permission-set')
+    return level >= FeatureLevel.V3;
   if ('reassignment' in record) return level >= FeatureLevel.V2;
   return level >= FeatureLevel.V2 || kind === 'feature-level-set' || BASE_KINDS.has(kind);
 }

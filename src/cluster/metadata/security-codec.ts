@@ -3,8 +3,14 @@ import { present } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';
 import { ACL_OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from './acl.ts';
 import type { Acl } from './acl.ts';
-import { applySecurity, emptySecurity, QUOTA_ENTITY_TYPES, SCRAM_MECHANISMS } from './security-image.ts';
-import type { ScramCredential, SecurityImage, SecurityRecord } from './security-image.ts';
+import {
+  applySecurity,
+  emptySecurity,
+  HASH_ALGORITHMS,
+  QUOTA_ENTITY_TYPES,
+  SCRAM_MECHANISMS,
+} from './security-image.ts';
+import type { Account, ScramCredential, SecurityImage, SecurityRecord } from './security-image.ts';
 
 type SecurityMessage = flotilla.metadata.SecurityRecord.$Properties;
 type StateMessage = flotilla.metadata.SecurityState.$Properties;
@@ -15,6 +21,12 @@ export function writeSecurityRecord(record: SecurityRecord): SecurityMessage {
       return { userSet: { name: record.name, credentials: [...record.credentials] } };
     case 'user-bootstrapped':
       return { userBootstrapped: { name: record.name } };
+    case 'account-set': {
+      const { name, account } = record;
+      return { accountSet: { name, account: account && { ...account, tags: [...account.tags] } } };
+    }
+    case 'permission-set':
+      return { permissionSet: { user: record.user, vhost: record.vhost, patterns: record.patterns } };
     case 'acl-added':
       return { aclAdded: record.acl };
     case 'acl-removed':
@@ -31,10 +43,18 @@ export function writeSecurityRecord(record: SecurityRecord): SecurityMessage {
 
 /** Throws for a record or value that this version does not know. */
 export function readSecurityRecord(message: SecurityMessage): SecurityRecord {
-  const { userSet, userBootstrapped, aclAdded, aclRemoved } = message;
+  const { userSet, userBootstrapped, accountSet, permissionSet, aclAdded, aclRemoved } = message;
   if (userSet)
     return { kind: 'user-set', name: userSet.name ?? '', credentials: (userSet.credentials ?? []).map(readCredential) };
   if (userBootstrapped) return { kind: 'user-bootstrapped', name: userBootstrapped.name ?? '' };
+  if (accountSet) return { kind: 'account-set', name: accountSet.name ?? '', account: readAccount(accountSet.account) };
+  if (permissionSet) {
+    const { user, vhost, patterns: given } = permissionSet;
+    const patterns = given
+      ? { configure: given.configure ?? '', write: given.write ?? '', read: given.read ?? '' }
+      : null;
+    return { kind: 'permission-set', user: user ?? '', vhost: vhost ?? '', patterns };
+  }
   if (aclAdded) return { kind: 'acl-added', acl: readAcl(aclAdded) };
   if (aclRemoved) return { kind: 'acl-removed', acl: readAcl(aclRemoved) };
   const { entity, values } = present(message.quotaSet, 'a known kind of security record');
@@ -48,9 +68,13 @@ export function readSecurityRecord(message: SecurityMessage): SecurityRecord {
   };
 }
 
-export function writeSecurity({ users, acls, quotas, bootstrapped, decoySeed }: SecurityImage): StateMessage | null {
+export function writeSecurity(security: SecurityImage): StateMessage | null {
+  const { users, accounts, permissions, acls, quotas, bootstrapped, decoySeed } = security;
   const records: SecurityRecord[] = [];
   for (const [name, credentials] of users) records.push({ kind: 'user-set', name, credentials });
+  for (const [name, account] of accounts) records.push({ kind: 'account-set', name, account });
+  for (const { user, vhost, ...patterns } of permissions.values())
+    records.push({ kind: 'permission-set', user, vhost, patterns });
   for (const name of bootstrapped) records.push({ kind: 'user-bootstrapped', name });
   for (const acl of acls.values()) records.push({ kind: 'acl-added', acl });
   for (const quota of quotas.values()) records.push({ kind: 'quota-set', ...quota });
@@ -70,6 +94,15 @@ function readCredential(message: flotilla.metadata.ScramCredential.$Properties):
     storedKey: message.storedKey ?? '',
     serverKey: message.serverKey ?? '',
   };
+}
+
+function readAccount(message: flotilla.metadata.Account.$Properties | null | undefined): Account | null {
+  if (!message) return null;
+  const hash = message.passwordHash;
+  const passwordHash = hash
+    ? { algorithm: oneOf(HASH_ALGORITHMS, hash.algorithm), saltedHash: hash.saltedHash ?? '' }
+    : null;
+  return { tags: message.tags ?? [], passwordHash };
 }
 
 function readAcl(message: flotilla.metadata.Acl.$Properties): Acl {

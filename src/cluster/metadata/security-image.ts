@@ -1,4 +1,5 @@
-/** Users, ACLs and quotas in the metadata image, and the records that change them. All need feature level 2. */
+/** Users, ACLs and quotas in the metadata image, and the records that change them. Accounts and permissions need feature level 3, the others 2. */
+import type { HashName } from '../../platform/ports/index.ts';
 import { aclKey } from './acl.ts';
 import type { Acl } from './acl.ts';
 
@@ -14,6 +15,34 @@ export interface ScramCredential {
   readonly salt: string;
   readonly storedKey: string;
   readonly serverKey: string;
+}
+
+export const HASH_ALGORITHMS = ['sha256', 'sha512'] as const;
+export const HASH_SALT_BYTES = 4;
+
+/** RabbitMQ's form of a password. No SCRAM key can be derived from it. */
+export interface PasswordHash {
+  readonly algorithm: HashName;
+  /** The base64 of the salt, followed by the hash of the salt and the password. */
+  readonly saltedHash: string;
+}
+
+/** What a user has from RabbitMQ. The user need not have a SCRAM credential, or any password. */
+export interface Account {
+  /** They grant nothing. */
+  readonly tags: readonly string[];
+  readonly passwordHash: PasswordHash | null;
+}
+
+export interface PermissionPatterns {
+  readonly configure: string;
+  readonly write: string;
+  readonly read: string;
+}
+
+export interface VhostPermission extends PermissionPatterns {
+  readonly user: string;
+  readonly vhost: string;
 }
 
 export const QUOTA_NAMES = [
@@ -42,6 +71,9 @@ export interface QuotaEntry {
 export interface SecurityImage {
   /** One credential for each mechanism that the user has. */
   readonly users: ReadonlyMap<string, readonly ScramCredential[]>;
+  readonly accounts: ReadonlyMap<string, Account>;
+  /** By {@link permissionKey}. Read them through `findPermission`. */
+  readonly permissions: ReadonlyMap<string, VhostPermission>;
   /** By {@link aclKey}. */
   readonly acls: ReadonlyMap<string, Acl>;
   /** By {@link quotaKey}. */
@@ -56,6 +88,13 @@ export type SecurityRecord =
   /** Replaces the user's credentials. None: the user is deleted. */
   | { readonly kind: 'user-set'; readonly name: string; readonly credentials: readonly ScramCredential[] }
   | { readonly kind: 'user-bootstrapped'; readonly name: string }
+  | { readonly kind: 'account-set'; readonly name: string; readonly account: Account | null }
+  | {
+      readonly kind: 'permission-set';
+      readonly user: string;
+      readonly vhost: string;
+      readonly patterns: PermissionPatterns | null;
+    }
   | { readonly kind: 'acl-added'; readonly acl: Acl }
   | { readonly kind: 'acl-removed'; readonly acl: Acl }
   /** Replaces the entity's values. None: the entry is deleted. */
@@ -65,7 +104,28 @@ export type SecurityRecord =
 const DECOY_SEED_LENGTH = 20;
 
 export function emptySecurity(): SecurityImage {
-  return { users: new Map(), acls: new Map(), quotas: new Map(), bootstrapped: [], decoySeed: '' };
+  return {
+    users: new Map(),
+    accounts: new Map(),
+    permissions: new Map(),
+    acls: new Map(),
+    quotas: new Map(),
+    bootstrapped: [],
+    decoySeed: '',
+  };
+}
+
+export function hasUser({ users, accounts }: SecurityImage, name: string): boolean {
+  return users.has(name) || accounts.has(name);
+}
+
+/** Sorted. */
+export function userNames({ users, accounts }: SecurityImage): readonly string[] {
+  return [...new Set([...users.keys(), ...accounts.keys()])].sort();
+}
+
+export function permissionKey({ user, vhost }: Pick<VhostPermission, 'user' | 'vhost'>): string {
+  return JSON.stringify([user, vhost]);
 }
 
 /** Independent of the order of the entity's parts. */
@@ -79,6 +139,8 @@ export function quotaKey(entity: QuotaEntity): string {
 export function applySecurity(base: SecurityImage, records: readonly SecurityRecord[]): SecurityImage {
   if (records.length === 0) return base;
   let users: Map<string, readonly ScramCredential[]> | undefined;
+  let accounts: Map<string, Account> | undefined;
+  let permissions: Map<string, VhostPermission> | undefined;
   let acls: Map<string, Acl> | undefined;
   let quotas: Map<string, QuotaEntry> | undefined;
   let { bootstrapped, decoySeed } = base;
@@ -92,6 +154,16 @@ export function applySecurity(base: SecurityImage, records: readonly SecurityRec
       case 'user-bootstrapped':
         bootstrapped = [...bootstrapped, record.name];
         break;
+      case 'account-set':
+        accounts ??= new Map(base.accounts);
+        setOrDelete(accounts, record.name, record.account);
+        break;
+      case 'permission-set': {
+        const { user, vhost, patterns } = record;
+        permissions ??= new Map(base.permissions);
+        setOrDelete(permissions, permissionKey(record), patterns && { user, vhost, ...patterns });
+        break;
+      }
       case 'acl-added':
       case 'acl-removed':
         acls ??= new Map(base.acls);
@@ -106,6 +178,8 @@ export function applySecurity(base: SecurityImage, records: readonly SecurityRec
   }
   return {
     users: users ?? base.users,
+    accounts: accounts ?? base.accounts,
+    permissions: permissions ?? base.permissions,
     acls: acls ?? base.acls,
     quotas: quotas ?? base.quotas,
     bootstrapped,

@@ -95,7 +95,7 @@ export async function changeBinding(
   const [from, to] = [resourceOf(parts, source), topic ?? resourceOf(parts, destination)];
   const refusal =
     denied(parts.access, 'read', from) ??
-    (topic === null ? denied(parts.access, 'write', to) : refuseAccess(parts, destination, 'write'));
+    (topic === null ? denied(parts.access, 'write', to) : refuseAccess(parts, destination, 'bind'));
   const binding = { vhost: parts.vhost, source, destination, topic, routingKey, arguments: given };
   const isTemporary = topic !== null && parts.owned.has(destination);
   return refusal ?? applyAudited(parts, { kind, binding }, isTemporary ? null : `${kind} ${to} to ${from}`);

@@ -6,7 +6,7 @@ import type { DeclaredQueue } from '../../cluster/metadata/routing/index.ts';
 import { compileSqlFilter } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
-import type { Operation } from '../../security/index.ts';
+import type { Action } from '../../security/index.ts';
 import { ok } from '../service/index.ts';
 import { denied, deniedCreation } from '../service/denials.ts';
 import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } from './api.ts';
@@ -42,7 +42,7 @@ function ownedQueue({ owned, context }: OwnerParts, name: string): OwnedQueue | 
 }
 
 /** Checks the permission, and that the queue is not another connection's. */
-export function refuseAccess(parts: OwnerParts, name: string, operation: Operation): RoutingError | null {
+export function refuseAccess(parts: OwnerParts, name: string, operation: Action): RoutingError | null {
   const owned = ownedQueue(parts, name);
   const topic = topicOf(parts, name);
   if (owned !== undefined) return owned.serverNamed ? null : denied(parts.access, operation, topic);
@@ -53,7 +53,7 @@ export function refuseAccess(parts: OwnerParts, name: string, operation: Operati
   );
 }
 
-export function findQueue(parts: OwnerParts, name: string, operation: Operation): FoundQueue | RoutingError {
+export function findQueue(parts: OwnerParts, name: string, operation: Action): FoundQueue | RoutingError {
   const refusal = refuseAccess(parts, name, operation);
   if (refusal !== null) return refusal;
   const owned = ownedQueue(parts, name);
@@ -248,7 +248,7 @@ async function remove(
 }
 
 export async function purgeQueue(parts: OwnerParts, name: string): Promise<RoutingResult<number>> {
-  const found = findQueue(parts, name, 'delete');
+  const found = findQueue(parts, name, 'purge');
   if (found.kind !== 'replicated') return found.kind === 'error' ? found : ok(found.owned.queue.purge());
   const purged = await parts.queues.purge({ topic: found.topic.name });
   return purged.kind === 'ok' ? purged : explain(parts, name, purged);

@@ -11,7 +11,7 @@ import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, withoutAsserted } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { deniedForwarding, permittedSubscriptionConfigs } from '../../security/index.ts';
-import type { Operation, RequestAccess } from '../../security/index.ts';
+import type { Action, RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import { denied, deniedCreation } from './denials.ts';
 import { refuseQuery } from './job-calls.ts';
@@ -170,7 +170,7 @@ export class CallerQueues implements api.Queues {
   }
 
   async purge(source: Source): Promise<Result<number>> {
-    const purged = await this.#onAll(this.#source(source, 'delete'), source, this.#parts.calls.purge);
+    const purged = await this.#onAll(this.#source(source, 'purge'), source, this.#parts.calls.purge);
     if (purged.kind === 'ok') this.#parts.audit?.('purge', source.topic);
     return map(purged, sum);
   }
@@ -319,20 +319,22 @@ export class CallerQueues implements api.Queues {
     return isHidden ? queueError('invalid', `topic ${topic.value.name} holds undecided half messages`) : topic;
   }
 
-  #topic(name: string, operation: Operation | null): Result<Topic> {
+  #topic(name: string, operation: Action | null): Result<Topic> {
     const topic = this.#parts.image().topicsByName.get(name);
     const denial = operation && denied(this.#access, operation, name);
     return denial ?? (topic === undefined ? queueError('not-found', `no queue or topic is named ${name}`) : ok(topic));
   }
 
   /** With a group, the operation applies to the group, and the topic needs READ unless it is only described. */
-  #source({ topic: name, group: given }: Source, operation: Operation | null): Result<Topic> {
+  #source({ topic: name, group: given }: Source, operation: Action | null): Result<Topic> {
     const group = given === QUEUE_GROUP ? undefined : given;
     // A share group may have a longer name. Its subscription must still be described and deleted.
     if (operation === 'read' && group !== undefined && Buffer.byteLength(group) > GROUP_BYTES_MAX)
       return queueError('invalid', `group must have at most ${GROUP_BYTES_MAX} bytes`);
     const denial = group === undefined ? null : operation && denied(this.#access, operation, group, 'group');
-    const topic = denial ?? this.#topic(name, group !== undefined && operation === 'delete' ? 'read' : operation);
+    const topic =
+      denial ??
+      this.#topic(name, group !== undefined && (operation === 'delete' || operation === 'purge') ? 'read' : operation);
     return topic.kind === 'error' ? topic : (wrongMode(topic.value, group) ?? topic);
   }
 

@@ -1,5 +1,6 @@
 /** The refusals of a caller that lacks a permission. They are audited, and name only what the caller has named. */
-import type { Operation, RequestAccess } from '../../security/index.ts';
+import { operationOf } from '../../security/index.ts';
+import type { Action, RequestAccess } from '../../security/index.ts';
 import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';
 
@@ -8,12 +9,12 @@ type Access = RequestAccess | null;
 
 export function denied(
   access: Access,
-  operation: Operation,
+  action: Action,
   name: string,
   type: 'topic' | 'group' = 'topic',
 ): QueueError | null {
-  const isDenied = access?.denies(operation, type, name) === true;
-  return isDenied ? queueError('denied', `not authorized to ${operation} ${type} ${name}`) : null;
+  const isDenied = access?.denies(action, type, name) === true;
+  return isDenied ? queueError('denied', `not authorized to ${operationOf(action)} ${type} ${name}`) : null;
 }
 
 export function deniedCreation(access: Access, name: string): QueueError | null {

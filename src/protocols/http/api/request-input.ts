@@ -17,7 +17,7 @@ function describe({ type, path, message, schema }: ValueError, whole: string): s
   return `${field}: expected ${schema['x-expected'] ?? `${schema['anyOf'][0].type} or null`}`;
 }
 
-function checked<Schema extends TSchema>(schema: Schema, value: unknown, whole: string): Static<Schema> {
+export function checked<Schema extends TSchema>(schema: Schema, value: unknown, whole: string): Static<Schema> {
   const error = Errors(schema, value).First();
   if (error !== undefined) throw new ApiError(400, describe(error, whole));
   return value as Static<Schema>;

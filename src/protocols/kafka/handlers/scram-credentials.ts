@@ -18,21 +18,27 @@ const CHANGES_MAX = 2000;
 export function scramCredentialHandlers(admin: TopicAdminOptions, crypto: CryptoPort): readonly ApiHandler[] {
   return [
     apiHandler(API_TABLE.describeUserScramCredentials, (request) => {
-      const { users } = admin.image().security;
+      const { users, accounts } = admin.image().security;
       const repeated = new Map<string, boolean>();
       for (const { name } of request.users ?? []) repeated.set(name, repeated.has(name));
-      const results = [...(repeated.size > 0 ? repeated : users).keys()].map((user) => {
-        const credentials = users.get(user);
-        if (repeated.get(user) === true)
-          return { user, ...itemError('DUPLICATE_RESOURCE', 'the request lists this user twice'), credentialInfos: [] };
-        if (credentials === undefined)
-          return { user, ...itemError('RESOURCE_NOT_FOUND', 'the user does not exist'), credentialInfos: [] };
-        const credentialInfos = credentials.map(({ mechanism, iterations }) => ({
-          mechanism: SCRAM_MECHANISMS.indexOf(mechanism) + 1,
-          iterations,
-        }));
-        return { user, errorCode: 0, errorMessage: null, credentialInfos };
-      });
+      const results = [...(repeated.size > 0 ? repeated.keys() : new Set([...users.keys(), ...accounts.keys()]))].map(
+        (user) => {
+          const credentials = users.get(user) ?? (accounts.has(user) ? [] : undefined);
+          if (repeated.get(user) === true)
+            return {
+              user,
+              ...itemError('DUPLICATE_RESOURCE', 'the request lists this user twice'),
+              credentialInfos: [],
+            };
+          if (credentials === undefined)
+            return { user, ...itemError('RESOURCE_NOT_FOUND', 'the user does not exist'), credentialInfos: [] };
+          const credentialInfos = credentials.map(({ mechanism, iterations }) => ({
+            mechanism: SCRAM_MECHANISMS.indexOf(mechanism) + 1,
+            iterations,
+          }));
+          return { user, errorCode: 0, errorMessage: null, credentialInfos };
+        },
+      );
       return respond({ errorCode: 0, errorMessage: null, results });
     }),
     apiHandler(API_TABLE.alterUserScramCredentials, async (request) => {
@@ -76,9 +82,10 @@ function changesByUser(
   return changes;
 }
 
-function isApplied({ users }: SecurityImage, { name, set, remove }: UserChange): boolean {
+function isApplied({ users, accounts }: SecurityImage, { name, set, remove }: UserChange): boolean {
   const stored = users.get(name) ?? [];
   return (
+    (stored.length > 0 || !accounts.has(name)) &&
     set.every(({ storedKey }) => stored.some((each) => each.storedKey === storedKey)) &&
     stored.every(({ mechanism }) => !remove.includes(mechanism))
   );

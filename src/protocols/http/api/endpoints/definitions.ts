@@ -20,7 +20,11 @@ import type { ImportResult, Step } from './import-step.ts';
 import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-definitions.ts';
 import { withUnits } from './topics.ts';
 import { exportSubscriptions, subscriptionStep } from './subscription-definitions.ts';
-import { unsupportedSteps } from './unsupported-definitions.ts';
+import { unsupportedSteps, unusedFields } from './unsupported-definitions.ts';
+import { userStages } from './user-definitions.ts';
+
+type File = Static<typeof Definitions>;
+type ImportCall = ApiCall<{ readonly dryRun: boolean; readonly users: boolean; readonly vhost?: string }, File>;
 
 function failureOf(work: Promise<unknown>): Promise<string | null> {
   return orClientError(work.then(() => null)).then((error) => error?.message ?? null);
@@ -137,7 +141,7 @@ function aclStep(call: ApiCall, acl: Acl): Step {
   return { ...step, action: 'create', error, apply: () => failureOf(createAcl(call, acl)) };
 }
 
-function plan(call: ApiCall<{ readonly vhost?: string }, Static<typeof Definitions>>): readonly (readonly Step[])[] {
+async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
   const { clusterConfigs, topics = [], groups = [], acls: entries = [] } = call.body;
   const image = call.node.image();
   // Cluster configs are the defaults of topics, and deny rules must be in force before the rules that they limit.
@@ -152,6 +156,8 @@ function plan(call: ApiCall<{ readonly vhost?: string }, Static<typeof Definitio
     ...['deny', 'allow'].map((kind) =>
       entries.filter(({ permission }) => permission === kind).map((acl) => aclStep(call, acl)),
     ),
+    unusedFields(call.body),
+    ...(await userStages(call, call.body, call.query.users, call.query.vhost)),
     unsupportedSteps(call.body),
   ];
 }
@@ -176,6 +182,22 @@ function refuseFailures(results: readonly ImportResult[], dryRun: boolean, conse
   if (failed > 0) throw new ApiError(409, `${failed} of ${results.length} items ${consequence}`, { dryRun, results });
 }
 
+function hasRouting(file: File): boolean {
+  return ROUTING_SECTIONS.some((section) => file[section] !== undefined);
+}
+
+/** Throws 409, with the results as its details, if an item fails. */
+export async function importDefinitions(call: ImportCall): Promise<Static<typeof Imported>> {
+  const { dryRun, users } = call.query;
+  const stages = await plan(call);
+  // Half a topology would route messages to the wrong place, and a permission without its topic permission would be too wide.
+  if ((hasRouting(call.body) || users) && !dryRun)
+    refuseFailures(await run(stages, true), true, 'cannot be imported; nothing was changed');
+  const results = await run(stages, dryRun);
+  if (!dryRun) refuseFailures(results, false, 'failed; the others were applied');
+  return { dryRun, results };
+}
+
 const importAll = endpoint({
   method: 'POST',
   path: '/definitions',
@@ -184,24 +206,19 @@ const importAll = endpoint({
   needs: 'describe on the cluster, describe-configs on each item, and what each change needs',
   query: input({
     dryRun: Type.Boolean({ default: false, description: 'Only report what would change.' }),
+    users: Type.Boolean({
+      default: false,
+      description: "Also import RabbitMQ's users and permissions. Needs alter on the cluster.",
+    }),
     vhost: Type.Optional(Type.String({ description: 'The virtual host of items that name none.' })),
   }),
   body: Definitions,
   returns: Imported,
-  async handle(call) {
-    const {
-      body,
-      query: { dryRun },
-    } = call;
-    const hasRouting = ROUTING_SECTIONS.some((section) => body[section] !== undefined);
-    if (body.version === undefined && !hasRouting && body.users === undefined)
+  handle(call) {
+    const { body } = call;
+    if (body.version === undefined && !hasRouting(body) && (body.users ?? body.permissions) === undefined)
       throw new ApiError(400, 'version is required, unless the body is a RabbitMQ definitions file');
-    const stages = plan(call);
-    // Half a topology would route messages to the wrong place, or nowhere.
-    if (hasRouting && !dryRun) refuseFailures(await run(stages, true), true, 'cannot be imported; nothing was changed');
-    const results = await run(stages, dryRun);
-    if (!dryRun) refuseFailures(results, false, 'failed; the others were applied');
-    return { dryRun, results };
+    return importDefinitions(call);
   },
 });
 

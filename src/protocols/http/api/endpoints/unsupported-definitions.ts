@@ -12,7 +12,6 @@ type Item = Readonly<Record<string, unknown>>;
 const QUEUE_ARGUMENTS = [...COMPARED_QUEUE_ARGUMENTS, 'x-queue-type', 'x-consumer-timeout'];
 const POLICY_KEYS = [...QUEUE_ARGUMENTS.map((name) => name.slice('x-'.length)), 'alternate-exchange'];
 const EXCHANGE_ARGUMENTS = ['alternate-exchange', 'x-delayed-type'];
-const USE_ACLS = 'permissions are not converted; grant access with `flotilla acl add`';
 
 export function inVhost(name: string, vhost: string): string {
   return vhost === '/' ? name : `${name} in ${vhost}`;
@@ -29,7 +28,7 @@ function isBlank(value: unknown): boolean {
   return [undefined, null, '', false, 'undefined', 'classic'].some((blank) => blank === value);
 }
 
-function unknownKeys(table: unknown, known: readonly string[]): string[] {
+export function unknownKeys(table: unknown, known: readonly string[]): string[] {
   const entries = typeof table === 'object' && table !== null ? Object.entries(table) : [];
   return entries.flatMap(([key, value]) => (known.includes(key) || isBlank(value) ? [] : [key]));
 }
@@ -38,7 +37,7 @@ function leftOut(kind: ImportResult['kind'], name: string, keys: readonly string
   return keys.length === 0 ? [] : [skipped(kind, name, `no effect: ${[...new Set(keys)].join(', ')}`)];
 }
 
-function unusedFields(file: File): Step[] {
+export function unusedFields(file: File): Step[] {
   const fields = (item: Item, section: keyof typeof ROUTING_ITEMS, ...more: string[]): string[] =>
     unknownKeys(item, [...Object.keys(ROUTING_ITEMS[section].properties), ...more]);
   const { vhosts = [], policies = [], exchanges = [], queues = [], bindings = [] } = file;
@@ -73,23 +72,7 @@ function unusedFields(file: File): Step[] {
   ];
 }
 
-export function unsupportedSteps(file: File): Step[] {
-  const { users = [], permissions = [], topic_permissions: topicPermissions = [] } = file;
-  const { parameters = [], global_parameters: globals = [] } = file;
-  return [
-    ...unusedFields(file),
-    ...users.map((user) =>
-      skipped('user', nameOf(user, 'name'), 'passwords and their hashes are not imported; use `flotilla user create`'),
-    ),
-    ...[...permissions, ...topicPermissions].map((each) =>
-      skipped('permission', nameOf(each, 'user', 'exchange'), USE_ACLS),
-    ),
-    ...[...parameters, ...globals].map((each) =>
-      skipped(
-        'parameter',
-        nameOf(each, 'component', 'name'),
-        'shovels, federation, operator policies and other parameters are not supported',
-      ),
-    ),
-  ];
+export function unsupportedSteps({ parameters = [], global_parameters: globals = [] }: File): Step[] {
+  const reason = 'shovels, federation, operator policies and other parameters are not supported';
+  return [...parameters, ...globals].map((each) => skipped('parameter', nameOf(each, 'component', 'name'), reason));
 }

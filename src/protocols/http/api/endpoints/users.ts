@@ -1,12 +1,12 @@
 /** Endpoints for users with a password. Only its salted form leaves the node. */
-import { Buffer } from 'node:buffer';
 import { refuseUnlessOk } from '../../../../client/index.ts';
-import { SCRAM_ITERATIONS, SCRAM_MECHANISMS } from '../../../../cluster/metadata/index.ts';
+import { hasUser, SCRAM_MECHANISMS, userNames } from '../../../../cluster/metadata/index.ts';
 import type { ScramCredential } from '../../../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import type { AlterUserScramCredentialsRequest } from '../../../../kafka-wire/index.ts';
-import { CLUSTER_RESOURCE, saltPassword } from '../../../../security/index.ts';
+import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import { onCluster } from '../../route.ts';
+import { saltedPasswords } from '../account-calls.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
@@ -14,14 +14,13 @@ import { Done, input, Name, Page, Password, Search, Users } from '../schemas/ind
 import { counter } from './routing.ts';
 import { APPLY_TIMEOUT_MS } from './topics.ts';
 
-const PASSWORD_BYTES_MAX = 4096;
 const CHANGES = { requires: onCluster('alter'), returns: Done } as const;
 
 /** Of the user in the path. */
 function credentialsOf(call: ApiCall): readonly ScramCredential[] {
-  const credentials = call.node.image().security.users.get(call.param('user'));
-  if (credentials === undefined) throw new ApiError(404, `unknown user ${JSON.stringify(call.param('user'))}`);
-  return credentials;
+  const [{ security }, name] = [call.node.image(), call.param('user')];
+  if (!hasUser(security, name)) throw new ApiError(404, `unknown user ${JSON.stringify(name)}`);
+  return security.users.get(name) ?? [];
 }
 
 async function alterUser(
@@ -29,22 +28,19 @@ async function alterUser(
   name: string,
   request: AlterUserScramCredentialsRequest,
 ): Promise<{ readonly ok: true }> {
-  const before = call.node.image().security.users.get(name);
+  const before = call.node.image().security;
   const { results } = await call.kafka().any(API_TABLE.alterUserScramCredentials.schema, request);
   for (const { errorCode, errorMessage } of results) refuseUnlessOk(errorCode, `change user ${name}`, errorMessage);
-  await call.node.untilApplied(({ security }) => security.users.get(name) !== before, APPLY_TIMEOUT_MS);
+  await call.node.untilApplied(
+    ({ security }) =>
+      security.users.get(name) !== before.users.get(name) || (!hasUser(security, name) && hasUser(before, name)),
+    APPLY_TIMEOUT_MS,
+  );
   return { ok: true };
 }
 
 async function setPassword(call: ApiCall, name: string, password: string): Promise<{ readonly ok: true }> {
-  if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX || /[\0\r\n]/.test(password))
-    throw new ApiError(400, `password: expected one line of at most ${PASSWORD_BYTES_MAX} bytes`);
-  const upsertions = [];
-  // One at a time: PBKDF2 shares its thread pool with disk writes.
-  for (const [at, mechanism] of SCRAM_MECHANISMS.entries()) {
-    const salted = await saltPassword(call.node.security.crypto, mechanism, password, SCRAM_ITERATIONS.min);
-    upsertions.push({ ...salted, name, mechanism: at + 1 });
-  }
+  const upsertions = (await saltedPasswords(call, password)).map((each, at) => ({ ...each, name, mechanism: at + 1 }));
   return alterUser(call, name, { deletions: [], upsertions });
 }
 
@@ -56,9 +52,10 @@ const list = endpoint({
   query: input({ search: Search, ...Page }),
   returns: Users,
   handle({ node, query, allows }) {
-    const { users, acls } = node.image().security;
+    const { security } = node.image();
+    const { users, accounts, acls } = security;
     const search = query.search.toLowerCase();
-    const names = [...users.keys()].filter((name) => name.toLowerCase().includes(search)).sort();
+    const names = userNames(security).filter((name) => name.toLowerCase().includes(search));
     const aclsOf = counter([...acls.values()], ({ principal }) => principal);
     const superUsers = allows('describe-configs', 'cluster', CLUSTER_RESOURCE)
       ? node.security.settings.superUsers
@@ -68,6 +65,7 @@ const list = endpoint({
       users: pageOf(names, query).map((name) => ({
         name,
         credentials: (users.get(name) ?? []).map(({ mechanism, iterations }) => ({ mechanism, iterations })),
+        importedHash: accounts.get(name)?.passwordHash != null,
         acls: aclsOf(`User:${name}`),
         superUser: superUsers?.includes(`User:${name}`) ?? null,
       })),
@@ -83,7 +81,7 @@ const create = endpoint({
   body: input({ name: Name, password: Password }),
   handle(call) {
     const { name, password } = call.body;
-    if (call.node.image().security.users.has(name))
+    if (hasUser(call.node.image().security, name))
       throw new ApiError(409, `user ${JSON.stringify(name)} already exists`);
     return setPassword(call, name, password);
   },
@@ -108,10 +106,9 @@ const remove = endpoint({
   summary: 'Delete a user; its ACLs and quotas stay',
   handle(call) {
     const name = call.param('user');
-    const deletions = credentialsOf(call).map(({ mechanism }) => ({
-      name,
-      mechanism: SCRAM_MECHANISMS.indexOf(mechanism) + 1,
-    }));
+    const codes = credentialsOf(call).map(({ mechanism }) => SCRAM_MECHANISMS.indexOf(mechanism) + 1);
+    // An imported user has no SCRAM credential. Removing any deletes it.
+    const deletions = (codes.length > 0 ? codes : [1]).map((mechanism) => ({ name, mechanism }));
     return alterUser(call, name, { deletions, upsertions: [] });
   },
 });

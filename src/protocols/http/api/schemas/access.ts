@@ -12,6 +12,7 @@ export const Users = Type.Object({
     Type.Object({
       name: Type.String(),
       credentials: Type.Array(Type.Object({ mechanism: oneOf(SCRAM_MECHANISMS), iterations: Count })),
+      importedHash: Type.Boolean({ description: 'It has a password hash from RabbitMQ, which does not serve SCRAM.' }),
       acls: Type.Integer({ description: 'ACLs that name this user.' }),
       superUser: nullable(Type.Boolean(), 'On this node. Null without describe-configs on the cluster.'),
     }),

@@ -77,6 +77,12 @@ const Skipped = Type.Optional(
     description: 'Each item is reported as skipped.',
   }),
 );
+const WithUsers = Type.Optional(
+  Type.Array(Type.Record(Type.String(), Type.Unknown()), {
+    ...ITEMS,
+    description: "In RabbitMQ's form. Skipped without users=true.",
+  }),
+);
 const About = Type.Optional(Type.Unknown({ description: "Part of RabbitMQ's export." }));
 
 export const Definitions = input({
@@ -93,9 +99,9 @@ export const Definitions = input({
   exchanges: Type.Optional(Type.Array(ROUTING_ITEMS.exchanges, ITEMS)),
   queues: Type.Optional(Type.Array(ROUTING_ITEMS.queues, ITEMS)),
   bindings: Type.Optional(Type.Array(ROUTING_ITEMS.bindings, ITEMS)),
-  users: Skipped,
-  permissions: Skipped,
-  topic_permissions: Skipped,
+  users: WithUsers,
+  permissions: WithUsers,
+  topic_permissions: WithUsers,
   parameters: Skipped,
   global_parameters: Skipped,
   original_vhost_name: Type.Optional(Name),

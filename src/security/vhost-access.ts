@@ -1,0 +1,39 @@
+/**
+ * Restates a question about a stored queue or exchange as one about `vhost:VHOST:NAME`, by RabbitMQ's rules.
+ *
+ * They differ from those of topics. Write on a queue allows binding it, and not sending to it, which needs write on `amq.default`.
+ * A purge needs read.
+ */
+import { queueOfStoredName, vhostResource } from '../cluster/metadata/index.ts';
+import type { Operation } from '../cluster/metadata/index.ts';
+
+/** Binding a queue and purging it are asked for by name, because the two kinds of ACL need different operations for them. */
+export type Action = Operation | 'bind' | 'purge';
+
+export interface VhostQuestion {
+  readonly operation: Operation;
+  readonly name: string;
+}
+
+const EXCHANGE = 'exchange:';
+const DEFAULT_EXCHANGE = 'amq.default';
+
+/** What an ACL on the stored name must allow. */
+export function operationOf(action: Action): Operation {
+  if (action === 'bind') return 'write';
+  return action === 'purge' ? 'delete' : action;
+}
+
+/** Null if `resource` belongs to no virtual host. */
+export function vhostQuestion(action: Action, resource: string): VhostQuestion | null {
+  const isExchange = resource.startsWith(EXCHANGE);
+  const found = queueOfStoredName(isExchange ? resource.slice(EXCHANGE.length) : resource);
+  if (found === null) return null;
+  const { vhost, name, isTruncated } = found;
+  // Dead letters that go there by their own key could reach any Kafka topic.
+  if (isExchange && action === 'write' && name === DEFAULT_EXCHANGE && vhost === '/') return null;
+  if (!isExchange && action === 'write') return { operation: action, name: vhostResource(vhost, DEFAULT_EXCHANGE) };
+  // No pattern contains a control character, so only prefixes match a truncated name.
+  const operation = action === 'purge' ? 'read' : operationOf(action);
+  return { operation, name: vhostResource(vhost, isTruncated ? `${name}\0` : name) };
+}

@@ -1,0 +1,226 @@
+/** RabbitMQ's users and permissions: their import, their management routes, and what they allow on a cluster. */
+import { createHash } from 'node:crypto';
+import { expect, it } from 'vitest';
+import { toFact } from '../../src/cli/log-dump/fact.ts';
+import { readSecurity, writeSecurity } from '../../src/cluster/metadata/security-codec.ts';
+import { callerOf } from '../security/queue-rig.ts';
+import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
+import { serveApi } from './http-api-rig.ts';
+import { basic, serveManagement } from './management-rig.ts';
+
+const ALL = { configure: '.*', write: '.*', read: '.*' };
+
+function hashed(name: string, password: string, algorithm = 'sha256') {
+  const salt = Buffer.from('salt');
+  const hash = createHash(algorithm).update(salt).update(password).digest();
+  const fields = { hashing_algorithm: `rabbit_password_hashing_${algorithm}`, tags: [] as string[] };
+  return { name, password_hash: Buffer.concat([salt, hash]).toString('base64'), ...fields };
+}
+
+async function start(settings: string[] = [], nodes = 1) {
+  const cluster = await SaslCluster.start(settings, nodes);
+  const asAdmin = { ...basic('admin', passwordOf('admin')), node: nodes };
+  const { node } = cluster.node(nodes);
+  const logsIn = async (user: string, password: string) =>
+    (await cluster.wait(node.security.checkPassword(user, password))).kind === 'authenticated';
+  /** Resolves to `ok` or the code of the error. */
+  const sessionOf = (user: string, vhost: string) => {
+    const session = node.routing.as(callerOf(user), 'test').connect(vhost).value.session();
+    return async (method: string, ...given: unknown[]) => (await cluster.wait(session[method](...given))).code ?? 'ok';
+  };
+  return { cluster, node, logsIn, sessionOf, api: serveApi(cluster, asAdmin), ...serveManagement(cluster, asAdmin) };
+}
+
+const outcomes = ({ results }, kind: string) =>
+  Object.fromEntries(
+    results.filter((each) => each.kind === kind).map(({ name, action, error }) => [name, error ?? action]),
+  );
+
+it('imports users with their hashes, but not guest, an existing user or an administrator', async () => {
+  const { cluster, node, api, ok, logsIn } = await start(['super.users=User:admin;User:root'], 3);
+  await api.ok('POST /acls', acl('alter', 'cluster', 'kafka-cluster', { principal: 'User:ops' }));
+  const users = [
+    { ...hashed('app', 'sécret'), tags: ['administrator'] },
+    hashed('long', 'secret', 'sha512'),
+    hashed('blank', ''),
+    { name: 'plain', password: 'secret', tags: '' },
+    { name: 'certificate', password_hash: '', tags: [] },
+    ...['guest', 'alice', 'admin', 'root', 'ops'].map((name) => hashed(name, 'secret')),
+  ];
+  const file = { users, permissions: users.map(({ name }) => ({ user: name, vhost: '/', ...ALL })) };
+  const skipped = { guest: 'skip', alice: 'skip', admin: 'skip', root: 'skip', ops: 'skip' };
+  const expected = (action: string) => ({
+    app: action,
+    long: action,
+    blank: action,
+    plain: action,
+    certificate: action,
+    ...skipped,
+  });
+  expect(outcomes(await api.ok('POST /definitions', file), 'user')).toEqual(expected('skip'));
+  expect(outcomes(await api.ok('POST /definitions?users&dryRun', file), 'user')).toEqual(expected('create'));
+  expect(await logsIn('app', 'sécret')).toBe(false);
+  const [first, second] = [
+    await api.ok('POST /definitions?users', file),
+    await api.ok('POST /definitions?users', file),
+  ];
+  for (const kind of ['user', 'permission'])
+    expect([outcomes(first, kind), outcomes(second, kind)]).toEqual([expected('create'), expected('unchanged')]);
+
+  const logins = { app: 'sécret', long: 'secret', plain: 'secret', alice: passwordOf('alice') };
+  for (const [user, password] of Object.entries(logins)) expect(await logsIn(user, password), user).toBe(true);
+  const refused = {
+    app: users[0].password_hash,
+    blank: '',
+    certificate: '',
+    alice: 'secret',
+    root: 'secret',
+    ops: 'secret',
+  };
+  for (const [user, password] of Object.entries(refused)) expect(await logsIn(user, password), user).toBe(false);
+  expect(await (await cluster.connect(2)).plain('long', 'secret')).toMatchObject({ errorCode: 0 });
+  expect((await api.send('GET /users', undefined, basic('app', 'sécret'))).status).toBe(403);
+  expect((await api.send('POST /definitions?users&dryRun', file, basic('app', 'sécret'))).status).toBe(403);
+
+  const { security } = node.image();
+  expect(readSecurity(writeSecurity(security))).toEqual(security);
+  const shown = [
+    first,
+    await ok('GET /users'),
+    await ok('GET /definitions'),
+    await api.ok('GET /users'),
+    cluster.log,
+    toFact(writeSecurity(security)),
+  ];
+  expect(JSON.stringify(shown)).not.toContain(users[0].password_hash);
+
+  const login = await cluster.wait(node.security.checkPassword('app', 'sécret'));
+  await api.ok('PATCH /users/app', { password: 'new' });
+  expect([login.login.isRevoked(), await logsIn('app', 'sécret'), await logsIn('app', 'new')]).toEqual([
+    true,
+    false,
+    true,
+  ]);
+  for (const user of ['app', 'long']) await api.ok(`DELETE /users/${user}`);
+  expect([await logsIn('app', 'sécret'), await logsIn('long', 'secret')]).toEqual([false, false]);
+  expect((await ok('GET /users')).map(({ name }) => name)).toEqual(['admin', 'alice', 'blank', 'certificate', 'plain']);
+});
+
+it('refuses by name what it cannot keep as narrow as it was, and then changes nothing', async () => {
+  const { api, send, node } = await start();
+  const permission = { user: 'app', vhost: '/', ...ALL };
+  const faults = [
+    [{ permissions: [{ ...permission, read: 'orders' }] }, "the read pattern 'orders'"],
+    [{ permissions: [{ ...permission, write: undefined }] }, 'write must be a string'],
+    [{ permissions: [{ ...permission, vhost: 'typo' }] }, 'vhost typo not found'],
+    [{ permissions: [{ ...permission, user: 'nobody' }] }, 'user "nobody" does not exist'],
+    [{ permissions: [permission, { ...permission, read: '' }] }, 'twice'],
+    [{ topic_permissions: [{ ...permission, exchange: 'amq.topic', write: '^a' }] }, 'topic permissions'],
+    [{ users: [hashed('app', 'x', 'md5')] }, 'for MD5, set a new password'],
+    [{ users: [{ ...hashed('app', 'x'), password_hash: '!' }] }, 'base64 of 36 bytes'],
+    [{ users: [hashed('app', 'x'), hashed('*', 'x')] }, 'reserved'],
+    [{ users: [hashed('app', 'x'), hashed('ANONYMOUS', 'x')] }, 'reserved'],
+  ] as const;
+  const before = node.image().security;
+  for (const [fault, text] of faults) {
+    const file = { users: [hashed('app', 'x')], permissions: [permission], ...fault };
+    expect(JSON.stringify(await api.send('POST /definitions?users', file)), text).toContain(
+      JSON.stringify(text).slice(1, -1),
+    );
+    expect(await send('POST /definitions', file)).toMatchObject({
+      status: 400,
+      body: { reason: expect.stringContaining(text) },
+    });
+  }
+  expect(node.image().security).toBe(before);
+});
+
+it.each([
+  ['authorizer=false', 'without authorizer=true'],
+  ['allow.everyone.if.no.acl.found=true', 'would reach more'],
+])('refuses a permission with %s', async (setting, text) => {
+  const { api, send } = await start([setting]);
+  const refused = await api.send('POST /definitions?users', { permissions: [{ user: 'alice', vhost: '/', ...ALL }] });
+  expect(outcomes(refused, 'permission')['alice']).toContain(text);
+  expect((await send('PUT /permissions/%2F/alice', ALL)).body.reason).toContain(text);
+});
+
+it("applies a permission by RabbitMQ's rules, to queues and exchanges only", async () => {
+  const { cluster, api, ok, sessionOf } = await start();
+  await ok('POST /definitions', {
+    vhosts: [{ name: 'shop' }],
+    queues: [{ name: 'q', vhost: 'shop' }, { name: 'other' }],
+  });
+  await cluster.topic('payments');
+  const [alice, inShop] = [sessionOf('alice', '/'), sessionOf('alice', 'shop')];
+  const send = (routingKey: string) => alice('publish', { exchange: '', routingKey, value: Buffer.from('x') });
+  const bind = (destination: string) =>
+    alice('bind', { source: 'amq.direct', destination, destinationType: 'queue', routingKey: 'k' });
+  const abilities = async () => [await send('q/1'), await bind('q/1'), await alice('purge', 'q/1')];
+  await ok('PUT /permissions/%2F/alice', { configure: '^q', write: '^q', read: '^amq\\.direct$' });
+  expect([await alice('declareQueue', { name: 'q/1' }), await alice('declareQueue', { name: 'r' })]).toEqual([
+    'ok',
+    'denied',
+  ]);
+  expect(await abilities()).toEqual(['denied', 'ok', 'denied']);
+  await ok('PUT /permissions/%2F/alice', { configure: '', write: '^amq\\.default$', read: '.*' });
+  expect(await abilities()).toEqual(['ok', 'denied', 'ok']);
+  await ok('PUT /permissions/%2F/alice', ALL);
+  expect([await send('other'), await send('payments'), await bind('payments'), await inShop('purge', 'q')]).toEqual([
+    'ok',
+    'denied',
+    'denied',
+    'denied',
+  ]);
+  await api.ok('POST /acls', acl('write', 'topic', 'other', { permission: 'deny' }));
+  expect([await send('other'), await bind('other')]).toEqual(['denied', 'denied']);
+  expect((await api.send('POST /acls', acl('read', 'topic', 'vhost:/:q', { permission: 'deny' }))).error).toContain(
+    'can only allow',
+  );
+});
+
+it('reads users and permissions back as they were written, and removes permissions with their user or virtual host', async () => {
+  const { cluster, node, api, ok, send, logsIn } = await start();
+  const statusOf = async (line: string, body?: object) => (await send(line, body)).status;
+  const user = { password: 'secret', tags: 'management, policymaker' };
+  const patterns = { configure: '', write: '^(amq\\.default|orders\\..*)$', read: '.*' };
+  await ok('POST /definitions', { vhosts: [{ name: 'a:b' }], queues: [{ name: 'q', vhost: 'a:b' }] });
+  expect([await statusOf('GET /users/app'), await statusOf('PUT /permissions/a:b/app', patterns)]).toEqual([404, 400]);
+  expect(await statusOf('PUT /users/app', user)).toBe(201);
+  const { login } = await cluster.wait(node.security.checkPassword('app', 'secret'));
+  expect([await statusOf('PUT /users/app', user), login.isRevoked()]).toEqual([204, false]);
+  expect(await ok('GET /users/app')).toMatchObject({
+    name: 'app',
+    tags: ['management', 'policymaker'],
+    password_hash: '',
+  });
+  expect([
+    await statusOf('PUT /permissions/a:b/app', ALL),
+    await statusOf('PUT /permissions/a:b/app', patterns),
+  ]).toEqual([201, 204]);
+  for (const path of ['/permissions', '/users/app/permissions', '/vhosts/a:b/permissions'])
+    expect(await ok(`GET ${path}`)).toEqual([{ user: 'app', vhost: 'a:b', ...patterns }]);
+  expect(await statusOf('PUT /topic-permissions/a:b/app', { exchange: 'amq.topic', ...ALL })).toBe(501);
+
+  await api.ok('POST /acls/delete', acl('write', 'topic', 'vhost:a%3Ab:amq.default', { principal: 'User:app' }));
+  expect(await ok('GET /permissions/a:b/app')).toMatchObject({ configure: '', write: '^orders\\..*', read: '^.*' });
+  const single = await ok('GET /definitions/a:b');
+  await ok('POST /definitions/%2F', { ...single, users: [hashed('unread', 'x')], bindings: null });
+  expect(await ok('GET /definitions')).toMatchObject({
+    users: [{}, {}, {}],
+    queues: [{ vhost: '/' }, { vhost: 'a:b' }],
+  });
+  await ok('POST /definitions', await ok('GET /definitions'));
+
+  await ok('PUT /permissions/%2F/app', ALL);
+  await cluster.wait(node.routing.as(callerOf('admin'), 'test').deleteVhost('a:b'));
+  expect([node.image().security.acls.size, node.image().security.permissions.size]).toEqual([4, 1]);
+  await ok('PUT /users/app', hashed('app', 'other'));
+  expect([login.isRevoked(), await logsIn('app', 'other')]).toEqual([true, true]);
+  expect([
+    await statusOf('DELETE /users/app'),
+    await statusOf('DELETE /users/app'),
+    await logsIn('app', 'other'),
+  ]).toEqual([204, 404, false]);
+  expect([node.image().security.acls.size, node.image().security.permissions.size]).toEqual([0, 0]);
+});
