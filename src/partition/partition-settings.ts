@@ -13,6 +13,7 @@ import {
   topicConfigNumber,
 } from '../cluster/metadata/index.ts';
 import type { MetadataImage, QueueMode, Topic } from '../cluster/metadata/index.ts';
+import { isStreamTopic } from '../cluster/metadata/routing/index.ts';
 import { present } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { Compression } from '../../storage/compression/index.ts';
@@ -30,6 +31,8 @@ export interface PartitionSettings {
   readonly minInsyncReplicas: number | null;
   /** Absent on plain topics. The queue engine moves the log start of the others. */
   readonly queue?: QueueMode;
+  /** A plain topic whose AMQP consumers believe the headers that the broker asserts. */
+  readonly isStream?: true;
 }
 
 /** What the node's own configuration says for topics that say nothing. */
@@ -137,6 +140,7 @@ export function partitionSettings(
       ...recompression(image, topic, node),
     },
     ...(queue === null ? {} : { queue }),
+    ...(isStreamTopic(image.routing, topic.name) && { isStream: true }),
     producerExpirationMs: integerOf(present(brokerConfig(image, null, PRODUCER_EXPIRATION), PRODUCER_EXPIRATION)),
     minInsyncReplicas: quorum || partition === undefined ? null : minInsyncReplicas(image, topic, partition),
   };

@@ -10,7 +10,7 @@
  */
 import { offset as toOffset, present } from '../../raft/index.ts';
 import type { Offset, Term } from '../../raft/index.ts';
-import { buildControlBatch, markerBody, stampTimestamp } from '../../storage/batch/index.ts';
+import { buildControlBatch, markerBody, stampTimestamp, stampUnverified } from '../../storage/batch/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { admitBatch } from './admission.ts';
 import type { Admitted, BatchOrigin, VerifyTransaction } from './admission.ts';
@@ -135,6 +135,9 @@ export class PartitionWrites {
       return done({ kind: 'storage', reason: 'the disk write queue is full' });
     const admitted = admitBatch(bytes, this.#partition.settings.admission, origin, this.#hooks.wallNow());
     if (admitted.kind !== 'admitted') return done(admitted);
+    // Marking every batch of a Kafka producer is cheaper than looking for asserted headers in it.
+    if (this.#partition.settings.isStream === true && !origin.internal && origin.isVerified !== true)
+      stampUnverified(admitted.batch);
     const verify = origin.internal ? null : (origin.verify ?? null);
     const beginsAtZero = verify !== null && !origin.internal && origin.version >= TV2_SINCE;
     this.#place({ admitted, acks, verify, beginsAtZero, origin, done });

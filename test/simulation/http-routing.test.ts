@@ -47,7 +47,7 @@ it('changes nothing if one item of the file is bad', async () => {
   const faults = [
     ['exchanges', [{ name: 'h', type: 'x-consistent-hash' }], 'x-consistent-hash'],
     ['exchanges', [{ name: 'events', vhost: 'shop', type: 'direct' }], "inequivalent arg 'type'"],
-    ['queues', [{ name: 's', type: 'stream' }], 'stream'],
+    ['queues', [{ name: 's', type: 'other' }], 'other'],
     ['queues', [{ name: 'q', vhost: 'typo' }], 'vhost typo not found'],
     ['queues', [{ name: 'q', arguments: { 'x-message-ttl': '5s' } }], 'x-message-ttl'],
     ['queues', [{ name: 'q', configs: { 'queue.lock.ms': 'long' } }], 'queue.lock.ms'],

@@ -9,7 +9,15 @@ const RELEASED = [
   'rocketmq-group rocketmq-commit rocketmq-committed rocketmq-await-reply rocketmq-reply',
   'rocketmq-pull rocketmq-extent rocketmq-at-time rocketmq-message rocketmq-search',
 ].flatMap((names) => names.split(' '));
-const ADDED = ['history-bounds', 'history-list', 'history-replay', 'history-erase', 'permits'];
+const ADDED = [
+  'routing-read-stream',
+  'routing-stream-counts',
+  'history-bounds',
+  'history-list',
+  'history-replay',
+  'history-erase',
+  'permits',
+];
 
 const JUNK = [null, 7, 'text', [], {}, { group: '' }, Buffer.from('bytes')];
 

@@ -77,7 +77,7 @@ it('refuses what RabbitMQ refuses', () =>
         session.declareQueue({ name: 'n', arguments: { 'x-message-ttl': -1 } }),
         /^invalid: invalid arg 'x-message-ttl'/,
       ],
-      [session.declareQueue({ name: 'n', arguments: { 'x-queue-type': 'stream' } }), /^invalid: .*"stream"/],
+      [session.declareQueue({ name: 'n', arguments: { 'x-queue-type': 'other' } }), /^invalid: .*"other"/],
       [session.declareQueue({ name: 'mine', exclusive: true }), /^locked/],
       [session.get('mine'), /^locked/],
       [session.bind(client.binding('x', 'mine')), /^locked/],

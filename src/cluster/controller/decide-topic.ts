@@ -21,6 +21,7 @@ import {
   topicReplicationFactor,
 } from '../metadata/index.ts';
 import type { MetadataImage, Replication, Topic, MetadataRecord } from '../metadata/index.ts';
+import { isStreamTopic } from '../metadata/routing/index.ts';
 import { done } from './command.ts';
 import type {
   Answers,
@@ -286,6 +287,8 @@ function addPartitions(
   progress: Pick<Progress, 'load' | 'partitionsLeft'>,
   context: DecisionContext,
 ): Assignments | Refusal {
+  if (isStreamTopic(image.routing, topic.name))
+    return refusal('invalid-partitions', `topic ${topic.name} is an AMQP stream, which has one partition`);
   const present = topic.partitions.length;
   const added = item.count - present;
   if (added <= 0)

@@ -202,6 +202,7 @@ function judgeQueue(image: MetadataImage, queue: DeclaredQueue, ifMissing: boole
     auto_delete: autoDelete,
   });
   const keys = ['durable', 'auto_delete', ...routing.COMPARED_QUEUE_ARGUMENTS, 'x-queue-type'];
+  if (routing.isStream(existing.arguments)) keys.push(...routing.STREAM_ARGUMENTS);
   return compare(`queue '${name}' in vhost '${vhost}'`, keys, fields(queue), fields(existing));
 }
 
@@ -213,6 +214,8 @@ function judgeForeignQueue(
   ifMissing: boolean,
 ): RoutingVerdict {
   const owner = `queue '${queue.name}' in vhost '${queue.vhost}'`;
+  if (routing.isStream(queue.arguments))
+    return refuse('conflict', `cannot declare ${owner} as a stream: topic ${topic.name} exists and is not one`);
   if (queueMode(topic) !== 'queue' || topic.internal)
     return refuse('conflict', `cannot declare ${owner}: topic ${topic.name} was not created with queue.mode=queue`);
   if (queue.home !== null) return lockedQueue(queue.vhost, queue.name);

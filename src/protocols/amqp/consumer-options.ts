@@ -4,7 +4,7 @@ import type { ConsumeOptions, LockOptions, QueueTraits } from '../../queue/routi
 import type { Fields } from './codec/methods.ts';
 
 export interface ConsumerOptions {
-  readonly options: LockOptions & Pick<ConsumeOptions, 'priority' | 'singleActive'>;
+  readonly options: LockOptions & Pick<ConsumeOptions, 'priority' | 'singleActive' | 'stream'>;
   /** What happens instead, by option. */
   readonly ignored: ReadonlyMap<string, string>;
 }

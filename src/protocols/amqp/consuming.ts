@@ -16,6 +16,7 @@ import type { Fields } from './codec/methods.ts';
 import { consumerOptions, lockOptions } from './consumer-options.ts';
 import { argumentsOf } from './header-values.ts';
 import { propertiesOf } from './record-mapping.ts';
+import { OFFSET_ARGUMENT, refuseUnpaced, streamOptions } from './stream-options.ts';
 import { Unacked } from './unacked.ts';
 import type { Held } from './unacked.ts';
 
@@ -119,11 +120,14 @@ export class Consuming {
     const { session, output, id, isOpen, newConsumerTag, node, vhost } = this.#channel;
     const { noAck, exclusive } = method;
     const tag = method.consumerTag || newConsumerTag();
-    const refusal = this.#admitConsumer(tag, queue, method);
+    const traits = session.traitsOf(queue);
+    const isStream = traits.isStream || method.arguments.has(OFFSET_ARGUMENT);
+    const parsed = isStream ? streamOptions(method, this.#channel.clock.wallNow()) : consumerOptions(method, traits);
+    if (parsed instanceof AmqpError) return parsed;
+    const refusal = this.#admitConsumer(tag, queue, method, traits);
     if (refusal !== undefined) return refusal;
     let consumer: ChannelConsumer | null = null;
-    const traits = session.traitsOf(queue);
-    const { options, ignored } = consumerOptions(method, traits);
+    const { options, ignored } = parsed;
     const started = await session.consume(queue, {
       ...options,
       prefetch: noAck ? Infinity : this.#prefetch,
@@ -139,7 +143,7 @@ export class Consuming {
     for (const [option, effect] of ignored) node.ignoredOptions.report({ protocol: 'amqp', option, resource, effect });
     const given = shownFields(argumentsOf(method.arguments));
     const shown = { isExclusive: exclusive, arguments: given, lockMs: options.lockMs ?? null };
-    consumer = { tag, queue, noAck, traits, handle: started.value, shown };
+    consumer = { tag, queue, noAck, traits: { ...traits, isStream }, handle: started.value, shown };
     this.#consumers.set(tag, consumer);
     if (!method.noWait) output.method(id, 'basic.consume-ok', { consumerTag: tag });
     this.#isLimited = true;
@@ -230,14 +234,17 @@ export class Consuming {
   }
 
   /** Charges the consumer unless it is refused. */
-  #admitConsumer(tag: string, queue: string, method: Fields<'basic.consume'>): Outcome {
+  #admitConsumer(tag: string, queue: string, method: Fields<'basic.consume'>, { isStream }: QueueTraits): Outcome {
     if (this.#consumers.has(tag)) return new AmqpError('NOT_ALLOWED', `attempt to reuse consumer tag '${tag}'`);
     if (this.#consumers.size >= CONSUMERS_MAX)
       return new AmqpError('NOT_ALLOWED', `reached maximum (${CONSUMERS_MAX}) of consumers per channel`);
     if (queue === DIRECT_REPLY && !method.noAck)
       return new AmqpError('PRECONDITION_FAILED', 'reply consumer cannot acknowledge');
-    if (method.arguments.has('x-stream-offset'))
-      return new AmqpError('PRECONDITION_FAILED', "invalid arg 'x-stream-offset': stream queues are not supported");
+    const prefetch = Math.min(this.#prefetch, this.#sharedPrefetch);
+    const unpaced = isStream
+      ? refuseUnpaced(method.noAck, prefetch, `queue '${queue}' in vhost '${this.#channel.vhost}'`)
+      : undefined;
+    if (unpaced !== undefined) return unpaced;
     return this.#channel.memory.add(CONSUMER_BYTES)
       ? undefined
       : new AmqpError('PRECONDITION_FAILED', noSessionMemory('another consumer'));

@@ -178,6 +178,7 @@ export function propertiesOf(delivery: Delivery, deaths: readonly Death[], trait
   if (
     key === null &&
     !showsCounts &&
+    traits?.isStream !== true &&
     headers.every((header) => header.key.startsWith(ROUTING_HEADER_PREFIX)) &&
     deaths.length === 0
   )
@@ -198,6 +199,7 @@ export function propertiesOf(delivery: Delivery, deaths: readonly Death[], trait
   if (properties.deliveryMode === 0) properties.deliveryMode = undefined;
   if (key !== null) table.set(KEY_HEADER, fieldOfHeader(asBuffer(key), undefined));
   if (showsCounts) addCounts(table, delivery, traits);
+  if (traits?.isStream === true) table.set('x-stream-offset', { type: 'l', value: BigInt(delivery.offset) });
   if (deaths.length > 0) {
     properties.expiration = undefined;
     addDeaths(table, deaths);

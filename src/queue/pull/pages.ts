@@ -5,7 +5,7 @@
  */
 import { byteCount, millis } from '../../../raft/index.ts';
 import { nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
-import type { LogRecord } from '../../../storage/batch/index.ts';
+import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { decompressedBytesMax } from '../../../storage/compression/index.ts';
 import { openBatches } from '../../client/index.ts';
 import type { Partition } from '../../partition/index.ts';
@@ -39,8 +39,14 @@ function hasCompressedBatch(batches: Buffer): boolean {
 /**
  * Null if `from` is outside the log.
  * @param wanted records are not decoded unless the page may contain these bytes
+ * @param isVerified false: the batch's records come without the headers that only the broker may write
  */
-export async function readPage(partition: Partition, from: number, wanted?: Buffer): Promise<Result<Page | null>> {
+export async function readPage(
+  partition: Partition,
+  from: number,
+  wanted?: Buffer,
+  isVerified?: (batch: BatchHeader) => boolean,
+): Promise<Result<Page | null>> {
   const read = await partition.read(from, byteCount(PAGE_BYTES), true, VIEW);
   if (read.kind === 'offset-out-of-range') return ok(null);
   if (read.kind !== 'read') return LEADER_CHANGED;
@@ -52,7 +58,12 @@ export async function readPage(partition: Partition, from: number, wanted?: Buff
   run.release();
   if (isSkipped) return ok({ records: [], next: end, bytes: bytes.length });
   const batchBytesMax = decompressedBytesMax(bytes.length);
-  const { records, position, unreadable } = openBatches(bytes, { from, aborted: read.aborted ?? [], batchBytesMax });
+  const { records, position, unreadable } = openBatches(bytes, {
+    from,
+    aborted: read.aborted ?? [],
+    batchBytesMax,
+    isVerified,
+  });
   if (unreadable !== null && position === from)
     return queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
   const decoded = records.reduce(
@@ -73,13 +84,13 @@ export class PageRemainders {
     this.#clock = clock;
   }
 
-  /** Removes and returns the page that was kept for this offset. */
-  take(partition: Partition, from: number): Page | null {
-    return from < partition.logStart ? null : this.#remove(keyOf(partition, from));
+  /** Removes and returns the page that was kept for this offset. Readers that follow each other closely need a `reader` each. */
+  take(partition: Partition, from: number, reader = 0): Page | null {
+    return from < partition.logStart ? null : this.#remove(keyOf(partition, from, reader));
   }
 
-  keep(partition: Partition, from: number, page: Page): void {
-    const key = keyOf(partition, from);
+  keep(partition: Partition, from: number, page: Page, reader = 0): void {
+    const key = keyOf(partition, from, reader);
     this.#remove(key);
     this.#kept.set(key, page);
     this.#bytes += page.bytes;
@@ -106,6 +117,6 @@ export class PageRemainders {
 }
 
 /** With the term, because an unclean election can replace committed records. */
-function keyOf({ id, leading }: Partition, from: number): string {
-  return `${id.topicId}/${id.index}/${leading?.term}/${from}`;
+function keyOf({ id, leading }: Partition, from: number, reader: number): string {
+  return `${id.topicId}/${id.index}/${leading?.term}/${from}/${reader}`;
 }

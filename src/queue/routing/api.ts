@@ -192,6 +192,23 @@ export interface QueueTraits {
   /** It is a classic queue whose lock duration nobody has set. RabbitMQ never times out its consumers. */
   readonly hasNoTimeout: boolean;
   readonly isTemporary: boolean;
+  /** A plain topic. Every consumer reads all of it from its own start, and settling changes nothing. */
+  readonly isStream: boolean;
+}
+
+/** `last` is the newest message, and `next` the end. A number is an offset, and `time` is in milliseconds since 1970. */
+export type StreamStart = 'first' | 'last' | 'next' | number | { readonly time: number };
+
+/** On the header `x-stream-filter-value`. */
+export interface StreamFilter {
+  readonly values: readonly string[];
+  /** Messages without the header match too. */
+  readonly matchesUnfiltered: boolean;
+}
+
+export interface StreamOptions {
+  readonly start: StreamStart;
+  readonly filter: StreamFilter | null;
 }
 
 export type LockOptions = Pick<ConsumeOptions, 'lockMs' | 'requeueOnExpiry'>;
@@ -202,6 +219,8 @@ export type LockOptions = Pick<ConsumeOptions, 'lockMs' | 'requeueOnExpiry'>;
  */
 export interface ConsumeOptions extends Pick<ConsumerOptions, SharedOption> {
   readonly exclusive?: boolean;
+  /** Required for a stream, and refused for any other queue. */
+  readonly stream?: StreamOptions;
   /** It is a subscription to this exchange, and ends with the permission to read that. */
   readonly boundTo?: string | undefined;
   /** The queue was deleted (`not-found`) or may no longer be consumed. Settling afterwards is harmless. */

@@ -7,6 +7,7 @@ import {
   DEFAULT_VHOST,
   exchangeKey,
   ignoredPolicyKeys,
+  isStreamTopic,
   policyOfExchange,
   policyOfQueue,
 } from '../../cluster/metadata/routing/index.ts';
@@ -114,6 +115,7 @@ export class CallerRouting implements api.Routing {
     const home = context.image().routing.queues.get(name)?.home;
     if (home && isReachable(context.image(), home)) return temporaries.counts(home);
     const topic = context.image().topicsByName.get(name);
+    if (topic !== undefined && isStreamTopic(context.image().routing, name)) return this.#parts.streams.counts(topic);
     return topic !== undefined && queueMode(topic) === 'queue'
       ? keepers.counts(topic, false)
       : notFound('queue', vhost, queue);

@@ -1,5 +1,6 @@
 /** Public API of routing: virtual hosts, exchanges, bindings and temporary queues. */
 export type { Arguments, ArgumentValue, Policy } from '../../cluster/metadata/routing/index.ts';
+export { intervalMs } from '../../cluster/metadata/routing/index.ts';
 export type * from './api.ts';
 export { readEnvelope } from './envelope.ts';
 export type { Death } from './envelope.ts';

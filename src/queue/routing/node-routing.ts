@@ -20,6 +20,7 @@ import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import { RoutedPublisher } from './routed-publisher.ts';
 import { Routes } from './routes.ts';
+import { StreamQueues } from './stream-queues.ts';
 import { TableLease } from './table-lease.ts';
 import { TableWriter } from './table-writer.ts';
 import { TemporaryQueues } from './temporary-queues.ts';
@@ -51,6 +52,7 @@ export class NodeRouting implements RoutingService {
       temporaries,
       publisher,
       keepers: new QueueKeepers(context, writer),
+      streams: new StreamQueues(context),
     };
     serveStatistics(this.#parts);
     this.#abandoned = new AbandonedQueues(context, writer);
@@ -100,7 +102,10 @@ export class NodeRouting implements RoutingService {
     this.#seen = image;
     this.#abandoned.onImage(image);
     this.#parts.lease.onImage();
-    if (image.security.acls !== security.acls) this.#parts.temporaries.onAcls(table);
+    if (image.security.acls !== security.acls) {
+      this.#parts.temporaries.onAcls(table);
+      this.#parts.streams.onAcls();
+    }
     if (table === before) return;
     this.#parts.writer.shares.onTable(before, table);
     if (table.vhosts !== before.vhosts) {
@@ -116,6 +121,7 @@ export class NodeRouting implements RoutingService {
 
   close(): void {
     this.#abandoned.close();
+    this.#parts.streams.close();
     this.#parts.lease.keepAlive(false);
   }
 

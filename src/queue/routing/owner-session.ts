@@ -1,9 +1,11 @@
 /** One session of an owner. It orders its calls after its own writes, and keeps the consumers that it must close. */
+import type { Topic } from '../../cluster/metadata/index.ts';
 import * as table from '../../cluster/metadata/routing/index.ts';
 import { DURATION_MAX_MS } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { OK, ok } from '../service/index.ts';
 import type { Consumer, Delivery, QueueError } from '../service/index.ts';
+import { denied } from '../service/denials.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../service/relay/router.ts';
 import type * as api from './api.ts';
 import { changeBinding, checkExchange, declareExchange, deleteExchange, deniedSource } from './exchange-operations.ts';
@@ -16,6 +18,7 @@ import {
   deleteQueue,
   explain,
   findQueue,
+  notForStreams,
   purgeQueue,
   selectorOf,
   statusOf,
@@ -29,7 +32,7 @@ import { TemporaryConsumer } from './temporary-consumer.ts';
 import type { TemporaryQueue } from './temporary-queue.ts';
 
 const CLOSED = routingError('stale', 'the session is closed');
-const PLAIN_TRAITS = { isQuorum: false, showsDeliveryCount: false, hasNoTimeout: false };
+const PLAIN_TRAITS = { isQuorum: false, showsDeliveryCount: false, hasNoTimeout: false, isStream: false };
 
 export class OwnerSession extends SessionPublishes implements api.Session {
   readonly #parts: OwnerParts;
@@ -121,6 +124,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
       showsDeliveryCount: isQuorum || queue.arguments['x-delivery-limit'] !== undefined,
       hasNoTimeout: !isQuorum && hasDefaultLock,
       isTemporary: queue.home !== null,
+      isStream: table.isStream(queue.arguments),
     };
   }
 
@@ -171,13 +175,20 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   async #consume(name: string, options: api.ConsumeOptions): Promise<RoutingResult<api.QueueConsumer>> {
     const filter = selectorOf(options.selector);
     if (filter.kind === 'error') return filter;
-    if (name === DIRECT_REPLY) {
+    if (name === DIRECT_REPLY && options.stream === undefined) {
       if (this.replyAddress !== null) return routingError('conflict', 'reply consumer already set');
       this.#reply = this.#parts.temporaries.createReply(this.#parts.vhost, this.#parts.access.user);
       return this.#attach(this.#reply, options);
     }
     const found = findQueue(this.#parts, name, 'read');
-    if (found.kind !== 'replicated') return found.kind === 'error' ? found : this.#attach(found.owned.queue, options);
+    if (found.kind === 'error') return found;
+    if (found.kind === 'stream') return this.#readStream(name, found.topic, options);
+    if (options.stream !== undefined)
+      return routingError(
+        'invalid',
+        `invalid arg 'x-stream-offset' for queue '${name}' in vhost '${this.#parts.vhost}': not a stream`,
+      );
+    if (found.kind === 'temporary') return this.#attach(found.owned.queue, options);
     const presence = new Presence(this.#parts.context.queues.leaders, found.topic.id, options.exclusive === true, () =>
       this.#settling.get(found.topic.name),
     );
@@ -186,6 +197,31 @@ export class OwnerSession extends SessionPublishes implements api.Session {
       joined.kind === 'error' ? this.#explain(name, joined) : this.#start(name, found.topic.name, presence, options);
     if (started.kind === 'error') void presence.leave();
     return started;
+  }
+
+  async #readStream(
+    name: string,
+    topic: Topic,
+    options: api.ConsumeOptions,
+  ): Promise<RoutingResult<api.QueueConsumer>> {
+    const { streams, access, vhost } = this.#parts;
+    const { stream } = options;
+    if (stream === undefined)
+      return routingError(
+        'invalid',
+        `queue '${name}' in vhost '${vhost}' is a stream: read it over AMQP, or its topic with a Kafka client`,
+      );
+    const consumer = streams.consume(topic, {
+      ...options,
+      stream,
+      authorize: () => denied(access, 'read', topic.name),
+      onEnd: (error) => options.onEnd(explain(this.#parts, name, error)),
+      onClosed: () => this.#consumers.delete(consumer),
+    });
+    this.#consumers.add(consumer);
+    const started = await consumer.started;
+    if (started.kind === 'error') return explain(this.#parts, name, started);
+    return this.#closed ? CLOSED : ok(consumer);
   }
 
   #explain(name: string, error: QueueError): RoutingError {
@@ -237,6 +273,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   async #get(name: string, lock: api.LockOptions): Promise<RoutingResult<api.Fetched | null>> {
     const found = findQueue(this.#parts, name, 'read');
     if (found.kind === 'error') return found;
+    if (found.kind === 'stream') return notForStreams(this.#parts, name, 'basic.get');
     const status = await statusOf(this.#parts, name, found);
     if (status.kind === 'error') return status;
     if (status.value.messages === 0 || this.#closed) return OK;

@@ -6,6 +6,7 @@ import type { RoutingContext } from './context.ts';
 import type { QueueKeepers } from './queue-keepers.ts';
 import type { RoutedPublisher } from './routed-publisher.ts';
 import type { Routes } from './routes.ts';
+import type { StreamQueues } from './stream-queues.ts';
 import type { TableLease } from './table-lease.ts';
 import type { TableWriter } from './table-writer.ts';
 import type { OwnedQueue, TemporaryQueues } from './temporary-queues.ts';
@@ -18,6 +19,7 @@ export interface NodeParts {
   readonly publisher: RoutedPublisher;
   readonly temporaries: TemporaryQueues;
   readonly keepers: QueueKeepers;
+  readonly streams: StreamQueues;
 }
 
 export interface CallerParts extends NodeParts {

@@ -2,6 +2,7 @@
 import { homeInstance, isReachable, lockedQueue, notFound } from '../../cluster/controller/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
+import { isStreamTopic } from '../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue } from '../../cluster/metadata/routing/index.ts';
 import { compileSqlFilter } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
@@ -20,7 +21,7 @@ import type { OwnedQueue } from './temporary-queues.ts';
 
 export type FoundQueue =
   | { readonly kind: 'temporary'; readonly owned: OwnedQueue }
-  | { readonly kind: 'replicated'; readonly topic: Topic };
+  | { readonly kind: 'replicated' | 'stream'; readonly topic: Topic };
 
 /** An auto-delete queue can vanish while it is being declared again. */
 const DECLARE_ATTEMPTS = 3;
@@ -58,10 +59,20 @@ export function findQueue(parts: OwnerParts, name: string, operation: Action): F
   if (refusal !== null) return refusal;
   const owned = ownedQueue(parts, name);
   if (owned !== undefined) return { kind: 'temporary', owned };
-  const topic = parts.context.image().topicsByName.get(topicOf(parts, name));
+  return findReplicated(parts, name);
+}
+
+function findReplicated(parts: OwnerParts, name: string): FoundQueue | RoutingError {
+  const { topicsByName, routing } = parts.context.image();
+  const topic = topicsByName.get(topicOf(parts, name));
+  if (topic !== undefined && isStreamTopic(routing, topic.name)) return { kind: 'stream', topic };
   return topic !== undefined && queueMode(topic) === 'queue'
     ? { kind: 'replicated', topic }
     : notFound('queue', parts.vhost, name);
+}
+
+export function notForStreams({ vhost }: OwnerParts, name: string, operation: string): RoutingError {
+  return routingError('unsupported', `${operation} not supported by stream queue '${name}' in vhost '${vhost}'`);
 }
 
 export function explain({ vhost }: OwnerParts, name: string, error: RoutingError): RoutingError {
@@ -75,9 +86,13 @@ export async function statusOf(
   found: FoundQueue | RoutingError,
 ): Promise<RoutingResult<QueueStatus>> {
   if (found.kind === 'error') return found;
-  if (found.kind === 'temporary') found.owned.queue.touch();
-  const counts =
-    found.kind === 'temporary' ? ok(found.owned.queue.counts()) : await parts.keepers.counts(found.topic, true);
+  if (found.kind === 'temporary') {
+    found.owned.queue.touch();
+    return ok({ name, ...found.owned.queue.counts() });
+  }
+  const counts = await (found.kind === 'stream'
+    ? parts.streams.counts(found.topic)
+    : parts.keepers.counts(found.topic, true));
   return counts.kind === 'ok' ? ok({ name, ...counts.value }) : explain(parts, name, counts);
 }
 
@@ -171,8 +186,7 @@ async function declareOnce(
   if (created.kind === 'error') return created;
   if (created.value) parts.audit(`create queue ${topic}`);
   if (ifMissing || created.value) return ok({ ...NO_COUNTS, name });
-  const found = parts.context.image().topicsByName.get(topic);
-  return statusOf(parts, name, found ? { kind: 'replicated', topic: found } : notFound('queue', parts.vhost, name));
+  return statusOf(parts, name, findReplicated(parts, name));
 }
 
 export async function declareQueue(
@@ -213,6 +227,9 @@ export async function deleteQueue(
   if (status.kind === 'error') return status.code === 'not-found' ? ok(0) : status;
   if (found.kind === 'error') return found;
   const { ifEmpty = false, ifUnused = false } = options;
+  // A plain topic cannot be sealed, so a condition could not be checked atomically.
+  if (found.kind === 'stream' && (ifEmpty || ifUnused))
+    return routingError('invalid', notForStreams(parts, name, ifEmpty ? 'if-empty' : 'if-unused').message);
   const { messages, consumers } = found.kind === 'temporary' ? found.owned.queue.counts() : status.value;
   const obstacle = ifUnused && consumers > 0 ? IN_USE : ifEmpty && messages > 0 ? NOT_EMPTY : null;
   const deleted = obstacle ?? (await remove(parts, found, { ifEmpty, ifUnused }));
@@ -249,7 +266,9 @@ async function remove(
 
 export async function purgeQueue(parts: OwnerParts, name: string): Promise<RoutingResult<number>> {
   const found = findQueue(parts, name, 'purge');
-  if (found.kind !== 'replicated') return found.kind === 'error' ? found : ok(found.owned.queue.purge());
+  if (found.kind === 'error') return found;
+  if (found.kind === 'temporary') return ok(found.owned.queue.purge());
+  if (found.kind === 'stream') return notForStreams(parts, name, 'queue.purge');
   const purged = await parts.queues.purge({ topic: found.topic.name });
   return purged.kind === 'ok' ? purged : explain(parts, name, purged);
 }

@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import { homeInstance, isReachable } from '../../cluster/controller/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import { isStreamTopic } from '../../cluster/metadata/routing/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { mapInTurns, sleep } from '../../platform/ports/index.ts';
 import type { StreamMethod } from '../../replication/rpc/index.ts';
@@ -32,11 +33,12 @@ const NEEDS_UPGRADE = queueError(
   `queue statistics need feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``,
 );
 
-export function serveStatistics({ context, keepers, temporaries }: NodeParts): void {
+export function serveStatistics({ context, keepers, streams, temporaries }: NodeParts): void {
   const read = async (target: Target): Promise<QueueStatistics | null> => {
     if (typeof target === 'string') return temporaries.statistics(target);
     const partition = context.hosting.partition(...target);
-    return partition?.leading == null ? null : keepers.statisticsAt(partition);
+    if (partition?.leading == null) return null;
+    return (isStreamTopic(context.image().routing, partition.id.topic) ? streams : keepers).statisticsAt(partition);
   };
   context.streams.serve(STATISTICS, async (targets) => {
     const all = await Promise.all(await mapInTurns(context.ports.clock, targets, read));

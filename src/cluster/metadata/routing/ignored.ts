@@ -1,6 +1,7 @@
 /** Finds the arguments and policy keys that are accepted but have no effect, and says what happens instead. */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { ignoresDeliveryLimit, isQuorum, policyOfQueue, queueSettings, SQL_FILTER_ARGUMENT } from './settings.ts';
+import { isStream, streamEffect } from './streams.ts';
 import { canonical } from './table.ts';
 import type { RoutingTable } from './table.ts';
 import type { Arguments, DeclaredQueue, Exchange } from './types.ts';
@@ -20,7 +21,7 @@ const NO_DELIVERY_LIMIT =
 const EFFECTS: readonly (readonly [RegExp, string])[] = [
   [/^(queue-(mode|version)|max-in-memory-.*)$/, 'all queues use the same storage'],
   [/^(ha-.*|target-group-size|(quorum-initial-group|initial-cluster)-size)$/, 'the default replication factor applies'],
-  [/^(max-age|stream-.*)$/, 'stream queues are not supported'],
+  [/^(max-age|stream-.*)$/, 'it applies only to streams'],
   [/^queue-(leader|master)-locator$/, 'leaders are balanced over the nodes'],
 ];
 
@@ -49,6 +50,29 @@ function lenientEffect(table: RoutingTable, queue: DeclaredQueue, key: string, l
     : null;
 }
 
+function ignoredStreamArguments(
+  table: RoutingTable,
+  queue: DeclaredQueue,
+  given: Arguments,
+): readonly IgnoredArgument[] {
+  const definition = policyOfQueue(table, queue)?.definition ?? {};
+  const effect = (key: string, value: Arguments[string] | undefined): string | null => {
+    const own = streamEffect(key, value);
+    if (own !== undefined) return own;
+    return Object.hasOwn(POLICY_KEYS, key) ? 'it does not apply to streams' : effectOf(key);
+  };
+  const own = collect(given, (option) => {
+    if (!option.startsWith('x-')) return `${UNKNOWN}; queue arguments start with x-`;
+    const isLocator =
+      option === 'x-queue-leader-locator' && (given[option] === 'client-local' || given[option] === 'balanced');
+    return isLocator || option === 'x-queue-type' ? null : effect(option.slice(2), given[option]);
+  });
+  return [
+    ...own,
+    ...collect(definition, (key) => (key === 'alternate-exchange' ? null : effect(key, definition[key]))),
+  ];
+}
+
 /** `given` is what a client has just declared `queue` with, which may differ from its first declaration. */
 export function ignoredQueueArguments(
   table: RoutingTable,
@@ -56,6 +80,7 @@ export function ignoredQueueArguments(
   given: Arguments,
   level: number,
 ): readonly IgnoredArgument[] {
+  if (isStream(queue.arguments)) return ignoredStreamArguments(table, queue, given);
   const own = collect(given, (option) => {
     const [key, value] = [option.slice(2), given[option] ?? null];
     if (!option.startsWith('x-')) return `${UNKNOWN}; queue arguments start with x-`;
@@ -93,7 +118,7 @@ export function ignoredPolicyKeys(definition: Arguments): readonly IgnoredArgume
   return collect(definition, (key) => {
     if (key === 'dead-letter-strategy')
       return LENIENT_QUEUE_KEYS[key]?.(definition[key] ?? null) === null ? null : INVALID;
-    return Object.hasOwn(POLICY_KEYS, key) ? null : effectOf(key);
+    return Object.hasOwn(POLICY_KEYS, key) ? (streamEffect(key, definition[key]) ?? null) : effectOf(key);
   });
 }
 

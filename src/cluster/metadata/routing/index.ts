@@ -7,6 +7,7 @@ export type { QueueSettings } from './settings.ts';
 export { argumentsConfigs, COMPARED_QUEUE_ARGUMENTS, SQL_FILTER_ARGUMENT, ZERO_TTL_MS } from './settings.ts';
 export { applyRouting, bindingKey, builtInExchanges, canonical, DEFAULT_VHOST } from './table.ts';
 export { exchangeKey, findExchange, sizeOf } from './table.ts';
+export { intervalMs, isStream, isStreamTopic, STREAM_ARGUMENTS } from './streams.ts';
 export type { RoutingTable } from './table.ts';
 export * from './types.ts';
 export { changeAboveLevel, invalidChange, ROUTING_LIMITS } from './validation.ts';

@@ -4,6 +4,7 @@
  */
 import { DURATION_MAX_MS } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { isStream, STREAM_DEFAULT_CONFIGS, streamConfigs } from './streams.ts';
 import type { RoutingTable } from './table.ts';
 import type { Arguments, DeclaredQueue, Exchange, Policy } from './types.ts';
 
@@ -33,9 +34,11 @@ export const GRACE_MAX_MS = 3_600_000;
 const QUORUM_DELIVERY_LIMIT = 20;
 const QUORUM_PRIORITIES = { priorityMax: 31, priorityDefault: 4 };
 
+const MESSAGE_SIZE = { 'max.message.bytes': String((16 << 20) + (256 << 10)) };
+
 /** RabbitMQ's behaviour where it differs from the defaults of `queue.*`. */
 const DEFAULT_CONFIGS: Readonly<Record<string, string>> = {
-  'max.message.bytes': String((16 << 20) + (256 << 10)),
+  ...MESSAGE_SIZE,
   'queue.dead.letter': 'drop',
   'queue.delivery.limit': '-1',
   'queue.lock.ms': String(DEFAULT_LOCK_MS),
@@ -82,7 +85,7 @@ export const isQuorum = (given: Arguments): boolean => given['x-queue-type'] ===
 export function policyOfQueue(table: RoutingTable, queue: DeclaredQueue): Policy | null {
   return policyOf(table, queue.vhost, queue.name, [
     'queues',
-    isQuorum(queue.arguments) ? 'quorum_queues' : 'classic_queues',
+    isStream(queue.arguments) ? 'streams' : isQuorum(queue.arguments) ? 'quorum_queues' : 'classic_queues',
   ]);
 }
 
@@ -163,6 +166,7 @@ export function queueSettings(
   queue: DeclaredQueue,
   level: number = FeatureLevel.V3,
 ): QueueSettings {
+  if (isStream(queue.arguments)) return settingsOf({}, {});
   const policy = policyOfQueue(table, queue);
   const settings = settingsOf(queue.arguments, policy?.definition ?? {});
   return level >= FeatureLevel.V3 && ignoresDeliveryLimit(queue, policy)
@@ -208,6 +212,10 @@ export function argumentsConfigs(given: Arguments): ReadonlyMap<string, string> 
 
 /** All topic configs of a replicated queue at this feature level. */
 export function queueConfigs(table: RoutingTable, queue: DeclaredQueue, level: number): ReadonlyMap<string, string> {
+  if (isStream(queue.arguments)) {
+    const own = streamConfigs(queue.arguments, policyOfQueue(table, queue)?.definition ?? {});
+    return new Map(Object.entries({ ...MESSAGE_SIZE, ...STREAM_DEFAULT_CONFIGS, ...queue.configs, ...own }));
+  }
   const base = Object.entries({ ...DEFAULT_CONFIGS, ...queue.configs, 'queue.mode': 'queue' });
   return new Map([...base, ...configsOf(queueSettings(table, queue, level), level)]);
 }

@@ -2,6 +2,7 @@
 import { compileSqlFilter, DURATION_MAX_MS } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { DELAYED_RETRY_TYPES, GRACE_MAX_MS, SQL_FILTER_ARGUMENT } from './settings.ts';
+import { intervalMs, invalidStream, isStream } from './streams.ts';
 import { EXCHANGE_TYPES, POLICY_TARGETS } from './types.ts';
 import type { Arguments, ArgumentValue, Binding, DeclaredQueue, Exchange, Policy, RoutingChange } from './types.ts';
 
@@ -54,22 +55,34 @@ const LEVEL_3_KEYS: Readonly<Record<string, Check>> = {
   'consumer-disconnected-timeout': integer(0, GRACE_MAX_MS),
 };
 
+/** On other queues than streams, these arguments are ignored whatever their values. */
+const STREAM_KEYS: Readonly<Record<string, Check>> = {
+  'max-age': (value) =>
+    (intervalMs(value) ?? 0) > 0 ? null : 'a positive number and one of the units Y, M, D, h, m and s',
+  'stream-max-segment-size-bytes': integer(0, 3_000_000_000),
+  'stream-filter-size-bytes': integer(16, 255),
+};
+
 /** Existing programs may give these arguments any value, so an invalid one is reported instead of refused. */
 export const LENIENT_QUEUE_KEYS: Readonly<Record<string, Check>> = {
   ...LEVEL_3_KEYS,
   'dead-letter-strategy': oneOf('at-most-once', 'at-least-once'),
 };
 
+const asArguments = (keys: Readonly<Record<string, Check>>): Readonly<Record<string, Check>> =>
+  Object.fromEntries(Object.entries(keys).map(([key, check]) => [`x-${key}`, check]));
+
 export const QUEUE_ARGUMENTS: Readonly<Record<string, Check>> = {
-  ...Object.fromEntries(Object.entries(QUEUE_KEYS).map(([key, check]) => [`x-${key}`, check])),
+  ...asArguments(QUEUE_KEYS),
   'x-max-priority': integer(0, 255),
   'x-single-active-consumer': oneOf(true, false),
-  'x-queue-type': oneOf('classic', 'quorum'),
+  'x-queue-type': oneOf('classic', 'quorum', 'stream'),
 };
 
 export const POLICY_KEYS: Readonly<Record<string, Check>> = {
   ...QUEUE_KEYS,
   ...LEVEL_3_KEYS,
+  ...STREAM_KEYS,
   'alternate-exchange': shortText,
 };
 /** Policy keys whose values are not checked. All but `dead-letter-strategy` tune RabbitMQ's storage and have no effect here. */
@@ -93,8 +106,13 @@ function invalidName(field: string, name: string): string | null {
   return isValid ? null : `${field} must have 1 to ${ROUTING_LIMITS.nameBytes} bytes and no NUL character`;
 }
 
-function invalidQueue({ vhost, name, arguments: given }: DeclaredQueue): string | null {
+function invalidQueue(queue: DeclaredQueue): string | null {
+  const { vhost, name, arguments: given } = queue;
   const owner = `queue '${name}' in vhost '${vhost}'`;
+  const fault = isStream(given)
+    ? (invalidStream(queue, owner) ?? invalidArguments(given, asArguments(STREAM_KEYS), owner))
+    : null;
+  if (fault !== null) return fault;
   if (given['x-dead-letter-routing-key'] !== undefined && given['x-dead-letter-exchange'] === undefined)
     return `invalid arg 'x-dead-letter-routing-key' for ${owner}: it needs x-dead-letter-exchange`;
   return invalidName('a queue name', name) ?? invalidArguments(given, QUEUE_ARGUMENTS, owner);
@@ -154,13 +172,15 @@ function invalidPolicy({ name, pattern, applyTo, priority, definition }: Policy)
 /** Why the change needs a higher feature level; null if it does not. */
 export function changeAboveLevel(change: RoutingChange, level: number): string | null {
   if (level >= FeatureLevel.V3) return null;
+  if (change.kind === 'declare-queue' && isStream(change.queue.arguments))
+    return `x-queue-type=stream needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
   const definition = change.kind === 'set-policy' ? change.policy.definition : {};
   const timeout =
     change.kind === 'declare-queue' ? change.queue.arguments['x-consumer-timeout'] : definition['consumer-timeout'];
   const option =
     Number(timeout) >= 2 ** 31
       ? `a consumer-timeout above ${2 ** 31 - 1} ms`
-      : Object.keys(definition).find((key) => Object.hasOwn(LEVEL_3_KEYS, key));
+      : Object.keys(definition).find((key) => Object.hasOwn(LEVEL_3_KEYS, key) || Object.hasOwn(STREAM_KEYS, key));
   return option === undefined
     ? null
     : `${option} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
