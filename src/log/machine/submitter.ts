@@ -132,6 +132,7 @@ export class Submitter implements SessionListener {
   readonly #dequeue = (call: Submission): void => {
     if (call.isSent) return;
     this.#bytes -= call.bytes.length;
+    call.bytes = NO_BYTES;
     this.#endedInQueue += 1;
     if (2 * this.#endedInQueue >= this.#queue.length) this.#dropEnded();
   };
