@@ -29,14 +29,14 @@ export function onSuspect(state: CoreState, peer: NodeId): void {
   if (!accept(state, peer, state.peers.get(peer)?.incarnation ?? null)) return;
   role.leader = null;
   role.contactAt = null;
-  if (role.kind === 'follower') role.electionAt = pauseAfter(state, peer);
+  if (role.kind === 'follower') role.electionAt = pauseAfter(state, peer, role.electionAt);
 }
 
 /** Two random pauses can be close enough to split the vote, which costs several vote writes. Fixed turns are not. */
-function pauseAfter(state: CoreState, leader: NodeId): Millis {
+function pauseAfter(state: CoreState, leader: NodeId, timeoutAt: Millis | null): Millis {
   const { campaignSpacing, self } = state.config;
   if (campaignSpacing === undefined) return electionPause(state);
   const before = (votersOf(state) ?? []).filter(({ node }) => node !== leader && node < self.node).length;
   // The first waits a little too: a voter that has not had the hint yet would refuse its pre-vote.
-  return millis(state.now + before * campaignSpacing + campaignSpacing / 5);
+  return millis(Math.min(state.now + before * campaignSpacing + campaignSpacing / 5, timeoutAt ?? Infinity));
 }

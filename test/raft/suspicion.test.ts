@@ -17,3 +17,15 @@ it('gives each surviving voter its own turn when campaigns are spaced', () => {
   });
   expect(pauses).toEqual([10, 110, 160]);
 });
+
+it('does not let a late turn put off the election timeout', () => {
+  const bench = new Bench({
+    voters: voters(1, 2, 3, 4, 5),
+    config: { self: voter(5), campaignSpacing: millis(60_000) },
+  });
+  const position = { prevOffset: 0, prevTerm: 0, termStart: 0, highWatermark: 0, logStart: 0 };
+  bench.receive(2, { kind: 'append', term: 2, progressId: 1, ...position, round: 0, terms: [], batches: [] });
+  const { electionAt } = bench.core.role;
+  bench.step({ kind: 'suspect', peer: nodeId(2) });
+  expect(bench.core.role).toMatchObject({ leader: null, electionAt });
+});
