@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { BulkSendError } from '../../src/client/api/bulk-send-error.ts';
+import { openClient } from '../../src/client/index.ts';
 
 const EMPTY = { ready: 0, delayed: 0, acquired: 0, buried: 0 };
 const never = () => new Promise(() => {});
@@ -168,4 +169,19 @@ it('redrives only its own dead letters from a shared queue, and all of them when
   expect(await redrive(queue, { where: 'n = 1 OR n = 3' })).toEqual([2, 2]);
   expect(await redrive(groups[1], { max: 2 })).toEqual([2, 2]);
   expect(await redrive(await run(client.queue('dead')))).toEqual([5, 0]);
+});
+
+it('gets back a job whose delivery was lost with the connection, and keeps the job that it runs', async () => {
+  const { cluster, queue, run, sendAll } = await start({ lock: '1h' });
+  const { simulation } = cluster;
+  const app = openClient(simulation.client('app'), () => undefined);
+  const seen = [];
+  const handler = (job) => (seen.push(`${job.text()} ${job.attempts}`), never());
+  (await run(app.queue('q'))).work(handler, { concurrency: 3 });
+  await sendAll(['running']);
+  await cluster.pass(500);
+  simulation.world.network.cut(simulation.machine(1), simulation.world.machine('app'), 'reset', 10, null);
+  await sendAll(['lost']);
+  await cluster.pass(10_000);
+  expect([seen, await run(queue.counts())]).toEqual([['running 1', 'lost 1'], { ...EMPTY, acquired: 2 }]);
 });

@@ -74,6 +74,8 @@ interface Slot {
 
 interface Session extends ConsumerSession {
   readonly poller: KafkaClient;
+  /** Messages so far. */
+  received: number;
 }
 
 export class QueueWorker extends BackgroundTask {
@@ -164,6 +166,9 @@ export class QueueWorker extends BackgroundTask {
       };
       if (!this.stopping) {
         const { messages, revoked } = await pollMessages(session.poller, session.node, source, request);
+        // The node returns these, since the session was dropped without them.
+        if (this.#session !== session) return;
+        session.received += messages.length;
         this.#accept(messages);
         if (revoked.length > 0) this.#revoke(revoked);
         // After an empty response the node has nothing on its way here that could overtake what is returned.
@@ -182,7 +187,7 @@ export class QueueWorker extends BackgroundTask {
 
   #open(node: number): Session {
     const id = Buffer.from(this.kafka.ports.random.bytes(16)).toString('hex');
-    const session: Session = { id, node, poller: this.kafka.fork(), drop: () => this.#drop(session) };
+    const session: Session = { id, node, poller: this.kafka.fork(), received: 0, drop: () => this.#drop(session) };
     this.#session = session;
     this.#settler.session = session;
     return session;
@@ -200,6 +205,7 @@ export class QueueWorker extends BackgroundTask {
     const closing = settleMessages(closer, session.node, this.#plan.source, [], {
       consumerId: session.id,
       close: true,
+      received: session.received,
     });
     void Promise.allSettled([closing]).then(() => closer.close());
     for (const lease of this.#leases.values()) this.#renew(lease);

@@ -47,6 +47,8 @@ export interface SettleOptions {
   /** Ends that consumer. What it holds stays locked; with `untilDisconnect` only while its connection is open. */
   readonly close?: boolean;
   readonly untilDisconnect?: boolean;
+  /** With `close`: how many messages that consumer has received, so that the node can return the rest. */
+  readonly received?: number;
   /** Set by a worker, whose acks carry results only while the queue keeps them. */
   readonly results?: ResultsListener | null;
 }
@@ -97,7 +99,7 @@ export async function settleMessages(
   node: number,
   source: QueueSource,
   settlements: readonly Settlement[],
-  { consumerId = '', close = false, untilDisconnect = false, results = null }: SettleOptions = {},
+  { consumerId = '', close = false, untilDisconnect = false, received = -1, results = null }: SettleOptions = {},
 ): Promise<readonly SettleResult[]> {
   const response = await kafka.on(node, API_TABLE.queueSettle.schema, {
     topic: source.topic,
@@ -105,6 +107,7 @@ export async function settleMessages(
     consumerId,
     close,
     untilDisconnect,
+    received,
     withholdsResults: results !== null,
     settlements: settlements.map(
       ({ receipt: { partition, offset, token }, action, durationMs = -1, report = null }) => ({

@@ -42,6 +42,9 @@ export class ConsumerSession {
   #prefetch = 0;
   #buffer: Delivery[] = [];
   readonly #revoked: Receipt[] = [];
+  #sentCount = 0;
+  /** The partition, offset and token of each message of the last response with messages. Only that one can have been lost. */
+  #lastSent: readonly number[] = [];
   #bufferedBytes = 0;
   #chargedBytes = 0;
   #hasCredit = true;
@@ -108,6 +111,18 @@ export class ConsumerSession {
     if (this.#state === 'open' || this.#state === 'idle') this.#pause('draining');
   }
 
+  /** The client has given up its connection after `received` messages. */
+  returnUnreceived(received: number): void {
+    const [source, sent] = [this.#source, this.#lastSent];
+    this.#lastSent = [];
+    if (source === null || received + sent.length / 3 !== this.#sentCount) return;
+    for (let at = 0; at < sent.length; at += 3) {
+      const [partition = 0, offset = 0, token = 0] = sent.slice(at, at + 3);
+      // If this fails, the lock expires instead.
+      void this.#consumer?.settle({ source, partition, offset, token }, RETURN);
+    }
+  }
+
   disconnected(): void {
     if (this.#state === 'closed') return;
     this.drain();
@@ -163,7 +178,13 @@ export class ConsumerSession {
   #take(maxBytes: number): readonly Delivery[] {
     if (this.#buffer.length === 0) return [];
     const taken = this.#buffer.splice(0, countThatFits(this.#broker, this.#buffer, maxBytes));
-    for (const delivery of taken) this.#bufferedBytes -= messageBytes(delivery);
+    const sent: number[] = [];
+    for (const delivery of taken) {
+      this.#bufferedBytes -= messageBytes(delivery);
+      sent.push(delivery.partition, delivery.offset, delivery.token);
+    }
+    this.#sentCount += taken.length;
+    this.#lastSent = sent;
     return taken;
   }
 
