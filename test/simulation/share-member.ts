@@ -9,8 +9,9 @@ export const [GAP, ACCEPT, RELEASE, REJECT, RENEW] = [0, 1, 2, 3, 4];
 export const nameOf = (code) => (code === 0 ? 'ok' : errorName(code));
 
 function deliveriesOf({ records, acquiredRecords: ranges }) {
-  return acquiredRecords(records, ranges).map(({ offset, value, attempts }) => ({
+  return acquiredRecords(records, ranges).map(({ offset, value, attempts, headers }) => ({
     offset,
+    headers,
     value: String(Buffer.from(value)),
     count: attempts,
   }));

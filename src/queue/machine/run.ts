@@ -3,6 +3,9 @@ import type { Row } from '../index-store/index.ts';
 import { CAUSES, DEFAULT_PRIORITY, MESSAGE_STATES } from './types.ts';
 import type { Cause, MessageInfo, MessageState } from './types.ts';
 
+/** The `owner` of uncommitted runs that wait for their duplicate check. No transaction has this producer id. */
+export const UNDECIDED_OWNER = 2 ** 52;
+
 export interface Run {
   first: number;
   /** Inclusive. */

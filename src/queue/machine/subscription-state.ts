@@ -18,6 +18,7 @@ import {
   runOf,
   STATE_CODES,
   UNCOUNTED_MAX,
+  UNDECIDED_OWNER,
 } from './run.ts';
 import type { Run } from './run.ts';
 import { CAUSES, DEFAULT_PRIORITY, MESSAGE_STATES } from './types.ts';
@@ -61,8 +62,11 @@ function canExpire(run: Run): boolean {
   return run.expiresAt !== 0 && (run.state === 'ready' || run.state === 'delayed');
 }
 
-/** Follows the states in the byte counters, once it is used. */
+/** These follow the states in the byte counters, once they are used. */
 const WAITING_VALUES = MESSAGE_STATES.length;
+const UNDECIDED_COUNT = WAITING_VALUES + 1;
+const UNDECIDED_BYTES = WAITING_VALUES + 2;
+const UNDECIDED_VALUES = WAITING_VALUES + 3;
 
 function increase(counters: number[], at: number, amount: number): void {
   while (counters.length < at) counters.push(0);
@@ -136,6 +140,15 @@ export class SubscriptionState {
   /** The sum of `valueSize` over ready and delayed messages. */
   get waitingValueBytes(): number {
     return this.#bytes[WAITING_VALUES] ?? 0;
+  }
+
+  /** The uncommitted messages that wait for their duplicate check, not for a transaction. */
+  get undecidedCount(): number {
+    return this.#bytes[UNDECIDED_COUNT] ?? 0;
+  }
+
+  undecidedBytes(countsValues: boolean): number {
+    return this.#bytes[countsValues ? UNDECIDED_VALUES : UNDECIDED_BYTES] ?? 0;
   }
 
   get urgent(): number {
@@ -328,5 +341,9 @@ export class SubscriptionState {
     if (run.valueSize > 0 && (run.state === 'ready' || run.state === 'delayed'))
       increase(this.#bytes, WAITING_VALUES, count * run.valueSize);
     if (run.state === 'ready' && run.priority < DEFAULT_PRIORITY) this.#urgent += count;
+    if (run.state !== 'uncommitted' || run.owner !== UNDECIDED_OWNER) return;
+    increase(this.#bytes, UNDECIDED_COUNT, count);
+    increase(this.#bytes, UNDECIDED_BYTES, count * run.size);
+    increase(this.#bytes, UNDECIDED_VALUES, count * run.valueSize);
   }
 }

@@ -2,6 +2,7 @@
  * A subscription at its leader: connects the state machine to the log, and hands out messages once their acquisition is
  * committed. After `close` it runs on an empty machine, so late calls find nothing and change nothing.
  */
+import { millis } from '../../../raft/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { compileSqlFilter, compileTagFilter } from '../../message/index.ts';
@@ -9,7 +10,7 @@ import type { Partition } from '../../partition/index.ts';
 import { SubscriptionFlow } from '../flow/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { IndexDamaged } from '../index-store/index.ts';
-import { CAUSE_CODES, hashOf, SubscriptionMachine, SubscriptionState } from '../machine/index.ts';
+import { CAUSE_CODES, hashOf, SubscriptionMachine, SubscriptionState, UNDECIDED_OWNER } from '../machine/index.ts';
 import type {
   Cause,
   Change,
@@ -57,6 +58,9 @@ export interface SubscriptionHost {
 /** How long a new leader expires and drops nothing while waiting consumers attach. A new queue only puts off expiry. */
 const REATTACH_MS = 2000;
 const FIRST_ATTACH_MS = 100;
+/** How long a purge waits for the duplicate checks of earlier messages, before its caller has to retry. */
+const VERDICT_WAIT_MS = 2000;
+const VERDICT_POLL = millis(10);
 const READ_AHEAD_MESSAGES = 64;
 const READ_AHEAD_BATCHES = 8;
 const READ_AHEAD_BYTES = 1 << 20;
@@ -224,7 +228,13 @@ export class LedSubscription implements Subscription {
   }
 
   async purge(states = WAITING): Promise<number | null> {
-    const count = await this.discard(this.partition.logEnd, states, 'purged');
+    const { logEnd } = this.partition;
+    // A sender may have its confirmation before the verdict. Purging without it would put duplicates into the history.
+    for (const deadline = this.#host.clock.now() + VERDICT_WAIT_MS; this.#hasUndecided(logEnd);) {
+      if (this.#host.clock.now() >= deadline) return null;
+      await new Promise<void>((resolve) => void this.#host.clock.setTimer(VERDICT_POLL, resolve));
+    }
+    const count = await this.discard(logEnd, states, 'purged');
     return count === 0 ? this.#confirmed(0) : count;
   }
 
@@ -425,6 +435,11 @@ export class LedSubscription implements Subscription {
       if (report instanceof Uint8Array && !this.#reportReader.hasOutcome(offset))
         this.#reportWriter.addLateResult(offset, report);
     return true;
+  }
+
+  #hasUndecided(end: number): boolean {
+    const run = this.#run(({ state }) => state.first('uncommitted', UNDECIDED_OWNER));
+    return run?.owner === UNDECIDED_OWNER && run.first < end;
   }
 
   #newMachine(state: SubscriptionState, policy: SubscriptionPolicy): SubscriptionMachine {

@@ -223,9 +223,8 @@ export class QueuePartition implements QueueHooks {
       this.#leader?.subscriptions().find((subscription) => {
         const { state } = subscription.stored;
         // Messages that wait for the verdict on their ids are about to be ready.
-        const hasIds = this.#loaded?.state.dedupe != null;
-        const messages = added + (hasIds ? state.count('uncommitted') : 0);
-        const bytes = addedBytes + (hasIds && !countsValues ? state.bytes(['uncommitted']) : 0);
+        const messages = added + state.undecidedCount;
+        const bytes = addedBytes + state.undecidedBytes(countsValues);
         const leaving = state.count('forwarding');
         return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
           ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))
