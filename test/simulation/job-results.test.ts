@@ -419,3 +419,14 @@ it('below feature level 3, retries without the error and refuses the rest by nam
     expect(await run(queue.peek())).toMatchObject([{ state: 'delayed', errors: [] }]);
   });
 });
+
+it('tells the first result() that its job has been replaced by a debounced one', async () => {
+  await story({}, async ({ client, run, failure }) => {
+    const queue = await run(client.queue('q'));
+    const debounced = { dedupeId: 'id', debounce: '1h' };
+    const replaced = await run(queue.send(1, debounced));
+    await run(queue.send(2, debounced));
+    const error = await failure(queue.result(replaced, { timeout: '3s' }));
+    expect(error).toMatchObject({ name: 'JobError', state: 'removed', reason: 'debounced' });
+  });
+});

@@ -23,10 +23,11 @@ import type { JobOutcome, Report } from './report-record.ts';
 
 /** Of one outcome with results, all of which is decoded to read one of them. */
 const OUTCOME_RESULTS_MAX = 512;
-/** Without `queue.results.ms`, a job that failed or was cancelled while it ran is remembered this long for the first `result()`. */
+/** Without `queue.results.ms`, a job that failed, was debounced, or was cancelled while it ran is remembered this long for the first `result()`. */
 const FAILURE_MS = 10_000;
 /** Beyond this, failures that nobody reported get no error. That takes a consumer that is lost with thousands of messages. */
 const UNWRITTEN_BYTES_MAX = 256 << 10;
+const REMEMBERED_CAUSES: readonly Cause[] = ['attempts', 'rejected', 'debounced'];
 const NO_RESULT = Uint8Array.of();
 
 const unreported = (name: string, message: string): ErrorDetails => ({ name, message, stack: null, worker: null });
@@ -111,13 +112,13 @@ export class ReportWriter implements TransitionObserver {
     if (this.#isWithheld) return;
     const mayHaveFailed = cause !== 'acked' && (this.#hasUnwrittenErrors || !this.#stored.reports.isEmpty);
     const isCancelled = cause === 'deleted' && this.#host.policy().hasRequeues === true;
-    const keepMs = this.#keepMs(mayHaveFailed || isCancelled ? FAILURE_MS : 0);
+    const keepMs = this.#keepMs(mayHaveFailed || isCancelled || cause === 'debounced' ? FAILURE_MS : 0);
     if (keepMs === 0) return;
     const isSet = this.#keepMs(0) > 0;
     for (const run of this.#stored.state.runs(first, last)) {
       const ending = { cause: run.state === 'forwarding' ? run.cause : cause, attempts: run.attempts };
       const wasRunning = isCancelled && run.state === 'acquired';
-      if (isSet || wasRunning || ending.cause === 'attempts' || ending.cause === 'rejected')
+      if (isSet || wasRunning || REMEMBERED_CAUSES.includes(ending.cause))
         this.#addOutcome(run.first, run.last, ending, keepMs, null);
     }
   }
