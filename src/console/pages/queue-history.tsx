@@ -20,17 +20,18 @@ type Finished = Api<'FinishedMessages'>['messages'][number];
 type Cause = NonNullable<Api<'Replay'>['causes']>[number];
 
 const ANY = 'any cause';
-const CAUSES: readonly Cause[] = [
-  'acked',
-  'purged',
-  'deleted',
-  'expired',
-  'overflow',
-  'rejected',
-  'attempts',
-  'dropped',
-  'forwarded',
-];
+/** The browser app imports only types from the node. This does not compile unless it lists exactly the API's causes. */
+const CAUSES = Object.keys({
+  acked: true,
+  purged: true,
+  deleted: true,
+  expired: true,
+  overflow: true,
+  rejected: true,
+  attempts: true,
+  dropped: true,
+  forwarded: true,
+} satisfies Record<Cause, true>);
 
 /** Resolves to the totals in words. */
 async function replay({ queue, counts: { group } }: QueuePartProps, selection: object): Promise<string> {
