@@ -305,3 +305,19 @@ it('counts empty headers towards the size of a page and of a replayed batch', ()
     const filter = { from: 0, to: 10 ** 14, causes: ['purged'] };
     expect((await run(history.list('', filter, { time: 10 ** 14, offset: 0 }, 9, 100_000))).messages).toHaveLength(1);
   }));
+
+it.each(['0', '1s'])('does not show again what queue.history=%s has hidden', async (shorter) => {
+  const { cluster, queue, run, send, finish } = await start();
+  const configure = (value) =>
+    run(cluster.admin.alterConfigs({ kind: 'topic', name: 'q' }, [{ key: 'queue.history', value }]));
+  await send(['old']);
+  await finish();
+  await cluster.pass(5000);
+  await configure(shorter);
+  await configure('2h');
+  expect([await run(queue.history()), await run(queue.replay(ALL))]).toEqual([[], { replayed: 0, skipped: 0 }]);
+  await send(['new']);
+  await finish();
+  await cluster.pass(5000);
+  expect(texts(await run(queue.history()))).toEqual(['new']);
+});

@@ -10,7 +10,8 @@ import { QUEUE_GROUP, subscriptionPolicy } from '../index.ts';
 import type { HistoryFilter, HistoryPosition } from '../index.ts';
 import { OK, ok, queueError } from '../service/index.ts';
 import type { MessageId, QueueError, Result, Source } from '../service/index.ts';
-import { payloadBytes, RESPONSE_BYTES_MAX } from '../service/leader-read.ts';
+import { payloadBytes } from '../message/index.ts';
+import { RESPONSE_BYTES_MAX } from '../service/leader-read.ts';
 import { defineHistoryCalls } from './leader-calls.ts';
 import type { HistoryCalls, HistoryMessage } from './leader-calls.ts';
 

@@ -4,6 +4,9 @@ import type { LogRecord } from '../../../storage/batch/index.ts';
 import { DEFAULT_PRIORITY, dueTime, HEADER_LIMITS, HEADERS, headerText, readOptions } from '../../message/index.ts';
 import type { Backoff } from '../../message/index.ts';
 
+/** Counted for each header, since an empty one takes space too. */
+const HEADER_BYTES = 16;
+
 /** Times are milliseconds since 1970 on the leader's clock. Null means not set. */
 export interface MessageAttributes {
   readonly dueAt: number | null;
@@ -55,4 +58,11 @@ export function orderKeyOf({ key, headers }: Pick<LogRecord, 'key' | 'headers'>)
   if (bytes === null) return null;
   const prefix = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, HEADER_LIMITS.keyBytes));
   return prefix.toString('latin1') + (bytes.length > prefix.length ? crc32c(bytes).toString(16) : '');
+}
+
+/** What a record counts against the size limits of reads and deliveries. */
+export function payloadBytes({ key, value, headers }: Pick<LogRecord, 'key' | 'value' | 'headers'>): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) bytes += HEADER_BYTES + header.key.length + (header.value?.length ?? 0);
+  return bytes;
 }

@@ -1,6 +1,6 @@
 /** Turns acquisitions into deliveries: in their order, once they are committed, and within a memory budget. */
-import type { LogRecord } from '../../../storage/batch/index.ts';
 import type { Grant, Receipt } from '../machine/index.ts';
+import { payloadBytes } from '../message/index.ts';
 import type { Delivery } from './api.ts';
 import type { Location, MessageReader } from './message-reader.ts';
 
@@ -18,12 +18,6 @@ export interface DeliveryHost {
   /** The batch that holds an unfinished message now. */
   locate(offset: number): Location | Promise<Location | null> | null;
   giveBack(receipts: readonly Receipt[]): void;
-}
-
-function payloadOf({ key, value, headers }: LogRecord): number {
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
-  for (const header of headers) bytes += header.value?.length ?? 0;
-  return bytes;
 }
 
 function receiptsOf({ first, last, token }: Grant): Receipt[] {
@@ -51,8 +45,8 @@ export class DeliveryPipeline {
   }
 
   /** An estimate of the stored size of so much payload. */
-  storedBytes(payloadBytes: number): number {
-    return payloadBytes / this.#expansion;
+  storedBytes(payload: number): number {
+    return payload / this.#expansion;
   }
 
   deliver(grants: readonly Grant[]): Promise<readonly Delivery[] | null> {
@@ -76,11 +70,11 @@ export class DeliveryPipeline {
     const deliveries: Delivery[] = [];
     let hasWaited = false;
     let storedBytes = 0;
-    let payloadBytes = 0;
+    let payload = 0;
     for (const grant of grants) {
       const { first, last, token, attempts, priority, lockMs, requeues, isSuspect, opensGroup } = grant;
       // Those under way are returned too, or they would overtake the returned ones.
-      if (payloadBytes > PAYLOAD_BYTES_MAX) this.#oversizedBelow = this.#lastToken + 1;
+      if (payload > PAYLOAD_BYTES_MAX) this.#oversizedBelow = this.#lastToken + 1;
       if (token < this.#oversizedBelow) {
         host.giveBack(receiptsOf(grant));
         continue;
@@ -96,12 +90,12 @@ export class DeliveryPipeline {
           batch: { bytes: batch },
         } = location.message(offset);
         storedBytes += grant.size;
-        payloadBytes += payloadOf(record);
+        payload += payloadBytes(record);
         deliveries.push({ offset, token, attempts, priority, lockMs, requeues, isSuspect, opensGroup, record, batch });
       }
     }
     if (host.isClosed()) return null;
-    const expansion = storedBytes === 0 ? this.#expansion : Math.max(1, payloadBytes / storedBytes);
+    const expansion = storedBytes === 0 ? this.#expansion : Math.max(1, payload / storedBytes);
     if (expansion < this.#expansion) host.schedule();
     this.#expansion = expansion;
     return hasWaited ? deliveries.filter(({ offset, token }) => host.holds(offset, token)) : deliveries;

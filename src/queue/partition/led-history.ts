@@ -5,11 +5,12 @@
  * message is either in the history or replayed, whatever fails.
  */
 import { millis } from '../../../raft/index.ts';
-import type { LogRecord, NewRecord } from '../../../storage/batch/index.ts';
+import type { NewRecord } from '../../../storage/batch/index.ts';
 import { buildReplayBatch } from '../../message/index.ts';
 import type { ProduceOutcome } from '../../partition/index.ts';
 import { unlessDamaged } from '../index-store/index.ts';
 import type { FinishedRun, History, HistoryPosition } from '../machine/index.ts';
+import { payloadBytes } from '../message/index.ts';
 import type { ControlEntry } from './control-record.ts';
 import type {
   Copier,
@@ -28,12 +29,12 @@ import type { PartitionState } from './partition-state.ts';
 const FORGET_RUNS_MAX = 2000;
 const SCAN_RUNS_MAX = 5000;
 const REPLAY_BYTES_MAX = 512 << 10;
-/** Counted for each header, since an empty one takes space too. */
-const HEADER_BYTES = 16;
 const ERASE_WAIT_MS = 8000;
 const ERASE_POLL_MS = 100;
 /** Replayed batches are checked like those of this Produce version. */
 const PRODUCE_VERSION = 11;
+/** Until their rows are forgotten: the messages that were finished before this time have expired under an earlier policy. */
+const EXPIRED_NOTE = 'history/expired';
 const END: HistoryPosition = { time: Number.MAX_SAFE_INTEGER, offset: 0 };
 
 /** What the history needs from the partition's leader. */
@@ -50,11 +51,9 @@ export interface HistoryHost extends SubscriptionHost {
 type Candidate = readonly [offset: number, run: FinishedRun];
 type Copy = readonly [offset: number, record: Omit<NewRecord, 'timestamp'>];
 
-function bytesOf({ key, value, headers }: LogRecord): number {
-  return headers.reduce(
-    (sum, each) => sum + HEADER_BYTES + each.key.length + (each.value?.length ?? 0),
-    (key?.length ?? 0) + (value?.length ?? 0),
-  );
+function notedExpiry({ notes }: LedSubscription): number {
+  const note = notes.get(EXPIRED_NOTE);
+  return note === undefined ? -Infinity : Number(Buffer.from(note).toString());
 }
 
 export class LedHistory implements PartitionHistory {
@@ -133,6 +132,14 @@ export class LedHistory implements PartitionHistory {
       .some((each) => this.#with(each, ({ oldestTime }, keptFrom) => oldestTime < keptFrom) === true);
   }
 
+  /** Call it before and after a change of the policy, so that a longer `queue.history` does not bring back what has expired. */
+  noteExpired(subscription: LedSubscription): void {
+    const time = this.#with(subscription, (history, keptFrom) =>
+      history.oldestTime < keptFrom ? Math.min(keptFrom, (history.before(END)?.finishedAt ?? 0) + 1) : null,
+    );
+    if (time !== null && time > notedExpiry(subscription)) subscription.putNote(EXPIRED_NOTE, Buffer.from(`${time}`));
+  }
+
   async expire(): Promise<void> {
     for (const subscription of this.#leader.subscriptions())
       await this.#forget(subscription, this.#keptFrom(subscription));
@@ -164,8 +171,9 @@ export class LedHistory implements PartitionHistory {
   }
 
   /** Messages that were finished before this time are expired, even if their rows are still there. */
-  #keptFrom({ policy: { historyMs = 0 } }: LedSubscription): number {
-    return historyMs === 0 ? Infinity : this.#leader.clock.wallNow() - historyMs;
+  #keptFrom(subscription: LedSubscription): number {
+    const { historyMs = 0 } = subscription.policy;
+    return historyMs === 0 ? Infinity : Math.max(this.#leader.clock.wallNow() - historyMs, notedExpiry(subscription));
   }
 
   /** On a topic with subscriptions, retention may have deleted the records. */
@@ -194,6 +202,8 @@ export class LedHistory implements PartitionHistory {
     const leader = this.#leader;
     for (;;) {
       const step = this.#with(subscription, (history) => {
+        if (subscription?.notes.has(EXPIRED_NOTE) === true && history.oldestTime >= notedExpiry(subscription))
+          subscription.putNote(EXPIRED_NOTE, null);
         const upTo = history.oldest(time, FORGET_RUNS_MAX);
         if (upTo === null || subscription === null) return 'done';
         const entry: ControlEntry = { kind: 'forget', id: subscription.id, ...upTo };
@@ -220,7 +230,7 @@ export class LedHistory implements PartitionHistory {
       if (base < partition.logStart) continue;
       if (location === null) return null;
       const { record } = location.message(offset);
-      bytes += bytesOf(record);
+      bytes += payloadBytes(record);
       if (bytes > bytesMax && messages.length > 0) return { messages, isCut: true };
       // A view would keep its whole batch in memory.
       const own = (view: Uint8Array | null): Uint8Array | null => view && Buffer.from(view);

@@ -272,7 +272,10 @@ export class PartitionLeader implements QueueLeader, SubscriptionHost {
   configure(): void {
     for (const subscription of this.#served.values()) {
       const policy = this.#options.policyOf(subscription.group);
-      if (JSON.stringify(policy) !== JSON.stringify(subscription.policy)) subscription.configure(policy);
+      if (JSON.stringify(policy) === JSON.stringify(subscription.policy)) continue;
+      this.history.noteExpired(subscription);
+      subscription.configure(policy);
+      this.history.noteExpired(subscription);
     }
   }
 

@@ -4,6 +4,7 @@ import type { LogRecord } from '../../../storage/batch/index.ts';
 import { decompressedBytesMax } from '../../../storage/compression/index.ts';
 import { openBatches } from '../../client/index.ts';
 import type { Partition } from '../../partition/index.ts';
+import { payloadBytes } from '../message/index.ts';
 import { errorOfRefusal } from './leader-publish.ts';
 import type { RecordRange, StoredMessage } from './messages.ts';
 import type { ReadOptions } from './queue-service.ts';
@@ -15,12 +16,6 @@ export const RESPONSE_BYTES_MAX = 4 << 20;
 
 export function storedMessage(partition: number, { offset, timestamp, key, value, headers }: LogRecord): StoredMessage {
   return { partition, offset, timestamp, key, value, headers };
-}
-
-export function payloadBytes({ key, value, headers }: Pick<LogRecord, 'key' | 'value' | 'headers'>): number {
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
-  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
-  return bytes;
 }
 
 export async function readRange(partition: Partition, options: ReadOptions): Promise<Result<RecordRange>> {
