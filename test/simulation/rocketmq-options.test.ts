@@ -85,19 +85,19 @@ it('group settings govern leased messages, and defaults replace no config', () =
     const update = async (fields) => (await cluster.wait(admin.call(200, {}, { groupName: 'g', ...fields }))).code;
     const defaults = { consumeMessageOrderly: false, retryMaxTimes: 16, groupRetryPolicy: { type: 'CUSTOMIZED' } };
     expect(await update({ ...defaults, consumeEnable: true, retryQueueNums: 1, attributes: {} })).toBe(0);
-    expect([groupConfigs(cluster), ignored(node)]).toEqual([{}, []]);
+    expect([groupConfigs(cluster), ignored(node)]).toEqual([{ 'rocketmq.group': 'true' }, []]);
 
     const groupRetryPolicy = { type: 'EXPONENTIAL', exponentialRetryPolicy: { initial: 100, max: 300, multiplier: 2 } };
     expect(await update({ consumeMessageOrderly: true, retryMaxTimes: 2, groupRetryPolicy })).toBe(0);
     const configs = { 'queue.order': 'key', 'queue.delivery.limit': '3', 'queue.retry.schedule': '100ms,200ms,300ms' };
-    expect(groupConfigs(cluster)).toEqual(configs);
+    expect(groupConfigs(cluster)).toEqual({ ...configs, 'rocketmq.group': 'true' });
     for (const body of ['created', 'paid']) await client.send(body, { messageGroup: 'order' });
     expect([shown(await client.receive()), await client.receive()]).toEqual([['created#1'], []]);
 
     expect(
       await update({ consumeMessageOrderly: false, retryMaxTimes: 'many', consumeBroadcastEnable: false, other: 1 }),
     ).toBe(0);
-    expect(groupConfigs(cluster)).toEqual(configs);
+    expect(groupConfigs(cluster)).toEqual({ ...configs, 'rocketmq.group': 'true' });
     expect(ignored(node)).toEqual(['consumeBroadcastEnable', 'consumeMessageOrderly', 'other', 'retryMaxTimes']);
   }));
 

@@ -49,7 +49,7 @@ it('messages are records that other protocols share', () =>
     await wait(node.queues.internal.publish('t', { value: null, headers }));
     const { messages } = await wait(client.pull('t', 0));
     expect(messages.map((each) => [each.body, each.properties])).toEqual([
-      ['compressed', { ...properties, CLUSTER: 'flotilla' }],
+      ['compressed', { ...properties, MSG_REGION: 'DefaultRegion', CLUSTER: 'flotilla' }],
       ['', { binary: 'Af8=', CLUSTER: 'flotilla' }],
     ]);
     const viewed = await wait(client.call(33, { offset: BigInt(`0x${sent.fields.msgId.slice(16)}`) }));

@@ -9,6 +9,7 @@ import { consumeOverGrpc, produceOverGrpc } from './grpc.ts';
 import type { GrpcSubscription } from './grpc.ts';
 import { failureOf, produceOverRemoting, pullOverRemoting, REMOTING } from './remoting.ts';
 import type { PullPlan } from './remoting.ts';
+import { resetOverRemoting } from './resets.ts';
 
 const PROTOCOLS = ['rocketmq', 'rocketmq.grpc'] as const;
 const SUBSCRIPTIONS = { 'queue.mode': 'subscriptions' };
@@ -47,7 +48,7 @@ function spawnProducers(context: ScenarioContext, plan: SendPlan, queues: number
   context.task('grpc', (user) => produceOverGrpc(context, user, plan));
 }
 
-/** A pull consumer with a tag filter, committed offsets, retries and dead letters. */
+/** A pull consumer with a tag filter, committed offsets, retries and dead letters, and one whose offset is reset. */
 export const rocketPull: Scenario = {
   protocols: PROTOCOLS,
   worksAtLevel2: true,
@@ -66,6 +67,7 @@ export const rocketPull: Scenario = {
     const created = { mayBeMissing: true, mayRepeat: true };
     spawnPuller(context, 'retries', { ...created, source: new Source(context, retries, { group, rejects: true }) });
     spawnPuller(context, 'dead-letters', { ...created, source: new Source(context, dead, { group }) });
+    context.task('resets', (user) => resetOverRemoting(context, user));
   },
 };
 

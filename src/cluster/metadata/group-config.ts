@@ -39,6 +39,14 @@ export const GROUP_CONFIGS: readonly ConfigDefinition[] = [
     dynamic: true,
     doc: 'Time without a heartbeat after which a member is removed from the group.',
   },
+  {
+    key: 'rocketmq.group',
+    type: { kind: 'boolean' },
+    default: 'false',
+    clusterKey: null,
+    dynamic: true,
+    doc: "List the group in RocketMQ's tools before it has consumed. Set by mqadmin updateSubGroup. Needs feature level 3.",
+  },
   ...SUBSCRIPTION_CONFIGS,
   ...SHARE_CONFIGS,
 ];

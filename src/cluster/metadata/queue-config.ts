@@ -227,6 +227,7 @@ export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, lev
       key.startsWith('queue.delayed.retry') ||
       key === 'queue.dedupe.window.ms' ||
       key === 'queue.history' ||
+      key === 'rocketmq.group' ||
       key === 'queue.max.bytes.counted' ||
       /^queue\.(concurrency$|paused$|rate\.)/.test(key) ||
       (key === 'queue.retry.schedule' && durationsOf(value) === null) ||

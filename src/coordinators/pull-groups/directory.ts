@@ -29,6 +29,17 @@ export interface Subscription {
   readonly version: number;
 }
 
+/** What admin tools show of a member. Groups only store it. */
+export interface MemberDetails {
+  readonly clientId: string;
+  readonly address: string;
+  readonly language: string;
+  readonly version: number;
+  readonly consumeType: string;
+  readonly messageModel: string;
+  readonly consumeFromWhere: string;
+}
+
 interface HeldLock {
   /** `topic/queueId` */
   readonly queue: string;
@@ -40,6 +51,8 @@ export interface NodeReport {
   /** A report with a lower one is outdated. */
   readonly sequence: number;
   readonly members: readonly string[];
+  /** Absent from a node of an earlier release. */
+  readonly clients?: readonly MemberDetails[];
   /** The newest for each topic. */
   readonly subscriptions: readonly Subscription[];
   readonly locks: readonly HeldLock[];
@@ -50,6 +63,7 @@ export interface GroupRequest {
   readonly report: NodeReport | null;
   /** Wait while the group has this version. */
   readonly version?: string;
+  readonly wantsClients?: true;
   readonly locking?: {
     readonly kind: 'lock' | 'unlock';
     readonly clientId: string;
@@ -62,6 +76,7 @@ export interface GroupView {
   readonly version: string;
   readonly members: readonly string[];
   readonly subscriptions: readonly Subscription[];
+  readonly clients?: readonly MemberDetails[];
   readonly hasLocks: boolean;
   /** Those of the request's queues that its client now holds. */
   readonly granted: readonly string[];
@@ -148,7 +163,21 @@ export class GroupDirectory {
     const granted = kind === 'lock' ? queues.filter((queue) => group.lock(queue, clientId, this.#clock.now())) : [];
     const reports = request.version === undefined ? [...group.reports.values()] : [];
     const subscriptions = reports.flatMap((report) => report.subscriptions);
-    return ok({ version: version(), members: group.members, subscriptions, hasLocks: group.locks.size > 0, granted });
+    const view = { version: version(), members: group.members, subscriptions, hasLocks: group.locks.size > 0, granted };
+    if (request.wantsClients !== true) return ok(view);
+    // A client that has moved is in two reports for a while.
+    const clients = new Map(reports.flatMap((report) => report.clients ?? []).map((each) => [each.clientId, each]));
+    return ok({ ...view, clients: [...clients.values()] });
+  }
+
+  /** The groups with members, or with members that subscribe to the topic. Null while a new coordinator waits for reports. */
+  groupsAt(partition: Partition, topic: string | null): readonly string[] | null {
+    const { recoveredAt, groups } = this.#leadership(partition);
+    this.#sweepLater();
+    if (this.#clock.now() < recoveredAt) return null;
+    const consumes = ({ members, subscriptions }: NodeReport): boolean =>
+      topic === null ? members.length > 0 : subscriptions.some((each) => each.topic === topic);
+    return [...groups].filter(([, { reports }]) => [...reports.values()].some(consumes)).map(([name]) => name);
   }
 
   stop(): void {

@@ -1,12 +1,13 @@
 /** The consumers that are connected to this node. Reports them to their coordinators, and tells them when to rebalance. */
 import { millis } from '../../../raft/index.ts';
+import type { Partition } from '../../partition/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { ok } from '../../queue/service/index.ts';
 import type { QueueError, Result } from '../../queue/service/index.ts';
 import { defineCoordinatorCall } from './coordinator-call.ts';
 import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
 import { GroupDirectory, LOCK_MS } from './directory.ts';
-import type { GroupRequest, GroupView, NodeReport, Subscription } from './directory.ts';
+import type { GroupRequest, GroupView, MemberDetails, NodeReport, Subscription } from './directory.ts';
 import { NO_MEMORY } from './user-memory.ts';
 import type { UserMemory } from './user-memory.ts';
 
@@ -33,8 +34,13 @@ interface Entry {
   readonly bytes: number;
 }
 
+interface Member extends Entry {
+  readonly details: MemberDetails;
+  readonly subscriptions: ReadonlyMap<string, Subscription>;
+}
+
 interface LocalGroup {
-  readonly members: Map<string, Entry & { readonly subscriptions: ReadonlyMap<string, Subscription> }>;
+  readonly members: Map<string, Member>;
   /** Granted through this node, by queue. A new coordinator learns them from the report. */
   readonly locks: Map<string, Entry & { readonly clientId: string }>;
   /** Of the report that is in flight. */
@@ -77,7 +83,7 @@ export class GroupMembers {
   /** For every heartbeat. */
   join(
     group: string,
-    clientId: string,
+    details: MemberDetails,
     client: GroupClient,
     subscriptions: readonly Subscription[],
   ): QueueError | null {
@@ -87,7 +93,8 @@ export class GroupMembers {
     );
     const local = this.#local(group);
     const expiresAt = this.#clock.now() + MEMBER_TIMEOUT_MS;
-    const fits = this.#put(local.members, clientId, { client, subscriptions: newest(subscriptions), expiresAt, bytes });
+    const member = { client, details, subscriptions: newest(subscriptions), expiresAt, bytes };
+    const fits = this.#put(local.members, details.clientId, member);
     this.#report(group, local);
     return fits ? null : NO_MEMORY;
   }
@@ -114,6 +121,16 @@ export class GroupMembers {
   describe(group: string): Promise<Result<GroupView>> {
     const local = this.#groups.get(group);
     return this.#call(group, { group, report: local === undefined ? null : this.#reportOf(local) });
+  }
+
+  /** Like `describe`, with the details of the members. */
+  inspect(group: string, timeoutMs: number): Promise<Result<GroupView>> {
+    return this.#call(group, { group, report: null, wantsClients: true }, timeoutMs);
+  }
+
+  /** For a partition of the offsets topic that this node leads: see {@link GroupDirectory.groupsAt}. */
+  groupsAt(partition: Partition, topic: string | null): readonly string[] | null {
+    return this.#directory.groupsAt(partition, topic);
   }
 
   /** Returns the queues that were locked. */
@@ -190,6 +207,7 @@ export class GroupMembers {
       node: this.#self,
       sequence,
       members: [...members.keys()],
+      clients: [...members.values()].map(({ details }) => details),
       subscriptions: [...subscriptions.values()],
       locks: [...locks].map(([queue, { clientId }]) => ({ queue, clientId })),
     };

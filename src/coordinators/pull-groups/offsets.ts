@@ -2,7 +2,7 @@
  * Committed offsets, kept by the group coordinator like those of a Kafka consumer that assigns its own partitions.
  *
  * Every pull carries an offset, so those are collected and written once a second. A group has one write in flight, which keeps
- * its commits in order.
+ * its commits in order. reset-cursor.ts describes how a reset reaches running consumers.
  */
 import { millis } from '../../../raft/index.ts';
 import { offsetCommit, offsetFetch } from '../groups/index.ts';
@@ -13,11 +13,14 @@ import { OK, ok, queueError } from '../../queue/service/index.ts';
 import type { QueueError, Result } from '../../queue/service/index.ts';
 import { defineCoordinatorCall } from './coordinator-call.ts';
 import type { CoordinatorCall, GroupNode } from './coordinator-call.ts';
+import type { Reset, ResetCursor } from './reset-cursor.ts';
 
 const COLLECT_MS = millis(1000);
 /** Clients repeat unchanged offsets every 5 s. Writing them this often keeps them from expiring. */
 const REFRESH_MS = 30_000;
-const CONTEXT = { version: 7, clientId: 'rocketmq', clientHost: '' };
+/** The metadata of an offset that was reset, until a consumer has followed. Written from feature level 3 on. */
+const RESET_MARK = 'rocketmq-reset';
+export const CONTEXT = { version: 7, clientId: 'rocketmq', clientHost: '' };
 const RETRIABLE: readonly number[] = [
   ERROR_CODES.COORDINATOR_LOAD_IN_PROGRESS.code,
   ERROR_CODES.COORDINATOR_NOT_AVAILABLE.code,
@@ -36,36 +39,55 @@ export interface GroupOffset extends GroupQueue {
   readonly offset: number;
 }
 
+interface Commit extends GroupOffset {
+  /** The id of the reset that the consumer has followed. */
+  readonly reset?: string;
+}
+
+/** The resets that kept commits out, by the commit's index. Null if there were none. */
+type Refusals = readonly (Reset | null)[] | null;
+
 interface Pending {
-  readonly offsets: Map<string, { readonly offset: GroupOffset; readonly topicId: string }>;
+  readonly offsets: Map<
+    string,
+    { readonly commit: Commit; readonly topicId: string; readonly cursor: ResetCursor | null }
+  >;
   timer: Timer | null;
   /** The last write that was started or queued. */
   last: Promise<Result>;
   isQueued: boolean;
 }
 
-function errorOf(code: number, group: string): QueueError {
+export function errorOf(code: number, group: string): QueueError {
   const name = Object.entries(ERROR_CODES).find(([, error]) => error.code === code)?.[0] ?? code;
   if (RETRIABLE.includes(code)) return queueError('unavailable', `the coordinator of group ${group}: ${name}`);
   return queueError('conflict', `the coordinator of group ${group} reports ${name}; do Kafka consumers use the group?`);
 }
 
-function isCurrent({ coordinators, options }: GroupNode, { group, topic, partition, offset }: GroupOffset): boolean {
+function storedOffset({ coordinators }: GroupNode, { group, topic, partition }: GroupQueue) {
   const found = coordinators.groups.find(group, true);
-  const stored = found.kind === 'here' ? found.partition.image.offset(group, topic, partition) : null;
-  return stored?.offset === offset && options.ports.clock.wallNow() - stored.committedAt < REFRESH_MS;
+  return found.kind === 'here' ? found.partition.image.offset(group, topic, partition) : null;
 }
 
-async function commitHere(node: GroupNode, offsets: readonly GroupOffset[]): Promise<Result> {
-  const changed = offsets.filter((each) => !isCurrent(node, each));
-  const groupId = changed[0]?.group;
+function pendingReset(node: GroupNode, queue: GroupQueue): Reset | null {
+  const stored = storedOffset(node, queue);
+  if (stored?.metadata !== RESET_MARK || stored.topicId !== node.image().topicsByName.get(queue.topic)?.id) return null;
+  return { id: `${stored.committedAt}/${stored.offset}`, offset: stored.offset };
+}
+
+function isCurrent(node: GroupNode, commit: Commit): boolean {
+  const stored = storedOffset(node, commit);
+  if (stored?.offset !== commit.offset || stored.metadata === RESET_MARK) return false;
+  return node.options.ports.clock.wallNow() - stored.committedAt < REFRESH_MS;
+}
+
+async function store(node: GroupNode, offsets: readonly GroupOffset[], committedMetadata: string): Promise<Result> {
+  const groupId = offsets[0]?.group;
   if (groupId === undefined) return OK;
-  const topics = changed.map(({ topic, partition, offset }) => ({
+  const topics = offsets.map(({ topic, partition, offset }) => ({
     name: topic,
     topicId: '',
-    partitions: [
-      { partitionIndex: partition, committedOffset: offset, committedLeaderEpoch: -1, committedMetadata: '' },
-    ],
+    partitions: [{ partitionIndex: partition, committedOffset: offset, committedLeaderEpoch: -1, committedMetadata }],
   }));
   const member = { generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null };
   const request = { groupId, ...member, retentionTimeMs: -1, topics };
@@ -74,32 +96,46 @@ async function commitHere(node: GroupNode, offsets: readonly GroupOffset[]): Pro
   return failed === undefined ? OK : errorOf(failed.errorCode, groupId);
 }
 
-async function fetchHere(node: GroupNode, { group, topic, partition }: GroupQueue): Promise<Result<number | null>> {
+async function commitHere(node: GroupNode, commits: readonly Commit[]): Promise<Result<Refusals>> {
+  const refusals = commits.map((commit) => {
+    const reset = pendingReset(node, commit);
+    return reset?.id === commit.reset ? null : reset;
+  });
+  const changed = commits.filter((commit, index) => refusals[index] === null && !isCurrent(node, commit));
+  const stored = await store(node, changed, '');
+  return stored.kind === 'error' ? stored : ok(refusals.some((reset) => reset !== null) ? refusals : null);
+}
+
+async function fetchHere(node: GroupNode, queue: GroupQueue): Promise<Result<Reset | number | null>> {
+  const { group, topic, partition } = queue;
   const topics = [{ name: topic, partitionIndexes: [partition] }];
   const request = { groupId: group, topics, groups: [], requireStable: false };
+  const reset = pendingReset(node, queue);
   const response = await offsetFetch(node.coordinators.groups, request, CONTEXT);
   const fetched = response.topics?.[0]?.partitions?.[0];
   const errorCode = response.errorCode || fetched?.errorCode || 0;
   if (errorCode !== 0) return errorOf(errorCode, group);
-  return ok(fetched === undefined || fetched.committedOffset < 0 ? null : fetched.committedOffset);
+  return ok(fetched === undefined || fetched.committedOffset < 0 ? null : (reset ?? fetched.committedOffset));
 }
 
 export class GroupOffsets {
   readonly #node: GroupNode;
   readonly #log: Pick<LogSink, 'log'>;
-  readonly #commit: CoordinatorCall<readonly GroupOffset[], null>;
-  readonly #fetch: CoordinatorCall<GroupQueue, number | null>;
+  readonly #commit: CoordinatorCall<readonly Commit[], Refusals>;
+  readonly #reset: CoordinatorCall<readonly GroupOffset[], null>;
+  readonly #fetch: CoordinatorCall<GroupQueue, Reset | number | null>;
   readonly #pending = new Map<string, Pending>();
 
   constructor(node: GroupNode) {
     this.#node = node;
     this.#log = limitedLog(node.options.ports.log, node.options.ports.clock);
     this.#commit = defineCoordinatorCall(node, 'commit', (_partition, offsets) => commitHere(node, offsets));
+    this.#reset = defineCoordinatorCall(node, 'reset', (_partition, offsets) => store(node, offsets, RESET_MARK));
     this.#fetch = defineCoordinatorCall(node, 'committed', (_partition, queue) => fetchHere(node, queue));
   }
 
-  /** Commits it within a second, unless its topic is deleted first. */
-  note(offset: GroupOffset, topicId: string): void {
+  /** Commits it within a second, unless its topic is deleted first, or the consumer has yet to follow a reset. */
+  note(offset: GroupOffset, topicId: string, cursor: ResetCursor | null): void {
     const { group, topic, partition } = offset;
     const pending = this.#pending.get(group) ?? {
       offsets: new Map(),
@@ -108,7 +144,9 @@ export class GroupOffsets {
       isQueued: false,
     };
     this.#pending.set(group, pending);
-    pending.offsets.set(`${topic}/${partition}`, { offset, topicId });
+    const reset = cursor?.followed;
+    const commit = reset === undefined ? offset : { ...offset, reset };
+    pending.offsets.set(`${topic}/${partition}`, { commit, topicId, cursor });
     pending.timer ??= this.#node.options.ports.clock.setTimer(COLLECT_MS, () => void this.flush(group));
   }
 
@@ -124,9 +162,18 @@ export class GroupOffsets {
   }
 
   /** Null if the group has committed none. */
-  async committed(queue: GroupQueue): Promise<Result<number | null>> {
+  async committed(queue: GroupQueue, cursor: ResetCursor): Promise<Result<number | null>> {
     await this.flush(queue.group);
-    return this.#fetch(queue.group, queue);
+    const fetched = await this.#fetch(queue.group, queue);
+    if (fetched.kind === 'error') return fetched;
+    const { value } = fetched;
+    cursor.onFetched(typeof value === 'number' ? null : value);
+    return ok(typeof value === 'number' ? value : (value?.offset ?? null));
+  }
+
+  /** Commits the offsets in one batch, and moves the group's running consumers there. Needs feature level 3. */
+  reset(group: string, offsets: readonly GroupOffset[]): Promise<Result> {
+    return this.#reset(group, offsets);
   }
 
   stop(): void {
@@ -135,18 +182,18 @@ export class GroupOffsets {
 
   async #write(group: string, pending: Pending): Promise<Result> {
     const { topicsById } = this.#node.image();
-    const offsets = [...pending.offsets.values()].flatMap(({ offset, topicId }) =>
-      topicsById.has(topicId) ? offset : [],
-    );
+    const noted = [...pending.offsets.values()].filter(({ topicId }) => topicsById.has(topicId));
+    const commits = noted.map(({ commit }) => commit);
     pending.offsets.clear();
     pending.timer?.cancel();
     pending.timer = null;
     pending.isQueued = false;
-    const result = await this.#commit(group, offsets);
+    const result = await this.#commit(group, commits);
     // Most commits are one-way requests or part of a pull, so the client cannot be told.
     if (result.kind === 'error')
       this.#log.log('warn', 'RocketMQ offset commit failed', { group, reason: result.message });
+    else for (const [index, reset] of result.value?.entries() ?? []) if (reset) noted[index]?.cursor?.onRefused(reset);
     if (pending.offsets.size === 0) this.#pending.delete(group);
-    return result;
+    return result.kind === 'error' ? result : OK;
   }
 }

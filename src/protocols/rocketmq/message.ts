@@ -32,6 +32,7 @@ export const PROPERTY = {
   replyTo: 'REPLY_TO_CLIENT',
   replyTimeout: 'TTL',
   cluster: 'CLUSTER',
+  region: 'MSG_REGION',
   wait: 'WAIT',
   delayLevel: 'DELAY',
   deliverAt: 'TIMER_DELIVER_MS',

@@ -8,6 +8,10 @@ export const CLUSTER_NAME = 'flotilla';
 /** Producers use the route of this topic for one that does not exist yet. */
 export const DEFAULT_TOPIC = 'TBW102';
 export const REPLY_TOPIC = `${CLUSTER_NAME}_REPLY_TOPIC`;
+/** Clients with message trace switched on send to it. */
+export const TRACE_TOPIC = 'RMQ_SYS_TRACE_TOPIC';
+/** RocketMQ's default. Clients trace nothing without a region. */
+export const REGION = 'DefaultRegion';
 
 const RETRY_PREFIX = '%RETRY%';
 const DEAD_LETTER_PREFIX = '%DLQ%';
@@ -38,6 +42,11 @@ export function deadLetterTopicOf(group: string): string {
 
 export function isRetryTopic(name: string): boolean {
   return name.startsWith(RETRY_PREFIX);
+}
+
+/** It has a route with one queue before its first message creates it. */
+export function isCreatedOnUse(name: string): boolean {
+  return isRetryTopic(name) || name === TRACE_TOPIC;
 }
 
 /** By its Flotilla name. */

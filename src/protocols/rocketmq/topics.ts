@@ -3,6 +3,7 @@
  * lets groups lease their messages as well as pull them.
  *
  * A group's retry and dead-letter topics belong to the group: READ on the group allows reading, writing and creating them.
+ * WRITE on the trace topic allows creating it.
  */
 import { delayTopicOf } from '../../cluster/controller/index.ts';
 import { HALF_TOPIC_PREFIX, QUEUE_MODE } from '../../cluster/metadata/index.ts';
@@ -12,7 +13,16 @@ import type { QueueError, Result, TopicCommand } from '../../queue/service/index
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Operation } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
-import { DEFAULT_TOPIC, groupOfTopic, invalidGroup, invalidTopic, nameOf, REPLY_TOPIC, topicOf } from './names.ts';
+import {
+  DEFAULT_TOPIC,
+  groupOfTopic,
+  invalidGroup,
+  invalidTopic,
+  nameOf,
+  REPLY_TOPIC,
+  topicOf,
+  TRACE_TOPIC,
+} from './names.ts';
 import type { RocketServer } from './server.ts';
 
 /** A message id has 12 bits for the queue. */
@@ -26,6 +36,8 @@ const GROUP_TOPICS_MAX = 2000;
 const RECORD_OVERHEAD_BYTES = 256 << 10;
 /** Publishes stop when the disk has no room for two more segments, so the usual 1 GiB would be wasteful. */
 const SEGMENT_BYTES = 128 << 20;
+/** RocketMQ keeps traces for 3 days. Nobody consumes them, so their size is limited too. */
+const TRACE_CONFIGS = { 'retention.ms': String(72 * 3_600_000), 'retention.bytes': String(1 << 30) };
 
 export function halfTopicOf(node: NodeServices, group: string): Topic | undefined {
   return node.image().topicsByName.get(HALF_TOPIC_PREFIX + topicOf(group));
@@ -68,19 +80,24 @@ export class Topics {
   }
 
   /** Audits nothing, and the topic need not exist. */
-  allows(operation: 'read' | 'write', name: string): boolean {
+  allows(operation: 'read' | 'write' | 'describe', name: string): boolean {
     return (
       invalidTopic(name) === null && (this.#isOwnGroups(name) || this.access.allows(operation, 'topic', topicOf(name)))
     );
   }
 
-  /** Like `find`, but creates a missing topic if `auto.create.topics.enable` is set, or if it belongs to a group. */
+  /** Audits nothing. False for a group that RocketMQ clients cannot name. */
+  allowsGroup(operation: Operation, group: string): boolean {
+    return invalidGroup(group) === null && this.access.allows(operation, 'group', group);
+  }
+
+  /** Like `find`, but creates a missing topic if `auto.create.topics.enable` is set, or if it is for a group or for traces. */
   async ensure(name: string, operation: Operation, queues: number): Promise<Result<Topic>> {
     const found = this.find(name, operation);
-    const isGroups = groupOfTopic(name) !== null;
+    const isSystem = groupOfTopic(name) !== null || name === TRACE_TOPIC;
     if (found.kind === 'ok' || found.code !== 'not-found') return found;
-    if (!isGroups && !this.#node.options.config.autoCreateTopics) return found;
-    const creating = this.#creating.get(name) ?? this.#create(name, isGroups ? 1 : queues);
+    if (!isSystem && !this.#node.options.config.autoCreateTopics) return found;
+    const creating = this.#creating.get(name) ?? this.#create(name, isSystem ? 1 : queues);
     this.#creating.set(name, creating);
     const created = await creating;
     this.#creating.delete(name);
@@ -123,18 +140,20 @@ export class Topics {
     return deleted.kind === 'ok' && delays !== null ? this.#node.queues.internal.delete(delays.name) : deleted;
   }
 
-  /** Sets group configs. The caller has authorized that. */
+  /** Sets group configs, and deletes those whose value is null. The caller has authorized that. */
   async configureGroup(
     groupId: string,
-    configs: readonly { readonly key: string; readonly value: string }[],
+    configs: readonly { readonly key: string; readonly value: string | null }[],
   ): Promise<Result> {
-    const changes = configs.map(({ key, value }) => ({ key, value, operation: 'set' as const }));
+    const changes = configs.map(
+      ({ key, value }) => ({ key, value, operation: value === null ? 'delete' : 'set' }) as const,
+    );
     const resources = [{ resource: { kind: 'group', groupId }, replaceAll: false, changes }] as const;
     const isSet = ({ key, value }: (typeof changes)[number]): boolean =>
-      this.#node.image().groupConfigs.get(groupId)?.get(key) === value;
+      (this.#node.image().groupConfigs.get(groupId)?.get(key) ?? null) === value;
     return await this.#change(
       { kind: 'alter-configs', resources, validateOnly: false },
-      `set ${configs.map(({ key, value }) => `${key} of group ${groupId} to ${value}`).join('; ')}`,
+      `set ${configs.map(({ key, value }) => `${key} of group ${groupId} to ${value ?? 'its default'}`).join('; ')}`,
       () => changes.every(isSet),
     );
   }
@@ -144,6 +163,10 @@ export class Topics {
     return [...this.#node.image().topicsByName.keys()]
       .flatMap((topic) => (this.access.allows('describe', 'topic', topic) ? (nameOf(topic) ?? []) : []))
       .sort();
+  }
+
+  audit(change: string): void {
+    this.#node.security.audit.change(this.#caller, this.#request, { change });
   }
 
   #isOwnGroups(name: string): boolean {
@@ -170,15 +193,15 @@ export class Topics {
   async #create(name: string, partitions: number): Promise<Result> {
     const topic = topicOf(name);
     if (name === DEFAULT_TOPIC || name === REPLY_TOPIC) return queueError('invalid', `topic ${name} is reserved`);
-    if (
-      !(partitions === 1 && this.#isOwnGroups(name) && this.#hasRoomForGroupTopic()) &&
-      this.access.deniesTopicCreation(topic)
-    )
+    const isTrace = name === TRACE_TOPIC;
+    const isImplied = isTrace ? this.allows('write', name) : this.#isOwnGroups(name) && this.#hasRoomForGroupTopic();
+    if (!(partitions === 1 && isImplied) && this.access.deniesTopicCreation(topic))
       return queueError('denied', `not authorized to create topic ${name}`);
     const configs = Object.entries({
       [QUEUE_MODE]: 'subscriptions',
       'max.message.bytes': String(this.#messageBytesMax + RECORD_OVERHEAD_BYTES),
       'segment.bytes': String(SEGMENT_BYTES),
+      ...(isTrace && TRACE_CONFIGS),
     }).map(([key, value]) => ({ key, value }));
     const topics = [{ name: topic, partitions, replicationFactor: null, assignments: null, configs, internal: false }];
     return await this.#change({ kind: 'create-topics', topics, validateOnly: false }, `create topic ${topic}`, () =>
@@ -190,7 +213,7 @@ export class Topics {
     const node = this.#node;
     const context = { commands: node.commands(), untilApplied: node.untilApplied.bind(node) };
     const changed = await changeTopic(context, command, isApplied);
-    if (changed.kind === 'ok' && changed.value) node.security.audit.change(this.#caller, this.#request, { change });
+    if (changed.kind === 'ok' && changed.value) this.audit(change);
     return changed.kind === 'ok' ? OK : changed;
   }
 }

@@ -13,9 +13,13 @@ import type { LeaderCall, LeaderCalls, LeaderHandler, QueueError, Result, Stored
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
 import { readPage } from './pages.ts';
+import { LeaderStatistics } from './statistics.ts';
+import type { Progress, ProgressRequest, RecentTraffic } from './statistics.ts';
 
 export type { Pulled, PullRequest } from './leader-pull.ts';
+export { RollingCount } from './rolling-count.ts';
 export { SharedWaits } from './shared-waits.ts';
+export type { RecentTraffic } from './statistics.ts';
 
 /** How the protocol sees records. The leader applies it, so that skipped records never cross the network. */
 export interface LogFormat<Pull> {
@@ -52,6 +56,9 @@ export interface LogCalls<Pull = PullRequest> {
   readonly message: LeaderCall<number, StoredMessage | null>;
   /** The newest matches, oldest first. */
   readonly search: LeaderCall<KeySearch, readonly StoredMessage[]>;
+  /** Needs feature level 3, as does `stored`. */
+  readonly progress: LeaderCall<ProgressRequest, Progress>;
+  readonly stored: LeaderCall<null, RecentTraffic>;
   stop(): void;
 }
 
@@ -116,6 +123,7 @@ export function defineLogCalls<Pull extends PullRequest>(
   format: LogFormat<Pull>,
 ): LogCalls<Pull> {
   const pulls = new LeaderPull(clock);
+  const statistics = new LeaderStatistics(clock);
   const define = <Request, Response>(
     name: string,
     handler: LeaderHandler<Request, Response>,
@@ -127,14 +135,19 @@ export function defineLogCalls<Pull extends PullRequest>(
       ),
     );
   return {
-    pull: define('pull', (partition, request: Pull) => {
+    pull: define('pull', async (partition, request: Pull) => {
       const select = format.selector(request, partition.id.index);
-      return 'kind' in select ? Promise.resolve(select) : pulls.serve(partition, request, select);
+      const pulled = 'kind' in select ? select : await pulls.serve(partition, request, select);
+      if (pulled.kind === 'ok' && request.group !== undefined && request.max > 0)
+        statistics.onPulled(partition, request.group, pulled.value);
+      return pulled;
     }),
     extent: define('extent', (partition) => Promise.resolve(extentOf(partition))),
     atTime: define('at-time', atTime),
     message: define('message', (partition, id: number) => message(partition, id, format)),
     search: define('search', (partition, request: KeySearch) => search(partition, request, format)),
+    progress: define('progress', (partition, request: ProgressRequest) => statistics.progress(partition, request)),
+    stored: define('stored', (partition) => statistics.stored(partition)),
     stop: () => pulls.stop(),
   };
 }

@@ -13,6 +13,8 @@ import type { Page } from './pages.ts';
 const PAGES_MAX = 8;
 
 export interface PullRequest {
+  /** For statistics. */
+  readonly group?: string;
   readonly offset: number;
   /** 0: only waits. The status is `no-match` once there is something to read. */
   readonly max: number;

@@ -4,7 +4,7 @@ import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Source, StartPosition } from '../../../queue/service/index.ts';
 import { reportIgnored } from '../ignored.ts';
-import { deadLetterTopicOf } from '../names.ts';
+import { deadLetterTopicOf, topicOf } from '../names.ts';
 import { Code, isRefusal, refusal, refusalOf } from './api.ts';
 import type { Refusal } from './api.ts';
 import { REQUEST_NAME } from './client.ts';
@@ -46,9 +46,11 @@ export function reportGroupConfigs({ node }: Client, { topic, source, group }: C
       reportIgnored(node, key, `group ${group} on queue ${topic.name}`, "the queue's own config applies to all groups");
 }
 
+/** `mqadmin deleteSubGroup` deletes `%DLQ%group` and can leave the subscription that names it. */
 function hasDeadLetterTopic(image: MetadataImage, topic: Topic | undefined, group: string): boolean {
   const scopes = [topic && subscriptionConfigs(topic, group), image.groupConfigs.get(group), topic?.configs];
-  return scopes.some((configs) => configs?.has(DEAD_LETTER_TOPIC));
+  const target = scopes.find((configs) => configs?.has(DEAD_LETTER_TOPIC))?.get(DEAD_LETTER_TOPIC);
+  return target !== undefined && (image.topicsByName.has(target) || target !== topicOf(deadLetterTopicOf(group)));
 }
 
 /** Makes `%DLQ%group` the dead-letter topic of the subscription, unless it has one. Null if there is nothing to do. */

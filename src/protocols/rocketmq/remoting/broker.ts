@@ -1,6 +1,12 @@
 /** What the remoting connections of one node share: its address, and the services behind the request handlers. */
 import type { ProtocolConfig } from '../../../config/index.ts';
-import { GroupMembers, GroupOffsets, Replies, UserMemory } from '../../../coordinators/pull-groups/index.ts';
+import {
+  GroupAdmin,
+  GroupMembers,
+  GroupOffsets,
+  Replies,
+  UserMemory,
+} from '../../../coordinators/pull-groups/index.ts';
 import { formatAddress, limitedLog } from '../../../platform/ports/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
 import { defineLogCalls, SharedWaits } from '../../../queue/pull/index.ts';
@@ -8,6 +14,7 @@ import type { ReadTurns } from '../../../server/index.ts';
 import type { LogCalls } from '../../../queue/pull/index.ts';
 import type { NodeServices } from '../../index.ts';
 import { RocketServer } from '../server.ts';
+import { BrokerStatus } from './broker-status.ts';
 import { logFormat } from './log-format.ts';
 import type { Pull } from './log-format.ts';
 import { MessageEncoder } from './message-codec.ts';
@@ -27,7 +34,9 @@ export class Broker extends RocketServer {
   readonly turns: ReadTurns;
   readonly offsets: GroupOffsets;
   readonly groups: GroupMembers;
+  readonly admin: GroupAdmin;
   readonly replies: Replies;
+  readonly status: BrokerStatus;
 
   constructor(node: NodeServices, config: ProtocolConfig) {
     super(node);
@@ -39,7 +48,9 @@ export class Broker extends RocketServer {
     this.turns = node.clients.turns;
     this.offsets = new GroupOffsets(node);
     this.groups = new GroupMembers(node, memory);
+    this.admin = new GroupAdmin(node, this.groups, this.offsets);
     this.replies = new Replies(node, memory);
+    this.status = new BrokerStatus(node);
   }
 
   stop(): void {

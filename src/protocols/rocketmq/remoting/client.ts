@@ -37,7 +37,7 @@ export class Client extends RocketClient implements GroupClient, Producer, Reade
     });
     this.#broker = broker;
     this.principal = connection.login.caller.principal;
-    this.positions = new PullPositions(connection);
+    this.positions = new PullPositions(connection, () => this.#wakePulls());
     this.notify = notify;
     this.#unwatch = this.node.security.watchUsers(() => this.#onAccessChanged());
   }
@@ -50,7 +50,7 @@ export class Client extends RocketClient implements GroupClient, Producer, Reade
     return !this.connection.isCongested && this.admission.mayDeliver();
   }
 
-  /** Waits for a `SharedWaits.watch`, at most until the ACLs change or the connection closes. */
+  /** Waits for a `SharedWaits.watch`, at most until the ACLs change, an offset is reset or the connection closes. */
   park(key: string, poll: () => Promise<boolean>, timeoutMs: number): Promise<void> {
     if (timeoutMs <= 0 || this.isClosed) return Promise.resolve();
     return new Promise((resolve) => {
@@ -92,11 +92,15 @@ export class Client extends RocketClient implements GroupClient, Producer, Reade
       void offsets.flush(group);
       this.leave(group);
     }
-    for (const wake of this.#parked) wake();
+    this.#wakePulls();
   }
 
   #onAccessChanged(): void {
     for (const group of this.consumerIds.keys()) if (!this.access.allows('read', 'group', group)) this.leave(group);
+    this.#wakePulls();
+  }
+
+  #wakePulls(): void {
     for (const wake of this.#parked) wake();
   }
 }

@@ -8,6 +8,7 @@ export const REQUEST = {
   queryOffset: 14,
   updateOffset: 15,
   createTopic: 17,
+  brokerStatus: 28,
   searchOffset: 29,
   maxOffset: 30,
   minOffset: 31,
@@ -23,17 +24,28 @@ export const REQUEST = {
   lock: 41,
   unlock: 42,
   checkFilter: 46,
+  deleteKeyValue: 102,
   route: 105,
   clusterInfo: 106,
   createGroup: 200,
+  listGroups: 201,
+  topicStatus: 202,
+  groupConnections: 203,
   topicList: 206,
+  deleteGroup: 207,
+  groupProgress: 208,
   deleteTopic: 215,
   deleteRoute: 216,
+  resetOffsets: 222,
+  groupsOfTopic: 300,
   sendCompact: 310,
+  trafficStatistics: 315,
   sendBatch: 320,
   reply: 324,
   replyCompact: 325,
   pushReply: 326,
+  topicConfig: 351,
+  groupConfig: 352,
   litePull: 361,
 } as const;
 
@@ -52,7 +64,9 @@ export const RESPONSE = {
   queryNotFound: 22,
   subscriptionParseFailed: 23,
   subscriptionNotExist: 24,
+  groupNotExist: 26,
   invalidParameter: 29,
+  consumerNotOnline: 206,
 } as const;
 
 export interface Response {
@@ -92,11 +106,11 @@ export function jsonResponse(value: unknown): Response {
 const FEATURES: readonly (readonly [name: string, codes: readonly number[]])[] = [
   ['pop consumption', [400, 401, 200_050, 200_051, 200_052, 200_053, 200_054, 200_055, 200_151]],
   ['recalling a message', [370]],
-  ['resetting offsets through the broker', [220, 222]],
-  ['the name server key-value store', [100, 101, 102, 219]],
-  ['broker statistics and configuration', [25, 26, 28, 202, 208, 315, 317]],
-  ['listing, deleting and bulk creation of groups', [201, 207, 225, 352]],
-  ['inspecting clients', [203, 204, 307, 309]],
+  ['the name server key-value store', [100, 101, 219]],
+  ['broker configuration', [25, 26]],
+  ['the progress of all groups in one request', [317]],
+  ['bulk creation of groups', [225]],
+  ['inspecting clients', [204, 307, 309]],
   ['managing users and ACLs', [50, 51, 52, 53, 54, 3001, 3002, 3003, 3004, 3005, 3006, 3007, 3008, 3009, 3010]],
 ];
 

@@ -15,14 +15,16 @@ export const HEADER_BYTES_MAX = 256 << 10;
 export const FLAG = { response: 1, oneWay: 2 } as const;
 
 /** 5.0.0 in RocketMQ's numbering. Clients send SQL filters only to a broker that reports at least 4.1. */
-const VERSION = 413;
-const LANGUAGE_GO = 9;
+export const VERSION = 413;
+/** By their codes in a binary header. */
+const LANGUAGES = 'JAVA CPP DOTNET PYTHON DELPHI ERLANG RUBY OTHER HTTP GO PHP OMS RUST'.split(' ');
 const PREFIX_BYTES = 8;
 const BINARY_FIXED_BYTES = 21;
 
 export interface Header {
   readonly isBinary: boolean;
-  readonly isFromGo: boolean;
+  /** One of RocketMQ's names, such as `JAVA`. */
+  readonly language: string;
   readonly code: number;
   readonly version: number;
   readonly opaque: number;
@@ -58,10 +60,10 @@ function jsonHeader(bytes: Buffer): Header | string {
     else if (typeof value !== 'string') return 'the values of extFields must be strings';
   }
   const remark = textOf(parsed['remark']);
-  const isFromGo = parsed['language'] === 'GO';
+  const language = LANGUAGES[LANGUAGES.indexOf(textOf(parsed['language']))] ?? 'OTHER';
   return {
     isBinary: false,
-    isFromGo,
+    language,
     code,
     version,
     opaque,
@@ -91,8 +93,8 @@ function binaryHeader(bytes: Buffer): Header | string {
   }
   const [code, version] = [bytes.readInt16BE(0), bytes.readInt16BE(3)];
   const [opaque, flag] = [bytes.readInt32BE(5), bytes.readInt32BE(9)];
-  const isFromGo = bytes[2] === LANGUAGE_GO;
-  return { isBinary: true, isFromGo, code, version, opaque, flag, remark, fields, bytes: bytes.length };
+  const language = LANGUAGES[bytes.readUInt8(2)] ?? 'OTHER';
+  return { isBinary: true, language, code, version, opaque, flag, remark, fields, bytes: bytes.length };
 }
 
 /** Decodes a header only once its frame is complete, so that an unfinished frame takes no more memory than its bytes. */

@@ -9,7 +9,9 @@ import { DELAY_LEVELS_MS } from '../../../message/index.ts';
 import { OK } from '../../../queue/service/index.ts';
 import type { Result } from '../../../queue/service/index.ts';
 import { durationsOf } from '../../../cluster/metadata/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { reportIgnored } from '../ignored.ts';
+import { deadLetterTopicOf, topicOf } from '../names.ts';
 import type { NodeServices } from '../../index.ts';
 import type { Client } from './client.ts';
 import { isObject } from './json.ts';
@@ -19,6 +21,9 @@ import type { JsonObject } from './json.ts';
 const SKIPPED_STEPS = 2;
 /** RocketMQ's exponent stops growing here. */
 const EXPONENT_MAX = 32;
+const ROCKETMQ_GROUP = 'rocketmq.group';
+const DEAD_LETTER_TOPIC = 'queue.dead.letter.topic';
+const RETRIES_MAX = 2 ** 31 - 1;
 const NO_EFFECT = 'it has no effect';
 
 interface Mapped {
@@ -27,6 +32,8 @@ interface Mapped {
   /** Null if the value is invalid. */
   readonly convert: (value: unknown) => string | null;
   readonly expected: string;
+  /** The inverse of `convert`. Null if RocketMQ has no such value. */
+  readonly show: (config: string) => unknown;
 }
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
@@ -53,6 +60,7 @@ const MAPPED: ReadonlyMap<string, Mapped> = new Map<string, Mapped>([
       fallback: 'none',
       convert: (value) => (typeof value === 'boolean' ? (value ? 'key' : 'none') : null),
       expected: 'true or false',
+      show: (order) => order !== 'none',
     },
   ],
   [
@@ -60,8 +68,9 @@ const MAPPED: ReadonlyMap<string, Mapped> = new Map<string, Mapped>([
     {
       key: 'queue.delivery.limit',
       fallback: '17',
-      convert: (value) => (isCount(value) ? String(value >= 2 ** 31 - 1 ? -1 : value + 1) : null),
+      convert: (value) => (isCount(value) ? String(value >= RETRIES_MAX ? -1 : value + 1) : null),
       expected: 'a number of at least 0',
+      show: (limit) => (Number(limit) < 0 ? RETRIES_MAX : Math.min(Math.max(0, Number(limit) - 1), RETRIES_MAX)),
     },
   ],
   [
@@ -75,6 +84,11 @@ const MAPPED: ReadonlyMap<string, Mapped> = new Map<string, Mapped>([
         return text !== null && durationsOf(text) !== null ? text : null;
       },
       expected: 'a policy of 1 to 100 delays of up to 365 days',
+      show: (schedule) => {
+        const steps = durationsOf(schedule);
+        const next = steps && [...DELAY_LEVELS_MS.slice(0, SKIPPED_STEPS), ...(steps.length > 0 ? steps : [0])];
+        return next && { type: 'CUSTOMIZED', customizedRetryPolicy: { next } };
+      },
     },
   ],
 ]);
@@ -127,13 +141,39 @@ function planOf(settings: JsonObject, configs: ReadonlyMap<string, string> | und
   return plan;
 }
 
+/** The group's configs that RocketMQ's requests set. */
+export function ownConfigKeys(group: string, configs: ReadonlyMap<string, string> | undefined): readonly string[] {
+  const keys = [...MAPPED.values()].map(({ key }) => key).filter((key) => configs?.has(key));
+  if (configs?.get(ROCKETMQ_GROUP)?.toLowerCase() === 'true') keys.push(ROCKETMQ_GROUP);
+  return configs?.get(DEAD_LETTER_TOPIC) === topicOf(deadLetterTopicOf(group)) ? [...keys, DEAD_LETTER_TOPIC] : keys;
+}
+
+/** What applies to the group. A config that RocketMQ's fields cannot express is shown as an attribute. */
+export function settingsOf(groupName: string, configs: ReadonlyMap<string, string> | undefined): JsonObject {
+  const settings: Record<string, unknown> = { groupName, consumeFromMinEnable: true };
+  const attributes: Record<string, string> = {};
+  for (const [field, [value]] of FIXED) if (value !== '[]') settings[field] = JSON.parse(value);
+  for (const [field, { key, fallback, show }] of MAPPED) {
+    const config = configs?.get(key) ?? fallback;
+    const shown = show(config);
+    if (shown === null) attributes[key] = config;
+    else settings[field] = shown;
+  }
+  return { ...settings, attributes };
+}
+
 export async function applyGroupSettings(
   node: NodeServices,
   client: Client,
   group: string,
   settings: JsonObject,
 ): Promise<Result> {
-  const { changes, ignored } = planOf(settings, node.image().groupConfigs.get(group));
+  const { groupConfigs, featureLevel } = node.image();
+  const { changes, ignored } = planOf(settings, groupConfigs.get(group));
+  // A group with only default settings would leave no trace for `getConsumerConfig`.
+  const isUnknown = changes.length + ownConfigKeys(group, groupConfigs.get(group)).length === 0;
+  if (isUnknown && featureLevel >= FeatureLevel.V3 && client.topics.allowsGroup('alter-configs', group))
+    changes.push({ field: 'groupName', key: ROCKETMQ_GROUP, value: 'true' });
   const isAllowed = changes.length === 0 || !client.access.denies('alter-configs', 'group', group);
   if (!isAllowed)
     for (const { field } of changes) ignored.push([field, 'it needs the alter-configs permission on the group']);

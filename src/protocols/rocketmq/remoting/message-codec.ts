@@ -11,7 +11,7 @@
 import { loadCrc32 } from '../../../../storage/compression/index.ts';
 import { PROPERTIES_BYTES_MAX, PROPERTY } from '../message.ts';
 import type { RocketMessage } from '../message.ts';
-import { CLUSTER_NAME, groupOfTopic } from '../names.ts';
+import { CLUSTER_NAME, groupOfTopic, REGION } from '../names.ts';
 import { encodeAddress, writeLocation } from './message-id.ts';
 
 export const BATCH_MESSAGES_MAX = 32_768;
@@ -23,6 +23,9 @@ const BODY_AT = 88;
 const WORD = 2 ** 32;
 /** Clients derive the topic of a reply from it. */
 const CLUSTER_PROPERTY = `${PROPERTY.cluster}\u0001${CLUSTER_NAME}\u0002`;
+/** Java consumers trace only the messages that have it. It is added if there is room. */
+const REGION_PROPERTY = `${PROPERTY.region}\u0001${REGION}\u0002`;
+const BROKER_PROPERTIES = REGION_PROPERTY + CLUSTER_PROPERTY;
 
 /** As in RocketMQ, a property without a name or a value is left out. */
 export function parseProperties(text: string): Map<string, string> {
@@ -43,7 +46,10 @@ function formatProperties(properties: RocketMessage['properties']): string {
   let text = '';
   for (const [name, value] of properties) text += `${name}\u0001${value}\u0002`;
   let room = PROPERTIES_BYTES_MAX - CLUSTER_PROPERTY.length;
-  if (text.length * 3 <= room || Buffer.byteLength(text) <= room) return text + CLUSTER_PROPERTY;
+  const bytes = text.length * 3 <= room - REGION_PROPERTY.length ? 0 : Buffer.byteLength(text);
+  const hasRegion = properties.has(PROPERTY.region);
+  if (!hasRegion && bytes <= room - REGION_PROPERTY.length) return text + BROKER_PROPERTIES;
+  if (bytes <= room) return text + CLUSTER_PROPERTY;
   const entries = [...properties].map(([name, value]) => `${name}\u0001${value}\u0002`);
   const kept = entries.sort((a, b) => a.length - b.length).filter((entry) => (room -= Buffer.byteLength(entry)) >= 0);
   return kept.join('') + CLUSTER_PROPERTY;

@@ -4,6 +4,7 @@
  * It notices that a topic was deleted and created again under a consumer. Clients know a topic only by name, so they would go on at
  * their old offsets and skip the new topic's first messages.
  */
+import { ResetCursor } from '../../../coordinators/pull-groups/index.ts';
 import type { ClientConnection, ConsumerInfo } from '../../../server/index.ts';
 import { nameOf } from '../names.ts';
 
@@ -23,16 +24,19 @@ interface Position {
   /** Null until it has pulled. */
   next: number | null;
   committed: number | null;
+  readonly cursor: ResetCursor;
 }
 
 const keyOf = ({ group, topic, partition }: PulledQueue): string => `${group} ${topic.name} ${partition}`;
 
 export class PullPositions {
   readonly #connection: ClientConnection;
+  readonly #onReset: () => void;
   /** Oldest first. */
   readonly #positions = new Map<string, Position>();
 
-  constructor(connection: ClientConnection) {
+  constructor(connection: ClientConnection, onReset: () => void) {
+    this.#onReset = onReset;
     this.#connection = connection;
   }
 
@@ -46,7 +50,9 @@ export class PullPositions {
     const key = keyOf(queue);
     const known = this.#positions.get(key);
     const position =
-      known?.topicId === queue.topic.id ? known : { topicId: queue.topic.id, next: null, committed: null };
+      known?.topicId === queue.topic.id
+        ? known
+        : { topicId: queue.topic.id, next: null, committed: null, cursor: new ResetCursor(this.#onReset) };
     this.#positions.set(key, position);
     const fits = known !== undefined || (this.#positions.size <= QUEUES_MAX && this.#connection.retain(POSITION_BYTES));
     if (!fits) this.#positions.delete(this.#positions.keys().next().value ?? key);

@@ -12,7 +12,8 @@ const JSON_FACTOR = 24;
 
 export class Request {
   readonly code: number;
-  readonly isFromGo: boolean;
+  readonly language: string;
+  readonly version: number;
   readonly body: Buffer;
   fault: QueueError | null = null;
   /** The memory of what the handler has decoded from the body before its first wait. */
@@ -21,11 +22,16 @@ export class Request {
   isPublished = false;
   readonly #fields: Header['fields'];
 
-  constructor({ code, isFromGo, fields }: Header, body: Buffer) {
-    this.isFromGo = isFromGo;
+  constructor({ code, language, version, fields }: Header, body: Buffer) {
+    this.language = language;
+    this.version = version;
     this.code = code;
     this.#fields = fields;
     this.body = body;
+  }
+
+  get isFromGo(): boolean {
+    return this.language === 'GO';
   }
 
   /** Required unless it has a fallback. */

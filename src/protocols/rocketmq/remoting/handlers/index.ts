@@ -1,10 +1,14 @@
 /** The handler of each request code, and what its bytes count against. */
 import type { Handler } from '../client.ts';
 import { REQUEST } from '../codes.ts';
+import { adminHandler } from './admin-support.ts';
+import { createGroup, deleteGroup, groupConfig, listGroups } from './group-configs.ts';
+import { groupConnections, groupProgress, groupsOfTopic, resetOffsets } from './group-progress.ts';
 import { checkFilter, consumerList, heartbeat, lockQueues, unregister } from './membership.ts';
 import { pull, queryOffset, queueBound, searchByTime, updateOffset } from './pull.ts';
-import { clusterInfo, createGroup, createTopic, deleteRoute, deleteTopic, route, topicList } from './routes.ts';
+import { clusterInfo, createTopic, deleteFromNameServer, deleteTopic, route, topicList } from './routes.ts';
 import { endTransaction, reply, send } from './send.ts';
+import { brokerStatus, topicConfig, topicStatus, trafficStatistics } from './statistics.ts';
 import { queryMessage, sendBack, viewMessage } from './stored-messages.ts';
 
 export const HANDLERS: ReadonlyMap<number, readonly [handler: Handler, traffic?: 'produce' | 'consume']> = new Map([
@@ -36,6 +40,18 @@ export const HANDLERS: ReadonlyMap<number, readonly [handler: Handler, traffic?:
   [REQUEST.topicList, [topicList]],
   [REQUEST.createTopic, [createTopic]],
   [REQUEST.deleteTopic, [deleteTopic]],
-  [REQUEST.deleteRoute, [deleteRoute]],
+  [REQUEST.deleteRoute, [deleteFromNameServer]],
+  [REQUEST.deleteKeyValue, [deleteFromNameServer]],
   [REQUEST.createGroup, [createGroup]],
+  [REQUEST.groupConfig, [groupConfig]],
+  [REQUEST.topicConfig, [topicConfig]],
+  [REQUEST.brokerStatus, [brokerStatus]],
+  [REQUEST.topicStatus, [adminHandler(topicStatus), 'consume']],
+  [REQUEST.trafficStatistics, [adminHandler(trafficStatistics), 'consume']],
+  [REQUEST.groupProgress, [adminHandler(groupProgress), 'consume']],
+  [REQUEST.groupsOfTopic, [adminHandler(groupsOfTopic), 'consume']],
+  [REQUEST.groupConnections, [adminHandler(groupConnections), 'consume']],
+  [REQUEST.listGroups, [adminHandler(listGroups), 'consume']],
+  [REQUEST.resetOffsets, [adminHandler(resetOffsets), 'consume']],
+  [REQUEST.deleteGroup, [adminHandler(deleteGroup), 'consume']],
 ]);

@@ -1,5 +1,5 @@
 /** Heartbeats, the members of a consumer group, and the queue locks of orderly consumers. */
-import type { Subscription } from '../../../../coordinators/pull-groups/index.ts';
+import type { MemberDetails, Subscription } from '../../../../coordinators/pull-groups/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
 import type { QueueError } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
@@ -10,6 +10,7 @@ import type { Client, Handler } from '../client.ts';
 import { jsonResponse, REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
 import { isObject, objectsOf, textOf } from '../json.ts';
 import type { JsonObject } from '../json.ts';
+import type { Request } from '../request.ts';
 import { EVERYTHING } from '../subscription.ts';
 
 const GROUPS_MAX = 1000;
@@ -30,7 +31,27 @@ function subscriptionOf(data: JsonObject): Subscription {
   };
 }
 
-function joinConsumer(broker: Broker, client: Client, clientId: string, data: JsonObject): QueueError | null {
+/** Admin tools fail on a name that they do not know, so anything else becomes the first choice. */
+function choiceOf(value: unknown, first: string, ...others: readonly string[]): string {
+  const given = textOf(value).toUpperCase();
+  return others.find((choice) => choice === given) ?? first;
+}
+
+function detailsOf(client: Client, { language, version }: Request, clientId: string, data: JsonObject): MemberDetails {
+  const starts = ['CONSUME_FROM_FIRST_OFFSET', 'CONSUME_FROM_TIMESTAMP'];
+  return {
+    clientId,
+    address: client.connection.remote,
+    language,
+    version: Math.max(0, version),
+    consumeType: choiceOf(data['consumeType'], 'CONSUME_PASSIVELY', 'CONSUME_ACTIVELY'),
+    messageModel: choiceOf(data['messageModel'], 'CLUSTERING', 'BROADCASTING'),
+    consumeFromWhere: choiceOf(data['consumeFromWhere'], 'CONSUME_FROM_LAST_OFFSET', ...starts),
+  };
+}
+
+function joinConsumer(broker: Broker, client: Client, details: MemberDetails, data: JsonObject): QueueError | null {
+  const { clientId } = details;
   const group = textOf(data['groupName']);
   const denied = client.topics.deniedGroup(group);
   if (denied !== null) return denied;
@@ -43,7 +64,7 @@ function joinConsumer(broker: Broker, client: Client, clientId: string, data: Js
   const subscriptions = objectsOf(data['subscriptionDataSet'])
     .map(subscriptionOf)
     .filter(({ topic }) => client.topics.allows('read', topic));
-  const refusal = broker.groups.join(group, clientId, client, subscriptions);
+  const refusal = broker.groups.join(group, details, client, subscriptions);
   if (refusal === null) client.consumerIds.set(group, clientId);
   return refusal;
 }
@@ -62,7 +83,7 @@ export const heartbeat: Handler = (broker, client, request) => {
       broker.checkBacks.join(group, client);
   }
   const [refusal] = objectsOf(data['consumerDataSet']).flatMap(
-    (each) => joinConsumer(broker, client, clientId, each) ?? [],
+    (each) => joinConsumer(broker, client, detailsOf(client, request, clientId, each), each) ?? [],
   );
   return refusal === undefined ? SUCCESS : refusal;
 };

@@ -1,5 +1,6 @@
 /** Pulls, and the requests for the offsets of message queues and consumer groups. */
 import type { Topic } from '../../../../cluster/metadata/index.ts';
+import type { ResetCursor } from '../../../../coordinators/pull-groups/index.ts';
 import type { Pulled } from '../../../../queue/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { PartitionRef, QueueError, Result } from '../../../../queue/service/index.ts';
@@ -103,8 +104,10 @@ export const pull: Handler = async (broker, client, request) => {
   const isStale = client.positions.isStale({ group, topic, partition });
   const position = client.positions.update({ group, topic, partition });
   if (isStale && offset > 0) return pullResponse({ status: 'moved', next: 0, start: 0, end: 0, count: 0, body: null });
+  const { cursor } = position;
+  cursor.onPull(offset);
   if (committed >= 0 && !isStale)
-    broker.offsets.note({ group, topic: topic.name, partition, offset: committed }, topic.id);
+    broker.offsets.note({ group, topic: topic.name, partition, offset: committed }, topic.id, cursor);
   position.committed = committed >= 0 ? committed : (position.committed ?? offset);
   position.next = offset;
   const expression = await expressionOf(broker, client, request);
@@ -113,14 +116,21 @@ export const pull: Handler = async (broker, client, request) => {
   const filter = broker.filters.compile(expression);
   if (typeof filter === 'string') return { code: RESPONSE.subscriptionParseFailed, remark: filter };
   const envelope = { topic: name, topicNumber: topicNumberOf(topic), storeHost: broker.storeHost };
-  const asked = { envelope, expression, offset, max, bytesMax, waitMs };
-  const pulled = await pullUntil(broker, client, targetOf(queue.value), asked, () => {
+  const asked = { group, envelope, expression, offset, max, bytesMax, waitMs };
+  const pulled = await pullUntil(broker, client, targetOf(queue.value), asked, cursor, () => {
     const now = permitted();
     return now.kind === 'error' ? now : null;
   });
   if (pulled.kind === 'error') return pulled;
+  const resetTo = cursor.redirect();
+  if (resetTo !== null) {
+    position.next = position.committed = resetTo;
+    const moved = pullResponse({ ...pulled.value, status: 'moved', next: resetTo, body: null });
+    return { ...moved, remark: 'OFFSET_RESET' };
+  }
   position.next = pulled.value.next;
   client.connection.countDelivered(pulled.value.count);
+  broker.status.pulled.add(broker.clock.wallNow(), pulled.value.count);
   return pullResponse(pulled.value);
 };
 
@@ -130,6 +140,7 @@ async function pullUntil(
   client: Client,
   target: PartitionRef,
   request: Pull,
+  cursor: ResetCursor,
   denied: () => QueueError | null,
 ): Promise<Result<Pulled>> {
   const deadline = clock.now() + request.waitMs;
@@ -146,14 +157,16 @@ async function pullUntil(
         ? waited.value.status !== 'no-new' || waited.value.next !== offset
         : waited.code !== 'unavailable';
     };
-    await client.park(`${target.topicId}/${target.partition}/${offset}`, poll, deadline - clock.now());
+    if (!cursor.isDue)
+      await client.park(`${target.topicId}/${target.partition}/${offset}`, poll, deadline - clock.now());
     const read =
       denied() ??
       (await turns.run(client, BYTES_MAX, () => logs.pull(target, { ...request, offset, waitMs: 0 }, FAILOVER_MS)));
     const pulled = read.kind === 'error' ? read : (denied() ?? read);
     if (pulled.kind === 'error') return pulled;
     const { status, next, end } = pulled.value;
-    if (status === 'found' || status === 'moved' || (status === 'no-match' && next < end)) return pulled;
+    if (cursor.isDue || status === 'found' || status === 'moved' || (status === 'no-match' && next < end))
+      return pulled;
     hasSkipped ||= status === 'no-match';
     if (clock.now() >= deadline) return hasSkipped ? ok({ ...pulled.value, status: 'no-match' }) : pulled;
     from = next;
@@ -166,8 +179,8 @@ export const queryOffset: Handler = async (broker, client, request) => {
   if (queue.kind === 'error') return queue;
   if (queue.value === null) return numberResponse('offset', 0);
   const { topic, partition } = queue.value;
-  client.positions.update({ group, topic, partition });
-  const committed = await broker.offsets.committed({ group, topic: topic.name, partition });
+  const { cursor } = client.positions.update({ group, topic, partition });
+  const committed = await broker.offsets.committed({ group, topic: topic.name, partition }, cursor);
   if (committed.kind === 'error') return committed;
   if (committed.value !== null) return numberResponse('offset', committed.value);
   const extent = await broker.logs.extent(targetOf(queue.value), null);
@@ -186,10 +199,16 @@ export const updateOffset: Handler = async (broker, client, request) => {
   const { topic, partition } = queue.value;
   if (offset > 0 && client.positions.isStale({ group, topic, partition }))
     return queueError('conflict', 'commitOffset belongs to a deleted topic of this name: pull again first');
-  if (!client.positions.isStale({ group, topic, partition }))
-    client.positions.update({ group, topic, partition }).committed = offset;
-  broker.offsets.note({ group, topic: topic.name, partition, offset }, topic.id);
-  return await broker.offsets.flush(group);
+  const isStale = client.positions.isStale({ group, topic, partition });
+  const position = isStale ? null : client.positions.update({ group, topic, partition });
+  if (position !== null) position.committed = offset;
+  broker.offsets.note({ group, topic: topic.name, partition, offset }, topic.id, position?.cursor ?? null);
+  const flushed = await broker.offsets.flush(group);
+  // RocketMQ reports success too, and `mqadmin` relies on it.
+  const isIgnored = flushed.kind === 'ok' && position?.cursor.isBehind === true;
+  return isIgnored
+    ? { ...SUCCESS, remark: 'the offset has been reset: commits count again after the next pull' }
+    : flushed;
 };
 
 export const queueBound: Handler = async (broker, client, request) => {

@@ -4,23 +4,25 @@
  * A node names itself as the master of the one broker. Clients thus use a node that they could reach a moment ago, and move to
  * another one with their next route request if it fails.
  */
+import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { sleep } from '../../../../platform/ports/index.ts';
-import { queueError } from '../../../../queue/service/index.ts';
+import { ok, queueError } from '../../../../queue/service/index.ts';
 import { reportIgnored } from '../../ignored.ts';
-import { BROKER_NAME, CLUSTER_NAME, DEFAULT_TOPIC, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
+import { BROKER_NAME, CLUSTER_NAME, DEFAULT_TOPIC, isCreatedOnUse, REPLY_TOPIC, retryTopicOf } from '../../names.ts';
 import { DEFAULT_QUEUES } from '../../topics.ts';
 import type { Broker } from '../broker.ts';
 import type { Handler } from '../client.ts';
 import { jsonResponse, RESPONSE, SUCCESS } from '../codes.ts';
 import type { Response } from '../codes.ts';
-import { applyGroupSettings } from '../group-settings.ts';
-import { textOf } from '../json.ts';
 import type { Request } from '../request.ts';
+import { RESPONSE_BYTES } from './admin-support.ts';
+import { allGroups } from './group-configs.ts';
 
-const READ_WRITE = 6;
+export const READ_WRITE = 6;
 const INHERIT = 1;
 /** Longer than an election, and shorter than the clients' timeout of 3 s. */
 const CONTROLLER_WAIT_MS = 2000;
+const GROUPS_WAIT_MS = 2000;
 
 function brokerData({ address }: Broker): object {
   return { brokerAddrs: { 0: address }, brokerName: BROKER_NAME, cluster: CLUSTER_NAME };
@@ -49,8 +51,7 @@ export const route: Handler = async (broker, client, request) => {
     return routeOf(broker, DEFAULT_QUEUES, READ_WRITE | INHERIT);
   const topic = client.topics.find(name, 'describe');
   if (topic.kind === 'ok') return routeOf(broker, topic.value.partitions.length);
-  // A retry topic is created by the first failure. Its consumers wait for that in their pulls.
-  if (topic.code === 'not-found' && isRetryTopic(name)) return routeOf(broker, 1);
+  if (topic.code === 'not-found' && isCreatedOnUse(name)) return routeOf(broker, 1);
   return topic;
 };
 
@@ -60,7 +61,19 @@ export const clusterInfo: Handler = (broker) =>
     clusterAddrTable: { [CLUSTER_NAME]: [BROKER_NAME] },
   });
 
-export const topicList: Handler = (_broker, client) => jsonResponse({ topicList: client.topics.list() });
+/** Tools find the groups by their retry topics, so those are listed before they exist. */
+export const topicList: Handler = async (broker, client) => {
+  const hasLevel = broker.node.image().featureLevel >= FeatureLevel.V3;
+  const groups = hasLevel
+    ? await broker.turns.run(client, RESPONSE_BYTES, () => allGroups(broker, GROUPS_WAIT_MS))
+    : ok([]);
+  if (groups.kind === 'error')
+    broker.log.log('warn', 'RocketMQ topic list may lack retry topics', { reason: groups.message });
+  const retryTopics = (groups.kind === 'ok' ? groups.value : [])
+    .map(retryTopicOf)
+    .filter((name) => client.topics.allows('describe', name));
+  return jsonResponse({ topicList: [...new Set([...client.topics.list(), ...retryTopics])].sort() });
+};
 
 /** The attribute values that describe every topic, and what happens instead with any other. */
 const ATTRIBUTES: ReadonlyMap<string, readonly [value: string, effect: string]> = new Map([
@@ -108,15 +121,5 @@ export const deleteTopic: Handler = async (_broker, client, request) => {
   return request.fault ?? (await client.topics.delete(name));
 };
 
-/** Routes follow the topics, so there is nothing to delete. */
-export const deleteRoute: Handler = () => SUCCESS;
-
-export const createGroup: Handler = async ({ node }, client, request) => {
-  const settings = request.json();
-  const group = textOf(settings['groupName']);
-  const refusal = request.fault ?? client.topics.deniedGroup(group);
-  if (refusal !== null) return refusal;
-  if (settings['consumeEnable'] === false)
-    return { code: RESPONSE.notSupported, remark: 'Flotilla does not support consumeEnable=false: use ACLs' };
-  return await applyGroupSettings(node, client, group, settings);
-};
+/** Routes follow the topics, and the key-value store is always empty, so there is nothing to delete. */
+export const deleteFromNameServer: Handler = () => SUCCESS;

@@ -8,7 +8,7 @@ import type { BodyCompression } from '../../body-compression.ts';
 import { reportIgnored } from '../../ignored.ts';
 import { memoryOf, PROPERTY, toRecord } from '../../message.ts';
 import type { RocketMessage } from '../../message.ts';
-import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REPLY_TOPIC } from '../../names.ts';
+import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REGION, REPLY_TOPIC } from '../../names.ts';
 import { delayOf } from '../../delay.ts';
 import { DEFAULT_QUEUES, halfTopicOf } from '../../topics.ts';
 import type { Broker } from '../broker.ts';
@@ -85,7 +85,14 @@ function refused(error: QueueError): Outcome {
 }
 
 function sent(msgId: string, queueId: number, queueOffset: number, transactionId: string | undefined): Response {
-  const fields: Record<string, string> = { msgId, queueId: String(queueId), queueOffset: String(queueOffset) };
+  const fields: Record<string, string> = {
+    msgId,
+    queueId: String(queueId),
+    queueOffset: String(queueOffset),
+    MSG_REGION: REGION,
+    // Go producers trace nothing without it.
+    TRACE_ON: 'true',
+  };
   if (transactionId !== undefined) fields['transactionId'] = transactionId;
   return { code: RESPONSE.success, fields };
 }
@@ -171,6 +178,7 @@ async function store(
     else offsets.push(result.value.offset);
   }
   client.connection.countPublished(offsets.length);
+  broker.status.sent.add(broker.clock.wallNow(), offsets.length);
   if (failure !== null) {
     const stored =
       offsets.length === 0 ? '' : `; ${offsets.length} of the batch's ${messages.length} messages were stored`;
@@ -191,6 +199,7 @@ async function prepare(
   const id = invalidGroup(group) ?? (await client.prepare(group, topic, partition, message));
   if (id.kind === 'error') return refused(id);
   client.connection.countPublished();
+  broker.status.sent.add(broker.clock.wallNow(), 1);
   if (!client.isClosed) broker.checkBacks.join(group, client);
   const location = halfLocation(id.value);
   const msgId = messageIds(broker.storeHost, location, [location.offset]);
