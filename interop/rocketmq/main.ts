@@ -1,6 +1,6 @@
 /**
- * `npm run interop:rocketmq`: RocketMQ's Java and Go clients on Flotilla, compared with their recorded outcomes on RocketMQ.
- * All requests are signed. docs/rocketmq.md describes the server for `--record`.
+ * `npm run interop:rocketmq`: RocketMQ's clients and `mqadmin` on Flotilla, compared with their recorded outcomes on RocketMQ.
+ * All requests are signed. interop/README.md describes the server for `--record`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,6 +15,11 @@ const JAVA_DRIVERS = {
   'java-5.5-binary': () => javaProgram('5.5.0', 'Driver', ['-Drocketmq.serialize.type=ROCKETMQ']),
 };
 
+const TOOLS_DRIVERS = {
+  'mqadmin-4.9': () => javaProgram('4.9.8', 'Mqadmin'),
+  'mqadmin-5.5': () => javaProgram('5.5.0', 'Mqadmin'),
+};
+
 const JAVA_DIFFERENCES = {
   'timer of 30 days': { outcome: 'SEND_OK', reason: 'timers are not limited to 3 days' },
   'wrong secret key': { outcome: ['client error 10005', 0], reason: 'the name server checks signatures too' },
@@ -23,7 +28,7 @@ const JAVA_DIFFERENCES = {
 await runSuite({
   server: 'RocketMQ 5.5.0',
   outcomesFile: source('rocketmq-outcomes.json'),
-  drivers: { ...JAVA_DRIVERS, go: goProgram },
+  drivers: { ...JAVA_DRIVERS, go: goProgram, ...TOOLS_DRIVERS },
   differences: Object.fromEntries(
     Object.keys(JAVA_DRIVERS).flatMap((driver) =>
       Object.entries(JAVA_DIFFERENCES).map(([step, difference]) => [`${driver}/${step}`, difference]),

@@ -5,23 +5,26 @@ import { delimiter, join } from 'node:path';
 import { cache, once, succeed } from '../client.ts';
 
 const JAVA_SOURCES = ['Clients.java', 'Driver.java', 'Relay.java'];
+const TOOLS_SOURCES = ['Clients.java', 'Mqadmin.java'];
 const NEEDS_JAVA = '(apt-get install openjdk-17-jdk-headless maven)';
 
 export const source = (...names: readonly string[]): string => join(process.cwd(), 'interop', 'rocketmq', ...names);
 
 export function javaProgram(version: string, main: string, options: readonly string[] = []): readonly string[] {
-  const home = join(cache, `rocketmq-${version}`);
-  once(`rocketmq-client-${version}`, () =>
+  const isTools = main === 'Mqadmin';
+  const home = join(cache, `rocketmq-${isTools ? 'tools-' : ''}${version}`);
+  once(`rocketmq-${isTools ? 'tools' : 'client'}-${version}`, () =>
     succeed(
       `RocketMQ's jars cannot be fetched ${NEEDS_JAVA}`,
       'mvn',
       ...['-B', '-q', '-f', source('java', 'pom.xml'), `-Drocketmq.version=${version}`],
       ...(version.startsWith('4.') ? ['-Pacl'] : []),
+      ...(isTools ? ['-Ptools'] : []),
       'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies',
       ...[`-DoutputDirectory=${join(home, 'lib')}`, '-DincludeScope=runtime'],
     ),
   );
-  const files = JAVA_SOURCES.map((name) => source('java', name));
+  const files = (isTools ? TOOLS_SOURCES : JAVA_SOURCES).map((name) => source('java', name));
   const digest = files.reduce((hash, file) => hash.update(readFileSync(file)), createHash('sha256')).digest('hex');
   const classes = join(home, digest.slice(0, 16));
   const path = [classes, join(home, 'lib', '*')].join(delimiter);

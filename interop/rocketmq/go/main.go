@@ -20,6 +20,8 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 )
 
+const traceTopic = "RMQ_SYS_TRACE_TOPIC"
+
 var (
 	run         = strconv.FormatInt(time.Now().UnixMilli(), 36)
 	count       atomic.Int64
@@ -66,11 +68,15 @@ type handler func(*primitive.MessageExt, context.Context) consumer.ConsumeResult
 
 // consume starts a push consumer. A new topic takes RocketMQ's name server a moment.
 func consume(group, topic string, selector consumer.MessageSelector, handle handler, more ...consumer.Option) {
+	name := topic + run
+	if topic == traceTopic {
+		name = topic
+	}
 	for attempt := 0; ; attempt++ {
 		made := must(rocketmq.NewPushConsumer(append(more, consumer.WithNsResolver(nameServers()), consumer.WithGroupName(group+run),
 			consumer.WithInstance(instance()), consumer.WithCredentials(credentials),
 			consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))...))
-		check(made.Subscribe(topic+run, selector, func(ctx context.Context, got ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+		check(made.Subscribe(name, selector, func(ctx context.Context, got ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			return handle(got[0], ctx), nil
 		}))
 		if err := made.Start(); err == nil || attempt == 60 {
@@ -220,11 +226,27 @@ func outcome(step func() any) (value any) {
 	return step()
 }
 
+func trace() any {
+	config := &primitive.TraceConfig{Access: primitive.Local, Resolver: nameServers(), Credentials: credentials}
+	traced := must(rocketmq.NewProducer(append(producerOptions("traced"), producer.WithTrace(config))...))
+	check(traced.Start())
+	id := must(traced.SendSync(background, message("traced", "traced"))).MsgID
+	kinds := make(chan string, 100)
+	consume("traces", traceTopic, consumer.MessageSelector{}, func(got *primitive.MessageExt, _ context.Context) consumer.ConsumeResult {
+		if kind, _, _ := strings.Cut(body(got), "\x01"); strings.Contains(body(got), id) {
+			kinds <- kind
+		}
+		return consumer.ConsumeSuccess
+	})
+	return take(kinds, 1)
+}
+
 func main() {
 	rlog.SetLogLevel("fatal")
 	sender = newProducer()
 	steps := map[string]func() any{"round trip": roundTrip, "send modes": sendModes, "filters": filters, "delay level": delayLevel,
-		"retries and dead letters": retries, "orderly consumer": orderly, "transactions": transactions, "request-reply": requestReply}
+		"retries and dead letters": retries, "orderly consumer": orderly, "transactions": transactions, "request-reply": requestReply,
+		"trace": trace}
 	var running sync.WaitGroup
 	for name, step := range steps {
 		running.Go(func() { fmt.Println(string(must(json.Marshal([]any{name, outcome(step)})))) })
