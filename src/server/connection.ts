@@ -10,7 +10,7 @@ import { WorkBudget } from '../../storage/index.ts';
 import { ChunkBuffer } from '../platform/bytes/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
 import type { Principal, Security } from '../security/index.ts';
-import type { ConnectionInfo } from './connections.ts';
+import type { ConnectionInfo, ListenerPort } from './connections.ts';
 import { ClientLogin } from './login.ts';
 import { Output } from './output.ts';
 import { UNPAUSED_BYTES } from './request-memory.ts';
@@ -88,6 +88,7 @@ export class ClientConnection implements ConnectionInfo {
   readonly remote: string;
   readonly connectedAt: number;
   readonly socket: Pick<Connection, 'remote' | 'certificateSubject' | 'relayedFor'>;
+  readonly port: ListenerPort;
   readonly login: ClientLogin;
   readonly input = new ChunkBuffer();
   /** A copy of the listener's, which the session may change. */
@@ -134,9 +135,10 @@ export class ClientConnection implements ConnectionInfo {
   #isFlushDue = false;
   #isWritable = true;
 
-  constructor(socket: Connection, options: ConnectionOptions) {
+  constructor(socket: Connection, port: ListenerPort, options: ConnectionOptions) {
     const { clock, security, requests, responses } = options.shared;
     this.socket = this.#socket = socket;
+    this.port = port;
     this.#options = options;
     this.id = options.shared.nextId();
     this.protocol = options.protocol;

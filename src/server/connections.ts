@@ -1,8 +1,17 @@
 /** The registry of a node's client connections, on all ports. */
+import type { Endpoint, TlsPolicy } from '../platform/ports/index.ts';
 import { hostOf } from '../security/index.ts';
 import type { Principal } from '../security/index.ts';
 import type { SessionDetails } from './session-details.ts';
 import type { CloseCause, ConsumerInfo } from './session.ts';
+
+export interface ListenerPort {
+  readonly host: string;
+  /** 0: any free port. */
+  readonly port: number;
+  readonly advertised?: Endpoint;
+  readonly tls: TlsPolicy | null;
+}
 
 /** What an operator sees of a connection. `clientName` and the consumers' names come from the client. */
 export interface ConnectionInfo {
@@ -11,6 +20,8 @@ export interface ConnectionInfo {
   readonly protocol: string;
   /** `host:port` */
   readonly remote: string;
+  /** The port that it came in on. Absent for HTTP. */
+  readonly port?: ListenerPort;
   /** Null before the login. */
   readonly principal: Principal | null;
   readonly clientName: string;

@@ -1,16 +1,10 @@
 /** The ports of one protocol: binds them, admits connections within the node's limits, and closes them at shutdown or when fenced. */
 import { limitedLog, networkFor } from '../platform/ports/index.ts';
-import type { Connection, ConnectionHandler, Listener, LogSink, Ports, TlsPolicy } from '../platform/ports/index.ts';
+import type { Connection, ConnectionHandler, Listener, LogSink, Ports } from '../platform/ports/index.ts';
 import { ClientConnection, SHUTDOWN } from './connection.ts';
 import type { ConnectionLimits, ConnectionOptions, ProtocolStats, SharedResources } from './connection.ts';
+import type { ListenerPort } from './connections.ts';
 import type { Session } from './session.ts';
-
-export interface ListenerPort {
-  readonly host: string;
-  /** 0: any free port. */
-  readonly port: number;
-  readonly tls: TlsPolicy | null;
-}
 
 export interface ListenerOptions<Port extends ListenerPort = ListenerPort> {
   readonly protocol: string;
@@ -102,7 +96,7 @@ export class ClientListener<Port extends ListenerPort = ListenerPort> {
     const { remote } = socket;
     if (!this.#isAvailable) this.#log.log('warn', 'connection closed: this node is fenced', { protocol, remote });
     else if (socket.relayedFor !== undefined || this.#host.admits(protocol, remote)) {
-      const connection = new ClientConnection(socket, this.#connectionOptions);
+      const connection = new ClientConnection(socket, port, this.#connectionOptions);
       this.stats.connections = this.#connections.add(connection).size;
       this.#host.attach(connection);
       return connection.attach(this.#options.open(connection, port));

@@ -113,10 +113,10 @@ export async function sessionPage(
   const sessions: SessionRow[] = [];
   let rows = 0;
   for (const connection of ownedBy(node, query.principal)) {
-    const { id, remote, connectedAt, bytesIn, bytesOut } = connection;
-    const port = config.protocols.find(({ name }) => name === connection.protocol);
+    const { id, remote, port, connectedAt, bytesIn, bytesOut } = connection;
     if (port === undefined || id <= query.after) continue;
-    const name = `${remote} -> ${port.advertised.host}:${port.advertised.port}`;
+    const { host, port: number } = port.advertised ?? port;
+    const name = `${remote} -> ${host}:${number}`;
     const details = name === (query.name ?? name) ? connection.details?.() : null;
     if (details == null || details.vhost !== (query.vhost ?? details.vhost)) continue;
     if (details.user !== (query.user ?? details.user)) continue;
@@ -126,7 +126,7 @@ export async function sessionPage(
       name,
       node: config.node,
       remote,
-      local: port.advertised,
+      local: { host, port: number },
       isTls: port.tls !== null,
       connectedAt: Math.floor(connectedAt),
       bytesIn,
