@@ -2,8 +2,10 @@
  * Finds the headers of a frame that have no effect here, for the log and `flotilla doctor`. Clients send headers meant for several
  * brokers, and an ERROR would close their connection. docs/stomp.md has the tables.
  */
+import { namesRabbitMq } from './destination.ts';
 import { wholeNumber } from './frame.ts';
 import type { ClientCommand, Frame } from './frame.ts';
+import { asksDurable, isShared, QUEUE_ARGUMENTS } from './rabbitmq-headers.ts';
 import { PREFETCH_MAX } from './subscription-request.ts';
 
 export type Ignored = readonly [header: string, effect: string];
@@ -13,6 +15,7 @@ type Rule = (value: string, frame: Frame) => string | null;
 
 const NONE: readonly Ignored[] = [];
 const UNKNOWN = 'the frame is executed without it';
+const NOT_DELAYED = 'the message is not delayed; use AMQ_SCHEDULED_DELAY';
 const PASSED_ON = 'it is passed on like any other header';
 
 const honoured: Rule = () => null;
@@ -27,8 +30,12 @@ const unless =
 const each = (names: string, rule: Rule): [string, Rule][] => names.split(/\s+/).map((name) => [name, rule]);
 const isTopic = ({ headers }: Frame): boolean => headers.get('destination')?.trim().startsWith('/topic/') === true;
 const isPrivateTopic = (frame: Frame): boolean => isTopic(frame) && !frame.headers.has('activemq.subscriptionName');
-const isNamedQueue = ({ headers }: Frame): boolean =>
-  !/^\s*\/(topic|(remote-)?temp-\w+)\//.test(headers.get('destination') ?? '');
+const isExchange = ({ headers }: Frame): boolean =>
+  headers.get('destination')?.trim().startsWith('/exchange/') === true;
+const onRabbitMq =
+  (effect: string): Rule =>
+  (_value, { headers }) =>
+    namesRabbitMq(headers.get('destination')) ? null : effect;
 
 /** RabbitMQ's headers that declare a queue. */
 const DECLARATION: [string, Rule][] = [
@@ -58,11 +65,9 @@ const SEND: ReadonlyMap<string, Rule> = new Map([
     'auto-delete exclusive',
     unless('false', 'the destination decides how long a queue lives, and who can use it'),
   ),
-  ['expiration', always('the message does not expire; use expires')],
-  ...each(
-    'x-delay AMQ_SCHEDULED_TIME _AMQ_SCHED_DELIVERY',
-    always('the message is not delayed; use AMQ_SCHEDULED_DELAY'),
-  ),
+  ['expiration', onRabbitMq('the message does not expire; use expires')],
+  ['x-delay', onRabbitMq(NOT_DELAYED)],
+  ...each('AMQ_SCHEDULED_TIME _AMQ_SCHED_DELIVERY', always(NOT_DELAYED)),
   ...each('user-id JMSXUserID', always('it is passed on without being compared with the login')),
   ...each('AMQ_SCHEDULER_ACTION _AMQ_DUPL_ID _AMQ_GROUP_ID _AMQ_LVQ_NAME destination-type', always(PASSED_ON)),
   ...each('amqp-message-id x-stream-filter-value', always(PASSED_ON)),
@@ -93,7 +98,7 @@ const RULES: Readonly<Record<Exclude<ClientCommand, 'SEND'>, ReadonlyMap<string,
     ...DECLARATION,
     ...each('activemq.prefetchSize prefetch-count', prefetch),
     ...each('activemq.priority x-priority', (value, frame) =>
-      /^-?\d{1,9}$/.test(value) && (isNamedQueue(frame) || Number(value) === 0)
+      /^-?\d{1,9}$/.test(value) && (!isTopic(frame) || Number(value) === 0)
         ? null
         : 'the subscriber has the default priority',
     ),
@@ -112,7 +117,7 @@ const RULES: Readonly<Record<Exclude<ClientCommand, 'SEND'>, ReadonlyMap<string,
           ? 'the subscription is not durable; use activemq.subscriptionName'
           : null,
     ],
-    // `true` is refused.
+    // `true` is refused, except for `durable` on RabbitMQ's destinations.
     ...each(
       'browser activemq.browser activemq.noLocal no-local activemq.retroactive durable',
       unless('false', UNKNOWN),
@@ -122,15 +127,32 @@ const RULES: Readonly<Record<Exclude<ClientCommand, 'SEND'>, ReadonlyMap<string,
   ACK: rules(SETTLEMENT),
   NACK: rules(SETTLEMENT, [
     'requeue',
-    (value) => (/^(true|false)$/i.test(value) ? null : 'the message is dead-lettered'),
+    (value) => (/^(true|false)$/i.test(value) ? null : 'it is neither true nor false, so the default applies'),
   ]),
   BEGIN: TRANSACTION,
   COMMIT: TRANSACTION,
   ABORT: TRANSACTION,
 };
 
+/** A subscription to an exchange declares its queue. */
+const SUBSCRIBE_TO_EXCHANGE: ReadonlyMap<string, Rule> = new Map([
+  ...RULES.SUBSCRIBE,
+  ...each(`x-queue-name ${QUEUE_ARGUMENTS.join(' ')}`, honoured),
+  ...each('durable persistent', (_value, frame) =>
+    asksDurable(frame) && !isShared(frame) ? 'the queue ends with its connection; add exclusive:false' : null,
+  ),
+  ...each('exclusive auto-delete', (value) =>
+    /^(true|false)$/i.test(value) ? null : 'it is neither true nor false, so it is true',
+  ),
+]);
+
+function rulesOf(frame: Frame): ReadonlyMap<string, Rule> {
+  if (frame.command === 'SEND') return SEND;
+  return frame.command === 'SUBSCRIBE' && isExchange(frame) ? SUBSCRIBE_TO_EXCHANGE : RULES[frame.command];
+}
+
 export function ignoredHeaders(frame: Frame): readonly Ignored[] {
-  const [known, otherwise] = frame.command === 'SEND' ? [SEND, null] : [RULES[frame.command], UNKNOWN];
+  const [known, otherwise] = [rulesOf(frame), frame.command === 'SEND' ? null : UNKNOWN];
   let ignored = NONE;
   for (const [name, value] of frame.headers) {
     const rule = known.get(name);

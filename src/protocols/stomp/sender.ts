@@ -1,10 +1,11 @@
 /** SEND: finds the target of a frame, creates it if it is missing, and publishes. */
 import type { RoutedMessage } from '../../queue/routing/index.ts';
-import { hasWildcard, isTemporary, parseDestination, storedReplyTo, TOPIC_EXCHANGE } from './destination.ts';
+import { exchangeOf, hasWildcard, isRabbitMq, isTemporary, parseDestination, storedReplyTo } from './destination.ts';
 import type { Destination } from './destination.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import { GROUP, recordOf } from './message-mapping.ts';
+import { timingOf } from './rabbitmq-headers.ts';
 import type { SessionContext } from './session-context.ts';
 import { outcomeOf, overlapping } from './step.ts';
 import type { Outcome, Step } from './step.ts';
@@ -33,11 +34,12 @@ export class Sender {
     if (target === undefined) return missingHeader(frame, 'destination');
     const named = parseDestination('destination', target);
     if (named.kind === 'error') return named;
-    if (hasWildcard(named.name))
+    if (!isRabbitMq(named) && hasWildcard(named.name))
       return refusal(`destination: ${quoted(target)} has a wildcard, which SEND does not support`);
     // A reply-to that is no destination is the application's own text.
     const parsedReply = reply === undefined ? null : parseDestination('reply-to', reply);
-    const replyTo = parsedReply?.kind === 'error' ? null : parsedReply;
+    const replyTo =
+      parsedReply === null || parsedReply.kind === 'error' || isRabbitMq(parsedReply) ? null : parsedReply;
     const missing = [named, replyTo].find(
       (each) => each !== null && isTemporary(each) && creation.knownTemporary(each) === undefined,
     );
@@ -48,9 +50,11 @@ export class Sender {
     const record = recordOf(frame, replyTo && storedReplyTo(this.#resolve(replyTo)), clock.wallNow());
     if ('kind' in record) return record;
     const destination = this.#resolve(named);
-    const exchange = destination.kind === 'topic' ? TOPIC_EXCHANGE : '';
+    const timing = isRabbitMq(destination) ? timingOf(frame) : null;
+    if (timing !== null && 'kind' in timing) return timing;
     const hasGroup = Boolean(frame.headers.get(GROUP));
-    return then({ message: { ...record, exchange, routingKey: destination.name }, destination, hasGroup });
+    const message = { ...record, ...timing, exchange: exchangeOf(destination), routingKey: destination.name };
+    return then({ message, destination, hasGroup });
   }
 
   /** For a transaction: what would refuse the message now. */
@@ -70,7 +74,8 @@ export class Sender {
     return { kind: destination.kind === 'temp-queue' ? 'remote-temp-queue' : 'remote-temp-topic', name };
   }
 
-  async #publish({ message, destination: { kind, name }, hasGroup }: Outgoing): Promise<Outcome> {
+  async #publish({ message, destination, hasGroup }: Outgoing): Promise<Outcome> {
+    const { kind, name } = destination;
     const { session, creation, connection } = this.#context;
     let result = await session.publish(message);
     if (kind === 'queue' && result.kind === 'ok' && result.value === 'unroutable') {
@@ -80,11 +85,11 @@ export class Sender {
       result = await session.publish(message);
     }
     if (result.kind === 'error') return result;
-    if (kind !== 'topic' && result.value === 'unroutable')
+    if (result.value === 'unroutable' && kind !== 'topic' && !isRabbitMq(destination))
       return refusal(`destination: the queue ${quoted(name)} was deleted`);
     if (this.#knownQueues.size >= KNOWN_QUEUES_MAX) this.#knownQueues.clear();
     if (kind === 'queue') this.#knownQueues.add(name);
-    if (kind === 'queue' && hasGroup) creation.checkGroups(name);
+    if (hasGroup && (kind === 'queue' || kind === 'amq/queue')) creation.checkGroups(name);
     connection.countPublished();
     return result;
   }

@@ -15,6 +15,13 @@ import { Subscriptions } from './subscriptions.ts';
 import { Transactions } from './transactions.ts';
 import { REQUEUE, UNAWAITED_ACK, Unacknowledged } from './unacknowledged.ts';
 
+/** NACK requeues by default in RabbitMQ, and dead-letters in ActiveMQ. */
+function settlementOf({ command, headers }: Frame, isRabbitMq: boolean): Settlement {
+  if (command === 'ACK') return headers.has('receipt') || headers.has('transaction') ? { kind: 'ack' } : UNAWAITED_ACK;
+  const requeue = headers.get('requeue')?.toLowerCase();
+  return requeue === 'true' || (isRabbitMq && requeue !== 'false') ? REQUEUE : { kind: 'reject' };
+}
+
 export class StompSession {
   readonly context: SessionContext;
   readonly subscriptions: Subscriptions;
@@ -78,15 +85,8 @@ export class StompSession {
       case 'SEND':
         return this.#send(frame);
       case 'ACK':
-        return this.#settle(
-          frame,
-          frame.headers.has('receipt') || frame.headers.has('transaction') ? { kind: 'ack' } : UNAWAITED_ACK,
-        );
       case 'NACK':
-        return this.#settle(
-          frame,
-          frame.headers.get('requeue')?.toLowerCase() === 'true' ? REQUEUE : { kind: 'reject' },
-        );
+        return this.#settle(frame);
       case 'SUBSCRIBE':
         return this.subscriptions.subscribe(frame);
       case 'UNSUBSCRIBE':
@@ -120,16 +120,18 @@ export class StompSession {
   }
 
   /**
-   * As in ActiveMQ, NACK is never cumulative. A late or repeated acknowledgement is common and harmless, and an ERROR would close the
-   * connection. So a failure is reported only to a client that asks for a receipt.
+   * NACK is cumulative only on RabbitMQ's destinations. A late or repeated acknowledgement is common and harmless, and an ERROR would
+   * close the connection. So a failure is reported only to a client that asks for a receipt.
    */
-  #settle(frame: Frame, settlement: Settlement): Step {
+  #settle(frame: Frame): Step {
     const { headers } = frame;
     const id = headers.get('id') ?? headers.get('message-id');
     if (id === undefined) return missingHeader(frame, 'id (STOMP 1.2) or message-id');
     const transaction = headers.has('transaction') ? this.#transactions.find(frame) : null;
     if (transaction !== null && 'kind' in transaction) return transaction;
-    const taken = this.#unacknowledged.take(id, frame.command === 'ACK');
+    const isRabbitMq = frame.command === 'NACK' && this.#unacknowledged.isRabbitMq(id);
+    const settlement = settlementOf(frame, isRabbitMq);
+    const taken = this.#unacknowledged.take(id, frame.command === 'ACK' || isRabbitMq);
     const report = (failure: Refusal): typeof DONE => {
       if (headers.has('receipt')) return failure;
       const fields = { ...this.context.connection.login.caller, reason: failure.message };

@@ -5,13 +5,23 @@
  * |---|---|
  * | `/queue/` | the replicated queue of that name; bound to the topic if it is a virtual topic's |
  * | `/topic/` | a temporary queue of its own, bound to the topic |
+ * | `/amq/queue/` | the queue of that name, which must exist |
+ * | `/exchange/` | as its headers declare it, by default a temporary one; bound with the selector as the binding's filter |
  * | durable | a replicated queue, bound to the topic with the selector as the binding's filter |
  */
 import { topicOfQueue } from '../../queue/routing/index.ts';
 import type { BindingDeclaration } from '../../queue/routing/index.ts';
-import { bindingKey, durableQueueName, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
+import {
+  bindingKey,
+  durableQueueName,
+  exchangeOf,
+  formatDestination,
+  TOPIC_EXCHANGE,
+  virtualTopicOf,
+} from './destination.ts';
 import { quoted, refusal } from './frame.ts';
 import type { Refusal } from './frame.ts';
+import type { SubscriptionQueue } from './rabbitmq-headers.ts';
 import type { SessionContext } from './session-context.ts';
 import type { Outcome } from './step.ts';
 import { DURABLE_NAME } from './subscription-request.ts';
@@ -49,13 +59,16 @@ function hasSingleActiveConsumer(context: SessionContext, queue: string): boolea
 
 async function namedQueue(context: SessionContext, { destination, isExclusive }: SubscriptionRequest): Promise<Found> {
   const { name } = destination;
-  const created = await context.creation.replicated(name, isExclusive ? { [SINGLE_ACTIVE]: 'true' } : {});
+  const created =
+    destination.kind === 'queue'
+      ? await context.creation.replicated(name, isExclusive ? { [SINGLE_ACTIVE]: 'true' } : {})
+      : await context.session.checkQueue(name);
   if (created.kind === 'error') return created;
   if (isExclusive && !hasSingleActiveConsumer(context, name))
     return refusal(
       `activemq.exclusive: the queue ${quoted(name)} exists already; set its config ${SINGLE_ACTIVE}=true`,
     );
-  const topic = virtualTopicOf(name);
+  const topic = destination.kind === 'queue' ? virtualTopicOf(name) : null;
   return topic === null ? { kind: 'ok', value: name } : bound(context, topicBinding(name, topic));
 }
 
@@ -77,6 +90,35 @@ async function privateQueue(
   return created.kind === 'error' ? created : bound(context, topicBinding(created.value.name, destination.name));
 }
 
+/** A client finds its durable queue again by its destination and subscription id. */
+function subscriptionQueueName({ node }: SessionContext, { destination, id }: SubscriptionRequest): string {
+  const hash = node.security.crypto.hash('sha256', Buffer.from(JSON.stringify([formatDestination(destination), id])));
+  return `stomp-subscription-${hash.toString('hex', 0, 16)}`;
+}
+
+async function exchangeQueue(
+  context: SessionContext,
+  request: SubscriptionRequest,
+  queue: SubscriptionQueue,
+): Promise<Found> {
+  const { destination, selector, isExclusive } = request;
+  const source = exchangeOf(destination);
+  // A replicated queue would be left behind if the binding failed.
+  const exists = queue.exclusive ? null : context.session.checkExchange(source);
+  if (exists?.kind === 'error') return exists;
+  const created = await context.session.declareQueue({
+    ...queue,
+    name: queue.name === '' && queue.durable ? subscriptionQueueName(context, request) : queue.name,
+    arguments: {
+      ...(queue.exclusive && BACKLOG_LIMITS),
+      ...(isExclusive && { 'x-single-active-consumer': true }),
+      ...queue.arguments,
+    },
+  });
+  if (created.kind === 'error') return created;
+  return bound(context, { ...topicBinding(created.value.name, '', selector), source, routingKey: destination.name });
+}
+
 /** As in JMS, subscribing with another topic or selector discards the old subscription. */
 async function durableQueue(context: SessionContext, name: string, request: SubscriptionRequest): Promise<Found> {
   const binding = topicBinding(name, request.destination.name, request.selector);
@@ -92,8 +134,9 @@ async function durableQueue(context: SessionContext, name: string, request: Subs
 }
 
 export async function queueOf(context: SessionContext, request: SubscriptionRequest): Promise<Found> {
-  const { destination, durableName } = request;
-  if (destination.kind === 'queue') return namedQueue(context, request);
+  const { destination, durableName, declaration } = request;
+  if (declaration !== null) return exchangeQueue(context, request, declaration);
+  if (destination.kind === 'queue' || destination.kind === 'amq/queue') return namedQueue(context, request);
   if (destination.kind !== 'topic') return context.creation.temporary(destination);
   if (durableName === null) return privateQueue(context, request);
   if (context.clientId === null) return NO_CLIENT_ID;

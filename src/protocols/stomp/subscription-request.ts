@@ -1,23 +1,18 @@
 /** Reads and checks the headers of a SUBSCRIBE frame. Unsupported options are refused by name. */
 import { compileSqlFilter } from '../../message/index.ts';
-import { hasWildcard, parseDestination, virtualTopicOf } from './destination.ts';
+import { hasWildcard, isRabbitMq, parseDestination, virtualTopicOf } from './destination.ts';
 import type { Destination } from './destination.ts';
 import { missingHeader, quoted, refusal, wholeNumber } from './frame.ts';
 import type { Frame, Refusal, Version } from './frame.ts';
+import { subscriptionQueueOf } from './rabbitmq-headers.ts';
+import type { SubscriptionQueue } from './rabbitmq-headers.ts';
 
 export const DURABLE_NAME = 'activemq.subscriptionName';
 const ACK_MODES = ['auto', 'client', 'client-individual'] as const;
 const PREFETCH_DEFAULT = 1000;
 export const PREFETCH_MAX = 65_535;
 const ID_LENGTH_MAX = 1024;
-const UNSUPPORTED_FLAGS = [
-  'browser',
-  'activemq.browser',
-  'activemq.noLocal',
-  'no-local',
-  'activemq.retroactive',
-  'durable',
-];
+const UNSUPPORTED_FLAGS = ['browser', 'activemq.browser', 'activemq.noLocal', 'no-local', 'activemq.retroactive'];
 const UNSUPPORTED_FIELDS =
   /\bJMS(?:MessageID|Timestamp|Expiration|DeliveryMode|Redelivered|Destination|ReplyTo|XDeliveryCount)\b/;
 
@@ -35,6 +30,8 @@ export interface SubscriptionRequest {
   readonly priority: number;
   /** Waiting messages of a topic subscription that is not durable; 0: the default. */
   readonly backlogMax: number;
+  /** Set for a subscription to an exchange. */
+  readonly declaration: SubscriptionQueue | null;
 }
 
 function readSelector(header: string | undefined): string | null | Refusal {
@@ -82,6 +79,10 @@ export function readSubscription(frame: Frame, version: Version): SubscriptionRe
   if (unsupported !== undefined) return refusal(`the header ${unsupported} is not supported`);
   const destination = readDestination(frame);
   if (destination.kind === 'error') return destination;
+  if (isSet('durable') && !isRabbitMq(destination))
+    return refusal(`the header durable is not supported on this destination; use ${DURABLE_NAME} or /exchange/`);
+  const declaration = destination.kind === 'exchange' ? subscriptionQueueOf(frame) : null;
+  if (declaration !== null && 'kind' in declaration) return declaration;
   const id = headers.get('id') ?? (version === '1.0' ? headers.get('destination') : undefined);
   if (id === undefined) return missingHeader(frame, 'id');
   if (id.length > ID_LENGTH_MAX) return refusal(`id: at most ${ID_LENGTH_MAX} characters are allowed`);
@@ -97,5 +98,17 @@ export function readSubscription(frame: Frame, version: Version): SubscriptionRe
   const priority = Number(/^-?\d{1,9}$/.exec(headers.get('activemq.priority') ?? headers.get('x-priority') ?? '') ?? 0);
   const backlogMax = wholeNumber(headers.get('activemq.maximumPendingMessageLimit') ?? '', Infinity) ?? 0;
   const hasId = headers.has('id');
-  return { id, hasId, destination, ack, prefetch, selector, durableName, isExclusive, priority, backlogMax };
+  return {
+    id,
+    hasId,
+    destination,
+    ack,
+    prefetch,
+    selector,
+    durableName,
+    isExclusive,
+    priority,
+    backlogMax,
+    declaration,
+  };
 }

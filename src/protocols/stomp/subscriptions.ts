@@ -5,7 +5,15 @@ import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory } from '../../server/index.ts';
 import type { ConsumerInfo } from '../../server/index.ts';
-import { formatDestination, TOPIC_EXCHANGE, virtualTopicOf } from './destination.ts';
+import {
+  exchangeOf,
+  formatDestination,
+  isRabbitMq,
+  publishedDestination,
+  TOPIC_EXCHANGE,
+  virtualTopicOf,
+} from './destination.ts';
+import type { Destination } from './destination.ts';
 import { memoryOfFrame, missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Header, ServerFrame } from './frame.ts';
 import { addMessageHeaders, endsGroup, hasExpired } from './message-mapping.ts';
@@ -24,12 +32,19 @@ const LOCK_MS = 2 ** 31 - 1;
 /** `destination`, and `original-destination` for a dead letter or a message from a virtual topic. */
 function destinationHeaders({ destination, queue }: Subscription, { headers }: Delivery): Header[] {
   const { exchange, routingKey } = readEnvelope(headers, queue);
+  if (isRabbitMq(destination)) return [['destination', publishedDestination(exchange, routingKey)]];
   const topic = exchange === TOPIC_EXCHANGE ? `/topic/${routingKey}` : null;
   const own: Header = ['destination', formatDestination(destination)];
   if (destination.kind === 'topic') return [topic === null ? own : ['destination', topic]];
   const origin = readOrigin(headers)?.topic;
   const original = topic ?? (origin === undefined ? null : `/queue/${queueNameOfTopic(origin) ?? origin}`);
   return original === null ? [own] : [own, ['original-destination', original]];
+}
+
+/** The exchange that a subscription reads from, if any. */
+function boundExchange(destination: Destination): string | undefined {
+  if (destination.kind !== 'queue') return exchangeOf(destination) || undefined;
+  return virtualTopicOf(destination.name) === null ? undefined : TOPIC_EXCHANGE;
 }
 
 export class Subscriptions {
@@ -47,7 +62,7 @@ export class Subscriptions {
   list(): ConsumerInfo[] {
     const { node, vhost } = this.#context;
     return [...this.#byId.values()].map(({ id, destination, queue, prefetch, consumer }) => ({
-      queue: destination.kind === 'queue' ? destination.name : formatDestination(destination),
+      queue: destination.kind === 'queue' || isRabbitMq(destination) ? queue : formatDestination(destination),
       topic: topicOfQueue(node.security.crypto, vhost, queue),
       tag: id,
       prefetch,
@@ -81,7 +96,7 @@ export class Subscriptions {
       credit: 0,
       lockMs: LOCK_MS,
       exclusive: durableName !== null,
-      boundTo: destination.kind === 'topic' || virtualTopicOf(destination.name) !== null ? TOPIC_EXCHANGE : undefined,
+      boundTo: boundExchange(destination),
       // A topic's selector has been applied before its messages were queued.
       ...(selector !== null && destination.kind !== 'topic' && { selector }),
       onDeliveries: (deliveries) => this.#deliver(subscription, deliveries),

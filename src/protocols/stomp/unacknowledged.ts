@@ -4,6 +4,7 @@ import type { QueueConsumer } from '../../queue/routing/index.ts';
 import type { Delivery, Settlement, SourcedReceipt } from '../../queue/service/index.ts';
 import { UNACKNOWLEDGED_BYTES } from '../../server/index.ts';
 import type { MemoryCharge } from '../../server/index.ts';
+import { isRabbitMq } from './destination.ts';
 import { endsGroup } from './message-mapping.ts';
 import { firstRefusal } from './step.ts';
 import type { Outcome } from './step.ts';
@@ -81,6 +82,12 @@ export class Unacknowledged {
     subscription.pending.add(pending);
     this.#memory.force(memoryOf(pending));
     return pending;
+  }
+
+  /** Whether the message came from one of RabbitMQ's destinations. */
+  isRabbitMq(id: string): boolean {
+    const pending = this.#byId.get(id);
+    return pending !== undefined && isRabbitMq(pending.subscription.destination);
   }
 
   /** Takes the message, and in mode `client` with `isCumulative` all before it. Empty if the id is unknown or already taken. */
