@@ -45,7 +45,7 @@ it("imports RabbitMQ's definitions once, names what it skips, and exports them f
 it('changes nothing if one item of the file is bad', async () => {
   const { ok, send } = await start();
   const faults = [
-    ['exchanges', [{ name: 'h', type: 'x-consistent-hash' }], 'x-consistent-hash'],
+    ['exchanges', [{ name: 'h', type: 'x-random' }], 'x-random'],
     ['exchanges', [{ name: 'events', vhost: 'shop', type: 'direct' }], "inequivalent arg 'type'"],
     ['queues', [{ name: 's', type: 'other' }], 'other'],
     ['queues', [{ name: 'q', vhost: 'typo' }], 'vhost typo not found'],

@@ -238,5 +238,7 @@ function judgeBinding(image: MetadataImage, kind: 'bind' | 'unbind', binding: Bi
     if (routing.findExchange(table, vhost, name) === undefined) return notFound('exchange', vhost, name);
   if (topic !== null && !table.queues.has(topic) && image.topicsByName.get(topic)?.internal !== false)
     return notFound('queue', vhost, destination);
-  return admit(image, vhost, routing.sizeOf(binding));
+  const exchange = routing.findExchange(table, vhost, source);
+  const invalid = exchange === undefined ? null : routing.invalidWeight(exchange, binding.routingKey);
+  return invalid === null ? admit(image, vhost, routing.sizeOf(binding)) : refuse('invalid', invalid);
 }

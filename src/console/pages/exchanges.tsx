@@ -191,7 +191,11 @@ const CREATIONS: Readonly<Record<keyof Rows, Creation>> = {
     fields: () => (
       <>
         <Field label="Name" name="name" required />
-        <Field label="Type" name="type" hint="direct (default), topic, fanout or headers" />
+        <Field
+          label="Type"
+          name="type"
+          hint="direct (default), topic, fanout, headers, x-consistent-hash or x-modulus-hash"
+        />
         <Field label="Arguments" name="arguments" type="lines" hint='{"alternate-exchange": "unrouted"}' />
       </>
     ),

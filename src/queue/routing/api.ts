@@ -123,7 +123,7 @@ export interface Session {
 
 export interface ExchangeDeclaration {
   readonly name: string;
-  /** `direct`, `topic`, `fanout`, `headers`, or `x-delayed-message` with the argument `x-delayed-type`. Otherwise: `invalid`. */
+  /** An {@link ExchangeType}, or the result is `invalid`. `x-delayed-message` needs the argument `x-delayed-type`. */
   readonly type: string;
   /** Default true. It is only compared: every exchange survives restarts. */
   readonly durable?: boolean;

@@ -1,9 +1,10 @@
 /** Finds the bindings of one exchange that a message takes. It follows the table by differences, and is never rebuilt. */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { PersistentMap } from '../../cluster/metadata/index.ts';
-import { canonical, SQL_FILTER_ARGUMENT } from '../../cluster/metadata/routing/index.ts';
+import { canonical, isHashType, routingTypeOf, SQL_FILTER_ARGUMENT } from '../../cluster/metadata/routing/index.ts';
 import type { Arguments, Binding, Exchange } from '../../cluster/metadata/routing/index.ts';
 import { compileSqlFilter, headerText } from '../../message/index.ts';
+import { HashPicker } from './hash-picker.ts';
 import { TopicTrie } from './topic-trie.ts';
 
 type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
@@ -26,19 +27,25 @@ function headersTest(given: Arguments): HeaderTest {
 
 export class ExchangeMatcher {
   readonly #type: unknown;
+  readonly #isReachable: (binding: Binding) => boolean;
+  readonly #picker: HashPicker | null;
   readonly #trie = new TopicTrie<Binding>();
   /** A fanout or headers exchange keeps all bindings under the empty key. */
   readonly #byKey = new Map<string, Set<Binding>>();
   readonly #tests = new Map<Binding, readonly HeaderTest[]>();
   #bindings: ReadonlyMap<string, Binding> = PersistentMap.from();
 
-  constructor({ type, arguments: given }: Exchange) {
-    this.#type = type === 'x-delayed-message' ? given['x-delayed-type'] : type;
+  /** @param isReachable a hash exchange passes over a binding for which it is false */
+  constructor(exchange: Exchange, isReachable: (binding: Binding) => boolean) {
+    const type = routingTypeOf(exchange);
+    this.#type = type;
+    this.#isReachable = isReachable;
+    this.#picker = isHashType(type) ? new HashPicker(exchange) : null;
   }
 
   /** Whether the result of `match` can depend on the headers. */
   get readsHeaders(): boolean {
-    return this.#tests.size > 0;
+    return this.#tests.size > 0 || this.#picker?.readsHeaders === true;
   }
 
   update(bindings: ReadonlyMap<string, Binding>): void {
@@ -51,13 +58,19 @@ export class ExchangeMatcher {
 
   /** A binding may be returned once for each key. */
   match(keys: readonly string[], headers: readonly RecordHeader[]): readonly Binding[] {
+    if (this.#picker !== null) {
+      const picked = this.#picker.pick(keys, headers, (each) => this.#isReachable(each) && this.#passes(each, headers));
+      return picked === undefined ? [] : [picked];
+    }
     const found =
       this.#type === 'topic'
         ? keys.flatMap((key) => this.#trie.match(key))
         : (this.#type === 'direct' ? keys : ['']).flatMap((key) => [...(this.#byKey.get(key) ?? [])]);
-    return this.readsHeaders
-      ? found.filter((binding) => this.#tests.get(binding)?.every((test) => test(headers)) ?? true)
-      : found;
+    return this.readsHeaders ? found.filter((binding) => this.#passes(binding, headers)) : found;
+  }
+
+  #passes(binding: Binding, headers: readonly RecordHeader[]): boolean {
+    return this.#tests.get(binding)?.every((test) => test(headers)) ?? true;
   }
 
   #keyOf(binding: Binding): string {
@@ -70,6 +83,7 @@ export class ExchangeMatcher {
     const tests = filter?.kind === 'filter' ? [filter.matches] : [];
     if (this.#type === 'headers') tests.push(headersTest(binding.arguments));
     if (tests.length > 0) this.#tests.set(binding, tests);
+    if (this.#picker !== null) return this.#picker.add(binding);
     if (this.#type === 'topic') return this.#trie.add(binding.routingKey, binding);
     const key = this.#keyOf(binding);
     this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Binding>()).add(binding));
@@ -77,6 +91,7 @@ export class ExchangeMatcher {
 
   #remove(binding: Binding): void {
     this.#tests.delete(binding);
+    if (this.#picker !== null) return this.#picker.delete(binding);
     if (this.#type === 'topic') return this.#trie.delete(binding.routingKey, binding);
     const key = this.#keyOf(binding);
     const same = this.#byKey.get(key);

@@ -43,7 +43,7 @@ export class NodeRouting implements RoutingService {
       // Deferred, because the queue may be its own target.
       if (rerouted !== null) context.ports.clock.defer(() => publisher.sendUnconfirmed(rerouted, message));
     });
-    const publisher: RoutedPublisher = new RoutedPublisher(context, lease, temporaries);
+    const publisher: RoutedPublisher = new RoutedPublisher(context, lease, temporaries, routes);
     this.#parts = {
       context,
       routes,

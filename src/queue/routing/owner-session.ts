@@ -54,10 +54,12 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   }
 
   async declareExchange(exchange: api.ExchangeDeclaration): Promise<RoutingResult> {
-    const { ignore, vhost } = this.#parts;
-    const { name, type, arguments: given = {} } = exchange;
+    const { context, ignore, vhost } = this.#parts;
+    const { name, arguments: given = {} } = exchange;
     const result = await this.#ordered(() => declareExchange(this.#parts, exchange));
-    if (result.kind === 'ok') ignore(table.ignoredExchangeArguments(type, given), 'exchange', vhost, name);
+    const declared = table.findExchange(context.image().routing, vhost, name);
+    if (result.kind === 'ok' && declared !== undefined)
+      ignore(table.ignoredExchangeArguments(declared, given), 'exchange', vhost, name);
     return result;
   }
 

@@ -1,7 +1,8 @@
 /** Sends a routed message to its targets. While the node's table may be out of date, messages wait here in order, unrouted. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import { HEADERS, textHeader } from '../../message/index.ts';
+import { queueSettings } from '../../cluster/metadata/routing/index.ts';
+import { HEADERS, spendDedupeId, textHeader } from '../../message/index.ts';
 import { OK, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
 import { PublishBuffer } from '../service/publish-buffer.ts';
@@ -10,10 +11,10 @@ import type { RoutedMessage } from './api.ts';
 import type { RoutingContext } from './context.ts';
 import { NONE, publishedHeaders, withPriority, withTtl } from './copy-headers.ts';
 import { DELAYED_TOPIC } from './names.ts';
-import { heldHeader } from './rerouting.ts';
+import { heldHeader, routeDeadLetter } from './rerouting.ts';
 import type { Rerouted } from './rerouting.ts';
 import type { RoutingError } from './result.ts';
-import type { Route } from './routes.ts';
+import type { Route, Routes, Target } from './routes.ts';
 import { NO_CONTROLLER } from './table-lease.ts';
 import type { TableLease } from './table-lease.ts';
 import { TemporarySender } from './temporary-sender.ts';
@@ -43,13 +44,15 @@ export class RoutedPublisher {
   readonly #share: BufferShare = { bytes: 0, isStalled: false };
   readonly #sender: TemporarySender;
   readonly #local: LocalQueues;
+  readonly #routes: Routes;
   #waiting: ((isCurrent: boolean) => void)[] = [];
 
-  constructor(context: RoutingContext, lease: TableLease, local: LocalQueues) {
+  constructor(context: RoutingContext, lease: TableLease, local: LocalQueues, routes: Routes) {
     this.#context = context;
     this.#lease = lease;
     this.#sender = new TemporarySender(context, this.#buffer, local);
     this.#local = local;
+    this.#routes = routes;
   }
 
   get mayRoute(): boolean {
@@ -88,7 +91,7 @@ export class RoutedPublisher {
     const headers = withTtl(published, ttlMs);
     const [only] = targets;
     const { publisher } = this.#context.queues;
-    if (targets.length === 1 && holders.length === 0 && only?.temporary === null)
+    if (targets.length === 1 && holders.length === 0 && only?.temporary === null && only.deadLettersRefused !== true)
       return publisher.publish(only.topic, { key, value, headers: withPriority(headers, priority, only) }, user);
     const held = holders.map((exchange) =>
       this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)], user),
@@ -111,13 +114,34 @@ export class RoutedPublisher {
       const headers = withPriority(shared, priority, target);
       const message = headers === shared ? plain : { key, value, headers };
       const { temporary } = target;
-      if (temporary === null) sent.push(this.#context.queues.publisher.publish(target.topic, message, user));
-      else if (message !== plain) sent.push(this.#sender.send(temporary.node, [temporary.address], message, user));
+      if (target.deadLettersRefused === true) sent.push(this.#sendOrDeadLetter(target, message, user));
+      else if (temporary === null || message !== plain) sent.push(this.#sendTo(target, message, user));
       else if (byNode.get(temporary.node)?.push(temporary.address) === undefined)
         byNode.set(temporary.node, [temporary.address]);
     }
     for (const [node, addresses] of byNode) sent.push(this.#sender.send(node, addresses, plain, user));
     return all(sent);
+  }
+
+  #sendTo({ topic, temporary }: Target, message: NewMessage, user: string | null): Sent {
+    return temporary === null
+      ? this.#context.queues.publisher.publish(topic, message, user)
+      : this.#sender.send(temporary.node, [temporary.address], message, user);
+  }
+
+  /** `reject-publish-dlx`. The publisher gets the refusal once the dead letter's targets have responded, whatever they say. */
+  async #sendOrDeadLetter(target: Target, message: NewMessage, user: string | null): Sent {
+    const result = await this.#sendTo(target, message, user);
+    if (result.kind === 'ok' || result.isLengthLimit !== true) return result;
+    const { image, ports } = this.#context;
+    const queue = image().routing.queues.get(target.topic);
+    if (queue === undefined) return result;
+    const headers = spendDedupeId(message.headers ?? NONE);
+    const settings = queueSettings(image().routing, queue);
+    const dying = { queue, settings, reason: 'maxlen', time: ports.clock.wallNow(), headers } as const;
+    const rerouted = routeDeadLetter(this.#routes, dying, headers);
+    if (rerouted !== null) await this.#send(rerouted, message, user);
+    return result;
   }
 
   async #hold(

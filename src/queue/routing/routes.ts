@@ -27,6 +27,8 @@ export interface Target {
   readonly priorityDefault?: number;
   /** It routes its dead letters by their own keys. */
   readonly keepsKeys?: boolean;
+  /** A publish that its length limit refuses goes to its dead-letter exchange. */
+  readonly deadLettersRefused?: boolean;
 }
 
 export interface Route {
@@ -155,6 +157,7 @@ export class Routes {
       priorityMax: settings === undefined ? PRIORITY_MAX : (settings.priorityMax ?? 0),
       priorityDefault: settings?.priorityDefault ?? 0,
       keepsKeys: settings?.deadLetterExchange != null && settings.deadLetterRoutingKey === null,
+      deadLettersRefused: settings?.deadLettersRefused === true,
     };
     this.#targets.set(topic, target);
     return target;
@@ -196,9 +199,12 @@ export class Routes {
     return isServing(this.#image, node) ? { name, topic: name, temporary, priorityMax: 0 } : null;
   }
 
+  readonly #isReachable = ({ topic, destination }: Binding): boolean =>
+    topic === null || this.target(topic, destination) !== null;
+
   #matcherOf(exchange: Exchange): ExchangeMatcher {
     const key = exchangeKey(exchange.vhost, exchange.name);
-    const matcher = this.#matchers.get(key) ?? new ExchangeMatcher(exchange);
+    const matcher = this.#matchers.get(key) ?? new ExchangeMatcher(exchange, this.#isReachable);
     this.#matchers.set(key, matcher);
     matcher.update(this.#image.routing.bySource.get(key) ?? PersistentMap.from<Binding>());
     return matcher;

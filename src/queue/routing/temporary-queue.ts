@@ -268,7 +268,7 @@ export class TemporaryQueue {
 
   #refuse(bytes: number, bodyBytes: number): Result | null {
     if (this.#settings?.overflow === 'reject' && this.#exceedsLimit(1, bodyBytes))
-      return queueError('full', `queue '${this.name}' is at its length limit`);
+      return { ...queueError('full', `queue '${this.name}' is at its length limit`), isLengthLimit: true };
     const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
     if (this.#bytes + bytes > queueBytes)
       return queueError('full', `temporary queue '${this.name}' has reached its limit of ${queueBytes} bytes`);

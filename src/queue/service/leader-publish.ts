@@ -31,7 +31,7 @@ export function errorOfRefusal(refusal: PartitionRefusal): QueueError {
   const kind: string = refusal.kind;
   const reason = 'reason' in refusal ? refusal.reason : kind.replaceAll('-', ' ');
   if (kind === 'too-large' || kind === 'larger-than-segment') return queueError('too-large', reason);
-  if (kind === 'queue-full') return queueError('full', reason);
+  if (kind === 'queue-full') return { ...queueError('full', reason), isLengthLimit: true };
   const isFinal = kind.startsWith('invalid-') || ['corrupt', 'out-of-order-sequence', 'producer-fenced'].includes(kind);
   return queueError(isFinal ? 'invalid' : 'unavailable', reason);
 }

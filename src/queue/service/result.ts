@@ -21,6 +21,8 @@ export interface QueueError {
   readonly kind: 'error';
   readonly code: QueueErrorCode;
   readonly message: string;
+  /** With `full`: the queue's length limit refused the message, and no buffer. Older nodes do not send it. */
+  readonly isLengthLimit?: true;
 }
 
 export type Result<Value = null> = { readonly kind: 'ok'; readonly value: Value } | QueueError;

@@ -1,5 +1,6 @@
 /** Finds the arguments and policy keys that are accepted but have no effect, and says what happens instead. */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { HASH_ARGUMENTS, routingTypeOf } from './hash-exchanges.ts';
 import { ignoresDeliveryLimit, isQuorum, policyOfQueue, queueSettings, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { isStream, streamEffect } from './streams.ts';
 import { canonical } from './table.ts';
@@ -122,15 +123,22 @@ export function ignoredPolicyKeys(definition: Arguments): readonly IgnoredArgume
   });
 }
 
-export function ignoredExchangeArguments(type: string, given: Arguments): readonly IgnoredArgument[] {
+/** `given` is what a client has just declared `exchange` with, which may differ from its first declaration. */
+export function ignoredExchangeArguments(exchange: Exchange, given: Arguments): readonly IgnoredArgument[] {
   return collect(given, (option) => {
+    if (HASH_ARGUMENTS.includes(option)) {
+      if (routingTypeOf(exchange) !== 'x-consistent-hash') return 'it applies only to x-consistent-hash exchanges';
+      return exchange.arguments[option] === given[option]
+        ? null
+        : 'the exchange keeps the arguments of its first declaration';
+    }
     if (option !== 'x-delayed-type') return option === 'alternate-exchange' ? null : UNKNOWN;
-    return type === 'x-delayed-message' ? null : 'it applies only to x-delayed-message exchanges';
+    return exchange.type === 'x-delayed-message' ? null : 'it applies only to x-delayed-message exchanges';
   });
 }
 
 export function ignoredBindingArguments(source: Exchange, given: Arguments): readonly IgnoredArgument[] {
-  const type = source.type === 'x-delayed-message' ? source.arguments['x-delayed-type'] : source.type;
+  const type = routingTypeOf(source);
   const comparesAll = given['x-match'] === 'all-with-x' || given['x-match'] === 'any-with-x';
   return collect(given, (option) => {
     if (option === SQL_FILTER_ARGUMENT) return null;

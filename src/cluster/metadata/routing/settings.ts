@@ -54,6 +54,8 @@ export interface QueueSettings {
   readonly lengthMax: number | null;
   readonly bytesMax: number | null;
   readonly overflow: 'drop-head' | 'reject' | null;
+  /** `reject-publish-dlx`: a publish that a length limit refuses also goes to the dead-letter exchange. */
+  readonly deadLettersRefused: boolean;
   readonly priorityMax: number | null;
   /** Of a message that has no priority. */
   readonly priorityDefault: number;
@@ -137,7 +139,8 @@ function settingsOf(given: Arguments, definition: Arguments): QueueSettings {
     expiresMs: lowest('expires'),
     lengthMax: lowest('max-length'),
     bytesMax: lowest('max-length-bytes'),
-    overflow: overflow === 'reject-publish' ? 'reject' : overflow === null ? null : 'drop-head',
+    overflow: overflow === null ? null : overflow.startsWith('reject-publish') ? 'reject' : 'drop-head',
+    deadLettersRefused: overflow === 'reject-publish-dlx' && deadLetterExchange !== null,
     ...(quorum && priorityMax === null ? QUORUM_PRIORITIES : { priorityMax, priorityDefault: 0 }),
     singleActiveConsumer: given['x-single-active-consumer'] === true,
     deliveryLimit: hasDefaultLimit ? QUORUM_DELIVERY_LIMIT : lowest('delivery-limit'),

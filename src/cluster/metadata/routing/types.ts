@@ -7,7 +7,15 @@ export interface Arguments {
   readonly [name: string]: ArgumentValue;
 }
 
-export const EXCHANGE_TYPES = ['direct', 'topic', 'fanout', 'headers', 'x-delayed-message'] as const;
+export const EXCHANGE_TYPES = [
+  'direct',
+  'topic',
+  'fanout',
+  'headers',
+  'x-delayed-message',
+  'x-consistent-hash',
+  'x-modulus-hash',
+] as const;
 export type ExchangeType = (typeof EXCHANGE_TYPES)[number];
 
 export const POLICY_TARGETS = ['all', 'exchanges', 'queues', 'classic_queues', 'quorum_queues', 'streams'] as const;

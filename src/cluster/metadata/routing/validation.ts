@@ -1,6 +1,7 @@
 /** The checks of a routing change that need no table: names, arguments and policy definitions. */
 import { compileSqlFilter, DURATION_MAX_MS } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { invalidHashArguments, isHashType, routingTypeOf } from './hash-exchanges.ts';
 import { DELAYED_RETRY_TYPES, GRACE_MAX_MS, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { intervalMs, invalidStream, isStream } from './streams.ts';
 import { EXCHANGE_TYPES, POLICY_TARGETS } from './types.ts';
@@ -41,7 +42,7 @@ const QUEUE_KEYS: Readonly<Record<string, Check>> = {
   expires: integer(1, DURATION_MAX_MS),
   'max-length': integer(0, Number.MAX_SAFE_INTEGER),
   'max-length-bytes': integer(0, Number.MAX_SAFE_INTEGER),
-  overflow: oneOf('drop-head', 'reject-publish'),
+  overflow: oneOf('drop-head', 'reject-publish', 'reject-publish-dlx'),
   'delivery-limit': integer(-1, 2 ** 31 - 2),
   'consumer-timeout': integer(1, Number.MAX_SAFE_INTEGER),
   'dead-letter-exchange': shortText,
@@ -118,14 +119,16 @@ function invalidQueue(queue: DeclaredQueue): string | null {
   return invalidName('a queue name', name) ?? invalidArguments(given, QUEUE_ARGUMENTS, owner);
 }
 
-function invalidExchange({ vhost, name, type, arguments: given }: Exchange): string | null {
+function invalidExchange(exchange: Exchange): string | null {
+  const { vhost, name, type, arguments: given } = exchange;
   if (!EXCHANGE_TYPES.includes(type))
     return `unknown exchange type '${type}': expected one of ${EXCHANGE_TYPES.join(', ')}`;
   const owner = `exchange '${name}' in vhost '${vhost}'`;
-  const delayed = { 'x-delayed-type': oneOf('direct', 'topic', 'fanout', 'headers') };
+  const delayed = { 'x-delayed-type': oneOf(...EXCHANGE_TYPES.filter((each) => each !== 'x-delayed-message')) };
   return (
     (name === '' ? null : invalidName('an exchange name', name)) ??
     invalidArguments(given, { 'alternate-exchange': shortText }, owner) ??
+    invalidHashArguments(exchange, owner) ??
     (type === 'x-delayed-message' ? invalidArguments({ 'x-delayed-type': null, ...given }, delayed, owner) : null)
   );
 }
@@ -169,6 +172,13 @@ function invalidPolicy({ name, pattern, applyTo, priority, definition }: Policy)
   return invalidName('a policy name', name) ?? invalidArguments(definition, POLICY_KEYS, owner);
 }
 
+function level3Value(change: RoutingChange, definition: Arguments): string | undefined {
+  const type = change.kind === 'declare-exchange' ? routingTypeOf(change.exchange) : null;
+  if (isHashType(type)) return `the exchange type ${JSON.stringify(type)}`;
+  const overflow = change.kind === 'declare-queue' ? change.queue.arguments['x-overflow'] : definition['overflow'];
+  return overflow === 'reject-publish-dlx' ? `overflow=${overflow}` : undefined;
+}
+
 /** Why the change needs a higher feature level; null if it does not. */
 export function changeAboveLevel(change: RoutingChange, level: number): string | null {
   if (level >= FeatureLevel.V3) return null;
@@ -180,7 +190,8 @@ export function changeAboveLevel(change: RoutingChange, level: number): string |
   const option =
     Number(timeout) >= 2 ** 31
       ? `a consumer-timeout above ${2 ** 31 - 1} ms`
-      : Object.keys(definition).find((key) => Object.hasOwn(LEVEL_3_KEYS, key) || Object.hasOwn(STREAM_KEYS, key));
+      : (level3Value(change, definition) ??
+        Object.keys(definition).find((key) => Object.hasOwn(LEVEL_3_KEYS, key) || Object.hasOwn(STREAM_KEYS, key)));
   return option === undefined
     ? null
     : `${option} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
