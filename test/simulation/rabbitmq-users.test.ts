@@ -1,6 +1,7 @@
 /** RabbitMQ's users and permissions: their import, their management routes, and what they allow on a cluster. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
 import { toFact } from '../../src/cli/log-dump/fact.ts';
 import { readSecurity, writeSecurity } from '../../src/cluster/metadata/security-codec.ts';
 import { callerOf } from '../security/queue-rig.ts';
@@ -172,6 +173,8 @@ it("applies a permission by RabbitMQ's rules, to queues and exchanges only", asy
     'denied',
     'denied',
   ]);
+  expect(await alice('declareQueue', { name: 'log', arguments: { 'x-queue-type': 'stream' } })).toBe('ok');
+  expect(await send('log')).toBe('ok');
   await api.ok('POST /acls', acl('write', 'topic', 'other', { permission: 'deny' }));
   expect([await send('other'), await bind('other')]).toEqual(['denied', 'denied']);
   expect((await api.send('POST /acls', acl('read', 'topic', 'vhost:/:q', { permission: 'deny' }))).error).toContain(
@@ -205,7 +208,7 @@ it('reads users and permissions back as they were written, and removes permissio
   await api.ok('POST /acls/delete', acl('write', 'topic', 'vhost:a%3Ab:amq.default', { principal: 'User:app' }));
   expect(await ok('GET /permissions/a:b/app')).toMatchObject({ configure: '', write: '^orders\\..*', read: '^.*' });
   const single = await ok('GET /definitions/a:b');
-  await ok('POST /definitions/%2F', { ...single, users: [hashed('unread', 'x')], bindings: null });
+  await ok('POST /definitions/%2F', { ...single, users: [hashed('unread', 'x')], bindings: null, server_version: '4' });
   expect(await ok('GET /definitions')).toMatchObject({
     users: [{}, {}, {}],
     queues: [{ vhost: '/' }, { vhost: 'a:b' }],
@@ -223,4 +226,31 @@ it('reads users and permissions back as they were written, and removes permissio
     await logsIn('app', 'other'),
   ]).toEqual([204, 404, false]);
   expect([node.image().security.acls.size, node.image().security.permissions.size]).toEqual([0, 0]);
+});
+
+it('lists guest where it may log in, and refuses changes that would not affect it', async () => {
+  const cluster = new SimCluster({ seed: 1, nodes: 1 });
+  await cluster.startAll();
+  const { ok, send } = serveManagement(cluster);
+  expect(await ok('GET /users')).toMatchObject([{ name: 'guest', tags: ['administrator'] }]);
+  await ok('PUT /permissions/%2F/guest', ALL);
+  expect(await ok('GET /permissions')).toEqual([{ user: 'guest', vhost: '/', ...ALL }]);
+  for (const line of [
+    'PUT /permissions/%2F/guest',
+    'DELETE /permissions/%2F/guest',
+    'PUT /users/guest',
+    'DELETE /users/guest',
+  ])
+    expect((await send(line, { ...ALL, read: '', tags: '' })).body.reason, line).toContain('guest is User:ANONYMOUS');
+  await ok('POST /definitions', await ok('GET /definitions'));
+  expect(cluster.image().security.accounts.size).toBe(0);
+});
+
+it('needs feature level 3', async () => {
+  const { api, send } = await start(['feature.level.initial=2']);
+  expect(outcomes(await api.send('POST /definitions?users', { users: [hashed('app', 'x')] }), 'user')['app']).toContain(
+    'feature level 3',
+  );
+  for (const line of ['PUT /users/app', 'DELETE /users/alice', 'PUT /permissions/%2F/alice'])
+    expect((await send(line, { ...ALL, tags: '' })).body.reason, line).toContain('feature level 3');
 });

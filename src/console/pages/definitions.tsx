@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Badge, Heading } from '../parts/basics.tsx';
 import { Action, announce } from '../parts/dialog.tsx';
+import type { Fields } from '../parts/dialog.tsx';
 import { download } from '../parts/payload.tsx';
 import { Table } from '../parts/table.tsx';
 import { apiUrl, request } from '../state/api.ts';
@@ -48,12 +49,15 @@ function Changes({ results }: { results: Results }): VNode {
 function Import(): VNode {
   const [file, setFile] = useState<File | undefined>(undefined);
   const [preview, setPreview] = useState<Results | null>(null);
-  const send = async (): Promise<string | null> => {
+  const send = async (fields: Fields): Promise<string | null> => {
     const body: unknown = JSON.parse((await file?.text()) ?? '');
-    const imported = await request<Api<'Imported'>>(apiUrl(['definitions'], { dryRun: preview === null }), {
-      method: 'POST',
-      body,
-    }).catch((error: RequestError) => {
+    const imported = await request<Api<'Imported'>>(
+      apiUrl(['definitions'], { dryRun: preview === null, users: fields('users') !== '' }),
+      {
+        method: 'POST',
+        body,
+      },
+    ).catch((error: RequestError) => {
       setPreview(
         (error.body as Partial<Api<'Imported'>> | null)?.results?.filter((each) => each.error !== null) ?? null,
       );
@@ -80,6 +84,10 @@ function Import(): VNode {
         required
         onChange={(event) => setFile(event.currentTarget.files?.[0])}
       />
+      <label class="toggle">
+        <input type="checkbox" name="users" />
+        Also import RabbitMQ's users and permissions
+      </label>
       {preview && <Changes results={preview} />}
     </Action>
   );

@@ -72,7 +72,11 @@ const COLUMNS: readonly Column<User>[] = [
       </>
     ),
   },
-  { title: 'Credentials', cell: ({ credentials }) => credentials.map(({ mechanism }) => mechanism).join(', ') },
+  {
+    title: 'Credentials',
+    cell: ({ credentials, importedHash }) =>
+      credentials.map(({ mechanism }) => mechanism).join(', ') || (importedHash ? 'RabbitMQ hash' : 'no password'),
+  },
   { title: 'ACLs', kind: 'number', cell: ({ acls }) => count(acls) },
   { title: '', cell: (user) => <Actions {...user} /> },
 ];

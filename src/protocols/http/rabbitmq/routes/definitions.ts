@@ -61,8 +61,14 @@ function withoutVhost({ vhost: _vhost, ...fields }: JsonObject): JsonObject {
 }
 
 /** Go's clients send null for an empty section. With a virtual host in the path, RabbitMQ puts every item there and reads no users. */
-function fileOf({ body }: ManagementCall, vhost: string | undefined): JsonObject {
-  const given = Object.entries(body).filter(([, value]) => value !== null);
+function fileOf({ body, node }: ManagementCall, vhost: string | undefined): JsonObject {
+  const unknown = Object.keys(body).filter((key) => !Object.hasOwn(Definitions.properties, key));
+  const effect = 'as in RabbitMQ, an unknown section is not read';
+  for (const option of unknown.slice(0, FAILURES_NAMED))
+    node.ignoredOptions.report({ protocol: 'http', option, resource: 'definitions', effect });
+  const given = Object.entries(body).filter(
+    ([key, value]) => value !== null && Object.hasOwn(Definitions.properties, key),
+  );
   if (vhost === undefined) return Object.fromEntries(given);
   const moved = (row: unknown): unknown => (isObject(row) ? { ...row, vhost } : row);
   return Object.fromEntries(

@@ -2,9 +2,12 @@
 import { findPermission, hasUser, listPermissions, userNames } from '../../../../cluster/metadata/index.ts';
 import type { VhostPermission } from '../../../../cluster/metadata/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
+import { ANONYMOUS } from '../../../../security/index.ts';
+import { requiresLogin } from '../../../../server/index.ts';
 import {
   algorithmName,
   changeAccount,
+  isSamePermission,
   NO_TOPIC_PERMISSIONS,
   putUser,
   readUser,
@@ -19,25 +22,66 @@ import type { ManagementCall, ManagementRoute } from '../route.ts';
 
 const [DESCRIBE, ALTER] = [onCluster('describe'), onCluster('alter')];
 
-function userRow({ node }: ManagementCall, name: string): object {
-  const account = node.image().security.accounts.get(name);
+const GUEST = 'guest';
+const EVERYTHING = { configure: '.*', write: '.*', read: '.*' };
+
+/** Without required logins, guest/guest is the anonymous principal. It is listed like a user, but is not stored. */
+function isGuest({ node }: ManagementCall, name: string): boolean {
+  return name === GUEST && !requiresLogin(node);
+}
+
+function isAllowedEverything(call: ManagementCall, name: string): boolean {
+  const { authorizer } = call.node.security;
+  return isGuest(call, name) && (!authorizer.enabled || authorizer.isSuperUser({ principal: ANONYMOUS, host: '*' }));
+}
+
+/** A change of a stored user guest would not affect the login guest/guest. */
+function changeable(call: ManagementCall, name: string): string {
+  if (!isGuest(call, name)) return name;
+  throw badRequest(
+    `guest is ${ANONYMOUS} here: limit it with ACLs, or remove it by requiring a login on a Kafka listener`,
+  );
+}
+
+function exists(call: ManagementCall, name: string): boolean {
+  return isGuest(call, name) || hasUser(call.node.image().security, name);
+}
+
+function namesOf(call: ManagementCall): readonly string[] {
+  const names = userNames(call.node.image().security);
+  return isGuest(call, GUEST) ? [...new Set([...names, GUEST])].sort() : names;
+}
+
+function userRow(call: ManagementCall, name: string): object {
+  const account = call.node.image().security.accounts.get(name);
+  const tags = isAllowedEverything(call, name) ? ['administrator'] : (account?.tags ?? []);
   const algorithm = algorithmName(account?.passwordHash?.algorithm ?? 'sha256');
-  return { name, password_hash: '', hashing_algorithm: algorithm, tags: account?.tags ?? [], limits: {} };
+  return { name, password_hash: '', hashing_algorithm: algorithm, tags, limits: {} };
 }
 
 export function userRows(call: ManagementCall): readonly object[] {
-  return userNames(call.node.image().security).map((name) => userRow(call, name));
+  return namesOf(call).map((name) => userRow(call, name));
 }
 
 /** Deleting a user through Kafka's API leaves its ACLs, which then show again with a new user of that name. */
-export function permissionRows({ node }: ManagementCall): readonly VhostPermission[] {
-  const { security, routing } = node.image();
-  return listPermissions(security).filter(({ user, vhost }) => hasUser(security, user) && routing.vhosts.has(vhost));
+export function permissionRows(call: ManagementCall): readonly VhostPermission[] {
+  const { security, routing } = call.node.image();
+  const ofGuest = isAllowedEverything(call, GUEST) ? [...routing.vhosts.keys()].sort() : [];
+  return [
+    ...ofGuest.map((vhost) => ({ user: GUEST, vhost, ...EVERYTHING })),
+    ...listPermissions(security).filter(({ user, vhost }) => hasUser(security, user) && routing.vhosts.has(vhost)),
+  ];
+}
+
+function permissionOf(call: ManagementCall, user: string, vhost: string): VhostPermission | undefined {
+  return isAllowedEverything(call, user)
+    ? { user, vhost, ...EVERYTHING }
+    : findPermission(call.node.image().security, user, vhost);
 }
 
 /** The path's `:user`. Throws 404 if there is no such user. */
 function userOf(call: ManagementCall): string {
-  if (hasUser(call.node.image().security, call.param('user'))) return call.param('user');
+  if (exists(call, call.param('user'))) return call.param('user');
   throw notFound();
 }
 
@@ -47,7 +91,7 @@ async function setUser(call: ManagementCall): Promise<HttpAnswer> {
   for (const field of ['limits', 'permissions'])
     if (isObject(body[field]) && Object.keys(body[field]).length > 0)
       throw unsupported(`${field} in the body of a user; set them through their own route`);
-  const user = readUser(call, call.param('user'), body);
+  const user = readUser(call, changeable(call, call.param('user')), body);
   if (typeof user === 'string') throw badRequest(user);
   const existed = await putUser(call, user, false);
   if (user.tags.length > 0)
@@ -62,9 +106,11 @@ async function setUser(call: ManagementCall): Promise<HttpAnswer> {
 
 async function deleteUsers(call: ManagementCall): Promise<HttpAnswer> {
   const { users } = call.body;
+  if (users === undefined) throw badRequest('[{key_missing,users}]');
   if (!Array.isArray(users) || !users.every((user) => typeof user === 'string'))
     throw badRequest('users must be a list of names');
-  for (const user of users) await changeAccount(call, { kind: 'delete-user', user });
+  for (const user of users.map((name) => changeable(call, name)))
+    await changeAccount(call, { kind: 'delete-user', user });
   return NO_CONTENT;
 }
 
@@ -76,7 +122,10 @@ async function setPermission(call: ManagementCall): Promise<HttpAnswer> {
     read: textField(body, 'read'),
   };
   const [user, vhost] = [call.param('user'), call.param('vhost')];
-  return stored(await changeAccount(call, { kind: 'set-permission', user, vhost, patterns }));
+  if (!exists(call, user) || !call.node.image().routing.vhosts.has(vhost)) throw badRequest('vhost_or_user_not_found');
+  // Set-up scripts give guest everything in each new virtual host.
+  if (isAllowedEverything(call, user) && isSamePermission(patterns, EVERYTHING)) return NO_CONTENT;
+  return stored(await changeAccount(call, { kind: 'set-permission', user: changeable(call, user), vhost, patterns }));
 }
 
 function deleted(existed: boolean): HttpAnswer {
@@ -88,7 +137,7 @@ export const USER_ROUTES: readonly ManagementRoute[] = [
   route('GET /users', DESCRIBE, (call) => pagedList(call, userRows(call))),
   route('GET /users/without-permissions', DESCRIBE, (call) => {
     const permitted = new Set(permissionRows(call).map(({ user }) => user));
-    const names = userNames(call.node.image().security).filter((name) => !permitted.has(name));
+    const names = namesOf(call).filter((name) => !permitted.has(name));
     return list(
       call,
       names.map((name) => userRow(call, name)),
@@ -98,7 +147,7 @@ export const USER_ROUTES: readonly ManagementRoute[] = [
   route('GET /users/:user', DESCRIBE, (call) => item(call, userRow(call, userOf(call)))),
   route('PUT /users/:user', ALTER, setUser),
   route('DELETE /users/:user', ALTER, async (call) =>
-    deleted(await changeAccount(call, { kind: 'delete-user', user: call.param('user') })),
+    deleted(await changeAccount(call, { kind: 'delete-user', user: changeable(call, call.param('user')) })),
   ),
 
   route('GET /permissions', DESCRIBE, (call) => list(call, permissionRows(call))),
@@ -117,11 +166,11 @@ export const USER_ROUTES: readonly ManagementRoute[] = [
     );
   }),
   route('GET /permissions/:vhost/:user', DESCRIBE, (call) =>
-    item(call, findPermission(call.node.image().security, userOf(call), vhostOf(call))),
+    item(call, permissionOf(call, userOf(call), vhostOf(call))),
   ),
   route('PUT /permissions/:vhost/:user', ALTER, setPermission),
   route('DELETE /permissions/:vhost/:user', ALTER, async (call) => {
-    const [user, vhost] = [call.param('user'), call.param('vhost')];
+    const [user, vhost] = [changeable(call, call.param('user')), call.param('vhost')];
     return deleted(await changeAccount(call, { kind: 'set-permission', user, vhost, patterns: null }));
   }),
 
