@@ -79,8 +79,11 @@ function policyCommands(policy: Command, on: On): void {
 
 function definitionCommands(definitions: Command, on: On): void {
   const commands = () => import('./commands/definitions.ts');
-  const exported = add(definitions, 'export', 'print topics, queues, routing, configs and ACLs as JSON');
-  on(exported, async (context) => (await commands()).exportDefinitions(context));
+  const exported = add(definitions, 'export', 'print topics, queues, routing, configs and ACLs as JSON').option(
+    '--no-schedules',
+    'leave out the schedules, which need the queues to be online',
+  );
+  on(exported, async (context, _arguments, options) => (await commands()).exportDefinitions(context, options));
   const imported = add(definitions, 'import', 'create and update what a file defines; nothing is deleted')
     .argument('<file>', 'an export of Flotilla or RabbitMQ')
     .option('--dry-run', 'only report what would change')

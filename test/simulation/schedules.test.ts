@@ -304,3 +304,24 @@ it('is managed through the HTTP API and the CLI', async () => {
   expect(await send('DELETE /queues/q/schedules?name=web')).toMatchObject({ status: 404 });
   expect(await ok('GET /queues/q/schedules')).toEqual({ schedules: [] });
 });
+
+it('is part of the exported definitions, and an import sets only what differs', async () => {
+  const { queue, run, simulation } = await start();
+  const { ok } = serveApi(simulation);
+  await run(queue.schedule('cron', '0 8 * * *', Buffer.of(255), { timeZone: 'Asia/Tokyo', priority: 3 }));
+  await run(queue.schedule('every', { every: '90s' }, 'v', { missed: 'skip' }));
+  expect(await ok('GET /definitions?schedules=false')).not.toHaveProperty('schedules');
+  const { topics, schedules } = await ok('GET /definitions');
+  const toCopy = {
+    topics: [{ ...topics[0], name: 'copy' }],
+    schedules: schedules?.map((each) => ({ ...each, topic: 'copy' })),
+  };
+  const outcomes = async (body) =>
+    (await ok('POST /definitions', { version: 1, ...body })).results.map(({ action, changes }) => [action, ...changes]);
+  expect(await outcomes(toCopy)).toEqual(Array(3).fill(['create']));
+  expect((await ok('GET /definitions')).schedules).toEqual([...toCopy.schedules, ...schedules]);
+  expect(await outcomes({ schedules: [schedules[0], { ...schedules[1], every: '1m', value: 'w' }] })).toEqual([
+    ['unchanged'],
+    ['update', 'everyMs: 90000 -> 60000', 'message'],
+  ]);
+});

@@ -13,8 +13,15 @@ const FILE_BYTES_MAX = 4 << 20;
 
 type Imported = Static<typeof Schemas.Imported>;
 
-export async function exportDefinitions(context: CliContext): Promise<void> {
-  const value = await context.access.api('GET', apiPath(['definitions']));
+export async function exportDefinitions(
+  context: CliContext,
+  { schedules }: { readonly schedules?: boolean } = {},
+): Promise<void> {
+  // A node of an earlier version does not know the parameter.
+  const value = await context.access.api(
+    'GET',
+    apiPath(['definitions'], schedules === false ? { schedules: 'false' } : {}),
+  );
   await show(context, { value, table: () => JSON.stringify(value, null, 2) });
 }
 

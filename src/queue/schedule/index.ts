@@ -113,6 +113,11 @@ export class NodeSchedules {
     };
   }
 
+  /** With their messages, for a caller that authorizes the result. */
+  async listUnchecked(topic: Topic): Promise<Result<readonly ScheduleStatus[]>> {
+    return this.#isEnabled() ? this.#list(home(topic), true) : ok([]);
+  }
+
   /** Of the queues whose schedules this node runs. */
   usage(): readonly ScheduleUsage[] {
     return [...this.#schedulers.values()]

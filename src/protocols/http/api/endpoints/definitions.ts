@@ -18,6 +18,7 @@ import { mapFew } from './groups.ts';
 import { demand } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
 import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-definitions.ts';
+import { exportSchedules, scheduleSteps } from './schedule-definitions.ts';
 import { withUnits } from './topics.ts';
 import { exportSubscriptions, subscriptionStep } from './subscription-definitions.ts';
 import { unsupportedSteps, unusedFields } from './unsupported-definitions.ts';
@@ -39,9 +40,16 @@ const exportAll = endpoint({
   path: '/definitions',
   summary: 'Export topics, queues, exchanges, bindings, policies, configs and ACLs',
   requires: onCluster('describe'),
-  needs: 'describe on the cluster, and describe-configs on it and on every topic and group',
+  needs:
+    'describe on the cluster, and describe-configs on it and on every topic and group; read on queues with schedules',
+  query: input({
+    schedules: Type.Boolean({
+      default: true,
+      description: 'False: leave out the schedules, which need the queues to be online.',
+    }),
+  }),
   returns: Definitions,
-  handle(call) {
+  async handle(call) {
     const { topicsByName, groupConfigs, clusterConfigs, routing } = call.node.image();
     const configsOf = (
       type: ResourceType,
@@ -70,6 +78,11 @@ const exportAll = endpoint({
       ),
       acls: aclsOf(call),
       ...exportRouting(call),
+      ...(call.query.schedules &&
+        (await exportSchedules(
+          call,
+          topics.map(([, topic]) => topic),
+        ))),
     };
   },
 });
@@ -153,6 +166,7 @@ async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
     ...new RoutingImport(call, call.body, call.query.vhost).stages(),
     groups.map(({ name, configs }) => configStep(call, ['group', name], image.groupConfigs.get(name), configs)),
     (call.body.subscriptions ?? []).map((subscription) => subscriptionStep(call, subscription)),
+    await scheduleSteps(call, call.body.schedules),
     ...['deny', 'allow'].map((kind) =>
       entries.filter(({ permission }) => permission === kind).map((acl) => aclStep(call, acl)),
     ),

@@ -1,5 +1,7 @@
 /** Endpoints for the schedules of a queue or a topic with subscriptions: list, set and delete. */
 import { Type } from '@sinclair/typebox';
+import type { Static } from '@sinclair/typebox';
+import type { ScheduleDefinition } from '../../../../message/index.ts';
 import { recordFromJson, scheduleJson } from '../../../../operations/index.ts';
 import type { Schedules } from '../../../../queue/schedule/index.ts';
 import { onTopic } from '../../route.ts';
@@ -10,9 +12,16 @@ import { queuesOf, requestName, valueOf } from '../queue-calls.ts';
 import { Done, input, NewSchedule, Schedule, Schedules as ScheduleList } from '../schemas/index.ts';
 import { milliseconds } from './messages.ts';
 
-async function schedulesOf(call: ApiCall): Promise<Schedules> {
+export async function schedulesOf(call: ApiCall): Promise<Schedules> {
   await queuesOf(call);
   return call.node.messages.schedules.as(call.caller, requestName(call));
+}
+
+export function scheduleOf(json: Static<typeof NewSchedule>): ScheduleDefinition {
+  const { name, cron = null, every, timeZone = null, missed = 'latest', ...message } = json;
+  const { value, headers = [] } = recordFromJson(message);
+  const everyMs = every === undefined ? null : milliseconds('every', every);
+  return { name, cron, timeZone, everyMs, missed, value, headers };
 }
 
 const list = endpoint({
@@ -35,10 +44,7 @@ const set = endpoint({
   body: NewSchedule,
   returns: Schedule,
   async handle(call) {
-    const { name, cron = null, every, timeZone = null, missed = 'latest', ...message } = call.body;
-    const { value, headers = [] } = recordFromJson(message);
-    const everyMs = every === undefined ? null : milliseconds('every', every);
-    const schedule = { name, cron, timeZone, everyMs, missed, value, headers };
+    const schedule = scheduleOf(call.body);
     return scheduleJson(valueOf(await (await schedulesOf(call)).set(call.param('topic'), schedule)));
   },
 });

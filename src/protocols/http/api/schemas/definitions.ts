@@ -4,6 +4,7 @@ import { ACL_OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../.
 import { POLICY_TARGETS } from '../../../../cluster/metadata/routing/index.ts';
 import { Configs, input, Name, nullable, oneOf } from './parts.ts';
 import { Table } from './routing.ts';
+import { ScheduleEntry } from './schedules.ts';
 import { NewTopic } from './topics.ts';
 
 const ITEMS = { maxItems: 20_000 };
@@ -93,6 +94,7 @@ export const Definitions = input({
   ),
   groups: Type.Optional(Type.Array(input({ name: Name, configs: Configs }), ITEMS)),
   subscriptions: Type.Optional(Type.Array(SubscriptionEntry, ITEMS)),
+  schedules: Type.Optional(Type.Array(ScheduleEntry, ITEMS)),
   acls: Type.Optional(Type.Array(AclEntry, ITEMS)),
   vhosts: Type.Optional(Type.Array(ROUTING_ITEMS.vhosts, ITEMS)),
   policies: Type.Optional(Type.Array(ROUTING_ITEMS.policies, ITEMS)),
@@ -126,6 +128,7 @@ export const Imported = Type.Object({
         'topic',
         'group',
         'subscription',
+        'schedule',
         'acl',
         'vhost',
         'policy',

@@ -1,6 +1,6 @@
 /** Schemas of the endpoints for the schedules of a queue. */
 import { Type } from '@sinclair/typebox';
-import { input, nullable, oneOf, Time } from './parts.ts';
+import { input, Name, nullable, oneOf, Time } from './parts.ts';
 import { Bytes, Headers } from './topics.ts';
 
 const MISSED = ['latest', 'skip', 'all'] as const;
@@ -28,3 +28,5 @@ export const NewSchedule = input({
   value: Bytes,
   headers: Type.Optional(Headers),
 });
+
+export const ScheduleEntry = input({ topic: Name, ...NewSchedule.properties });

@@ -1,0 +1,86 @@
+/** The schedules in a definitions file, without their last runs. They are not metadata, so each queue's leader is asked. */
+import type { Static } from '@sinclair/typebox';
+import { queueMode } from '../../../../cluster/metadata/index.ts';
+import type { Topic } from '../../../../cluster/metadata/index.ts';
+import type { ScheduleDefinition, ScheduleStatus } from '../../../../message/index.ts';
+import { scheduleJson } from '../../../../operations/index.ts';
+import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
+import { ApiError } from '../api-error.ts';
+import type { ApiCall } from '../endpoint.ts';
+import type { ScheduleEntry } from '../schemas/index.ts';
+import { mapFew } from './groups.ts';
+import { demand } from './import-step.ts';
+import type { Step } from './import-step.ts';
+import { scheduleOf, schedulesOf } from './schedules.ts';
+
+type Entry = Static<typeof ScheduleEntry>;
+
+/** The import may just have created the queue. */
+const NEW_TOPIC_WAIT_MS = 2000;
+
+function entryOf(topic: string, status: ScheduleStatus): Entry {
+  const { name, cron, timeZone, everyMs, missed, message } = scheduleJson(status);
+  return {
+    topic,
+    name,
+    ...(cron !== null && { cron }),
+    ...(timeZone !== null && { timeZone }),
+    ...(everyMs !== null && { every: `${everyMs}ms` }),
+    missed,
+    value: message?.value ?? null,
+    headers: [...(message?.headers ?? [])],
+  };
+}
+
+function unavailable(topic: string, reason: string): ApiError {
+  const advice = 'retry, or export without schedules (schedules=false, --no-schedules)';
+  return new ApiError(503, `cannot read the schedules of ${topic}: ${reason}; ${advice}`);
+}
+
+/** Without schedules the field is left out, because earlier versions refuse it. Only a queue that has some needs read permission. */
+export async function exportSchedules(call: ApiCall, topics: readonly Topic[]): Promise<{ schedules?: Entry[] }> {
+  const queues =
+    call.node.image().featureLevel < FeatureLevel.V3 ? [] : topics.filter((each) => queueMode(each) !== null);
+  const offline = queues.find(({ partitions }) => partitions[0]?.leader === null);
+  if (offline !== undefined) throw unavailable(offline.name, 'its partition 0 has no leader');
+  const lists = await mapFew(queues, async (topic) => {
+    const listed = await call.node.messages.schedules.listUnchecked(topic);
+    if (listed.kind === 'error' && listed.code === 'not-found') return [];
+    if (listed.kind === 'error') throw unavailable(topic.name, listed.message);
+    if (listed.value.length > 0) demand(call, 'read', 'topic', topic.name);
+    return listed.value.map((status) => entryOf(topic.name, status));
+  });
+  const schedules = lists.flat();
+  return schedules.length === 0 ? {} : { schedules };
+}
+
+/** A message that the caller may not read counts as changed. */
+function changesOf(current: ScheduleStatus, wanted: ScheduleDefinition): string[] {
+  const fields = (['cron', 'timeZone', 'everyMs', 'missed'] as const).filter((key) => current[key] !== wanted[key]);
+  const [before, after] = [current, { ...current, message: wanted }].map((each) => scheduleJson(each).message);
+  const changes = fields.map((key) => `${key}: ${current[key] ?? 'none'} -> ${wanted[key] ?? 'none'}`);
+  return JSON.stringify(before) === JSON.stringify(after) ? changes : [...changes, 'message'];
+}
+
+export async function scheduleSteps(call: ApiCall, entries: readonly Entry[] = []): Promise<Step[]> {
+  if (entries.length === 0) return [];
+  const schedules = await schedulesOf(call);
+  const topics = [...new Set(entries.map(({ topic }) => topic))];
+  for (const topic of topics) demand(call, 'write', 'topic', topic);
+  const lists = new Map(await mapFew(topics, async (topic) => [topic, await schedules.list(topic)] as const));
+  return entries.map(({ topic, ...entry }): Step => {
+    const wanted = scheduleOf(entry);
+    const listed = lists.get(topic);
+    const current = listed?.kind === 'ok' ? listed.value.find(({ name }) => name === wanted.name) : undefined;
+    const changes = current === undefined ? [] : changesOf(current, wanted);
+    const step = { kind: 'schedule', name: `${wanted.name} of ${topic}`, changes, error: null } as const;
+    if (current !== undefined && changes.length === 0) return { ...step, action: 'unchanged' };
+    const apply = async (): Promise<string | null> => {
+      const isQueue = (found: Topic | undefined): boolean => found !== undefined && queueMode(found) !== null;
+      await call.node.untilApplied(({ topicsByName }) => isQueue(topicsByName.get(topic)), NEW_TOPIC_WAIT_MS);
+      const result = await schedules.set(topic, wanted);
+      return result.kind === 'ok' ? null : result.message;
+    };
+    return { ...step, action: current === undefined ? 'create' : 'update', apply };
+  });
+}
