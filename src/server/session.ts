@@ -42,6 +42,8 @@ export interface Session<Request = unknown> {
   isBusy?(): boolean;
   /** Bytes of incomplete requests that the session has taken out of `input`. At most one request of the largest size. */
   partialBytes?(): number;
+  /** True while some of those bytes wait for the node's work budget. Call `connection.advance()` when that ends. */
+  waitsForBudget?(): boolean;
   /** The announced size of the incomplete request. */
   expectedBytes?(): number;
   /** True while the client waits for the node, and so is not idle. */

@@ -117,6 +117,10 @@ export class GrpcSession implements Session<Step> {
     return this.#partialBytes;
   }
 
+  waitsForBudget(): boolean {
+    return this.#unparsed.length > 0;
+  }
+
   isBusy(): boolean {
     if (this.#ready.values().next().value?.method.traffic !== 'publish') return false;
     return this.#services?.client.admission.prepay(this.#partialBytes, this.#server.messageBytesMax) === false;
