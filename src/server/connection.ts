@@ -158,7 +158,10 @@ export class ClientConnection implements ConnectionInfo {
       evict: (bytes) =>
         this.abort(error(`stalled with ${bytes} request bytes buffered while queued.max.request.bytes was exhausted`)),
       client: () => `${this.protocol} ${this.login.caller.host} ${this.principal}`,
-      waitsForNode: () => this.#isYielding || (!this.isGone && this.meter?.waitsForBuffer === true),
+      waitsForNode: () =>
+        this.#isYielding ||
+        this.#session.waitsForBudget?.() === true ||
+        (!this.isGone && this.meter?.waitsForBuffer === true),
       isThrottled: () => !this.isGone && this.meter?.isWaiting === true,
     });
   }
@@ -494,7 +497,7 @@ export class ClientConnection implements ConnectionInfo {
   #regulateInput(): void {
     const { loginBytesMax, readAheadBytes } = this.limits;
     const bytes = this.#bufferedBytes;
-    const isWaiting = this.#isWaiting;
+    const isWaiting = this.#isWaiting || this.#session.waitsForBudget?.() === true;
     if (!isWaiting && bytes > loginBytesMax && !this.login.isAuthenticated)
       return this.abort(error(`a request before the login exceeds ${loginBytesMax} bytes`));
     // Pausing cannot free the read-ahead. If it counted, many waiting connections would keep the memory full for all.

@@ -35,6 +35,7 @@ function node(options = {}) {
                   .trim(),
           start: (line) => client.mayStart && client.started.push(client.onStart?.(line) ?? line) > 0,
           sizeOf: (line) => line.length,
+          waitsForBudget: () => client.waitsForBudget === true,
           onHangUp: () => undefined,
           onBlocked: (isBlocked) => client.events.push(`blocked ${isBlocked}`),
           onCongestion: (isCongested) => client.events.push(`congested ${isCongested}`),
@@ -304,4 +305,15 @@ it('does not let a broken connection that waits for the publish buffer keep othe
   other.send('x'.repeat(100 * KIB));
   await clock.advance(10_000);
   expect([other.connection.isPaused, other.socket.closed]).toEqual([false, 'no']);
+});
+
+it.each(['User:a', null])('does not blame %s for input that waits for the work budget', async (user) => {
+  const { clock, connect } = node({ memory: { requests: 200 * KIB } });
+  const both = [connect(user), connect(user)];
+  for (const client of both) Object.assign(client, { waitsForBudget: true }).send('x'.repeat(300 * KIB));
+  await clock.advance(10_000);
+  expect(both.map(({ socket }) => socket.closed)).toEqual(['no', 'no']);
+  for (const client of both) Object.assign(client, { waitsForBudget: false }).connection.advance();
+  await clock.advance(10_000);
+  expect(both.map(({ socket }) => socket.closed)).toContain('destroyed');
 });
