@@ -6,6 +6,7 @@ import { deleteSchedule, listSchedules, setSchedule } from '../../src/cli/comman
 import { textHeader } from '../../src/message/index.ts';
 import { scheduleMetrics } from '../../src/protocols/http/node-metrics.ts';
 import { nextRun, intervalTimetable } from '../../src/queue/schedule/next-run.ts';
+import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { serveApi } from './http-api-rig.ts';
 
 const SECOND = { every: '1s' };
@@ -250,11 +251,11 @@ it('needs feature level 3', async () => {
 it('needs write to change, and read to see the message', async () => {
   const { simulation, run } = await start({ settings: ['authorizer=true', 'super.users=User:ANONYMOUS'] });
   const { node } = simulation.node(1);
-  const acl = (user, operation) => {
+  const grant = (user, operation) => {
     const resource = { resourceType: 'topic', name: 'q', pattern: 'literal' };
     return { ...resource, principal: `User:${user}`, host: '*', operation, permission: 'allow' };
   };
-  await run(node.commands().submit({ kind: 'create-acls', acls: [acl('w', 'write'), acl('r', 'read')] }, 5000));
+  await run(node.commands().submit({ kind: 'create-acls', acls: [grant('w', 'write'), grant('r', 'read')] }, 5000));
   await simulation.run(100);
   const as = (user) => node.messages.schedules.as({ principal: `User:${user}`, host: '10.0.0.1' }, 'test');
   const schedule = {
@@ -324,4 +325,21 @@ it('is part of the exported definitions, and an import sets only what differs', 
     ['unchanged'],
     ['update', 'everyMs: 90000 -> 60000', 'message'],
   ]);
+});
+
+it('is exported only with read on its queue, and imported only with write', async () => {
+  const as = (user) => ({ headers: { authorization: `Basic ${btoa(`${user}:${passwordOf(user)}`)}` } });
+  const { ok, send } = serveApi(await SaslCluster.start([], 1), as('admin'));
+  const allow = (...rule) => ok('POST /acls', acl(...rule, { principal: 'User:ops' }));
+  const statusOf = async (line, body?) => (await send(line, body, as('ops'))).status;
+  await ok('POST /users', { name: 'ops', password: passwordOf('ops') });
+  await ok('POST /queues', { name: 'q' });
+  for (const operation of ['describe', 'describe-configs']) await allow(operation, 'cluster', 'kafka-cluster');
+  await allow('describe-configs', 'topic', '*');
+  expect(await statusOf('GET /definitions')).toBe(200);
+  const body = { version: 1, schedules: [{ topic: 'q', name: 's', every: '1h', value: 'secret' }] };
+  await ok('POST /definitions', body);
+  expect([await statusOf('GET /definitions'), await statusOf('GET /definitions?schedules=false')]).toEqual([403, 200]);
+  await allow('read', 'topic', 'q');
+  expect([await statusOf('GET /definitions'), await statusOf('POST /definitions?dryRun', body)]).toEqual([200, 403]);
 });
