@@ -22,10 +22,16 @@ await runSuite({
   drivers: {
     raw: () => [process.execPath, source('raw.mjs')],
     amqplib: () => [process.execPath, source('amqplib.mjs')],
+    streams: () => [process.execPath, source('streams.mjs')],
     pika: () => [pythonWith('pika==1.4.4'), source('pika_driver.py')],
     'aio-pika': () => [pythonWith('aio-pika==10.2.1'), source('aio_pika_driver.py')],
     celery: () => [pythonWith('celery==5.7.0'), source('celery_driver.py')],
     dramatiq: () => [pythonWith('dramatiq[rabbitmq]==2.2.1'), source('dramatiq_driver.py')],
+    faststream: () => [pythonWith('faststream[rabbit]==0.7.8'), source('faststream_driver.py')],
+    'oslo.messaging': () => {
+      pythonWith('oslo.service[threading]==4.9.0');
+      return [pythonWith('oslo.messaging==18.3.1'), source('oslo_driver.py')];
+    },
     symfony: () => {
       const packages = 'php-cli php-amqp php-symfony-{amqp-messenger,dependency-injection,event-dispatcher}';
       succeed(`PHP or its AMQP extension is missing (apt-get install ${packages})`, 'php', '--ri', 'amqp');
@@ -51,7 +57,10 @@ await runSuite({
     'raw/unknown method': { outcome: ['connection', 501], reason: 'RabbitMQ closes the socket without an error' },
     'raw/huge declared body': { outcome: ['channel', 406], reason: 'every oversized message closes only its channel' },
     'amqplib/global prefetch': { outcome: [3, 4], reason: 'RabbitMQ 4.3 applies it to each consumer' },
-    'amqplib/stream queue': { outcome: [406, 50, 10], reason: 'stream queues are not supported' },
+    'streams/delete if empty': { outcome: 406, reason: 'RabbitMQ ignores the condition' },
+    'streams/consumer with a priority': { outcome: 'ok', reason: 'it is reported as ignored' },
+    'streams/offset of another type': { outcome: 406, reason: 'RabbitMQ fails with an internal error' },
+    'streams/filter of another type': { outcome: 406, reason: 'RabbitMQ ignores the filter' },
     'amqplib/delayed exchange': { outcome: ['now', 'late'], reason: 'RabbitMQ needs a plugin' },
     'celery/classic: countdowns do not block': {
       outcome: [4, true],

@@ -150,6 +150,7 @@ export class Client {
     const probe = await this.#probe(queue);
     try {
       const { messageCount, consumerCount } = await probe.checkQueue(queue);
+      if (!this.#listed.countsMessages(queue)) return [];
       return this.#listed.countsConsumers(queue) ? [messageCount, consumerCount] : [messageCount];
     } catch (error) {
       if (this.#probes.get(queue)?.error?.[0] === NOT_FOUND) return null;
@@ -192,14 +193,14 @@ export class Client {
       case 'declare': {
         const { messageCount } = await channel.assertQueue(step.queue, { ...step, durable: step.exclusive !== true });
         this.#listed.onDeclared(step.queue, step);
-        return messageCount;
+        return this.#shownCount(step.queue, messageCount);
       }
       case 'check':
         return (await channel.checkQueue(step.queue)).messageCount;
       case 'purge':
         return (await channel.purgeQueue(step.queue)).messageCount;
       case 'delete':
-        return (await channel.deleteQueue(step.queue, step)).messageCount;
+        return this.#shownCount(step.queue, (await channel.deleteQueue(step.queue, step)).messageCount);
       case 'exchange':
         return void (await channel.assertExchange(step.exchange, step.type, step.options));
       case 'delete-exchange':
@@ -244,6 +245,10 @@ export class Client {
     }
   }
 
+  #shownCount(queue: string, count: number): number | null {
+    return this.#listed.countsMessages(queue) ? count : null;
+  }
+
   #hold(actor: ObservedChannel, held: Held, noAck = false): void {
     this.#listed.onDelivered(held);
     if (!noAck) actor.held.push(held);
@@ -273,7 +278,7 @@ export class Client {
       consumerTag,
       noAck,
       exclusive,
-      arguments: this.#listed.consumerArguments(queue, id),
+      arguments: step.arguments ?? this.#listed.consumerArguments(queue, id),
     });
     this.#listed.onConsumer(queue);
     actor.consumer = { tag: consumerTag, queue };

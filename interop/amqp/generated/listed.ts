@@ -17,6 +17,7 @@ interface KnownQueue {
 }
 
 const isQuorum = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'quorum';
+const isStream = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'stream';
 const retriesLater = (options?: QueueOptions): boolean => options?.arguments['x-delayed-retry-type'] !== undefined;
 const isInvalid = ({ arguments: given }: QueueOptions): boolean =>
   INVALID_ARGUMENTS.some((invalid) => Object.entries(invalid).every(([name, value]) => given[name] === value));
@@ -79,6 +80,11 @@ export class ListedDifferences {
       : { 'x-priority': channel };
   }
 
+  /** RabbitMQ's counts of a stream are refreshed only every few seconds. */
+  countsMessages(queue: string): boolean {
+    return !isStream(this.#queues.get(queue)?.options);
+  }
+
   /** The consumer count of RabbitMQ's quorum queues includes gets and cancelled consumers, and omits inactive ones. */
   countsConsumers(queue: string): boolean {
     return !isQuorum(this.#queues.get(queue)?.options);
@@ -107,7 +113,7 @@ export class ListedDifferences {
     }
     if (step.op === 'delete') return isQuorum(options) && (step.ifEmpty === true || step.ifUnused === true);
     if (step.op === 'consume') return step.exclusive === true && (isQuorum(options) || isSingle);
-    return step.op === 'get' && isSingle && isQuorum(options);
+    return step.op === 'get' && (isStream(options) || (isSingle && isQuorum(options)));
   }
 
   /** RabbitMQ drops a requeued message from a full queue even if a consumer could take it. */

@@ -45,6 +45,7 @@ export type Operation =
       readonly prefetch?: number;
       readonly noAck?: boolean;
       readonly exclusive?: boolean;
+      readonly arguments?: Table;
     }
   | { readonly op: 'qos'; readonly prefetch: number }
   /** `pick` counts through the channel's unsettled deliveries. Without any, the next channel that has some acts. */
@@ -258,4 +259,44 @@ function sequence(hasPriorities: boolean): fc.Arbitrary<readonly Step[]> {
     .map((parts) => parts.flat());
 }
 
-export const sequences = fc.oneof({ weight: 2, arbitrary: sequence(false) }, { weight: 1, arbitrary: sequence(true) });
+/** The first queue is a stream, and the second one dead-letters to it. `last` and filters are left out: RabbitMQ applies them to chunks. */
+function streamSequence(): fc.Arbitrary<readonly Step[]> {
+  const [stream, source] = [just({ queue: QUEUES[0] }), just({ queue: QUEUES[1] })];
+  const limits = merged(rarely(4, just({ 'x-max-age': '1h' })), rarely(4, just({ 'x-max-length-bytes': 10 })));
+  const declareStream = step('declare', stream, field('arguments', merged(just({ 'x-queue-type': 'stream' }), limits)));
+  const start = rarely(2, field('x-stream-offset', fc.oneof(oneOf('first', 'next', '1h'), upTo(8))));
+  const target = weighted<Table>(
+    [3, merged(just({ exchange: '' }), field('key', queueName))],
+    [1, merged(exchange, just({ key: 'a.b' }))],
+  );
+  const options = merged(
+    field('persistent', fc.boolean()),
+    rarely(3, oneOf(...PROPERTIES.slice(0, 5))),
+    rarely(3, field('headers', headerValues)),
+  );
+  const settlement = [field('pick', upTo(3)), field('requeue', fc.boolean())];
+  const operation = weighted<Step>(
+    [10, step('publish', target, field('count', upTo(3, 1)), field('options', options))],
+    [6, step('consume', stream, field('prefetch', oneOf(1, 2, 3, 100, 0)), field('arguments', start))],
+    [4, step('ack', field('pick', upTo(3)), flag('multiple', 3))],
+    [2, step('nack', ...settlement, flag('multiple', 3))],
+    [3, step('reject', ...settlement)],
+    [2, step('get', source)],
+    [6, fc.oneof(...(['recover', 'cancel', 'close', 'tx', 'commit', 'rollback'] as const).map((op) => step(op)))],
+    [1, step('delete', stream)],
+    [2, declareStream],
+    [2, step('bind', binding)],
+  );
+  return fc
+    .tuple(
+      declareStream,
+      step('declare', source, field('arguments', deadLetterTo(QUEUES[0]))),
+      declareExchange(just(EXCHANGES[0])),
+      declareExchange(just(EXCHANGES[1])),
+      fc.array(operation, { maxLength: 30, size: 'max' }),
+      step('consume', stream, just({ prefetch: 100, arguments: { 'x-stream-offset': 'first' } })),
+    )
+    .map((parts) => parts.flat());
+}
+
+export const sequences = weighted([4, sequence(false)], [2, sequence(true)], [1, streamSequence()]);

@@ -32,7 +32,7 @@ function startOf(field: Field | undefined, wallNow: number): StreamStart | null 
   const text = textOf(field);
   if (text === 'first' || text === 'last' || text === 'next') return text;
   const ageMs = intervalMs(text);
-  return ageMs === null ? null : { time: clamped(Math.floor(wallNow) - ageMs) };
+  return ageMs === null || ageMs === 0 ? null : { time: clamped(Math.floor(wallNow) - ageMs) };
 }
 
 function filterOf(given: Table): StreamFilter | AmqpError | null {
