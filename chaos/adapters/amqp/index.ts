@@ -3,6 +3,7 @@ import type { Scenario } from '../scenario.ts';
 import { exclusive, inUse, recreate, rejectAndLeave } from './deletions.ts';
 import { lengthLimit, policies, priorities, retryLoop, zeroTtl } from './limits.ts';
 import { bindings, deadLetterTargets, delayed } from './routing.ts';
+import { streams } from './streams.ts';
 import { longJobs, poison, requeue, shared, work } from './work-queues.ts';
 
 const atLevel2 = (scenario: Scenario): Scenario => ({ ...scenario, worksAtLevel2: true });
@@ -25,4 +26,5 @@ export const AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'amqp-retry-loop': atLevel2(retryLoop),
   'amqp-zero-ttl': zeroTtl,
   'amqp-priorities': priorities,
+  'amqp-streams': streams,
 };
