@@ -56,3 +56,13 @@ it('refuses bad settings', () => {
   expect(() => plan({ settings: [...settings, 'beanstalk.principal=jobs'] })).toThrow(/beanstalk.principal/);
   expect(() => plan({ settings: ['beanstalk.port=1'] })).toThrow(/managed by up/);
 });
+
+it('opens the management port only by name, with the TLS mode of the AMQP port', () => {
+  const urlOf = (given) => upLine(plan(given), 'id', 0, () => 1).nodes[1].management;
+  const both = ['protocols=all,rabbitmq-management'];
+  expect(urlOf({ settings: ['protocols=all'] })).toBeUndefined();
+  expect(urlOf({ settings: both })).toBe('http://127.0.0.1:15673');
+  expect(urlOf({ settings: both, secure: true, basePort: 20_000 })).toBe('https://127.0.0.1:20451');
+  expect(urlOf({ settings: [...both, 'amqp.tls=false'], secure: true })).toBe('http://127.0.0.1:15673');
+  expect(urlOf({ settings: ['protocols=rabbitmq-management'], secure: true })).toBe('https://127.0.0.1:15673');
+});

@@ -1,5 +1,6 @@
 /** Finds the principal of a management request by the rules of the AMQP port, including those for the user guest. */
 import { isLoopback } from '../../../config/index.ts';
+import { ANONYMOUS, callerOf } from '../../../security/index.ts';
 import type { AuthResult } from '../../../security/index.ts';
 import { checkCredentials, ClientLogin, requiresLogin } from '../../../server/index.ts';
 import type { LoginOutcome } from '../../../server/index.ts';
@@ -15,7 +16,16 @@ export async function logIn(node: NodeServices, isGuestLocal: boolean, request: 
   const login = request.connection?.login ?? new ClientLogin(node.security, request, null);
   const given = headers['authorization'] === undefined ? null : credentialsOf(headers['authorization']);
   if (given !== null && 'kind' in given) return login.attempt('HTTP', () => given);
-  const isGuest = given === null ? certificateSubject === null && !requiresLogin(node) : given.user === GUEST;
+  const isNameless = given === null && certificateSubject === null;
+  // No failed login, with its delay: many clients send their password only after a challenge.
+  if (isNameless && requiresLogin(node)) {
+    node.security.audit.denied(callerOf(ANONYMOUS, request.remote), {
+      request: 'management API',
+      reason: 'no credentials',
+    });
+    return { kind: 'failed', message: 'authentication required: send a password, a token or a client certificate' };
+  }
+  const isGuest = isNameless || given?.user === GUEST;
   if (isGuest && isGuestLocal && !isLoopback(login.caller.host)) {
     const failure: AuthResult = { kind: 'failed', reason: 'amqp.guest.loopback.only is set', user: GUEST };
     await login.attempt('HTTP', () => failure);

@@ -9,11 +9,17 @@ const FEATURES: readonly (readonly [path: RegExp, feature: string])[] = [
   [/^api\/global-parameters(\/|$)/, 'global parameters'],
   [/^api\/operator-policies(\/|$)/, 'operator policies'],
   [/^api\/stream\//, 'the stream protocol'],
-  [
-    /^api\/(rebalance\/|queues\/quorum\/.*replicas)/,
-    'moving queues through this API; use `flotilla partition reassign`',
-  ],
-  [/^api\/(auth|login|extensions|reset|traces?|top)(\/|$)/, "the routes of RabbitMQ's management UI"],
+  [/^api\/(rebalance\/|queues\/quorum\/.*replicas\/)/, 'moving queues through this API; use `flotilla partition`'],
+  [/^api\/queues\/quorum\/[^/]+\/[^/]+\/status$/, 'the Raft status of a queue; use `flotilla topic describe`'],
+  [/^api\/queues\/[^/]+\/[^/]+\/actions$/, 'queue actions; replicas catch up by themselves'],
+  [/^api\/users\/[^/]+\/queues$/, 'listing queues by their owner'],
+  [/^api\/vhosts\/[^/]+\/deletion\/protection$/, 'deletion protection'],
+  [/^api\/vhosts\/[^/]+\/start\//, 'starting a virtual host, which never stops by itself'],
+  [/^api\/connections\/[^/]+\/sessions$/, 'AMQP 1.0'],
+  [/^api\/(nodes\/[^/]+\/memory|config\/effective$|top\/)/, 'details of the Erlang runtime'],
+  [/^api\/(all-configuration$|healthchecks\/)/, 'this deprecated route'],
+  [/^api\/(trace|traces|trace-files)(\/|$)/, 'tracing'],
+  [/^api\/(auth|login|extensions|reset)(\/|$)/, "the routes of RabbitMQ's management UI"],
   [/^(index\.html|cli(\/.*)?|api(\/index\.html)?)?$/, "RabbitMQ's management UI; the console is on the admin port"],
 ];
 

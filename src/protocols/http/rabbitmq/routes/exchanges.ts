@@ -30,7 +30,7 @@ export const EXCHANGE_ROUTES: readonly ManagementRoute[] = [
     const exchange = {
       name,
       type: textField(body, 'type', 'direct'),
-      durable: flagField(body, 'durable', true),
+      durable: flagField(body, 'durable', false),
       autoDelete: flagField(body, 'auto_delete', false),
       internal: flagField(body, 'internal', false),
       arguments: tableField(body, 'arguments', {}),

@@ -63,7 +63,11 @@ async function publish(call: ManagementCall): Promise<HttpAnswer> {
   if (properties['reply_to'] === DIRECT_REPLY) throw badRequest('fast reply consumer does not exist');
   const message = { ...mapped, exchange: exchangeName(call), routingKey, value };
   await untilAdmitted(call, [['producer_byte_rate', value.length]]);
-  const outcome = await withSession(call, vhost, (session) => session.publish(message));
+  const outcome = await withSession(call, vhost, async (session) => {
+    const refusal = session.checkPublish(message.exchange, routingKey);
+    if (refusal?.code === 'not-found') throw notFound('exchange_not_found');
+    return refusal ?? session.publish(message);
+  });
   if (request.connection !== undefined) request.connection.published += 1;
   return reply({ routed: outcome === 'routed' });
 }
@@ -131,7 +135,7 @@ async function take(call: ManagementCall, wanted: GetRequest, session: Session):
 }
 
 async function get(call: ManagementCall): Promise<HttpAnswer> {
-  const vhost = call.param('vhost');
+  const vhost = vhostOf(call);
   if (queueOf(call, vhost) === undefined) throw notFound('queue_not_found');
   const wanted = getRequestOf(call);
   const rows = await withSession(call, vhost, (session) => take(call, wanted, session));

@@ -44,7 +44,7 @@ function queueRow(image: MetadataImage, queue: RoutedQueueInfo): QueueRow {
     arguments: queue.arguments,
     node,
     state: leader === null ? 'down' : 'running',
-    policy: policy ?? undefined,
+    policy,
     effective_policy_definition: definition ?? NO_DEFINITION,
   };
   if (type === 'classic' || partition === undefined) return row;
@@ -85,12 +85,21 @@ async function declareQueue(call: ManagementCall): Promise<HttpAnswer> {
   const [type, given] = [textField(body, 'type', ''), tableField(body, 'arguments', {})];
   const queue = {
     name,
-    durable: flagField(body, 'durable', true),
+    durable: flagField(body, 'durable', false),
     autoDelete: flagField(body, 'auto_delete', false),
-    arguments: type === '' ? given : { 'x-queue-type': type, ...given },
+    arguments: given,
   };
   const existed = routingOf(call).queue(vhost, name) !== undefined;
   await withSession(call, vhost, (session) => session.declareQueue(queue));
+  if (type !== '' && type !== (given['x-queue-type'] ?? 'classic')) {
+    const effect = 'as in RabbitMQ, only the argument x-queue-type chooses the type';
+    call.node.ignoredOptions.report({
+      protocol: 'http',
+      option: 'type',
+      resource: `queue '${name}' in vhost '${vhost}'`,
+      effect,
+    });
+  }
   return stored(existed);
 }
 

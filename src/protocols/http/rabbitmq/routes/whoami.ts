@@ -10,5 +10,9 @@ export const WHOAMI = route('GET /whoami', 'filtered', (call) => {
     : allows('describe', 'cluster', CLUSTER_RESOURCE)
       ? 'monitoring'
       : 'management';
-  return item(call, { name: caller.principal === ANONYMOUS ? 'guest' : userName(caller.principal), tags: [tag] });
+  return item(call, {
+    name: caller.principal === ANONYMOUS ? 'guest' : userName(caller.principal),
+    tags: [tag],
+    is_internal_user: true,
+  });
 });
