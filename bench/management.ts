@@ -16,6 +16,7 @@ import { percentile } from './figure.ts';
 const PUBLISHES_PER_SECOND = 200;
 const ROUNDS = 4;
 const DECLARING_CHANNELS = 100;
+const POLICY_WRITERS = 32;
 const BODY = Buffer.alloc(1024);
 const LIST_MS_MAX = 1000;
 const SLOWDOWN_MAX = 2;
@@ -64,17 +65,36 @@ async function publishFor(channel: ConfirmChannel, durationMs: number): Promise<
   return Promise.all(confirms);
 }
 
+/** One for each queue, as NServiceBus sets them. Resolves to the time that all took. */
+async function setPolicies(url: string, queues: number): Promise<number> {
+  const started = performance.now();
+  const put = async (_: unknown, first: number): Promise<void> => {
+    for (let index = first; index < queues; index += POLICY_WRITERS) {
+      const body = JSON.stringify({ pattern: `^queue-${index}$`, definition: { 'max-length': 100_000 } });
+      const response = await fetch(`${url}/queue-${index}`, { method: 'PUT', body });
+      if (!response.ok) throw new Error(`policy ${index}: ${await response.text()}`);
+    }
+  };
+  await Promise.all(Array.from({ length: POLICY_WRITERS }, put));
+  return performance.now() - started;
+}
+
 async function measure(queues: number, nodes: number, seconds: number, intervalMs: number): Promise<boolean> {
   const cluster = await startCluster({ nodes, protocols: 'amqp,rabbitmq-management', faults: false });
   const url = `${cluster.node(1).management}/api/queues`;
   const poller = new Worker(new URL(import.meta.url), { workerData: { url, intervalMs } satisfies Polling });
   try {
     const connection = await connect(`amqp://${cluster.node(1).amqp}`);
+    const policiesMs = await setPolicies(`${cluster.node(1).management}/api/policies/%2F`, queues);
     const declare = async (_: unknown, first: number): Promise<void> => {
       const channel = await connection.createChannel();
       for (let index = first; index < queues; index += DECLARING_CHANNELS) await channel.assertQueue(`queue-${index}`);
     };
+    const declaring = performance.now();
     await Promise.all(Array.from({ length: DECLARING_CHANNELS }, declare));
+    console.log(
+      `policies set in ${policiesMs.toFixed(0)} ms, queues declared in ${(performance.now() - declaring).toFixed(0)} ms`,
+    );
     const channel = await connection.createConfirmChannel();
     await publishFor(channel, 10_000);
     const firstMs = await timeList(url);

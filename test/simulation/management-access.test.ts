@@ -7,7 +7,7 @@ import { basic, serveManagement } from './management-rig.ts';
 
 const as = (user) => basic(user, passwordOf(user));
 const REMOTE = { remote: '10.0.0.1:5' };
-const PARAMETERS = { vhost: 'secret-host', key: '~', user: 'secret-user', node: 'flotilla@1' };
+const PARAMETERS = { vhost: 'secret-host', key: '~', protocols: 'amqp', user: 'secret-user', node: 'flotilla@1' };
 /** Valid for every route that takes a body, and a change of whatever it names. */
 const BODY = {
   ...{ type: 'fanout', routing_key: 'new', properties: {}, payload: 'new', payload_encoding: 'string' },
@@ -65,7 +65,8 @@ describe('every route of a secured cluster', () => {
     const [existing, missing] = [requestsOf(READS), requestsOf(READS, 'absent')];
     for (const [index, line] of existing.entries()) {
       const { status, body } = await api.send(line, undefined, as('alice'));
-      if (status === 200) expect(JSON.stringify(body), line).not.toContain('secret');
+      // A health check that fails is a 503.
+      if (status === 200 || status === 503) expect(JSON.stringify(body), line).not.toContain('secret');
       else expect([400, 401, 404], line).toContain(status);
       expect((await api.send(missing[index], undefined, as('alice'))).status, line).toBe(status);
     }

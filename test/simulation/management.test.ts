@@ -192,7 +192,7 @@ it('counts queues on every node, through a failover, and never reports an unknow
     row('wide', 6, 1),
   ]);
   cluster.kill(lost);
-  expect(await ok('GET /queues/%2F/wide', undefined, { node })).toMatchObject({ messages: 6 });
+  expect(await ok('GET /queues/%2F/wide?columns=messages', undefined, { node })).toMatchObject({ messages: 6 });
   for (const line of ['GET /queues', 'GET /queues/%2F/single', 'GET /vhosts'])
     expect(await send(line, undefined, { node }), line).toMatchObject({
       status: 503,

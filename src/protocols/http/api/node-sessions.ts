@@ -13,6 +13,8 @@ export interface SessionQuery {
   readonly vhost?: string | undefined;
   readonly user?: string | undefined;
   readonly name?: string | undefined;
+  /** Only connections that consume from it. */
+  readonly queue?: string | undefined;
   /** The first request for rates waits for a second sample. */
   readonly needsRates?: boolean | undefined;
 }
@@ -120,6 +122,11 @@ export async function sessionPage(
     const details = name === (query.name ?? name) ? connection.details?.() : null;
     if (details == null || details.vhost !== (query.vhost ?? details.vhost)) continue;
     if (details.user !== (query.user ?? details.user)) continue;
+    if (
+      query.queue !== undefined &&
+      !details.channels.some(({ consumers }) => consumers.some(({ queue }) => queue === query.queue))
+    )
+      continue;
     sessions.push({
       ...details,
       id: connections.idOf(connection),

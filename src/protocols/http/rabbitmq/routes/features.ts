@@ -57,10 +57,8 @@ export const FEATURE_ROUTES: readonly ManagementRoute[] = [
     return NO_CONTENT;
   }),
   route('GET /deprecated-features', 'filtered', (call) => list(call, DEPRECATED)),
-  route('GET /deprecated-features/used', 'filtered', (call) => {
-    const isUsed = routingOf(call)
-      .queues()
-      .some(({ durable, exclusive }) => !durable && !exclusive);
+  route('GET /deprecated-features/used', 'filtered', async (call) => {
+    const isUsed = (await routingOf(call).listQueues()).some(({ durable, exclusive }) => !durable && !exclusive);
     return list(call, isUsed ? DEPRECATED.filter(({ name }) => name === TRANSIENT_QUEUES) : []);
   }),
 ];

@@ -81,14 +81,13 @@ function protocolListener(call: ManagementCall): HttpAnswer {
 }
 
 /** The queues that the caller may describe and that have such a partition. */
-function queuesWhere(
+async function queuesWhere(
   call: ManagementCall,
   vhost: string | undefined,
   applies: (topic: Topic, partition: Partition) => boolean,
-): { readonly name: string }[] {
+): Promise<{ readonly name: string }[]> {
   const { topicsByName } = call.node.image();
-  return routingOf(call)
-    .queues(vhost)
+  return (await routingOf(call).listQueues(vhost))
     .filter((queue) => {
       const topic = topicsByName.get(queue.topic ?? '');
       return topic?.partitions.some((partition) => applies(topic, partition));
@@ -101,12 +100,12 @@ function queuesWhere(
     }));
 }
 
-function quorumCritical(call: ManagementCall): HttpAnswer {
+async function quorumCritical(call: ManagementCall): Promise<HttpAnswer> {
   const image = call.node.image();
   const self = call.node.options.config.node;
   if (image.brokers.size === 1) return passed({ reason: 'single node cluster' });
   if (whyIrreplaceable(image, self) === null) return passed();
-  const queues = queuesWhere(
+  const queues = await queuesWhere(
     call,
     undefined,
     (topic, partition) =>
@@ -119,7 +118,7 @@ async function leaderless(call: ManagementCall, vhost?: string, pattern = ''): P
   const matches = await call.node.options.ports.patterns.compile(`(?s).*(?:${pattern}).*`);
   if (matches === null) throw badRequest(`the pattern is not an RE2 regular expression, or is too large: ${pattern}`);
   const { brokers } = call.node.image();
-  const queues = queuesWhere(
+  const queues = await queuesWhere(
     call,
     vhost,
     (_topic, { leader }) => leader === null || brokers.get(leader)?.fenced !== false,

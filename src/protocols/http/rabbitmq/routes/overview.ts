@@ -56,7 +56,7 @@ async function totalStats(call: ManagementCall, queues: readonly RoutedQueueInfo
 
 async function counts(call: ManagementCall): Promise<JsonObject> {
   const routing = routingOf(call);
-  const queues = routing.queues();
+  const queues = await routing.listQueues();
   const [{ totals, monitoring }, stats] = await Promise.all([nodeTotals(call), totalStats(call, queues)]);
   const { message_stats, ...queueTotals } = countFields(stats, historyTime(call));
   const { consumers } = stats;

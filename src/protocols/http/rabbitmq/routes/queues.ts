@@ -6,13 +6,15 @@ import type { RoutedQueueInfo } from '../../../../queue/routing/index.ts';
 import { routingOf } from '../../api/routing-calls.ts';
 import { badRequest, notFound } from '../errors.ts';
 import { flagField, tableField, textField } from '../fields.ts';
+import { sessionsOf } from '../node-state.ts';
 import { countFields, historyTime, queueStats } from '../queue-stats.ts';
 import { columnsOf, item, mapInSlices, NO_CONTENT, pagedList, stored } from '../replies.ts';
 import { nodeName, perVhost, route, vhostOf } from '../route.ts';
 import type { ManagementCall, ManagementRoute } from '../route.ts';
 import { isSet, queueOf, withSession } from '../routing-calls.ts';
+import { consumerRows } from './consumers.ts';
 
-const COUNTED_FIELD = /^(messages?(_|$)|consumers$)/;
+const COUNTED_FIELD = /^(messages?(_|$)|consumer(s|_details)$)/;
 const NO_DEFINITION = {};
 
 /** False if the request needs no counts, so that it is served while some are unknown. */
@@ -109,15 +111,19 @@ function existingQueue(call: ManagementCall): RoutedQueueInfo {
   return queue;
 }
 
+async function describeQueue(call: ManagementCall): Promise<HttpAnswer> {
+  const queue = existingQueue(call);
+  const [row] = await withCounts(call, [queueRow(call.node.image(), queue)]);
+  if (row?.['consumers'] === undefined || columnsOf(call)?.has('consumer_details') === false) return item(call, row);
+  const sessions = row['consumers'] === 0 ? [] : await sessionsOf(call, { vhost: queue.vhost, queue: queue.name });
+  return item(call, { ...row, consumer_details: await consumerRows(call, sessions, queue.name) });
+}
+
 export const QUEUE_ROUTES: readonly ManagementRoute[] = [
   route('GET /queues/detailed', 'filtered', (call) => listQueues(call, undefined)),
   ...perVhost('/queues', 'filtered', listQueues),
 
-  route('GET /queues/:vhost/:queue', 'filtered', async (call) => {
-    const [row] = await withCounts(call, [queueRow(call.node.image(), existingQueue(call))]);
-    return item(call, row);
-  }),
-
+  route('GET /queues/:vhost/:queue', 'filtered', describeQueue),
   route('PUT /queues/:vhost/:queue', 'filtered', declareQueue),
 
   route('DELETE /queues/:vhost/:queue', 'filtered', async (call) => {
