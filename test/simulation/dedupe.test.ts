@@ -1,6 +1,6 @@
 /** Deduplication and debounce in simulated clusters: through the client, with the other features, and over the other protocols. */
 import { expect, it } from 'vitest';
-import { openClient } from '../../src/client/index.ts';
+import { AdminClient, openClient } from '../../src/client/index.ts';
 import { optionHeaders } from '../../src/message/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
 import { serveApi } from './http-api-rig.ts';
@@ -92,6 +92,30 @@ it('holds across partitions and the loss of the owner, for early and late subscr
     expect([new Set(sent.map(({ id }) => id)).size, sent.filter(({ duplicate }) => !duplicate).length]).toEqual([4, 4]);
     const late = await run(topic.subscribe('late'));
     for (const subscription of [early, late]) expect(await drain(subscription)).toEqual(['0', '1', '2', '3']);
+  }));
+
+it('gives no id to a message that a failover loses', () =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run, drain }) => {
+    const configs = { 'queue.mode': 'queue', 'min.insync.replicas': '1' };
+    const assignments = [1, 2].map((leader) => [leader, 3]);
+    await run(new AdminClient(cluster.client('creator')).createTopic({ name: 'q', assignments, configs }));
+    await cluster.run(1000);
+    const publish = (node, text) => {
+      const message = { value: Buffer.from(text), partition: 1, headers: optionHeaders({ dedupeId: 'a' }) };
+      return cluster.node(node).node.queues.internal.publish('q', message);
+    };
+    // Node 2 still reaches the owner on node 1, but cannot commit.
+    cluster.world.network.partition([cluster.machine(2)], [cluster.machine(3)]);
+    void publish(2, 'lost');
+    await cluster.run(200);
+    expect([2, 3].map((node) => cluster.replica(node, 'q', 1).logEnd > 0)).toEqual([true, false]);
+    cluster.kill(2);
+    await cluster.until(() => cluster.leader('q', 1) === 3, 30_000, 'the failover');
+    // The retry gets another offset, so it cannot pass for the lost message.
+    await run(cluster.node(3).node.queues.internal.publish('q', { value: Buffer.from('other'), partition: 1 }));
+    await run(publish(3, 'retry'));
+    await cluster.run(1000);
+    expect(await drain(await run(client.queue('q')))).toEqual(['other', 'retry']);
   }));
 
 it.each([1, 3])('delivers only the last debounced message, with %i partitions', (partitions) =>
