@@ -1,7 +1,6 @@
 /** What deduplication logs, in control entries of the kind `dedupe`. docs/internals/deduplication.md lists the layout. */
 import { present } from '../../../raft/index.ts';
 import type { Decoder, Encoder } from '../index-store/index.ts';
-import { readRows, writeRows } from './id-rows.ts';
 import type { IdRows } from './id-rows.ts';
 
 /** Three numbers for each duplicate: its offset, and the partition and offset of the first message with its id. */
@@ -37,7 +36,7 @@ export function writeDedupeEvent(encoder: Encoder, event: DedupeEvent): void {
     case 'ids':
       encoder.number(event.keepFrom);
       encoder.number(event.chunk);
-      return writeRows(encoder, event.rows);
+      return encoder.bytes(event.rows);
     case 'verdict':
       for (const value of [event.base, event.end, event.time]) encoder.number(value);
       return encoder.numbers(event.duplicates);
@@ -50,7 +49,7 @@ export function readDedupeEvent(decoder: Decoder): DedupeEvent {
   const type = present(TYPES[decoder.number()], 'the type of a deduplication entry');
   switch (type) {
     case 'ids':
-      return { type, keepFrom: decoder.number(), chunk: decoder.number(), rows: readRows(decoder) };
+      return { type, keepFrom: decoder.number(), chunk: decoder.number(), rows: decoder.bytes() };
     case 'verdict':
       return {
         type,

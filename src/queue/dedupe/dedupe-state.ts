@@ -11,8 +11,6 @@ import { DUPLICATE_WIDTH } from './dedupe-entry.ts';
 import type { DedupeEvent, Duplicates } from './dedupe-entry.ts';
 import { IdStore } from './id-store.ts';
 
-/** The `owner` of undecided runs. No transaction has this producer id. */
-export const UNDECIDED_OWNER = 2 ** 52;
 /** For this long, a sender can ask whether its message was a duplicate. */
 const DUPLICATES_KEPT_MS = 300_000;
 /** Old duplicates that one verdict removes, besides as many as it adds. */

@@ -12,6 +12,7 @@ import type { DedupeEvent, Duplicates } from './dedupe-entry.ts';
 import type { DedupeState, KnownDuplicates } from './dedupe-state.ts';
 import { IdHash } from './id-hash.ts';
 import { IdOwner } from './id-owner.ts';
+import { RowWriter } from './id-rows.ts';
 import type { IdRows } from './id-rows.ts';
 import { appendClaims } from './id-scanner.ts';
 import type { ScannedBatch } from './id-scanner.ts';
@@ -215,7 +216,7 @@ export class Deduplicator {
     let batch = this.#isWaiting ? null : state.undecided();
     if (batch === null) return null;
     const source = { hash: this.#hash, partition: partition.id.index, windowMs: this.#link.windowMs() };
-    const rows: number[] = [];
+    const writer = new RowWriter(Math.min(batch.end - batch.next, CLAIMS_MAX));
     const parts: Claims['parts'][number][] = [];
     for (let room = CLAIMS_MAX; batch !== null && room > 0; batch = state.undecided(batch.end)) {
       const { base, next, end: batchEnd } = batch;
@@ -227,11 +228,11 @@ export class Deduplicator {
       }
       const end = Math.min(batchEnd, next + room);
       this.#loaded = end < batchEnd ? { base, batch: read } : null;
-      appendClaims(read, next, end, source, rows);
+      appendClaims(read, next, end, source, writer);
       parts.push({ base, end });
       room -= end - next;
     }
-    return { rows, parts };
+    return { rows: writer.rows, parts };
   }
 
   async #untilCommitted(end: number): Promise<void> {

@@ -5,6 +5,8 @@
  * outsiders' text cannot be chosen to collide. A call to `node:crypto` for each id would cost more than the rest of its send.
  */
 import { hashOf } from '../machine/index.ts';
+import { wordAt } from './id-rows.ts';
+import type { HashedId } from './id-rows.ts';
 
 const rotate = (word: number, bits: number): number => (word << bits) | (word >>> (32 - bits));
 
@@ -17,16 +19,17 @@ export class IdHash {
     this.#key1 = hashOf(`dedupe ${topicId}`) | 0;
   }
 
-  /** Appends the hash columns of an id row for the bytes from `from` to below `to`. */
-  append(bytes: Uint8Array, from: number, to: number, isDebounced: boolean, rows: number[]): void {
-    let v0 = this.#key0;
+  /** Sets `id` to the hash of the bytes from `from` to below `to`. */
+  fill(id: HashedId, bytes: Uint8Array, from: number, to: number, isDebounced: boolean): void {
+    let v0 = this.#key0 | 0;
     let v1 = this.#key1 ^ 0xee;
     let v2 = this.#key0 ^ 0x6c79_6765;
     let v3 = this.#key1 ^ 0x7465_6462;
     const words = ((to - from) >>> 2) + 1;
-    for (let step = 0, at = from; step < words + 3; step += 1) {
-      let word = step === words - 1 ? (to - from) << 24 : 0;
-      for (let shift = 0; shift < 32 && at < to; shift += 8, at += 1) word |= (bytes[at] ?? 0) << shift;
+    let last = (to - from) << 24;
+    for (let at = from + 4 * (words - 1), shift = 0; at < to; at += 1, shift += 8) last |= (bytes[at] ?? 0) << shift;
+    for (let step = 0; step < words + 3; step += 1) {
+      const word = step < words - 1 ? wordAt(bytes, from + 4 * step) : step < words ? last : 0;
       v3 ^= word;
       if (step === words) v2 ^= 0xee;
       else if (step > words) v1 ^= 0xdd;
@@ -42,8 +45,9 @@ export class IdHash {
         v2 = rotate(v2, 16);
       }
       v0 ^= word;
-      if (step === words + 2) rows.push((((v1 ^ v3) >>> 3) << 1) | Number(isDebounced));
-      else if (step >= words) rows.push((v1 ^ v3) >>> 2);
+      if (step === words) id.hashA = (v1 ^ v3) >>> 2;
+      else if (step === words + 1) id.hashB = (v1 ^ v3) >>> 2;
     }
+    id.hashC = (((v1 ^ v3) >>> 3) << 1) | Number(isDebounced);
   }
 }

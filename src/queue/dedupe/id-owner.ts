@@ -6,30 +6,18 @@
  */
 import type { DedupeEvent, Duplicates } from './dedupe-entry.ts';
 import { IdLocator } from './id-locator.ts';
-import {
-  cell,
-  copyRow,
-  endOf,
-  findId,
-  HASH_A,
-  HASH_B,
-  isDebounced,
-  OFFSET,
-  PARTITION,
-  ROW_WIDTH,
-  TIME,
-} from './id-rows.ts';
-import type { IdRows } from './id-rows.ts';
+import { endOf, isDebounced, NO_ROWS, RowReader, RowWriter } from './id-rows.ts';
+import type { IdRow, IdRows } from './id-rows.ts';
 import type { IdStore } from './id-store.ts';
 
 /** Beyond this, the oldest ids of a topic are forgotten early. */
 export const IDS_MAX = 50_000_000;
 /** Rows outlive their windows by this, for claims that arrive late. */
 const LATE_MS = 60_000;
-/** What a row counts as in the log. It takes about 20 bytes; the rest makes the reclaimer repeat it less often. */
+/** What a row counts as in the log. It takes 13 to 30 bytes; the rest makes the reclaimer repeat it less often. */
 const ROW_BYTES = 96;
 /** Chunks that one step loads, drops or repeats. */
-const STEP_CHUNKS = 64;
+const STEP_CHUNKS = 32;
 
 export interface OwnerHost {
   /** Logs the event, and applies it to the store at once. */
@@ -40,16 +28,15 @@ export interface OwnerHost {
 
 interface Found {
   readonly chunk: number;
-  readonly rows: IdRows;
-  readonly row: number;
+  readonly row: RowReader;
 }
 
 /** By time, then by position: a total order, so two debounced messages cannot replace each other. */
-function compare(rows: IdRows, row: number, other: Found): number {
-  const by = (column: number): number => cell(rows, row, column) - cell(other.rows, other.row, column);
-  return by(TIME) || by(PARTITION) || by(OFFSET);
+function compare(row: IdRow, other: IdRow): number {
+  return row.time - other.time || row.partition - other.partition || row.offset - other.offset;
 }
 
+const overlap = (row: IdRow, other: IdRow): boolean => row.time < endOf(other) && other.time < endOf(row);
 const minuteOf = (time: number): number => Math.floor(time / 60_000);
 
 export class IdOwner {
@@ -65,8 +52,8 @@ export class IdOwner {
   #loading: number | null = 0;
   #keepFrom = 0;
   #tail: number;
-  /** Rows of the chunk `#tail` that are not written yet, and the numbers that it has room for. */
-  #fresh: number[] = [];
+  /** Rows of the chunk `#tail` that are not written yet, and how many more it has room for. */
+  #fresh: RowWriter | null = null;
   #room: number;
 
   constructor(store: IdStore, host: OwnerHost) {
@@ -74,7 +61,8 @@ export class IdOwner {
     this.#host = host;
     this.#tail = store.tail;
     this.#keepFrom = store.chunk()?.number ?? store.tail;
-    this.#room = store.chunkCells - store.rows(store.tail).length;
+    this.#room = store.chunkRows;
+    for (const row = new RowReader(store.rows(store.tail)); row.next();) this.#room -= 1;
   }
 
   get isLoaded(): boolean {
@@ -102,11 +90,10 @@ export class IdOwner {
       const chunk = this.#store.chunk(this.#loading)?.number;
       this.#loading = chunk === undefined ? null : chunk + 1;
       if (chunk === undefined) return;
-      const rows = this.#store.rows(chunk);
-      for (let row = 0; row < rows.length; row += ROW_WIDTH) {
-        const current = this.#find(rows, row, chunk, row);
-        if (current !== null && endOf(current.rows, current.row) > wallNow) this.#replace(rows, row, current);
-        this.#index(rows, row, chunk, current);
+      for (const row = new RowReader(this.#store.rows(chunk)); row.next();) {
+        const current = this.#find(row, chunk, row.position);
+        if (current !== null && endOf(current.row) > wallNow) this.#replace(row, current.row);
+        this.#index(row, chunk, current);
       }
     }
   }
@@ -114,15 +101,14 @@ export class IdOwner {
   /** Records the claims that are first, and returns the others. */
   claim(rows: IdRows): Duplicates {
     const duplicates: number[] = [];
-    for (let row = 0; row < rows.length; row += ROW_WIDTH) {
-      const current = this.#find(rows, row);
-      const order = current === null ? 1 : compare(rows, row, current);
-      if (current !== null && order !== 0 && !isDebounced(rows, row) && this.#overlaps(rows, row, current)) {
-        const first = current.rows;
-        duplicates.push(cell(rows, row, OFFSET), cell(first, current.row, PARTITION), cell(first, current.row, OFFSET));
+    for (const row = new RowReader(rows); row.next();) {
+      const current = this.#find(row);
+      const order = current === null ? 1 : compare(row, current.row);
+      if (current !== null && order !== 0 && !isDebounced(row) && overlap(row, current.row)) {
+        duplicates.push(row.offset, current.row.partition, current.row.offset);
       } else if (order > 0) {
-        if (current !== null) this.#replace(rows, row, current);
-        this.#add(rows, row, current);
+        if (current !== null) this.#replace(row, current.row);
+        this.#add(row, current);
       }
     }
     this.#flush();
@@ -139,7 +125,7 @@ export class IdOwner {
     let result: 'done' | 'more' | 'evicted' = 'more';
     for (let step = 0; step < STEP_CHUNKS && result !== 'done'; step += 1) {
       const head = this.#store.chunk(this.#keepFrom);
-      const isSparse = this.#storedRows() > 2 * this.#live + (4 * this.#store.chunkCells) / ROW_WIDTH;
+      const isSparse = this.#storedRows() > 2 * this.#live + 4 * this.#store.chunkRows;
       if (head !== null && head.end + LATE_MS <= this.#wallNow) this.#drop(head.number, 'ended');
       else if (head !== null && isSparse && mayRepeat) this.#drop(head.number, 'repeated');
       else if (head !== null && this.#live > IDS_MAX) {
@@ -163,51 +149,44 @@ export class IdOwner {
     this.#flush(true);
   }
 
-  #overlaps(rows: IdRows, row: number, other: Found): boolean {
-    return cell(rows, row, TIME) < endOf(other.rows, other.row) && cell(other.rows, other.row, TIME) < endOf(rows, row);
-  }
-
-  #replace(rows: IdRows, row: number, current: Found): void {
-    if (!isDebounced(rows, row) || compare(rows, row, current) <= 0 || !this.#overlaps(rows, row, current)) return;
-    this.#host.onReplaced(cell(current.rows, current.row, PARTITION), cell(current.rows, current.row, OFFSET));
+  #replace(row: IdRow, current: IdRow): void {
+    if (isDebounced(row) && compare(row, current) > 0 && overlap(row, current))
+      this.#host.onReplaced(current.partition, current.offset);
   }
 
   /** The id's current row, which is its last. While the chunk `loaded` is loaded, only its rows below `below` count. */
-  #find(rows: IdRows, row: number, loaded = -1, below = 0): Found | null {
+  #find(id: IdRow, loaded = -1, below = 0): Found | null {
     let found: Found | null = null;
-    for (const chunk of this.#locator.chunks(cell(rows, row, HASH_A), cell(rows, row, HASH_B))) {
+    for (const chunk of this.#locator.chunks(id.hashA, id.hashB)) {
       if (found !== null && found.chunk >= chunk) continue;
-      const fresh = chunk === this.#tail ? findId(this.#fresh, rows, row) : -1;
-      if (fresh >= 0) return { chunk, rows: this.#fresh, row: fresh };
-      const stored = chunk === loaded ? rows.slice(0, below) : this.#store.rows(chunk);
-      const at = findId(stored, rows, row);
-      if (at >= 0) found = { chunk, rows: stored, row: at };
+      const fresh = chunk === this.#tail && this.#fresh !== null ? RowReader.find(this.#fresh.rows, id) : null;
+      const row = fresh ?? RowReader.find(this.#store.rows(chunk), id, chunk === loaded ? below : undefined);
+      if (row !== null) found = { chunk, row };
     }
     return found;
   }
 
-  #add(rows: IdRows, row: number, previous: Found | null): void {
-    if (this.#room < ROW_WIDTH) this.#startChunk();
-    copyRow(rows, row, this.#fresh);
-    this.#room -= ROW_WIDTH;
-    this.#index(rows, row, this.#tail, previous);
+  #add(row: IdRow, previous: Found | null): void {
+    if (this.#room <= 0) this.#startChunk();
+    (this.#fresh ??= new RowWriter(this.#room)).add(row);
+    this.#room -= 1;
+    this.#index(row, this.#tail, previous);
   }
 
-  #index(rows: IdRows, row: number, chunk: number, previous: Found | null): void {
-    this.#locator.put(cell(rows, row, HASH_A), cell(rows, row, HASH_B), chunk, previous?.chunk ?? -1);
-    if (previous !== null) this.#count(previous.rows, previous.row, -1);
-    this.#count(rows, row, 1);
+  #index(row: IdRow, chunk: number, previous: Found | null): void {
+    this.#locator.put(row.hashA, row.hashB, chunk, previous?.chunk ?? -1);
+    if (previous !== null) this.#count(previous.row, -1);
+    this.#count(row, 1);
   }
 
   /** Drops the first chunk. `fate` is that of its current rows. */
   #drop(chunk: number, fate: 'ended' | 'repeated' | 'evicted'): void {
     if (chunk === this.#tail) this.#startChunk();
-    const rows = fate === 'ended' ? [] : this.#store.rows(chunk);
-    for (let row = 0; row < rows.length; row += ROW_WIDTH) {
-      const current = endOf(rows, row) + LATE_MS <= this.#wallNow ? null : this.#find(rows, row);
-      if (current?.chunk !== chunk || current.row !== row) continue;
-      if (fate === 'repeated') this.#add(rows, row, current);
-      else this.#count(rows, row, -1);
+    for (const row = new RowReader(fate === 'ended' ? NO_ROWS : this.#store.rows(chunk)); row.next();) {
+      const current = endOf(row) + LATE_MS <= this.#wallNow ? null : this.#find(row);
+      if (current?.chunk !== chunk || current.row.position !== row.position) continue;
+      if (fate === 'repeated') this.#add(row, current);
+      else this.#count(row, -1);
     }
     this.#keepFrom = chunk + 1;
     this.#locator.dropBelow(this.#keepFrom);
@@ -216,22 +195,22 @@ export class IdOwner {
   #startChunk(): void {
     this.#flush();
     this.#tail += 1;
-    this.#room = this.#store.chunkCells;
+    this.#room = this.#store.chunkRows;
   }
 
   #flush(evenIfEmpty = false): void {
-    if (this.#fresh.length === 0 && !evenIfEmpty) return;
-    const rows = this.#fresh;
-    this.#fresh = [];
+    if (this.#fresh === null && !evenIfEmpty) return;
+    const rows = this.#fresh?.rows ?? NO_ROWS;
+    this.#fresh = null;
     this.#host.write({ type: 'ids', keepFrom: this.#keepFrom, chunk: this.#tail, rows });
   }
 
   #storedRows(): number {
-    return ((this.#tail - this.#keepFrom + 1) * this.#store.chunkCells - this.#room) / ROW_WIDTH;
+    return (this.#tail - this.#keepFrom + 1) * this.#store.chunkRows - this.#room;
   }
 
-  #count(rows: IdRows, row: number, change: 1 | -1): void {
-    const minute = minuteOf(endOf(rows, row) + LATE_MS);
+  #count(row: IdRow, change: 1 | -1): void {
+    const minute = minuteOf(endOf(row) + LATE_MS);
     if (minute < this.#minute) return;
     this.#ending.set(minute, (this.#ending.get(minute) ?? 0) + change);
     this.#live += change;

@@ -3,6 +3,7 @@ import { VarintCursor } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import { HEADER_LIMITS, HEADERS, readOptions } from '../../message/index.ts';
 import type { IdHash } from './id-hash.ts';
+import type { RowWriter } from './id-rows.ts';
 
 /** A batch that has passed the checks of a produce request. */
 export interface ScannedBatch {
@@ -104,10 +105,10 @@ export function appendClaims(
   from: number,
   end: number,
   { hash, partition, windowMs }: ClaimSource,
-  rows: number[],
+  rows: RowWriter,
 ): void {
   const scanner = new Scanner(body);
-  const time = Math.max(header.maxTimestamp, 0);
+  const row = { hashA: 0, hashB: 0, hashC: 0, time: Math.max(header.maxTimestamp, 0), span: 0, partition, offset: 0 };
   let span = { text: body.subarray(0, 0), ms: windowMs };
   for (let offset = header.baseOffset; offset < from; offset += 1) scanner.skip();
   for (let offset = from; offset < end; offset += 1) {
@@ -119,7 +120,9 @@ export function appendClaims(
       const { dedupeWindow = windowMs } = readOptions([{ key: HEADERS.dedupeWindow, value: text }]).options;
       span = { text, ms: Math.ceil(dedupeWindow) };
     }
-    hash.append(body, idAt, idAt + idLength, isDebounced, rows);
-    rows.push(time, spanAt < 0 ? windowMs : span.ms, partition, offset);
+    hash.fill(row, body, idAt, idAt + idLength, isDebounced);
+    row.span = spanAt < 0 ? windowMs : span.ms;
+    row.offset = offset;
+    rows.add(row);
   }
 }

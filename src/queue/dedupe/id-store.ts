@@ -4,7 +4,7 @@
  */
 import { Table } from '../index-store/index.ts';
 import type { Pager, Row, TableRoot } from '../index-store/index.ts';
-import { endOf, ROW_WIDTH } from './id-rows.ts';
+import { endOf, NO_ROWS, RowReader } from './id-rows.ts';
 import type { IdRows } from './id-rows.ts';
 
 export interface Chunk {
@@ -17,11 +17,12 @@ export interface Chunk {
 
 /** Number, 0, page id, page version, location, end. */
 const DIRECTORY_WIDTH = 6;
-const NO_ROWS: IdRows = [];
+/** A row takes about as much memory as this many numbers of a table's page. */
+const CELLS_PER_ROW = 3;
 
 export class IdStore {
-  /** Numbers in a full chunk. */
-  readonly chunkCells: number;
+  /** Rows in a full chunk. */
+  readonly chunkRows: number;
   readonly #pager: Pager;
   readonly #directory: Table;
   /** The chunk that gets the next row, unless it is full. */
@@ -31,7 +32,7 @@ export class IdStore {
     this.#pager = pager;
     this.#directory = new Table(pager, DIRECTORY_WIDTH, root);
     this.#tail = tail;
-    this.chunkCells = Math.floor(pager.pageCells / ROW_WIDTH) * ROW_WIDTH;
+    this.chunkRows = Math.floor(pager.pageCells / CELLS_PER_ROW);
   }
 
   get root(): TableRoot {
@@ -51,19 +52,18 @@ export class IdStore {
   /** Not a copy. */
   rows(chunk: number): IdRows {
     const entry = this.#entry(chunk);
-    return entry === null ? NO_ROWS : this.#pager.get(entry[2] ?? 0, entry[3] ?? 0).cells;
+    return entry === null ? NO_ROWS : (this.#pager.get(entry[2] ?? 0, entry[3] ?? 0).blob ?? NO_ROWS);
   }
 
   append(chunk: number, rows: IdRows, location: number): void {
     this.#tail = chunk;
     if (rows.length === 0) return;
     const entry = this.#entry(chunk);
-    const page =
-      entry === null ? this.#pager.create(true, ROW_WIDTH, []) : this.#pager.get(entry[2] ?? 0, entry[3] ?? 0);
+    const page = entry === null ? this.#pager.create(true, 0, []) : this.#pager.get(entry[2] ?? 0, entry[3] ?? 0);
     this.#pager.touch(page);
-    page.cells = page.cells.concat(rows);
+    page.blob = Buffer.concat([page.blob ?? NO_ROWS, rows]);
     let end = entry?.[5] ?? 0;
-    for (let row = 0; row < rows.length; row += ROW_WIDTH) end = Math.max(end, endOf(rows, row));
+    for (const row = new RowReader(rows); row.next();) end = Math.max(end, endOf(row));
     this.#directory.put([chunk, 0, page.id, page.version, entry?.[4] ?? location, end]);
   }
 

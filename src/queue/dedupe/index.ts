@@ -1,7 +1,7 @@
 /** Public API of deduplication and debounce. See docs/internals/deduplication.md. */
 export { readDedupeEvent, writeDedupeEvent } from './dedupe-entry.ts';
 export type { DedupeEntry, DedupeEvent, Duplicates } from './dedupe-entry.ts';
-export { applyToMessages, DedupeState, duplicateChanges, UNDECIDED_OWNER } from './dedupe-state.ts';
+export { applyToMessages, DedupeState, duplicateChanges } from './dedupe-state.ts';
 export type { KnownDuplicates } from './dedupe-state.ts';
 export { Deduplicator } from './deduplicator.ts';
 export type { DedupeLink } from './deduplicator.ts';

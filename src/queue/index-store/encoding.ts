@@ -31,6 +31,24 @@ export class Encoder {
     this.#length = at + 1;
   }
 
+  byte(value: number): void {
+    this.#reserve(1);
+    this.#buffer[this.#length] = value;
+    this.#length += 1;
+  }
+
+  /** Four bytes, little-endian. */
+  word(value: number): void {
+    this.#reserve(4);
+    const buffer = this.#buffer;
+    const at = this.#length;
+    buffer[at] = value;
+    buffer[at + 1] = value >>> 8;
+    buffer[at + 2] = value >>> 16;
+    buffer[at + 3] = value >>> 24;
+    this.#length = at + 4;
+  }
+
   numbers(values: readonly number[]): void {
     this.number(values.length);
     for (const value of values) this.number(value);

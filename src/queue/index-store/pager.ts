@@ -30,6 +30,8 @@ export interface Page {
   version: number;
   /** The rows, one after another. */
   cells: number[];
+  /** The contents of a page that has no rows. They are replaced, never changed in place. */
+  blob: Uint8Array | null;
   /** Used since the last eviction pass. */
   used: boolean;
 }
@@ -58,11 +60,12 @@ export function checked(sealed: Uint8Array | null): Uint8Array | null {
 }
 
 /** Each cell is stored as its difference to the cell above it. */
-function encodePage({ id, version, leaf, width, cells }: Page): Uint8Array {
-  const encoder = new Encoder(2 * cells.length + 64);
+function encodePage({ id, version, leaf, width, cells, blob }: Page): Uint8Array {
+  const encoder = new Encoder(2 * cells.length + (blob?.length ?? 0) + 64);
   encoder.numbers([id, version, Number(leaf), width, cells.length]);
   for (let at = 0; at < cells.length; at += 1)
     encoder.number((cells[at] ?? 0) - (at < width ? 0 : (cells[at - width] ?? 0)));
+  if (blob !== null) encoder.bytes(blob);
   return withChecksum(encoder.finish());
 }
 
@@ -76,7 +79,7 @@ function decodePage(bytes: Uint8Array): Page {
   const [id = 0, version = 0, leaf = 0, width = 0, length = 0] = decoder.numbers();
   const cells: number[] = [];
   for (let at = 0; at < length; at += 1) cells.push(decoder.number() + (at < width ? 0 : (cells[at - width] ?? 0)));
-  return { id, version, leaf: leaf === 1, width, cells, used: true };
+  return { id, version, leaf: leaf === 1, width, cells, blob: decoder.done ? null : decoder.bytes(), used: true };
 }
 
 export class Pager {
@@ -138,7 +141,7 @@ export class Pager {
   }
 
   create(leaf: boolean, width: number, cells: number[]): Page {
-    const page: Page = { id: this.#nextId, leaf, width, version: 0, cells, used: true };
+    const page: Page = { id: this.#nextId, leaf, width, version: 0, cells, blob: null, used: true };
     this.#nextId += 1;
     this.touch(page);
     return page;
@@ -173,6 +176,9 @@ export class Pager {
 
   written({ version }: PagerPosition): void {
     this.#writtenVersion = version;
+    // Most blobs are never read, and would push the pages of tables out of the cache.
+    for (const page of this.#pages.values())
+      if (page.blob !== null && page.version === version) this.#pages.delete(page.id);
     this.#evict();
   }
 

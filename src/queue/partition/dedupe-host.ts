@@ -27,8 +27,8 @@ export function hostDeduplicator(leader: Leader, link: DedupeLink, log: (entry: 
       applied: () => state.applied,
       read: (base) => {
         const read = reader.read(base);
-        if (read instanceof Promise) return read.then((location) => location?.message(base).batch ?? null);
-        return read?.message(base).batch ?? null;
+        if (read instanceof Promise) return read.then((location) => location?.published() ?? null);
+        return read?.published() ?? null;
       },
       write: (event) => {
         log({ kind: 'dedupe', id: -1, event });

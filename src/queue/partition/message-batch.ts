@@ -14,9 +14,9 @@ import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
 import type { BatchRun } from '../../../storage/index.ts';
 import { isDedupeId, isForwardedBatch, withoutAsserted } from '../../message/index.ts';
-import { idUseOf, UNDECIDED_OWNER } from '../dedupe/index.ts';
+import { idUseOf } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
-import { hashOf, packBackoff, plainRun } from '../machine/index.ts';
+import { hashOf, packBackoff, plainRun, UNDECIDED_OWNER } from '../machine/index.ts';
 import type { Run } from '../machine/index.ts';
 import { orderKeyOf, readAttributes } from '../message/index.ts';
 

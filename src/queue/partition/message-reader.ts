@@ -44,9 +44,14 @@ export class Location {
     return headers === record.headers ? found : { batch, record: { ...record, headers } };
   }
 
-  #stored(offset: number): FoundMessage {
+  /** Null for a control record. */
+  published(): MessageBatch | null {
     if (this.#published === null && this.#copies === null) this.#decode();
-    const batch = this.#published;
+    return this.#published;
+  }
+
+  #stored(offset: number): FoundMessage {
+    const batch = this.published();
     if (batch === null) return present(this.#copies?.get(offset), 'a copied message');
     return { batch, record: batch.record(offset - batch.header.baseOffset) };
   }
