@@ -44,6 +44,14 @@ it('a durable subscription collects while its client is away, and NACK requeues'
   const client = await connect();
   const frames = await client.send([...[...'abc'].map((body) => send(destination, body)), subscription]);
   expect(bodies(frames)).toEqual(['b', 'c']);
+  const { connections } = nodeOf(cluster).clients;
+  expect(connections.churn.connections).toEqual({ opened: 2, closed: 1 });
+  expect(connections.list().map((each) => each.details())).toMatchObject([
+    {
+      protocol: 'STOMP 1.2',
+      channels: [{ unacknowledged: 2, consumers: [{ queue: queuesOf(cluster)[0], requiresAck: true }] }],
+    },
+  ]);
   const again = await client.send([frameOf('NACK', { id: frames[1].ack })]);
   expect(bodies(again)).toEqual(['b', 'c']);
   expect(await client.send([frameOf('NACK', { id: again[1].ack, requeue: false })])).toEqual([]);

@@ -4,8 +4,9 @@
  * A receipt is written once its frame and all earlier ones are committed. The first refusal is written as ERROR and ends the connection.
  */
 import type { Timer } from '../../platform/ports/index.ts';
+import { userName } from '../../security/index.ts';
 import { Admission, checkCredentials, OrderedReplies, startHeartbeat } from '../../server/index.ts';
-import type { ClientConnection, CloseCause, ConsumerInfo, Session } from '../../server/index.ts';
+import type { ClientConnection, CloseCause, ConsumerInfo, Session, SessionDetails } from '../../server/index.ts';
 import { connectedFrame, readConnect } from './connect-request.ts';
 import type { ConnectRequest } from './connect-request.ts';
 import { FrameReader } from './frame-reader.ts';
@@ -43,6 +44,7 @@ export class StompConnection implements Session<Frame | Refusal> {
   #session: StompSession | null = null;
   #admission: Admission | null = null;
   #heartBeats: Timer | null = null;
+  #greeting = { mechanism: '', heartbeatSeconds: 0 };
   /** A frame is running that later ones must wait for. */
   #isBusy = false;
   /** `ending`: no more bytes will come, but what was received is executed. `finishing`: no more frames start. `failed`: ERROR is sent. */
@@ -150,11 +152,34 @@ export class StompConnection implements Session<Frame | Refusal> {
     this.#admission?.close();
     this.#heartBeats?.cancel();
     void this.#session?.close();
+    if (this.#session !== null) this.#countChurn('closed');
     this.#transport.end();
   }
 
   consumers(): ConsumerInfo[] {
     return this.#session?.subscriptions.list() ?? [];
+  }
+
+  details(): SessionDetails | null {
+    if (this.#session === null) return null;
+    const { version, vhost } = this.#session.context;
+    return {
+      ...this.#greeting,
+      protocol: `STOMP ${version}`,
+      vhost,
+      user: userName(this.#connection.login.caller.principal),
+      frameBytesMax: this.#reader.bodyBytesMax,
+      channelMax: 1,
+      clientProperties: {},
+      isBlocked: this.#connection.isPaused,
+      channels: [this.#session.details()],
+    };
+  }
+
+  #countChurn(event: 'opened' | 'closed'): void {
+    const { connections, channels } = this.#server.node.clients.connections.churn;
+    connections[event] += 1;
+    channels[event] += 1;
   }
 
   #admits({ command, headers, bytes }: Frame): boolean {
@@ -213,6 +238,11 @@ export class StompConnection implements Session<Frame | Refusal> {
       connection.advance();
     };
     this.#session = session;
+    this.#greeting = {
+      mechanism: credentials === null ? '' : 'PLAIN',
+      heartbeatSeconds: Math.ceil(request.expectMs / 1000),
+    };
+    this.#countChurn('opened');
     Object.assign(this.#reader, { version, bodyBytesMax });
     connection.clientName = clientId ?? '';
     connection.meter = this.#admission = new Admission(

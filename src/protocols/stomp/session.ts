@@ -2,6 +2,7 @@
 import type { Owner } from '../../queue/routing/index.ts';
 import type { Settlement } from '../../queue/service/index.ts';
 import { MemoryCharge } from '../../server/index.ts';
+import type { ChannelDetails } from '../../server/index.ts';
 import { missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import { ignoredHeaders } from './ignored-headers.ts';
@@ -71,6 +72,12 @@ export class StompSession {
     if (ignored.length > 0)
       void Promise.resolve(outcomeOf(step)).then(({ kind }) => kind === 'ok' && this.#report(frame, ignored));
     return step;
+  }
+
+  /** A connection is shown as one channel. */
+  details(): ChannelDetails {
+    const fixed = { number: 1, prefetch: null, isConfirming: false, unconfirmed: 0 };
+    return { ...fixed, ...this.#transactions.details(), ...this.subscriptions.details() };
   }
 
   #report({ command, headers }: Frame, ignored: readonly Ignored[]): void {

@@ -4,7 +4,7 @@ import { readEnvelope, topicOfQueue } from '../../queue/routing/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Delivery } from '../../queue/service/index.ts';
 import { CONSUMER_BYTES, noSessionMemory } from '../../server/index.ts';
-import type { ConsumerInfo } from '../../server/index.ts';
+import type { ChannelDetails, ConsumerInfo } from '../../server/index.ts';
 import {
   exchangeOf,
   formatDestination,
@@ -68,6 +68,23 @@ export class Subscriptions {
       prefetch,
       unacknowledged: consumer.unacknowledged,
     }));
+  }
+
+  details(): Pick<ChannelDetails, 'unacknowledged' | 'consumers'> {
+    const { node, vhost } = this.#context;
+    const all = [...this.#byId.values()];
+    const consumers = all.map(({ id, queue, prefetch, ack, durableName, priority, consumer }) => ({
+      queue,
+      topic: topicOfQueue(node.security.crypto, vhost, queue),
+      tag: id,
+      prefetch,
+      requiresAck: ack !== 'auto',
+      isExclusive: durableName !== null,
+      arguments: priority === 0 ? {} : { 'x-priority': priority },
+      lockMs: LOCK_MS,
+      holders: consumer.holders ?? [],
+    }));
+    return { unacknowledged: all.reduce((sum, { consumer }) => sum + consumer.unacknowledged, 0), consumers };
   }
 
   updateCredit(isFlowing = this.#isFlowing): void {

@@ -5,6 +5,7 @@
  */
 import type { Settlement } from '../../queue/service/index.ts';
 import { noSessionMemory } from '../../server/index.ts';
+import type { ChannelDetails } from '../../server/index.ts';
 import { memoryOfFrame, missingHeader, quoted, refusal } from './frame.ts';
 import type { Frame, Refusal } from './frame.ts';
 import type { Outgoing, Sender } from './sender.ts';
@@ -37,6 +38,11 @@ export class Transactions {
     this.#context = context;
     this.#sender = sender;
     this.#unacknowledged = unacknowledged;
+  }
+
+  details(): Pick<ChannelDetails, 'isTransactional' | 'uncommitted' | 'uncommittedAcks'> {
+    const uncommitted = [...this.#open.values()].reduce((sum, { sends }) => sum + sends.length, 0);
+    return { isTransactional: this.#open.size > 0, uncommitted, uncommittedAcks: this.#messages - uncommitted };
   }
 
   begin(frame: Frame): Outcome {
