@@ -23,6 +23,7 @@ await runSuite({
     raw: () => [process.execPath, source('raw.mjs')],
     amqplib: () => [process.execPath, source('amqplib.mjs')],
     streams: () => [process.execPath, source('streams.mjs')],
+    exchanges: () => [process.execPath, source('exchanges.mjs')],
     pika: () => [pythonWith('pika==1.4.4'), source('pika_driver.py')],
     'aio-pika': () => [pythonWith('aio-pika==10.2.1'), source('aio_pika_driver.py')],
     celery: () => [pythonWith('celery==5.7.0'), source('celery_driver.py')],
@@ -61,6 +62,7 @@ await runSuite({
     'streams/consumer with a priority': { outcome: 'ok', reason: 'it is reported as ignored' },
     'streams/offset of another type': { outcome: 406, reason: 'RabbitMQ fails with an internal error' },
     'streams/filter of another type': { outcome: 406, reason: 'RabbitMQ ignores the filter' },
+    'exchanges/reject-publish-dlx: quorum': { outcome: ['a', 'b'], reason: 'RabbitMQ falls back to drop-head' },
     'amqplib/delayed exchange': { outcome: ['now', 'late'], reason: 'RabbitMQ needs a plugin' },
     'celery/classic: countdowns do not block': {
       outcome: [4, true],

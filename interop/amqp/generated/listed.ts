@@ -18,6 +18,7 @@ interface KnownQueue {
 
 const isQuorum = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'quorum';
 const isStream = (options?: QueueOptions): boolean => options?.arguments['x-queue-type'] === 'stream';
+const rejects = (given: Table): boolean => String(given['x-overflow']).startsWith('reject-publish');
 const retriesLater = (options?: QueueOptions): boolean => options?.arguments['x-delayed-retry-type'] !== undefined;
 const isInvalid = ({ arguments: given }: QueueOptions): boolean =>
   INVALID_ARGUMENTS.some((invalid) => Object.entries(invalid).every(([name, value]) => given[name] === value));
@@ -98,7 +99,7 @@ export class ListedDifferences {
     const mayReturn = sendsOn(added.arguments) && !String(added.arguments['x-dead-letter-routing-key']).endsWith('.q1');
     return (
       (mayReturn && Number(added.arguments['x-delivery-limit']) >= 0) ||
-      (all.some(sendsOn) && all.some((given) => given['x-overflow'] === 'reject-publish'))
+      (all.some(sendsOn) && all.some((given) => rejects(given)))
     );
   }
 
@@ -121,7 +122,7 @@ export class ListedDifferences {
     return requeued.some(({ queue }) => {
       const given = this.#queues.get(queue)?.options.arguments ?? {};
       const hasLimit = 'x-max-length' in given || 'x-max-length-bytes' in given;
-      return consumed.includes(queue) && hasLimit && given['x-overflow'] !== 'reject-publish';
+      return consumed.includes(queue) && hasLimit && !rejects(given);
     });
   }
 

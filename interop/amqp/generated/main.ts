@@ -12,6 +12,7 @@ import { runGenerated } from '../../generated.ts';
 import { runSequence, untilExpected, untilStable } from './run.ts';
 import { sequences } from './steps.ts';
 import type { Step } from './steps.ts';
+import { withVariants } from './variants.ts';
 
 const PATIENCE_MS = 100;
 const SEQUENCE_MS = 120_000;
@@ -44,7 +45,7 @@ function shared(work: () => Promise<unknown>): () => Promise<unknown> {
 
 await runGenerated<Step>({
   server: 'RabbitMQ',
-  sequences,
+  sequences: withVariants(sequences),
   casesFile: join(process.cwd(), 'interop', 'amqp', 'generated', 'cases.json'),
   concurrency: 50,
   isolated: true,
