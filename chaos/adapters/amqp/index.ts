@@ -1,6 +1,7 @@
 /** The AMQP scenarios, by name. */
 import type { Scenario } from '../scenario.ts';
 import { exclusive, inUse, recreate, rejectAndLeave } from './deletions.ts';
+import { hashed, refusedDeadLetters } from './exchanges.ts';
 import { lengthLimit, policies, priorities, retryLoop, zeroTtl } from './limits.ts';
 import { bindings, deadLetterTargets, delayed } from './routing.ts';
 import { streams } from './streams.ts';
@@ -20,6 +21,8 @@ export const AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'amqp-exclusive': atLevel2(exclusive),
   'amqp-bindings': atLevel2(bindings),
   'amqp-delayed': atLevel2(delayed),
+  'amqp-hashed': hashed,
+  'amqp-refused': refusedDeadLetters,
   'amqp-targets': deadLetterTargets,
   'amqp-length-limit': atLevel2(lengthLimit),
   'amqp-policies': atLevel2(policies),
