@@ -22,7 +22,7 @@ function exchangeCommands(exchange: Command, on: On): void {
     (await load()).listExchanges(context, options),
   );
   const create = inVhost(add(exchange, 'create', 'create an exchange').argument('<name>'))
-    .option('-t, --type <type>', 'direct, topic, fanout, headers or x-delayed-message', 'direct')
+    .option('-t, --type <type>', 'direct, topic, fanout, headers, x-consistent-hash, x-modulus-hash or x-delayed-message', 'direct')
     .option('--auto-delete', 'delete it when its last binding is deleted')
     .option('--internal', 'only other exchanges may publish to it')
     .option(...ARGUMENT);
