@@ -20,13 +20,12 @@ it("imports RabbitMQ's definitions once, names what it skips, and exports them f
   expect(await ok('GET /definitions')).toEqual(EMPTY);
   const { results } = await ok('POST /definitions', FILE);
   expect(results).toEqual(preview.results);
-  expect(results.filter(({ action }) => action === 'create')).toHaveLength(9);
+  expect(results.filter(({ action }) => action === 'create')).toHaveLength(11);
   expect(results.filter(({ action }) => action === 'skip')).toMatchObject([
-    { kind: 'vhost', name: 'shop', changes: ['no effect: default_queue_type'] },
+    { kind: 'parameter', name: 'shovel to-archive in shop' },
     { kind: 'policy', name: 'expiry in shop', changes: ['no effect: ha-mode'] },
     { kind: 'user', name: 'shop' },
     { kind: 'permission', name: 'shop in shop' },
-    { kind: 'parameter', name: 'shovel to-archive in shop' },
   ]);
   expect(JSON.stringify(results)).not.toMatch(/not-a-password|bm90/);
   expect(cluster.image().topicsByName.get('q--shop--orders-2feu').configs.get('queue.ttl.ms')).toBe('60000');

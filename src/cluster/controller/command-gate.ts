@@ -24,6 +24,7 @@ import {
   SCRAM_MECHANISMS,
   SUBSCRIPTION_STARTS,
 } from '../metadata/index.ts';
+import { PARAMETER_COMPONENTS } from '../metadata/routing/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
 import type { AccountChange } from './security-command.ts';
 
@@ -141,6 +142,7 @@ const binding = object({
   routingKey: text,
   arguments: table,
 });
+const parameter = object({ component: oneOf(...PARAMETER_COMPONENTS), owner: text, name: text });
 const routingChange = union<RoutingChange>({
   'create-vhost': object({ vhost: text }),
   'delete-vhost': object({ vhost: text }),
@@ -149,6 +151,8 @@ const routingChange = union<RoutingChange>({
     policy: object({ name: text, pattern: text, applyTo: text, priority: whole, definition: table }),
   }),
   'delete-policy': object(named),
+  'set-parameter': object({ parameter }),
+  'delete-parameter': object({ parameter }),
   'declare-exchange': object({ exchange: object({ ...declared, type: text, internal: flag }) }),
   'delete-exchange': object(named),
   'declare-queue': object({

@@ -58,6 +58,8 @@ export function judgeRouting(image: MetadataImage, command: ChangeRouting): Rout
     return refuse('unsupported', 'exchanges and queues need feature level 2: run `flotilla cluster upgrade`');
   const invalid = routing.invalidChange(change);
   if (invalid !== null) return refuse('invalid', invalid);
+  const tooNew = routing.isLevel3Kind(change) ? routing.changeAboveLevel(change, image.featureLevel) : null;
+  if (tooNew !== null) return refuse('invalid', tooNew);
   const table = image.routing;
   switch (change.kind) {
     case 'create-vhost':
@@ -69,9 +71,13 @@ export function judgeRouting(image: MetadataImage, command: ChangeRouting): Rout
       if (change.vhost === routing.DEFAULT_VHOST) return refuse('invalid', 'vhost / cannot be deleted');
       return table.vhosts.has(change.vhost) ? 'apply' : 'unchanged';
     case 'set-policy':
-      return judgePolicy(image, change.vhost, change.policy);
+      return judgePolicy(image, change, change.policy);
     case 'delete-policy':
-      return table.vhosts.get(change.vhost)?.byName.has(change.name) ? 'apply' : 'unchanged';
+      return routing.policiesIn(table, change)?.byName.has(change.name) ? 'apply' : 'unchanged';
+    case 'set-parameter':
+      return judgeParameter(image, change.parameter);
+    case 'delete-parameter':
+      return routing.findParameter(table, change.parameter) === undefined ? 'unchanged' : 'apply';
     case 'declare-exchange':
       return judgeExchange(image, change.exchange);
     case 'delete-exchange':
@@ -96,8 +102,30 @@ function admit({ routing: table }: MetadataImage, vhost: string, bytes: number):
       );
 }
 
-function judgePolicy(image: MetadataImage, vhost: string, policy: routing.Policy): RoutingVerdict {
-  const policies = image.routing.vhosts.get(vhost);
+function judgeParameter(image: MetadataImage, parameter: routing.Parameter): RoutingVerdict {
+  const existing = routing.findParameter(image.routing, parameter);
+  if (existing !== undefined && routing.canonical(existing.value) === routing.canonical(parameter.value))
+    return 'unchanged';
+  const added = routing.sizeOf(parameter) - (existing === undefined ? 0 : routing.sizeOf(existing));
+  return admit(image, routing.belongsToVhost(parameter) ? parameter.owner : routing.DEFAULT_VHOST, added);
+}
+
+/** A queue that replaces the entry of its name is not one more. */
+function admitQueue(image: MetadataImage, queue: DeclaredQueue): RoutingVerdict {
+  const { vhost, name, topic } = queue;
+  const limit = routing.limitOf(image.routing, 'vhost-limit', vhost, 'max-queues');
+  const others =
+    limit === null
+      ? []
+      : [...image.routing.queues.values()].filter((each) => each.vhost === vhost && each.topic !== topic);
+  return limit !== null && others.length >= limit
+    ? refuse('conflict', `cannot declare queue '${name}': queue limit in vhost '${vhost}' (${limit}) is reached`)
+    : admit(image, vhost, routing.sizeOf(queue));
+}
+
+function judgePolicy(image: MetadataImage, scope: routing.PolicyScope, policy: routing.Policy): RoutingVerdict {
+  const { vhost } = scope;
+  const policies = routing.policiesIn(image.routing, scope);
   if (policies === undefined) return unknownVhost(vhost);
   const existing = policies.byName.get(policy.name);
   if (existing !== undefined && routing.canonical({ ...existing }) === routing.canonical({ ...policy }))
@@ -188,9 +216,7 @@ function judgeQueue(image: MetadataImage, queue: DeclaredQueue, ifMissing: boole
   const existing = entry?.home && !isSameHome && !isReachable(image, entry.home) ? undefined : entry;
   if (existing === undefined) {
     const topic = image.topicsByName.get(queue.topic);
-    return topic === undefined
-      ? admit(image, vhost, routing.sizeOf(queue))
-      : judgeForeignQueue(image, topic, queue, ifMissing);
+    return topic === undefined ? admitQueue(image, queue) : judgeForeignQueue(image, topic, queue, ifMissing);
   }
   if (!isSameHome) return lockedQueue(vhost, name);
   if (ifMissing) return 'unchanged';

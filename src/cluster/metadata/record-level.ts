@@ -1,6 +1,7 @@
 /** The feature level that each kind of metadata record needs. An older node exits on a kind that it does not know. */
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { MetadataRecord } from './record.ts';
+import { isLevel3Kind } from './routing/index.ts';
 
 /** The kinds that the first release reads. Never add to this list. */
 const BASE_KINDS: ReadonlySet<MetadataRecord['kind']> = new Set([
@@ -26,6 +27,7 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
   const { kind } = record;
   if (kind === 'subscription-set' || kind === 'account-set' || kind === 'permission-set')
     return level >= FeatureLevel.V3;
+  if (kind === 'routing-changed' && isLevel3Kind(record.change)) return level >= FeatureLevel.V3;
   if ('reassignment' in record) return level >= FeatureLevel.V2;
   return level >= FeatureLevel.V2 || kind === 'feature-level-set' || BASE_KINDS.has(kind);
 }

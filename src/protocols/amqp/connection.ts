@@ -295,6 +295,8 @@ export class AmqpConnection implements Session<Command> {
     if (command.name === 'channel.close-ok') return;
     if (command.name !== 'channel.open')
       return this.#fail(new AmqpError('CHANNEL_ERROR', "expected 'channel.open'"), causeOf(command));
+    const refusal = owner.checkChannel();
+    if (refusal !== null) return this.#fail(new AmqpError('NOT_ALLOWED', refusal.message), command.name);
     if (!this.#connection.retain(CHANNEL_BYTES))
       return this.#fail(new AmqpError('RESOURCE_ERROR', noSessionMemory('another channel')), command.name);
     this.#channels.set(id, new Channel(context, id, owner.session()));

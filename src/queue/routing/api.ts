@@ -6,7 +6,7 @@
  * ```
  * No promise rejects. A change resolves once every unfenced node has applied it.
  */
-import type { Arguments, ExchangeType, Policy } from '../../cluster/metadata/routing/index.ts';
+import type { Arguments, ExchangeType, Parameter, ParameterId, Policy } from '../../cluster/metadata/routing/index.ts';
 import type { Caller } from '../../security/index.ts';
 import type { ConsumerOptions, Delivery, NewMessage, QueueConsumer } from '../service/index.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
@@ -40,7 +40,10 @@ export interface RoutingUsage {
 }
 
 export interface Routing {
-  /** One per client connection. `not-found`: no such virtual host. `onEnd`: the virtual host was deleted, and the owner is closed. */
+  /**
+   * One per client connection. `not-found`: no such virtual host. `full`: the virtual host or the user has reached its connection
+   * limit. `onEnd`: the virtual host was deleted, and the owner is closed.
+   */
   connect(vhost: string, onEnd?: (error: RoutingError) => void): RoutingResult<Owner>;
 
   /** Lists are sorted and hold what the caller may describe. Without `vhost` they cover all virtual hosts. */
@@ -53,17 +56,19 @@ export interface Routing {
   /** The same list, made over many turns of the event loop. */
   listQueues(vhost?: string): Promise<readonly RoutedQueueInfo[]>;
   queue(vhost: string, name: string): RoutedQueueInfo | undefined;
-  policies(vhost?: string): readonly (Policy & { readonly vhost: string })[];
+  policies(vhost?: string, operator?: true): readonly (Policy & { readonly vhost: string })[];
   /** Of any queue, also another connection's. It does not count as a use for `x-expires`. */
   counts(vhost: string, queue: string): Promise<RoutingResult<QueueCounts>>;
 
-  /** These four need ALTER on the cluster, and succeed if there is nothing to do. */
+  /** These need ALTER on the cluster, and succeed if there is nothing to do. */
   createVhost(vhost: string): Promise<RoutingResult>;
   /** Deletes its queues too. `/` cannot be deleted. */
   deleteVhost(vhost: string): Promise<RoutingResult>;
   /** Creates or replaces the policy, and updates the existing queues. */
-  setPolicy(vhost: string, policy: Policy): Promise<RoutingResult>;
-  deletePolicy(vhost: string, name: string): Promise<RoutingResult>;
+  setPolicy(vhost: string, policy: Policy, operator?: true): Promise<RoutingResult>;
+  deletePolicy(vhost: string, name: string, operator?: true): Promise<RoutingResult>;
+  setParameter(parameter: Parameter): Promise<RoutingResult>;
+  deleteParameter(id: ParameterId): Promise<RoutingResult>;
 }
 
 /** Owns exclusive queues. */
@@ -72,6 +77,8 @@ export interface Owner {
   readonly ownsQueues: boolean;
   /** Cheap. */
   session(): Session;
+  /** An error if the user has reached its limit of AMQP channels. */
+  checkChannel(): RoutingError | null;
   /** Closes its sessions and deletes its exclusive queues. It need not be awaited. */
   close(): Promise<void>;
 }

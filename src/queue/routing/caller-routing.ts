@@ -11,7 +11,7 @@ import {
   policyOfExchange,
   policyOfQueue,
 } from '../../cluster/metadata/routing/index.ts';
-import type { Binding, Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
+import type { Binding, Parameter, ParameterId, Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { mapInTurns } from '../../platform/ports/index.ts';
 import { queueNameOfTopic } from '../service/index.ts';
 import { denied } from '../service/denials.ts';
@@ -41,6 +41,10 @@ const FOREIGN_QUEUE = { node: null, durable: true, exclusive: false, autoDelete:
 function* queueTopics({ topicsByName, routing }: MetadataImage): Iterable<string> {
   yield* topicsByName.keys();
   for (const topic of routing.queues.keys()) if (!topicsByName.has(topic)) yield topic;
+}
+
+function describe({ component, owner, name }: ParameterId): string {
+  return `${component} parameter${name && ` ${name}`}${owner && ` of ${owner}`}`;
 }
 
 export class CallerRouting implements api.Routing {
@@ -97,12 +101,12 @@ export class CallerRouting implements api.Routing {
     return this.#queueOfTopic(image(), topicOfQueue(ports.crypto, vhost, name), vhost);
   }
 
-  policies(vhost?: string): readonly (Policy & { readonly vhost: string })[] {
+  policies(vhost?: string, operator?: true): readonly (Policy & { readonly vhost: string })[] {
     const vhosts = this.#parts.access.allows('describe', 'cluster')
       ? [...this.#parts.context.image().routing.vhosts]
       : [];
     const all = vhosts.flatMap(([owner, policies]) =>
-      [...policies.byName.values()].map((policy) => ({ ...policy, vhost: owner })),
+      [...(operator ? policies.operator : policies).byName.values()].map((policy) => ({ ...policy, vhost: owner })),
     );
     return sorted(all, vhost, ({ name }) => name);
   }
@@ -129,18 +133,33 @@ export class CallerRouting implements api.Routing {
     return this.#administer({ kind: 'delete-vhost', vhost }, `delete vhost ${vhost}`);
   }
 
-  async setPolicy(vhost: string, { name, pattern, applyTo, priority, definition }: Policy): Promise<RoutingResult> {
+  async setPolicy(
+    vhost: string,
+    { name, pattern, applyTo, priority, definition }: Policy,
+    operator?: true,
+  ): Promise<RoutingResult> {
     const policy = { name, pattern, applyTo, priority, definition };
     const result = await this.#administer(
-      { kind: 'set-policy', vhost, policy },
-      `set policy ${name} in vhost ${vhost}`,
+      { kind: 'set-policy', vhost, policy, ...(operator && { operator }) },
+      `set ${operator ? 'operator ' : ''}policy ${name} in vhost ${vhost}`,
     );
     if (result.kind === 'ok') this.#parts.ignore(ignoredPolicyKeys(definition), 'policy', vhost, name);
     return result;
   }
 
-  deletePolicy(vhost: string, name: string): Promise<RoutingResult> {
-    return this.#administer({ kind: 'delete-policy', vhost, name }, `delete policy ${name} in vhost ${vhost}`);
+  deletePolicy(vhost: string, name: string, operator?: true): Promise<RoutingResult> {
+    const description = `delete ${operator ? 'operator ' : ''}policy ${name} in vhost ${vhost}`;
+    return this.#administer({ kind: 'delete-policy', vhost, name, ...(operator && { operator }) }, description);
+  }
+
+  setParameter({ component, owner, name, value }: Parameter): Promise<RoutingResult> {
+    const parameter = { component, owner, name, value };
+    return this.#administer({ kind: 'set-parameter', parameter }, `set ${describe(parameter)}`);
+  }
+
+  deleteParameter({ component, owner, name }: ParameterId): Promise<RoutingResult> {
+    const parameter = { component, owner, name };
+    return this.#administer({ kind: 'delete-parameter', parameter }, `delete ${describe(parameter)}`);
   }
 
   async #administer(change: RoutingChange, description: string): Promise<RoutingResult> {

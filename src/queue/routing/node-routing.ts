@@ -9,6 +9,7 @@ import { ROUTED_HOLDER } from '../service/node-queues.ts';
 import { AbandonedQueues } from './abandoned-queues.ts';
 import type { Owner, RoutedQueueInfo, Routing, RoutingService, RoutingUsage } from './api.ts';
 import { CallerRouting } from './caller-routing.ts';
+import { refuseConnection } from './client-limits.ts';
 import { ConnectionOwner } from './connection-owner.ts';
 import type { RoutingContext } from './context.ts';
 import { exchangeRouter } from './exchange-router.ts';
@@ -30,7 +31,8 @@ export class NodeRouting implements RoutingService {
   readonly router: ExchangeRouter;
   readonly #parts: NodeParts;
   /** With what each is told when its virtual host is deleted. */
-  readonly #owners = new Map<Owner, ((error: RoutingError) => void) | undefined>();
+  readonly #owners = new Map<ConnectionOwner, ((error: RoutingError) => void) | undefined>();
+  readonly #clients = (): Iterable<ConnectionOwner> => this.#owners.keys();
   readonly #abandoned: AbandonedQueues;
   #seen: MetadataImage;
 
@@ -83,6 +85,8 @@ export class NodeRouting implements RoutingService {
     const { security, queues, onIgnored } = this.#parts.context;
     const parts: CallerParts = {
       ...this.#parts,
+      principal: caller.principal,
+      protocol,
       access: new RequestAccess(security.authorizer, caller, request),
       queues: queues.as(caller, request, ROUTED_HOLDER),
       audit: (change) => security.audit.change(caller, request, { change }),
@@ -132,9 +136,11 @@ export class NodeRouting implements RoutingService {
       return brokers.get(context.self)?.incarnation === context.incarnation
         ? unknownVhost(vhost)
         : routingError('unavailable', 'the node is starting');
-    const owner: Owner = new ConnectionOwner(parts, vhost, () => {
+    const owner: ConnectionOwner = new ConnectionOwner(parts, vhost, this.#clients, () => {
       if (this.#owners.delete(owner) && this.#owners.size === 0) lease.keepAlive(false);
     });
+    const refusal = refuseConnection(routing, this.#clients, owner);
+    if (refusal !== null) return refusal;
     if (this.#owners.set(owner, onEnd).size === 1) lease.keepAlive(true);
     return ok(owner);
   }

@@ -1,6 +1,6 @@
 /** The node-wide parts of routing, and the same together with one caller's permissions. */
 import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
-import type { RequestAccess } from '../../security/index.ts';
+import type { Principal, RequestAccess } from '../../security/index.ts';
 import type { Queues } from '../service/index.ts';
 import type { RoutingContext } from './context.ts';
 import type { QueueKeepers } from './queue-keepers.ts';
@@ -23,6 +23,8 @@ export interface NodeParts {
 }
 
 export interface CallerParts extends NodeParts {
+  readonly principal: Principal;
+  readonly protocol: string;
   readonly access: RequestAccess;
   readonly queues: Queues;
   readonly audit: (change: string) => void;

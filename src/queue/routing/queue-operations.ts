@@ -2,8 +2,8 @@
 import { homeInstance, isReachable, lockedQueue, notFound } from '../../cluster/controller/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
-import { isStreamTopic } from '../../cluster/metadata/routing/index.ts';
-import type { DeclaredQueue } from '../../cluster/metadata/routing/index.ts';
+import { isStreamTopic, vhostMetadata } from '../../cluster/metadata/routing/index.ts';
+import type { Arguments, DeclaredQueue } from '../../cluster/metadata/routing/index.ts';
 import { compileSqlFilter } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
@@ -189,12 +189,22 @@ async function declareOnce(
   return statusOf(parts, name, findReplicated(parts, name));
 }
 
+/** As in RabbitMQ, the default type of the virtual host is only for queues that every type can hold. An existing queue keeps its type. */
+function withDefaultType(parts: OwnerParts, name: string, declaration: QueueDeclaration): Arguments {
+  const { durable = true, exclusive = false, autoDelete = false, arguments: given = {} } = declaration;
+  const { routing, topicsByName } = parts.context.image();
+  const { defaultQueueType } = vhostMetadata(routing, parts.vhost);
+  const applies = defaultQueueType !== 'classic' && durable && !exclusive && !autoDelete && declaration.name !== '';
+  return applies && !topicsByName.has(topicOf(parts, name)) ? { 'x-queue-type': defaultQueueType, ...given } : given;
+}
+
 export async function declareQueue(
   parts: OwnerParts,
   declaration: QueueDeclaration,
 ): Promise<RoutingResult<QueueStatus>> {
-  const { durable = true, autoDelete = false, arguments: given = {}, configs = {} } = declaration;
+  const { durable = true, autoDelete = false, configs = {} } = declaration;
   const name = declaration.name || `amq.gen-${parts.context.ports.crypto.randomBytes(16).toString('base64url')}`;
+  const given = withDefaultType(parts, name, declaration);
   const entry = {
     vhost: parts.vhost,
     name,

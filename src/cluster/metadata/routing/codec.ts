@@ -3,8 +3,17 @@ import { present } from '../../../../raft/index.ts';
 import type { flotilla } from '../../../generated/metadata.js';
 import { applyRouting, emptyRouting } from './table.ts';
 import type { RoutingTable } from './table.ts';
-import { EXCHANGE_TYPES, POLICY_TARGETS } from './types.ts';
-import type { Arguments, Binding, DeclaredQueue, Exchange, Policy, RoutingChange } from './types.ts';
+import { EXCHANGE_TYPES, PARAMETER_COMPONENTS, POLICY_TARGETS } from './types.ts';
+import type {
+  Arguments,
+  ArgumentValue,
+  Binding,
+  DeclaredQueue,
+  Exchange,
+  ParameterId,
+  Policy,
+  RoutingChange,
+} from './types.ts';
 
 type ChangeMessage = flotilla.metadata.RoutingChange.$Properties;
 type StateMessage = flotilla.metadata.RoutingState.$Properties;
@@ -22,12 +31,22 @@ export function writeRoutingChange(change: RoutingChange): ChangeMessage {
       return { createVhost: { vhost: change.vhost } };
     case 'delete-vhost':
       return { deleteVhost: { vhost: change.vhost } };
-    case 'set-policy':
-      return {
-        setPolicy: { ...change.policy, vhost: change.vhost, definitionJson: JSON.stringify(change.policy.definition) },
+    case 'set-policy': {
+      const policy = {
+        ...change.policy,
+        vhost: change.vhost,
+        definitionJson: JSON.stringify(change.policy.definition),
       };
-    case 'delete-policy':
-      return { deletePolicy: { vhost: change.vhost, name: change.name } };
+      return change.operator ? { setOperatorPolicy: policy } : { setPolicy: policy };
+    }
+    case 'delete-policy': {
+      const policy = { vhost: change.vhost, name: change.name };
+      return change.operator ? { deleteOperatorPolicy: policy } : { deletePolicy: policy };
+    }
+    case 'set-parameter':
+      return { setParameter: { ...change.parameter, valueJson: JSON.stringify(change.parameter.value) } };
+    case 'delete-parameter':
+      return { deleteParameter: change.parameter };
     case 'declare-exchange':
       return { declareExchange: withJson(change.exchange) };
     case 'delete-exchange':
@@ -52,6 +71,20 @@ export function readRoutingChange(message: ChangeMessage): RoutingChange {
   if (deleteVhost) return { kind: 'delete-vhost', vhost: deleteVhost.vhost ?? '' };
   if (setPolicy) return { kind: 'set-policy', vhost: setPolicy.vhost ?? '', policy: readPolicy(setPolicy) };
   if (deletePolicy) return { kind: 'delete-policy', ...readName(deletePolicy) };
+  const { setOperatorPolicy, deleteOperatorPolicy, setParameter, deleteParameter } = message;
+  if (setOperatorPolicy)
+    return {
+      kind: 'set-policy',
+      vhost: setOperatorPolicy.vhost ?? '',
+      policy: readPolicy(setOperatorPolicy),
+      operator: true,
+    };
+  if (deleteOperatorPolicy) return { kind: 'delete-policy', ...readName(deleteOperatorPolicy), operator: true };
+  if (setParameter) {
+    const value = JSON.parse(setParameter.valueJson ?? '') as ArgumentValue;
+    return { kind: 'set-parameter', parameter: { ...readParameterId(setParameter), value } };
+  }
+  if (deleteParameter) return { kind: 'delete-parameter', parameter: readParameterId(deleteParameter) };
   if (declareExchange) return { kind: 'declare-exchange', exchange: readExchange(declareExchange) };
   if (deleteExchange) return { kind: 'delete-exchange', ...readName(deleteExchange) };
   if (message.declareQueue) return { kind: 'declare-queue', queue: readQueue(message.declareQueue) };
@@ -84,6 +117,10 @@ function readPolicy({ name, pattern, applyTo, priority, definitionJson }: Part<'
     priority: priority ?? 0,
     definition: readArguments(definitionJson),
   };
+}
+
+function readParameterId({ component, owner, name }: Part<'setParameter'>): ParameterId {
+  return { component: known(PARAMETER_COMPONENTS, component), owner: owner ?? '', name: name ?? '' };
 }
 
 function readExchange(message: Part<'declareExchange'>): Exchange {
@@ -122,13 +159,17 @@ function readBinding(message: Part<'bind'>): Binding {
 }
 
 /** Null if routing was never used, so that such a snapshot has no new field. */
-export function writeRouting({ version, vhosts, exchanges, queues, bindings }: RoutingTable): StateMessage | null {
+export function writeRouting(table: RoutingTable): StateMessage | null {
+  const { version, vhosts, parameters, exchanges, queues, bindings } = table;
   if (version === 0) return null;
   const changes: RoutingChange[] = [];
   for (const [vhost, policies] of vhosts) {
     changes.push({ kind: 'create-vhost', vhost });
     for (const policy of policies.byName.values()) changes.push({ kind: 'set-policy', vhost, policy });
+    for (const policy of policies.operator.byName.values())
+      changes.push({ kind: 'set-policy', vhost, policy, operator: true });
   }
+  for (const parameter of parameters.values()) changes.push({ kind: 'set-parameter', parameter });
   for (const exchange of exchanges.values()) changes.push({ kind: 'declare-exchange', exchange });
   for (const queue of queues.values()) changes.push({ kind: 'declare-queue', queue });
   for (const binding of bindings.values()) changes.push({ kind: 'bind', binding });

@@ -1,7 +1,7 @@
 /** Finds the arguments and policy keys that are accepted but have no effect, and says what happens instead. */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { HASH_ARGUMENTS, routingTypeOf } from './hash-exchanges.ts';
-import { ignoresDeliveryLimit, isQuorum, policyOfQueue, queueSettings, SQL_FILTER_ARGUMENT } from './settings.ts';
+import { effectivePolicy, ignoresDeliveryLimit, isQuorum, queueSettings, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { isStream, streamEffect } from './streams.ts';
 import { canonical } from './table.ts';
 import type { RoutingTable } from './table.ts';
@@ -56,7 +56,7 @@ function ignoredStreamArguments(
   queue: DeclaredQueue,
   given: Arguments,
 ): readonly IgnoredArgument[] {
-  const definition = policyOfQueue(table, queue)?.definition ?? {};
+  const definition = effectivePolicy(table, queue)?.definition ?? {};
   const effect = (key: string, value: Arguments[string] | undefined): string | null => {
     const own = streamEffect(key, value);
     if (own !== undefined) return own;
@@ -95,7 +95,7 @@ export function ignoredQueueArguments(
     if (check === undefined) return null;
     return check(value) === null ? lenientEffect(table, queue, key, level) : INVALID;
   });
-  const policy = policyOfQueue(table, queue);
+  const policy = effectivePolicy(table, queue);
   const definition = policy?.definition ?? {};
   const isUnlimited = (level >= FeatureLevel.V3 || queue.home !== null) && ignoresDeliveryLimit(queue, policy);
   const limit = isUnlimited ? [{ option: 'delivery-limit', effect: NO_DELIVERY_LIMIT }] : [];

@@ -1,14 +1,15 @@
 /** Public API of the routing table: its entries, what their arguments and policies mean, and which changes are valid. */
 export { hashedHeaders, invalidWeight, isHashType, routingTypeOf } from './hash-exchanges.ts';
 export * from './ignored.ts';
+export * from './parameters.ts';
 export { affectedByPolicies, isPlainPattern } from './policy-set.ts';
-export { DEFAULT_LOCK_MS, isQuorum } from './settings.ts';
+export { cappedPolicy, DEFAULT_LOCK_MS, isQuorum, operatorPolicyOf } from './settings.ts';
 export { exchangeSettings, policyOfExchange, policyOfQueue, queueConfigs, queueSettings } from './settings.ts';
 export type { QueueSettings } from './settings.ts';
 export { argumentsConfigs, COMPARED_QUEUE_ARGUMENTS, SQL_FILTER_ARGUMENT, ZERO_TTL_MS } from './settings.ts';
 export { applyRouting, bindingKey, builtInExchanges, canonical, DEFAULT_VHOST } from './table.ts';
-export { exchangeKey, findExchange, sizeOf } from './table.ts';
+export { exchangeKey, findExchange, policiesIn, sizeOf } from './table.ts';
 export { intervalMs, isStream, isStreamTopic, STREAM_ARGUMENTS } from './streams.ts';
-export type { RoutingTable } from './table.ts';
+export type { PolicyScope, RoutingTable } from './table.ts';
 export * from './types.ts';
-export { changeAboveLevel, invalidChange, ROUTING_LIMITS } from './validation.ts';
+export { changeAboveLevel, invalidChange, isLevel3Kind, ROUTING_LIMITS } from './validation.ts';

@@ -33,20 +33,35 @@ export const isPlainPattern = (pattern: string): boolean => plainKey(pattern) !=
 
 /** Immutable. */
 export class PolicySet {
-  static readonly EMPTY = new PolicySet(PersistentMap.from(), {
-    byName: PersistentMap.from(),
-    plain: new PatternIndex(),
-    complex: [],
-    nextRank: 0,
-  });
+  static readonly EMPTY = new PolicySet(
+    PersistentMap.from(),
+    {
+      byName: PersistentMap.from(),
+      plain: new PatternIndex(),
+      complex: [],
+      nextRank: 0,
+    },
+    null,
+  );
 
   /** In the order in which they were last set. */
   readonly byName: PersistentMap<Policy>;
   readonly #lookup: Lookup;
+  readonly #operator: PolicySet | null;
 
-  private constructor(byName: PersistentMap<Policy>, lookup: Lookup) {
+  private constructor(byName: PersistentMap<Policy>, lookup: Lookup, operator: PolicySet | null) {
     this.byName = byName;
     this.#lookup = lookup;
+    this.#operator = operator;
+  }
+
+  /** The operator policies of the same virtual host. One of them applies to a queue in addition to its policy. */
+  get operator(): PolicySet {
+    return this.#operator ?? PolicySet.EMPTY;
+  }
+
+  withOperator(operator: PolicySet): PolicySet {
+    return new PolicySet(this.byName, this.#lookup, operator);
   }
 
   /** The number of policies whose pattern is not plain. */
@@ -59,24 +74,32 @@ export class PolicySet {
     const { byName, plain, complex, nextRank } = rest.#lookup;
     const key = plainKey(policy.pattern);
     const entry = { policy, rank: nextRank, key: key ?? '' };
-    return new PolicySet(rest.byName.with(policy.name, policy), {
-      byName: byName.with(policy.name, entry),
-      plain: key === null ? plain : plain.with(entry),
-      complex: key === null ? [...complex, entry] : complex,
-      nextRank: nextRank + 1,
-    });
+    return new PolicySet(
+      rest.byName.with(policy.name, policy),
+      {
+        byName: byName.with(policy.name, entry),
+        plain: key === null ? plain : plain.with(entry),
+        complex: key === null ? [...complex, entry] : complex,
+        nextRank: nextRank + 1,
+      },
+      this.#operator,
+    );
   }
 
   without(name: string): PolicySet {
     const { byName, plain, complex, nextRank } = this.#lookup;
     const entry = byName.get(name);
     if (entry === undefined) return this;
-    return new PolicySet(this.byName.without(name), {
-      byName: byName.without(name),
-      plain: plain.without(entry),
-      complex: complex.filter((each) => each !== entry),
-      nextRank,
-    });
+    return new PolicySet(
+      this.byName.without(name),
+      {
+        byName: byName.without(name),
+        plain: plain.without(entry),
+        complex: complex.filter((each) => each !== entry),
+        nextRank,
+      },
+      this.#operator,
+    );
   }
 
   /** The matching policy with the highest priority, among those that apply to `all` or to one of `targets`. */
@@ -99,10 +122,15 @@ export function affectedByPolicies(
   after: ReadonlyMap<string, PolicySet>,
 ): (entry: { readonly vhost: string; readonly name: string }) => boolean {
   const changed = new Map<string, readonly Policy[]>();
-  const changedIn = (vhost: string): readonly Policy[] =>
-    PersistentMap.changes((before.get(vhost) ?? PolicySet.EMPTY).byName, (after.get(vhost) ?? PolicySet.EMPTY).byName)
+  const changedIn = (vhost: string): readonly Policy[] => {
+    const [was, is] = [before.get(vhost) ?? PolicySet.EMPTY, after.get(vhost) ?? PolicySet.EMPTY];
+    return [
+      ...PersistentMap.changes(was.byName, is.byName),
+      ...PersistentMap.changes(was.operator.byName, is.operator.byName),
+    ]
       .flatMap((change) => [change.before, change.after])
       .filter((policy) => policy !== undefined);
+  };
   return ({ vhost, name }) => {
     const policies = changed.get(vhost) ?? changedIn(vhost);
     changed.set(vhost, policies);

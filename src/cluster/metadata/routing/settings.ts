@@ -78,21 +78,41 @@ interface DelayedRetry {
   readonly maxMs: number;
 }
 
-function policyOf(table: RoutingTable, vhost: string, name: string, targets: readonly string[]): Policy | null {
-  return table.vhosts.get(vhost)?.find(name, targets) ?? null;
-}
-
 export const isQuorum = (given: Arguments): boolean => given['x-queue-type'] === 'quorum';
 
+type NamedQueue = Pick<DeclaredQueue, 'vhost' | 'name' | 'arguments'>;
+
+const targetsOf = (queue: NamedQueue): readonly string[] => [
+  'queues',
+  isStream(queue.arguments) ? 'streams' : isQuorum(queue.arguments) ? 'quorum_queues' : 'classic_queues',
+];
+
 export function policyOfQueue(table: RoutingTable, queue: DeclaredQueue): Policy | null {
-  return policyOf(table, queue.vhost, queue.name, [
-    'queues',
-    isStream(queue.arguments) ? 'streams' : isQuorum(queue.arguments) ? 'quorum_queues' : 'classic_queues',
-  ]);
+  return table.vhosts.get(queue.vhost)?.find(queue.name, targetsOf(queue)) ?? null;
+}
+
+export function operatorPolicyOf(table: RoutingTable, queue: NamedQueue): Policy | null {
+  return table.vhosts.get(queue.vhost)?.operator.find(queue.name, targetsOf(queue)) ?? null;
+}
+
+export function effectivePolicy(table: RoutingTable, queue: DeclaredQueue): Policy | null {
+  return cappedPolicy(policyOfQueue(table, queue), operatorPolicyOf(table, queue));
+}
+
+/** Where both set a key, the lower number applies, and otherwise the operator's value. */
+export function cappedPolicy(policy: Policy | null, operator: Policy | null): Policy | null {
+  if (policy === null || operator === null) return policy ?? operator;
+  const definition = { ...policy.definition };
+  const rank = (value: unknown): number => (typeof value === 'number' && value >= 0 ? value : Infinity);
+  for (const [key, cap] of Object.entries(operator.definition))
+    if (rank(cap) <= rank(definition[key])) definition[key] = cap;
+  // Only the delivery limit depends on what a policy applies to.
+  const setsLimit = definition['delivery-limit'] !== policy.definition['delivery-limit'];
+  return { ...policy, applyTo: setsLimit ? operator.applyTo : policy.applyTo, definition };
 }
 
 export function policyOfExchange(table: RoutingTable, { vhost, name }: Exchange): Policy | null {
-  return name === '' ? null : policyOf(table, vhost, name, ['exchanges']);
+  return name === '' ? null : (table.vhosts.get(vhost)?.find(name, ['exchanges']) ?? null);
 }
 
 export function exchangeSettings(table: RoutingTable, exchange: Exchange): { readonly alternate: string | null } {
@@ -170,7 +190,7 @@ export function queueSettings(
   level: number = FeatureLevel.V3,
 ): QueueSettings {
   if (isStream(queue.arguments)) return settingsOf({}, {});
-  const policy = policyOfQueue(table, queue);
+  const policy = effectivePolicy(table, queue);
   const settings = settingsOf(queue.arguments, policy?.definition ?? {});
   return level >= FeatureLevel.V3 && ignoresDeliveryLimit(queue, policy)
     ? { ...settings, deliveryLimit: null }
@@ -216,7 +236,7 @@ export function argumentsConfigs(given: Arguments): ReadonlyMap<string, string> 
 /** All topic configs of a replicated queue at this feature level. */
 export function queueConfigs(table: RoutingTable, queue: DeclaredQueue, level: number): ReadonlyMap<string, string> {
   if (isStream(queue.arguments)) {
-    const own = streamConfigs(queue.arguments, policyOfQueue(table, queue)?.definition ?? {});
+    const own = streamConfigs(queue.arguments, effectivePolicy(table, queue)?.definition ?? {});
     return new Map(Object.entries({ ...MESSAGE_SIZE, ...STREAM_DEFAULT_CONFIGS, ...queue.configs, ...own }));
   }
   const base = Object.entries({ ...DEFAULT_CONFIGS, ...queue.configs, 'queue.mode': 'queue' });

@@ -1,7 +1,18 @@
 /** The routing table in the metadata image, and how changes apply to it. A change copies only the paths that it touches. */
 import { PersistentMap } from '../persistent-map.ts';
+import { belongsToVhost, parameterKey } from './parameters.ts';
 import { PolicySet } from './policy-set.ts';
-import type { ArgumentValue, Binding, DeclaredQueue, Exchange, ExchangeType, Policy, RoutingChange } from './types.ts';
+import type {
+  ArgumentValue,
+  Binding,
+  DeclaredQueue,
+  Exchange,
+  ExchangeType,
+  Parameter,
+  ParameterId,
+  Policy,
+  RoutingChange,
+} from './types.ts';
 
 export const DEFAULT_VHOST = '/';
 
@@ -11,10 +22,12 @@ type Index<Entry> = PersistentMap<PersistentMap<Entry>>;
 export interface RoutingTable {
   /** The number of `routing-changed` records so far. */
   readonly version: number;
-  /** The sum of {@link sizeOf} over policies, exchanges, queues and bindings. */
+  /** The sum of {@link sizeOf} over policies, parameters, exchanges, queues and bindings. */
   readonly bytes: number;
   /** Each virtual host with its policies. */
   readonly vhosts: PersistentMap<PolicySet>;
+  /** By {@link parameterKey}. */
+  readonly parameters: PersistentMap<Parameter>;
   /** By {@link exchangeKey}, without the built-in ones. */
   readonly exchanges: PersistentMap<Exchange>;
   /** By topic name. */
@@ -45,6 +58,7 @@ export function emptyRouting(): RoutingTable {
     version: 0,
     bytes: 0,
     vhosts,
+    parameters: empty,
     exchanges: empty,
     queues: empty,
     bindings: empty,
@@ -69,7 +83,8 @@ export function bindingKey(binding: Binding): string {
   return canonical([vhost, source, topic === null, destination, routingKey, binding.arguments]);
 }
 
-export const sizeOf = (entry: Policy | Exchange | DeclaredQueue | Binding): number => JSON.stringify(entry).length;
+export const sizeOf = (entry: Policy | Parameter | Exchange | DeclaredQueue | Binding): number =>
+  JSON.stringify(entry).length;
 
 function builtIn(vhost: string, name: string, type: ExchangeType): Exchange {
   return { vhost, name, type, durable: true, autoDelete: false, internal: false, arguments: {} };
@@ -119,9 +134,13 @@ function applyChange(draft: Draft, change: RoutingChange): void {
     case 'delete-vhost':
       return deleteVhost(draft, change.vhost);
     case 'set-policy':
-      return replacePolicy(draft, change.vhost, change.policy.name, change.policy);
+      return replacePolicy(draft, change, change.policy.name, change.policy);
     case 'delete-policy':
-      return replacePolicy(draft, change.vhost, change.name, null);
+      return replacePolicy(draft, change, change.name, null);
+    case 'set-parameter':
+      return replaceParameter(draft, change.parameter, change.parameter);
+    case 'delete-parameter':
+      return replaceParameter(draft, change.parameter, null);
     case 'declare-exchange':
       draft.exchanges = draft.exchanges.with(exchangeKey(change.exchange.vhost, change.exchange.name), change.exchange);
       draft.bytes += sizeOf(change.exchange);
@@ -141,11 +160,30 @@ function applyChange(draft: Draft, change: RoutingChange): void {
   }
 }
 
-function replacePolicy(draft: Draft, vhost: string, name: string, added: Policy | null): void {
-  const policies = draft.vhosts.get(vhost) ?? PolicySet.EMPTY;
+/** Which policies of which virtual host a change is about. */
+export interface PolicyScope {
+  readonly vhost: string;
+  readonly operator?: true;
+}
+
+export function policiesIn({ vhosts }: RoutingTable, { vhost, operator }: PolicyScope): PolicySet | undefined {
+  return operator ? vhosts.get(vhost)?.operator : vhosts.get(vhost);
+}
+
+function replacePolicy(draft: Draft, { vhost, operator }: PolicyScope, name: string, added: Policy | null): void {
+  const all = draft.vhosts.get(vhost) ?? PolicySet.EMPTY;
+  const policies = operator ? all.operator : all;
   const old = policies.byName.get(name);
   draft.bytes += (added === null ? 0 : sizeOf(added)) - (old === undefined ? 0 : sizeOf(old));
-  draft.vhosts = draft.vhosts.with(vhost, added === null ? policies.without(name) : policies.with(added));
+  const changed = added === null ? policies.without(name) : policies.with(added);
+  draft.vhosts = draft.vhosts.with(vhost, operator ? all.withOperator(changed) : changed);
+}
+
+function replaceParameter(draft: Draft, id: ParameterId, added: Parameter | null): void {
+  const key = parameterKey(id);
+  const old = draft.parameters.get(key);
+  draft.bytes += (added === null ? 0 : sizeOf(added)) - (old === undefined ? 0 : sizeOf(old));
+  draft.parameters = added === null ? draft.parameters.without(key) : draft.parameters.with(key, added);
 }
 
 function deleteVhost(draft: Draft, vhost: string): void {
@@ -154,7 +192,11 @@ function deleteVhost(draft: Draft, vhost: string): void {
   for (const { topic } of [...draft.queues.values()].filter(isInside)) deleteQueue(draft, topic);
   for (const { name } of [...draft.exchanges.values()].filter(isInside))
     removeExchange(draft, exchangeKey(vhost, name));
-  for (const policy of draft.vhosts.get(vhost)?.byName.values() ?? []) draft.bytes -= sizeOf(policy);
+  const policies = draft.vhosts.get(vhost) ?? PolicySet.EMPTY;
+  for (const policy of [...policies.byName.values(), ...policies.operator.byName.values()])
+    draft.bytes -= sizeOf(policy);
+  for (const parameter of draft.parameters.values())
+    if (belongsToVhost(parameter) && parameter.owner === vhost) replaceParameter(draft, parameter, null);
   draft.vhosts = draft.vhosts.without(vhost);
 }
 

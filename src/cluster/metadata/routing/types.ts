@@ -73,12 +73,28 @@ export interface Binding {
   readonly arguments: Arguments;
 }
 
+export const PARAMETER_COMPONENTS = ['vhost-metadata', 'vhost-limit', 'user-limit', 'global'] as const;
+
+export interface ParameterId {
+  readonly component: (typeof PARAMETER_COMPONENTS)[number];
+  /** A virtual host or a principal. Empty for a global parameter. */
+  readonly owner: string;
+  readonly name: string;
+}
+
+/** Feature level 3. */
+export interface Parameter extends ParameterId {
+  readonly value: ArgumentValue;
+}
+
 /** A deletion also removes the bindings concerned, and then the auto-delete exchanges that have lost their last one. */
 export type RoutingChange =
   | { readonly kind: 'create-vhost'; readonly vhost: string }
   | { readonly kind: 'delete-vhost'; readonly vhost: string }
-  | { readonly kind: 'set-policy'; readonly vhost: string; readonly policy: Policy }
-  | { readonly kind: 'delete-policy'; readonly vhost: string; readonly name: string }
+  | { readonly kind: 'set-policy'; readonly vhost: string; readonly policy: Policy; readonly operator?: true }
+  | { readonly kind: 'delete-policy'; readonly vhost: string; readonly name: string; readonly operator?: true }
+  | { readonly kind: 'set-parameter'; readonly parameter: Parameter }
+  | { readonly kind: 'delete-parameter'; readonly parameter: ParameterId }
   | { readonly kind: 'declare-exchange'; readonly exchange: Exchange }
   | { readonly kind: 'delete-exchange'; readonly vhost: string; readonly name: string }
   | { readonly kind: 'declare-queue'; readonly queue: DeclaredQueue }

@@ -2,10 +2,20 @@
 import { compileSqlFilter, DURATION_MAX_MS } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { invalidHashArguments, isHashType, routingTypeOf } from './hash-exchanges.ts';
+import { CLUSTER_NAME, LIMIT_NAMES } from './parameters.ts';
 import { DELAYED_RETRY_TYPES, GRACE_MAX_MS, SQL_FILTER_ARGUMENT } from './settings.ts';
 import { intervalMs, invalidStream, isStream } from './streams.ts';
 import { EXCHANGE_TYPES, POLICY_TARGETS } from './types.ts';
-import type { Arguments, ArgumentValue, Binding, DeclaredQueue, Exchange, Policy, RoutingChange } from './types.ts';
+import type {
+  Arguments,
+  ArgumentValue,
+  Binding,
+  DeclaredQueue,
+  Exchange,
+  Parameter,
+  Policy,
+  RoutingChange,
+} from './types.ts';
 
 export const ROUTING_LIMITS = {
   /** Of a name, a routing key and a policy's pattern. */
@@ -179,9 +189,49 @@ function level3Value(change: RoutingChange, definition: Arguments): string | und
   return overflow === 'reject-publish-dlx' ? `overflow=${overflow}` : undefined;
 }
 
+const OPERATOR_KEYS: readonly string[] = [
+  'message-ttl',
+  'expires',
+  'max-length',
+  'max-length-bytes',
+  'overflow',
+  'delivery-limit',
+];
+
+function invalidOperatorPolicy({ name, definition }: Policy): string | null {
+  const unknown = Object.keys(definition).find((key) => !OPERATOR_KEYS.includes(key));
+  return unknown === undefined
+    ? null
+    : `operator policy '${name}' has the unsupported key '${unknown}': expected one of ${OPERATOR_KEYS.join(', ')}`;
+}
+
+function invalidParameter({ component, owner, name, value }: Parameter): string | null {
+  if (Buffer.byteLength(JSON.stringify(value)) > ROUTING_LIMITS.argumentsBytes)
+    return `a parameter must have at most ${ROUTING_LIMITS.argumentsBytes} bytes as JSON`;
+  if (component === 'global')
+    return name === CLUSTER_NAME && typeof value !== 'string'
+      ? `${CLUSTER_NAME} must be text`
+      : invalidName('a parameter name', name);
+  if (component === 'vhost-metadata') {
+    const type = (value as Arguments | null)?.['defaultQueueType'] ?? null;
+    const expected = QUEUE_ARGUMENTS['x-queue-type']?.(type) ?? null;
+    return expected === null ? null : `the default queue type must be ${expected}, not ${JSON.stringify(type)}`;
+  }
+  const names: readonly string[] = LIMIT_NAMES[component];
+  if (!names.includes(name)) return `unknown limit '${name}': expected one of ${names.join(', ')}`;
+  return Number.isSafeInteger(value) ? invalidName('the owner of a limit', owner) : `${name} must be an integer`;
+}
+
+/** An older controller would not know such a change, or would take it for another, so nodes refuse it themselves. */
+export const isLevel3Kind = (change: RoutingChange): boolean => 'parameter' in change || 'operator' in change;
+
 /** Why the change needs a higher feature level; null if it does not. */
 export function changeAboveLevel(change: RoutingChange, level: number): string | null {
   if (level >= FeatureLevel.V3) return null;
+  if (isLevel3Kind(change)) {
+    const subject = 'parameter' in change ? `a ${change.parameter.component} parameter` : 'an operator policy';
+    return `${subject} needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
+  }
   if (change.kind === 'declare-queue' && isStream(change.queue.arguments))
     return `x-queue-type=stream needs feature level ${FeatureLevel.V3}: run \`flotilla cluster upgrade\``;
   const definition = change.kind === 'set-policy' ? change.policy.definition : {};
@@ -200,7 +250,9 @@ export function changeAboveLevel(change: RoutingChange, level: number): string |
 /** Why no table would accept the change; null if one might. */
 export function invalidChange(change: RoutingChange): string | null {
   if (change.kind === 'create-vhost') return invalidName('a virtual host name', change.vhost);
-  if (change.kind === 'set-policy') return invalidPolicy(change.policy);
+  if (change.kind === 'set-policy')
+    return (change.operator ? invalidOperatorPolicy(change.policy) : null) ?? invalidPolicy(change.policy);
+  if (change.kind === 'set-parameter') return invalidParameter(change.parameter);
   if (change.kind === 'declare-exchange') return invalidExchange(change.exchange);
   if (change.kind === 'declare-queue') return invalidQueue(change.queue);
   return change.kind === 'bind' ? invalidBinding(change.binding) : null;

@@ -6,8 +6,6 @@ const FEATURES: readonly (readonly [path: RegExp, feature: string])[] = [
   [/^api\/(shovels|parameters\/shovel)(\/|$)/, 'shovels'],
   [/^api\/(federation-links|parameters\/federation-upstream(-set)?)(\/|$)/, 'federation'],
   [/^api\/parameters(\/|$)/, 'runtime parameters'],
-  [/^api\/global-parameters(\/|$)/, 'global parameters'],
-  [/^api\/operator-policies(\/|$)/, 'operator policies'],
   [/^api\/stream\//, 'the stream protocol'],
   [/^api\/(rebalance\/|queues\/quorum\/.*replicas\/)/, 'moving queues through this API; use `flotilla partition`'],
   [/^api\/queues\/quorum\/[^/]+\/[^/]+\/status$/, 'the Raft status of a queue; use `flotilla topic describe`'],

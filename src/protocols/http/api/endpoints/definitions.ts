@@ -21,7 +21,7 @@ import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-defini
 import { exportSchedules, scheduleSteps } from './schedule-definitions.ts';
 import { withUnits } from './topics.ts';
 import { exportSubscriptions, subscriptionStep } from './subscription-definitions.ts';
-import { unsupportedSteps, unusedFields } from './unsupported-definitions.ts';
+import { unusedFields } from './unsupported-definitions.ts';
 import { userStages } from './user-definitions.ts';
 
 type File = Static<typeof Definitions>;
@@ -172,7 +172,6 @@ async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
     ),
     unusedFields(call.body),
     ...(await userStages(call, call.body, call.query.users, call.query.vhost)),
-    unsupportedSteps(call.body),
   ];
 }
 

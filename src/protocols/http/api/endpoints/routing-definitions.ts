@@ -8,7 +8,13 @@ import type { Static } from '@sinclair/typebox';
 import { judgeRouting } from '../../../../cluster/controller/index.ts';
 import { invalidTopicConfig, invalidTopicName } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
-import { applyRouting, findExchange, queueConfigs } from '../../../../cluster/metadata/routing/index.ts';
+import {
+  applyRouting,
+  findExchange,
+  findParameter,
+  policiesIn,
+  queueConfigs,
+} from '../../../../cluster/metadata/routing/index.ts';
 import type { DeclaredQueue, Exchange, Policy, RoutingChange } from '../../../../cluster/metadata/routing/index.ts';
 import { exchangeResource, topicOfQueue } from '../../../../queue/routing/index.ts';
 import type { RoutingResult } from '../../../../queue/routing/index.ts';
@@ -19,6 +25,8 @@ import { argumentsOf, inSession, routingOf } from '../routing-calls.ts';
 import type { Definitions } from '../schemas/index.ts';
 import { demand, skipped } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
+import { exportedMetadata, exportParameters, parameterItems } from './parameter-definitions.ts';
+import type { ParameterItem } from './parameter-definitions.ts';
 import { inVhost } from './unsupported-definitions.ts';
 
 type File = Static<typeof Definitions>;
@@ -38,7 +46,7 @@ function exportedConfigs(image: MetadataImage, queue: DeclaredQueue): Record<str
 }
 
 /** Leaves out empty sections, and temporary and server-named queues with their bindings. */
-export function exportRouting(call: ApiCall): Pick<File, Section> {
+export function exportRouting(call: ApiCall): Pick<File, Section | 'parameters' | 'global_parameters'> {
   const [image, routing, { crypto }] = [call.node.image(), routingOf(call), call.node.security];
   for (const { vhost, name } of image.routing.exchanges.values())
     demand(call, 'describe', 'topic', exchangeResource(crypto, vhost, name));
@@ -47,7 +55,10 @@ export function exportRouting(call: ApiCall): Pick<File, Section> {
   const isKept = (vhost: string, queue: string): boolean =>
     !queue.startsWith('amq.') && image.routing.queues.get(topicOfQueue(crypto, vhost, queue))?.home == null;
   const sections: Required<Pick<File, Section>> = {
-    vhosts: routing.vhosts().flatMap((name) => (name === '/' ? [] : [{ name }])),
+    vhosts: routing.vhosts().flatMap((name) => {
+      const more = exportedMetadata(image.routing, name);
+      return name === '/' && more.metadata === undefined ? [] : [{ name, ...more }];
+    }),
     policies: routing.policies().map(({ applyTo, ...policy }) => ({ ...policy, 'apply-to': applyTo })),
     exchanges: routing
       .exchanges()
@@ -77,7 +88,9 @@ export function exportRouting(call: ApiCall): Pick<File, Section> {
         routing_key: routingKey,
       })),
   };
-  return Object.fromEntries(Object.entries(sections).filter(([, items]) => items.length > 0));
+  return Object.fromEntries(
+    Object.entries({ ...sections, ...exportParameters(image.routing) }).filter(([, items]) => items.length > 0),
+  );
 }
 
 /** Routing decides when the change is applied. Asking first keeps a denial from stopping an import halfway. */
@@ -113,7 +126,8 @@ export class RoutingImport {
     this.#topics = new Set(names);
   }
 
-  /** The steps of one stage do not depend on each other. Policies come early, so that no queue exists without its policy. */
+  /** The steps of one stage do not depend on each other. Policies come early, so that no queue exists without its policy.
+   * Parameters come last, so that no limit or default type applies to the file's own queues. */
   stages(): Step[][] {
     const { vhosts = [], policies = [], exchanges = [], queues = [], bindings = [] } = this.#file;
     const isImplied = [policies, exchanges, queues, bindings].flat().some(({ vhost }) => vhost === undefined);
@@ -126,7 +140,26 @@ export class RoutingImport {
       exchanges.map((item, index) => this.#exchange(item, `exchanges.${index}.arguments`)),
       queues.map((item, index) => this.#queue(item, `queues.${index}.arguments`)),
       bindings.map((item, index) => this.#binding(item, `bindings.${index}.arguments`)),
+      parameterItems(this.#image.routing, this.#file, this.#defaultVhost).map((item) => this.#parameter(item)),
     ];
+  }
+
+  /** Earlier releases skipped every parameter, so one that cannot be set does not fail the import. */
+  #parameter({ name, change }: ParameterItem): Step {
+    if (typeof change === 'string') return skipped('parameter', name, change);
+    const [routing, before] = [routingOf(this.#call), this.#image];
+    const isPolicy = change.kind === 'set-policy';
+    const step = this.#step('parameter', name, change, () =>
+      isPolicy ? routing.setPolicy(change.vhost, change.policy, true) : routing.setParameter(change.parameter),
+    );
+    if (step.error !== null) {
+      this.#image = before;
+      return skipped('parameter', name, step.error);
+    }
+    const exists = isPolicy
+      ? policiesIn(before.routing, change)?.byName.has(change.policy.name) === true
+      : findParameter(before.routing, change.parameter) !== undefined;
+    return exists && step.action === 'create' ? { ...step, action: 'update' } : step;
   }
 
   #step(

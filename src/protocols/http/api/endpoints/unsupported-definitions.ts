@@ -12,6 +12,7 @@ type Item = Readonly<Record<string, unknown>>;
 const QUEUE_ARGUMENTS = [...COMPARED_QUEUE_ARGUMENTS, 'x-queue-type', 'x-consumer-timeout'];
 const POLICY_KEYS = [...QUEUE_ARGUMENTS.map((name) => name.slice('x-'.length)), 'alternate-exchange'];
 const EXCHANGE_ARGUMENTS = ['alternate-exchange', 'x-delayed-type'];
+const VHOST_METADATA = ['description', 'tags', 'default_queue_type'];
 
 export function inVhost(name: string, vhost: string): string {
   return vhost === '/' ? name : `${name} in ${vhost}`;
@@ -40,14 +41,23 @@ function leftOut(kind: ImportResult['kind'], name: string, keys: readonly string
 export function unusedFields(file: File): Step[] {
   const fields = (item: Item, section: keyof typeof ROUTING_ITEMS, ...more: string[]): string[] =>
     unknownKeys(item, [...Object.keys(ROUTING_ITEMS[section].properties), ...more]);
+  // RabbitMQ exports limits twice, and reads those under `parameters`.
+  const limitsOf = (vhost: unknown): string[] =>
+    file.parameters?.some((each) => each['component'] === 'vhost-limits' && (each['vhost'] ?? vhost) === vhost)
+      ? ['limits']
+      : [];
   const { vhosts = [], policies = [], exchanges = [], queues = [], bindings = [] } = file;
   return [
-    ...leftOut('vhost', file.original_vhost_name ?? '/', unknownKeys({ limits: file.limits }, [])),
+    ...leftOut(
+      'vhost',
+      file.original_vhost_name ?? '/',
+      unknownKeys({ limits: file.limits }, limitsOf(file.original_vhost_name)),
+    ),
     ...leftOut('vhost', file.original_vhost_name ?? '/', unknownKeys(file.metadata, ['description'])),
     ...vhosts.flatMap((each: Item) =>
       leftOut('vhost', nameOf(each, 'name'), [
-        ...fields(each, 'vhosts', 'metadata', 'description'),
-        ...unknownKeys(each['metadata'], ['description']),
+        ...fields(each, 'vhosts', 'metadata', ...VHOST_METADATA, ...limitsOf(each['name'])),
+        ...unknownKeys(each['metadata'], VHOST_METADATA),
       ]),
     ),
     ...policies.flatMap((each) =>
@@ -70,9 +80,4 @@ export function unusedFields(file: File): Step[] {
     ),
     ...bindings.flatMap((each) => leftOut('binding', nameOf(each, 'source', 'destination'), fields(each, 'bindings'))),
   ];
-}
-
-export function unsupportedSteps({ parameters = [], global_parameters: globals = [] }: File): Step[] {
-  const reason = 'shovels, federation, operator policies and other parameters are not supported';
-  return [...parameters, ...globals].map((each) => skipped('parameter', nameOf(each, 'component', 'name'), reason));
 }

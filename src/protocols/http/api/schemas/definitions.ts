@@ -72,10 +72,10 @@ export const ROUTING_ITEMS = {
   }),
 };
 
-const Skipped = Type.Optional(
+const Parameters = Type.Optional(
   Type.Array(Type.Record(Type.String(), Type.Unknown()), {
     ...ITEMS,
-    description: 'Each item is reported as skipped.',
+    description: "In RabbitMQ's form. An item that cannot be set is reported as skipped.",
   }),
 );
 const WithUsers = Type.Optional(
@@ -104,8 +104,8 @@ export const Definitions = input({
   users: WithUsers,
   permissions: WithUsers,
   topic_permissions: WithUsers,
-  parameters: Skipped,
-  global_parameters: Skipped,
+  parameters: Parameters,
+  global_parameters: Parameters,
   original_vhost_name: Type.Optional(Name),
   rabbit_version: About,
   rabbitmq_version: About,

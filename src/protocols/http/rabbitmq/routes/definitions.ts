@@ -1,9 +1,11 @@
 /** Exports and imports definitions in RabbitMQ's form, of the cluster or of one virtual host. An import includes users, as with `--users`. */
+import { vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
 import { ApiError } from '../../api/api-error.ts';
 import { importDefinitions } from '../../api/endpoints/definitions.ts';
 import { demand } from '../../api/endpoints/import-step.ts';
 import type { ImportResult } from '../../api/endpoints/import-step.ts';
+import { metadataJson } from '../../api/endpoints/parameter-definitions.ts';
 import { exportRouting } from '../../api/endpoints/routing-definitions.ts';
 import { checked } from '../../api/request-input.ts';
 import { Definitions } from '../../api/schemas/index.ts';
@@ -13,6 +15,7 @@ import { isObject } from '../fields.ts';
 import { item, NO_CONTENT } from '../replies.ts';
 import { perVhost, route, vhostOf } from '../route.ts';
 import type { JsonObject, ManagementCall, ManagementRoute } from '../route.ts';
+import { globalParameters } from './parameters.ts';
 import { permissionRows, userRows } from './users.ts';
 
 const VERSIONS = { rabbit_version: '4.3.0', rabbitmq_version: '4.3.0', product_name: 'Flotilla' };
@@ -38,7 +41,10 @@ function exportDefinitions(call: ManagementCall, vhost: string | undefined): Htt
       rabbitmq_definition_format: 'cluster',
       ...Object.fromEntries([...CLUSTER_SECTIONS, ...VHOST_SECTIONS].map((section) => [section, rowsOf(section)])),
       users: userRows(call),
-      vhosts: [{ name: '/' }, ...rowsOf('vhosts')],
+      vhosts: [...routing.vhosts.keys()]
+        .sort()
+        .map((name) => ({ name, metadata: metadataJson(vhostMetadata(routing, name)) })),
+      global_parameters: globalParameters(call.node.image()),
       permissions: permissionRows(call),
     });
   return item(call, {

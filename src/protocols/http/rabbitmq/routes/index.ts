@@ -1,11 +1,15 @@
 /** The table of all routes of the management API. The access test takes its cases from it. */
 import type { ManagementRoute } from '../route.ts';
 import { ACCESS_ROUTES } from './access.ts';
+import { LIMIT_ROUTES } from './limits.ts';
 import { MONITORING_ROUTES } from './monitoring.ts';
+import { PARAMETER_ROUTES } from './parameters.ts';
 import { TOPOLOGY_ROUTES } from './topology.ts';
 
 export const MANAGEMENT_ROUTES: readonly ManagementRoute[] = [
   ...TOPOLOGY_ROUTES,
   ...MONITORING_ROUTES,
   ...ACCESS_ROUTES,
+  ...LIMIT_ROUTES,
+  ...PARAMETER_ROUTES,
 ];

@@ -14,6 +14,7 @@ import type { QueueStats } from '../queue-stats.ts';
 import { columnsOf, item, list, reply } from '../replies.ts';
 import { nodeName, route } from '../route.ts';
 import type { JsonObject, ManagementCall, ManagementRoute } from '../route.ts';
+import { clusterName } from './parameters.ts';
 
 const RATE_WINDOW_MS = 600;
 /** Tools choose features by this version, and some fail without Erlang's. */
@@ -74,7 +75,7 @@ async function overview(call: ManagementCall): Promise<HttpAnswer> {
     management_version: VERSIONS.rabbitmq_version,
     product_name: 'Flotilla',
     product_version: VERSION,
-    cluster_name: call.node.image().clusterId,
+    cluster_name: clusterName(call.node.image()),
     node: nodeName(call.node.options.config.node),
     exchange_types: EXCHANGE_TYPE_ROWS,
     default_queue_type: 'classic',

@@ -1,4 +1,5 @@
-/** The routes for policies. */
+/** The routes for policies and operator policies. */
+import { policiesIn } from '../../../../cluster/metadata/routing/index.ts';
 import type { Policy } from '../../../../queue/routing/index.ts';
 import { valueOf } from '../../api/queue-calls.ts';
 import { routingOf } from '../../api/routing-calls.ts';
@@ -13,42 +14,49 @@ function policyRow(vhost: string, { name, pattern, applyTo, definition, priority
   return { vhost, name, pattern, 'apply-to': applyTo, definition, priority };
 }
 
-function policyOf(call: ManagementCall): Policy | undefined {
-  return call.node.image().routing.vhosts.get(call.param('vhost'))?.byName.get(call.param('policy'));
+function policyRoutes(path: `/${string}`, operator?: true): readonly ManagementRoute[] {
+  const policyOf = (call: ManagementCall): Policy | undefined =>
+    policiesIn(call.node.image().routing, { vhost: call.param('vhost'), ...(operator && { operator }) })?.byName.get(
+      call.param('policy'),
+    );
+  return [
+    ...perVhost(path, onCluster('describe'), (call, vhost) => {
+      const rows = routingOf(call)
+        .policies(vhost, operator)
+        .map((policy) => policyRow(policy.vhost, policy));
+      return list(call, rows);
+    }),
+
+    route(`GET ${path}/:vhost/:policy`, onCluster('describe'), (call) => {
+      const policy = policyOf(call);
+      return item(call, policy && policyRow(call.param('vhost'), policy));
+    }),
+
+    route(`PUT ${path}/:vhost/:policy`, onCluster('alter'), async (call) => {
+      const [vhost, { body }] = [vhostOf(call), call];
+      const policy = {
+        name: call.param('policy'),
+        pattern: textField(body, 'pattern'),
+        // Routing refuses an unknown target by name.
+        applyTo: textField(body, 'apply-to', 'all') as Policy['applyTo'],
+        priority: integerField(body, 'priority', 0),
+        definition: tableField(body, 'definition'),
+      };
+      if (Object.keys(policy.definition).length === 0) throw badRequest('Validation failed\n\nno policy provided\n');
+      const existed = policyOf(call) !== undefined;
+      valueOf(await routingOf(call).setPolicy(vhost, policy, operator));
+      return stored(existed);
+    }),
+
+    route(`DELETE ${path}/:vhost/:policy`, onCluster('alter'), async (call) => {
+      if (policyOf(call) === undefined) throw notFound();
+      valueOf(await routingOf(call).deletePolicy(call.param('vhost'), call.param('policy'), operator));
+      return NO_CONTENT;
+    }),
+  ];
 }
 
 export const POLICY_ROUTES: readonly ManagementRoute[] = [
-  ...perVhost('/policies', onCluster('describe'), (call, vhost) => {
-    const rows = routingOf(call)
-      .policies(vhost)
-      .map((policy) => policyRow(policy.vhost, policy));
-    return list(call, rows);
-  }),
-
-  route('GET /policies/:vhost/:policy', onCluster('describe'), (call) => {
-    const policy = policyOf(call);
-    return item(call, policy && policyRow(call.param('vhost'), policy));
-  }),
-
-  route('PUT /policies/:vhost/:policy', onCluster('alter'), async (call) => {
-    const [vhost, { body }] = [vhostOf(call), call];
-    const policy = {
-      name: call.param('policy'),
-      pattern: textField(body, 'pattern'),
-      // Routing refuses an unknown target by name.
-      applyTo: textField(body, 'apply-to', 'all') as Policy['applyTo'],
-      priority: integerField(body, 'priority', 0),
-      definition: tableField(body, 'definition'),
-    };
-    if (Object.keys(policy.definition).length === 0) throw badRequest('Validation failed\n\nno policy provided\n');
-    const existed = policyOf(call) !== undefined;
-    valueOf(await routingOf(call).setPolicy(vhost, policy));
-    return stored(existed);
-  }),
-
-  route('DELETE /policies/:vhost/:policy', onCluster('alter'), async (call) => {
-    if (policyOf(call) === undefined) throw notFound();
-    valueOf(await routingOf(call).deletePolicy(call.param('vhost'), call.param('policy')));
-    return NO_CONTENT;
-  }),
+  ...policyRoutes('/policies'),
+  ...policyRoutes('/operator-policies', true),
 ];

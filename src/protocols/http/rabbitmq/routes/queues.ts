@@ -1,5 +1,5 @@
 /** The routes for queues. */
-import { queueSettings } from '../../../../cluster/metadata/routing/index.ts';
+import { cappedPolicy, operatorPolicyOf, queueSettings } from '../../../../cluster/metadata/routing/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
 import type { RoutedQueueInfo } from '../../../../queue/routing/index.ts';
@@ -34,7 +34,9 @@ function queueRow(image: MetadataImage, queue: RoutedQueueInfo): QueueRow {
   const partition = topic === null ? undefined : image.topicsByName.get(topic)?.partitions[0];
   const leader = queue.node ?? partition?.leader ?? null;
   const node = leader === null ? undefined : nodeName(leader);
-  const definition = policy === null ? undefined : image.routing.vhosts.get(vhost)?.byName.get(policy)?.definition;
+  const own = policy === null ? undefined : image.routing.vhosts.get(vhost)?.byName.get(policy);
+  const operator = topic === null || image.routing.queues.has(topic) ? operatorPolicyOf(image.routing, queue) : null;
+  const definition = cappedPolicy(own ?? null, operator)?.definition;
   const row: QueueRow = {
     [QUEUE]: queue,
     name,
@@ -47,6 +49,7 @@ function queueRow(image: MetadataImage, queue: RoutedQueueInfo): QueueRow {
     node,
     state: leader === null ? 'down' : 'running',
     policy,
+    operator_policy: operator?.name ?? null,
     effective_policy_definition: definition ?? NO_DEFINITION,
   };
   if (type === 'classic' || partition === undefined) return row;

@@ -1,8 +1,10 @@
 /** The routes for virtual hosts. */
+import { changeAboveLevel, invalidChange, vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
+import { metadataJson, metadataParameter } from '../../api/endpoints/parameter-definitions.ts';
 import { valueOf } from '../../api/queue-calls.ts';
 import { routingOf } from '../../api/routing-calls.ts';
 import { onCluster } from '../../route.ts';
-import { notFound, unsupported } from '../errors.ts';
+import { badRequest, notFound, unsupported } from '../errors.ts';
 import { flagField } from '../fields.ts';
 import { countFields, historyTime, queueStats, sumStats } from '../queue-stats.ts';
 import type { QueueStats } from '../queue-stats.ts';
@@ -20,7 +22,7 @@ function vhostRow({ node }: ManagementCall, name: string): VhostRow {
     nodeName(each.node),
     each.fenced ? 'stopped' : 'running',
   ]);
-  const metadata = { description: '', tags: [], default_queue_type: 'classic' };
+  const metadata = metadataJson(vhostMetadata(node.image().routing, name));
   const fixed = { tracing: false, protected_from_deletion: false };
   const row = { name, ...metadata, metadata, ...fixed, cluster_state: Object.fromEntries(states) };
   return row;
@@ -55,7 +57,15 @@ export const VHOST_ROUTES: readonly ManagementRoute[] = [
     if (flagField(call.body, 'protected_from_deletion', false)) throw unsupported('deletion protection');
     const vhost = call.param('vhost');
     const existed = call.node.image().routing.vhosts.has(vhost);
+    const parameter = metadataParameter(call.node.image().routing, vhost, call.body);
+    // Checked first, so that a refusal leaves no new virtual host.
+    const invalid =
+      parameter &&
+      (invalidChange({ kind: 'set-parameter', parameter }) ??
+        changeAboveLevel({ kind: 'set-parameter', parameter }, call.node.image().featureLevel));
+    if (invalid !== null) throw badRequest(invalid);
     valueOf(await routingOf(call).createVhost(vhost));
+    if (parameter !== null) valueOf(await routingOf(call).setParameter(parameter));
     return stored(existed);
   }),
 
