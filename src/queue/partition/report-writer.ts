@@ -23,7 +23,7 @@ import type { JobOutcome, Report } from './report-record.ts';
 
 /** Of one outcome with results, all of which is decoded to read one of them. */
 const OUTCOME_RESULTS_MAX = 512;
-/** Without `queue.results.ms`, a job that failed, was debounced, or was cancelled while it ran is remembered this long for the first `result()`. */
+/** Without `queue.results.ms`, the first `result()` has this long to find a job that failed, was debounced or was cancelled as it ran. */
 const FAILURE_MS = 10_000;
 /** Beyond this, failures that nobody reported get no error. That takes a consumer that is lost with thousands of messages. */
 const UNWRITTEN_BYTES_MAX = 256 << 10;
