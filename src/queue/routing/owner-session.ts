@@ -221,8 +221,8 @@ export class OwnerSession extends SessionPublishes implements api.Session {
       onClosed: () => this.#consumers.delete(consumer),
     });
     this.#consumers.add(consumer);
-    const started = await consumer.started;
-    if (started.kind === 'error') return explain(this.#parts, name, started);
+    await consumer.started;
+    if (consumer.failure !== null) return explain(this.#parts, name, consumer.failure);
     return this.#closed ? CLOSED : ok(consumer);
   }
 

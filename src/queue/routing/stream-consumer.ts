@@ -28,15 +28,17 @@ export interface StreamConsumerOptions extends Pick<ConsumeOptions, 'prefetch' |
 
 export class StreamConsumer implements QueueConsumer {
   readonly sources: readonly [Source];
-  /** Resolves once the leader has turned its start into an offset. */
-  readonly started: Promise<Result>;
+  /** Resolves once the leader has turned its start into an offset, or it is closed. */
+  readonly started: Promise<void>;
   prefetch: number;
   unacknowledged = 0;
+  /** What ended it. That may happen between its start and the code that awaits `started`. */
+  failure: QueueError | null = null;
   readonly #router: Router;
   readonly #options: StreamConsumerOptions;
   readonly #attachment: Attachment<Demand | Acknowledged, Chunk>;
   readonly #timer: Timer;
-  #onStarted: (result: Result) => void = () => undefined;
+  #onStarted: () => void = () => undefined;
   /** Null until it has started. */
   #position: number | null = null;
   #credit: number;
@@ -102,7 +104,7 @@ export class StreamConsumer implements QueueConsumer {
     this.#state = 'closed';
     this.#timer.cancel();
     this.#attachment.stop();
-    this.#onStarted(OK);
+    this.#onStarted();
     this.#options.onClosed();
   }
 
@@ -112,7 +114,7 @@ export class StreamConsumer implements QueueConsumer {
   }
 
   #end(error: QueueError): void {
-    this.#onStarted(error);
+    this.failure = error;
     this.close();
     if (this.#position !== null) this.#options.onEnd(error);
   }
@@ -126,7 +128,7 @@ export class StreamConsumer implements QueueConsumer {
     this.#position ??= start;
     this.#state = 'due';
     this.#timer.cancel();
-    this.#onStarted(OK);
+    this.#onStarted();
     this.#schedule();
   }
 

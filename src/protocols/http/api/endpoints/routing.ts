@@ -1,6 +1,7 @@
 /** Endpoints for virtual hosts, exchanges, bindings and policies. Creating what exists, or deleting what is missing, succeeds. */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
+import { isStream } from '../../../../cluster/metadata/routing/index.ts';
 import type { BindingDeclaration, Routing, RoutingResult } from '../../../../queue/routing/index.ts';
 import { onCluster } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
@@ -142,7 +143,8 @@ const listBindings = endpoint({
         (each) => each.source === (source ?? each.source) && each.destination === (destination ?? each.destination),
       )
       .filter((each) => [each.source, each.destination, each.routingKey].some((text) => text.includes(search)));
-    const topics = new Map(routing.queues(vhost).map((queue) => [`${queue.vhost}\0${queue.name}`, queue.topic]));
+    const queues = routing.queues(vhost).filter((queue) => !isStream(queue.arguments));
+    const topics = new Map(queues.map((queue) => [`${queue.vhost}\0${queue.name}`, queue.topic]));
     const bindings = pageOf(all, call.query).map((each) => ({
       ...each,
       topic: each.destinationType === 'queue' ? (topics.get(`${each.vhost}\0${each.destination}`) ?? null) : null,
