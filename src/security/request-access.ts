@@ -1,5 +1,5 @@
 /** The authorizer as one request uses it: bound to the caller, and to the request's name for the audit log. */
-import { CLUSTER_RESOURCE } from '../cluster/metadata/index.ts';
+import { CLUSTER_RESOURCE, VHOST_RESOURCE } from '../cluster/metadata/index.ts';
 import type { Operation, ResourceType } from '../cluster/metadata/index.ts';
 import type { Authorizer } from './authorizer.ts';
 import type { Caller } from './principal.ts';
@@ -32,6 +32,12 @@ export class RequestAccess {
   /** Audits nothing: for listings, and for the first of two alternatives. */
   allows(operation: Operation, type: ResourceType, name: string = CLUSTER_RESOURCE): boolean {
     return this.#authorizer.allows(this.#caller, operation, type, name);
+  }
+
+  /** Whether it is a permission on a virtual host that allows it. RabbitMQ's stricter rules then apply. */
+  allowsByVhost(operation: Operation, name: string): boolean {
+    const { by } = this.#authorizer.explain(this.#caller, operation, 'topic', name);
+    return typeof by === 'object' && by.name.startsWith(VHOST_RESOURCE);
   }
 
   allowsAny(operation: Operation, type: ResourceType): boolean {

@@ -182,6 +182,30 @@ it("applies a permission by RabbitMQ's rules, to queues and exchanges only", asy
   );
 });
 
+it('needs configure to redeclare, and all three on a server-named queue to bind it', async () => {
+  const { cluster, node, ok, sessionOf } = await start();
+  await ok('POST /definitions', { queues: [{ name: 'q' }], exchanges: [{ name: 'x', type: 'fanout' }] });
+  const session = node.routing.as(callerOf('alice'), 'test').connect('/').value.session();
+  const { name } = (await cluster.wait(session.declareQueue({ name: '', exclusive: true }))).value;
+  const alice = sessionOf('alice', '/');
+  const outcomesWith = async (patterns: object) => {
+    await ok('PUT /permissions/%2F/alice', { ...ALL, ...patterns });
+    const bound = await cluster.wait(
+      session.bind({ source: 'x', destination: name, destinationType: 'queue', routingKey: '' }),
+    );
+    return [
+      await alice('declareQueue', { name: 'q' }),
+      await alice('declareExchange', { name: 'x', type: 'fanout' }),
+      bound.code ?? 'ok',
+    ];
+  };
+  expect(await outcomesWith({ configure: '' })).toEqual(['denied', 'denied', 'denied']);
+  expect(await alice('declareQueue', { name: 'q', ifMissing: true })).toBe('ok');
+  for (const patterns of [{ write: '' }, { read: '^x$' }])
+    expect(await outcomesWith(patterns)).toEqual(['ok', 'ok', 'denied']);
+  expect(await outcomesWith({ configure: '^amq\\.gen-' })).toEqual(['denied', 'denied', 'ok']);
+});
+
 it('reads users and permissions back as they were written, and removes permissions with their user or virtual host', async () => {
   const { cluster, node, api, ok, send, logsIn } = await start();
   const statusOf = async (line: string, body?: object) => (await send(line, body)).status;

@@ -9,7 +9,8 @@ import {
   hasUser,
   permissionKey,
   SECURITY_NAME_MAX,
-  vhostGrants,
+  grantedAcls,
+  ownerOfAcl,
 } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, SecurityImage, VhostPermission } from '../metadata/index.ts';
 import { done } from './command.ts';
@@ -86,10 +87,10 @@ function putUser(security: SecurityImage, change: PutUser): Decision<ItemResult<
 function setPermission(image: MetadataImage, { user, vhost, patterns }: SetPermission): Decision<ItemResult<boolean>> {
   const { security, routing } = image;
   const key = permissionKey({ user, vhost });
-  const before = vhostGrants(security).get(key)?.acls ?? [];
+  const before = grantedAcls(security, user, vhost);
   const answer = done(before.length > 0 || security.permissions.has(key));
   if (patterns === null)
-    return { records: permissionRemovals(security, (owner) => permissionKey(owner) === key), answer };
+    return { records: permissionRemovals(security, (owner) => owner.user === user && owner.vhost === vhost), answer };
   if (!hasUser(security, user)) return refuse(refused('resource-not-found', `user "${user}" does not exist`));
   if (!routing.vhosts.has(vhost)) return refuse(refused('resource-not-found', `vhost ${vhost} not found`));
   const acls = aclsOfPermission({ user, vhost, ...patterns });
@@ -110,7 +111,10 @@ function setPermission(image: MetadataImage, { user, vhost, patterns }: SetPermi
 
 /** A user or virtual host that is created again must not inherit permissions. */
 export function permissionRemovals(security: SecurityImage, selects: (owner: Owner) => boolean): MetadataRecord[] {
-  const acls = [...vhostGrants(security).values()].filter(selects).flatMap((granted) => granted.acls);
+  const acls = [...security.acls.values()].filter((acl) => {
+    const owner = ownerOfAcl(acl);
+    return owner !== null && selects(owner);
+  });
   return [
     ...acls.map((acl) => ({ kind: 'acl-removed', acl }) as const),
     ...[...security.permissions.values()]

@@ -84,7 +84,14 @@ export type {
   VhostPermission,
 } from './security-image.ts';
 export { namesOfPattern } from './name-pattern.ts';
-export { aclsOfPermission, findPermission, listPermissions, vhostGrants, vhostResource } from './vhost-permissions.ts';
+export {
+  aclsOfPermission,
+  findPermission,
+  listPermissions,
+  grantedAcls,
+  ownerOfAcl,
+  vhostResource,
+} from './vhost-permissions.ts';
 export * from './acl-codes.ts';
 export {
   defaultDeadLetterTopic,

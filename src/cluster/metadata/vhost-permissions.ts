@@ -10,6 +10,8 @@ import { namesOfPattern, patternOfNames } from './name-pattern.ts';
 import { permissionKey } from './security-image.ts';
 import type { PermissionPatterns, SecurityImage, VhostPermission } from './security-image.ts';
 
+type Owner = Pick<VhostPermission, 'user' | 'vhost'>;
+
 const OPERATIONS: Readonly<Record<keyof PermissionPatterns, readonly Operation[]>> = {
   configure: ['create', 'delete'],
   write: ['write'],
@@ -23,7 +25,7 @@ export function vhostResource(vhost: string, name: string): string {
 }
 
 /** Whose permission the ACL is part of, if any. */
-export function ownerOfAcl(acl: Acl): Pick<VhostPermission, 'user' | 'vhost'> | null {
+export function ownerOfAcl(acl: Acl): Owner | null {
   const isGrant = acl.resourceType === 'topic' && acl.permission === 'allow' && acl.principal.startsWith('User:');
   const vhost = isGrant ? RESOURCE.exec(acl.name)?.[1] : undefined;
   if (vhost === undefined) return null;
@@ -45,34 +47,25 @@ export function aclsOfPermission({ user, vhost, ...patterns }: VhostPermission):
   return acls.map(invalidAcl).find((fault) => fault !== null) ?? acls;
 }
 
-interface Granted {
-  readonly user: string;
-  readonly vhost: string;
-  readonly acls: Acl[];
+/** It compares the principal first, because an import asks once for each permission. */
+export function grantedAcls({ acls }: SecurityImage, user: string, vhost: string): readonly Acl[] {
+  const [principal, granted] = [`User:${user}`, [] as Acl[]];
+  for (const acl of acls.values())
+    if (acl.principal === principal && ownerOfAcl(acl)?.vhost === vhost) granted.push(acl);
+  return granted;
 }
 
-const GRANTS = new WeakMap<SecurityImage['acls'], ReadonlyMap<string, Granted>>();
-
-/** The ACLs on virtual hosts, by {@link permissionKey}. */
-export function vhostGrants({ acls }: SecurityImage): ReadonlyMap<string, Granted> {
-  const known = GRANTS.get(acls);
-  if (known !== undefined) return known;
-  const grants = new Map<string, Granted>();
-  for (const acl of acls.values()) {
-    const owner = ownerOfAcl(acl);
-    if (owner === null) continue;
-    const granted = grants.get(permissionKey(owner)) ?? { ...owner, acls: [] };
-    granted.acls.push(acl);
-    grants.set(permissionKey(owner), granted);
-  }
-  GRANTS.set(acls, grants);
-  return grants;
+export function findPermission(security: SecurityImage, user: string, vhost: string): VhostPermission | undefined {
+  return permissionOf(security, { user, vhost }, grantedAcls(security, user, vhost));
 }
 
 /** As it was written. If its ACLs have been changed since, the patterns are made from them, so that a tool sees the drift. */
-export function findPermission(security: SecurityImage, user: string, vhost: string): VhostPermission | undefined {
-  const key = permissionKey({ user, vhost });
-  const [written, acls = []] = [security.permissions.get(key), vhostGrants(security).get(key)?.acls];
+function permissionOf(
+  security: SecurityImage,
+  { user, vhost }: Owner,
+  acls: readonly Acl[],
+): VhostPermission | undefined {
+  const written = security.permissions.get(permissionKey({ user, vhost }));
   const expected = written && aclsOfPermission(written);
   const isIntact =
     typeof expected === 'object' &&
@@ -91,7 +84,17 @@ export function findPermission(security: SecurityImage, user: string, vhost: str
 
 /** Sorted by user and virtual host. */
 export function listPermissions(security: SecurityImage): readonly VhostPermission[] {
-  return [...new Map<string, Granted | VhostPermission>([...security.permissions, ...vhostGrants(security)])]
+  const groups = new Map(
+    [...security.permissions].map(([key, owner]) => [key, { owner: owner as Owner, acls: [] as Acl[] }]),
+  );
+  for (const acl of security.acls.values()) {
+    const owner = ownerOfAcl(acl);
+    if (owner === null) continue;
+    const group = groups.get(permissionKey(owner)) ?? { owner, acls: [] };
+    group.acls.push(acl);
+    groups.set(permissionKey(owner), group);
+  }
+  return [...groups]
     .sort(([left], [right]) => (left < right ? -1 : 1))
-    .flatMap(([, { user, vhost }]) => findPermission(security, user, vhost) ?? []);
+    .flatMap(([, { owner, acls }]) => permissionOf(security, owner, acls) ?? []);
 }

@@ -4,7 +4,7 @@ import { findExchange, invalidChange } from '../../cluster/metadata/routing/inde
 import type { ExchangeType, RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { OK } from '../service/index.ts';
 import type { QueueError } from '../service/index.ts';
-import { denied, deniedCreation } from '../service/denials.ts';
+import { denied, deniedCreation, deniedRedeclaration } from '../service/denials.ts';
 import type { BindingDeclaration, ExchangeDeclaration } from './api.ts';
 import { DELAYED_TOPIC, exchangeResource } from './names.ts';
 import type { CallerParts, OwnerParts } from './parts.ts';
@@ -64,7 +64,7 @@ export async function declareExchange(parts: OwnerParts, declaration: ExchangeDe
   // An exchange that the caller may not describe is refused like a missing one. An alternate exchange is a binding.
   const refusal =
     exists && parts.access.allows('describe', 'topic', resource)
-      ? null
+      ? deniedRedeclaration(parts.access, resource)
       : (deniedCreation(parts.access, resource) ??
         (typeof alternate === 'string'
           ? (denied(parts.access, 'write', resourceOf(parts, alternate)) ?? deniedSource(parts, name))
@@ -84,6 +84,14 @@ export async function deleteExchange(parts: OwnerParts, name: string, ifUnused: 
   return denied(parts.access, 'delete', resource) ?? applyAudited(parts, change, `delete ${resource}`, { ifUnused });
 }
 
+/** Any client may have a server-named queue. With RabbitMQ's permissions, filling it from an exchange needs all three on its name. */
+function deniedTap(parts: OwnerParts, source: string, queue: string): QueueError | null {
+  const { access, owned } = parts;
+  if (owned.get(queue)?.serverNamed !== true || !access.allowsByVhost('read', source)) return null;
+  const topic = topicOf(parts, queue);
+  return deniedCreation(access, topic) ?? denied(access, 'bind', topic) ?? denied(access, 'read', topic);
+}
+
 /** A binding reads from its source and writes to its destination. */
 export async function changeBinding(
   parts: OwnerParts,
@@ -95,7 +103,9 @@ export async function changeBinding(
   const [from, to] = [resourceOf(parts, source), topic ?? resourceOf(parts, destination)];
   const refusal =
     denied(parts.access, 'read', from) ??
-    (topic === null ? denied(parts.access, 'write', to) : refuseAccess(parts, destination, 'bind'));
+    (topic === null
+      ? denied(parts.access, 'write', to)
+      : (refuseAccess(parts, destination, 'bind') ?? deniedTap(parts, from, destination)));
   const binding = { vhost: parts.vhost, source, destination, topic, routingKey, arguments: given };
   const isTemporary = topic !== null && parts.owned.has(destination);
   return refusal ?? applyAudited(parts, { kind, binding }, isTemporary ? null : `${kind} ${to} to ${from}`);

@@ -9,7 +9,7 @@ import type { Filter } from '../../message/index.ts';
 import { deniedForwarding } from '../../security/index.ts';
 import type { Action } from '../../security/index.ts';
 import { ok } from '../service/index.ts';
-import { denied, deniedCreation } from '../service/denials.ts';
+import { denied, deniedCreation, deniedRedeclaration } from '../service/denials.ts';
 import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } from './api.ts';
 import { IN_USE, NOT_EMPTY } from './deletion-check.ts';
 import type { Conditions } from './deletion-check.ts';
@@ -122,15 +122,18 @@ function deniedDeadLettering(parts: OwnerParts, entry: DeclaredQueue, mayRead: b
 function refuseDeclaration(
   parts: OwnerParts,
   entry: DeclaredQueue,
-  { name: given, exclusive }: QueueDeclaration,
+  { name: given, exclusive, ifMissing }: QueueDeclaration,
 ): RoutingError | null {
   const { name, topic } = entry;
   const image = parts.context.image();
   const home = image.routing.queues.get(topic)?.home;
   const exists = home ? isReachable(image, home) : image.topicsByName.has(topic);
+  if (exists && ownedQueue(parts, name) !== undefined) return refuseAccess(parts, name, 'describe');
   // A queue that the caller may not describe is refused like a missing one.
-  if (exists && (ownedQueue(parts, name) !== undefined || parts.access.allows('describe', 'topic', topic)))
-    return refuseAccess(parts, name, 'describe');
+  if (exists && parts.access.allows('describe', 'topic', topic))
+    return (
+      (ifMissing === true ? null : deniedRedeclaration(parts.access, topic)) ?? refuseAccess(parts, name, 'describe')
+    );
   if (given.startsWith('amq.')) return routingError('denied', `queue name '${name}' contains reserved prefix 'amq.*'`);
   const isPrivate = given === '' && exclusive === true;
   const denial =

@@ -21,3 +21,8 @@ export function deniedCreation(access: Access, name: string): QueueError | null 
   const isDenied = access?.deniesTopicCreation(name) === true;
   return isDenied ? queueError('denied', `not authorized to create topic ${name}`) : null;
 }
+
+/** Declaring what exists needs only describe, but with a permission on a virtual host it needs configure, as in RabbitMQ. */
+export function deniedRedeclaration(access: RequestAccess, name: string): QueueError | null {
+  return access.allowsByVhost('describe', name) ? deniedCreation(access, name) : null;
+}

@@ -5,7 +5,7 @@
  * import be repeated.
  */
 import type { Static } from '@sinclair/typebox';
-import { findPermission, hasUser, permissionKey } from '../../../../cluster/metadata/index.ts';
+import { hasUser, listPermissions, permissionKey } from '../../../../cluster/metadata/index.ts';
 import type { PermissionPatterns } from '../../../../cluster/metadata/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import {
@@ -55,6 +55,7 @@ class UserImport {
   readonly #defaultVhost: string;
   /** Existing and planned. */
   readonly #vhosts: ReadonlySet<string>;
+  readonly #current: ReadonlyMap<string, PermissionPatterns>;
   readonly #aclCount: (principal: string) => number;
   /** The users of the file, each with the reason why it is skipped, or null. */
   readonly #users = new Map<string, string | null>([[GUEST, 'guest is never imported']]);
@@ -67,6 +68,7 @@ class UserImport {
     this.#call = call;
     this.#defaultVhost = defaultVhost;
     this.#vhosts = new Set([...routing.vhosts.keys(), ...(file.vhosts ?? []).map(({ name }) => name)]);
+    this.#current = new Map(listPermissions(security).map((each) => [permissionKey(each), each]));
     this.#aclCount = counter([...security.acls.values()], ({ principal }) => principal);
   }
 
@@ -126,14 +128,14 @@ class UserImport {
 
   permission(item: Item): Step {
     const [user, vhost] = [textOf(item, 'user'), textOf(item, 'vhost') || this.#defaultVhost];
-    const [kind, name, { security }] = ['permission', inVhost(user, vhost), this.#call.node.image()] as const;
+    const [kind, name] = ['permission', inVhost(user, vhost)] as const;
     const patterns = { configure: textOf(item, 'configure'), write: textOf(item, 'write'), read: textOf(item, 'read') };
     const reason = this.#users.get(user);
     if (typeof reason === 'string') return skipped(kind, name, reason);
     const missing = PATTERN_FIELDS.find((field) => typeof item[field] !== 'string');
     const error = missing === undefined ? this.#invalid(user, vhost, patterns) : `${missing} must be a string`;
     if (error !== null) return failed(kind, name, error);
-    const current = findPermission(security, user, vhost);
+    const current = this.#current.get(permissionKey({ user, vhost }));
     if (isSamePermission(current, patterns)) return { kind, name, action: 'unchanged', changes: [], error: null };
     const changes = PATTERN_FIELDS.map(
       (field) => `${field}: ${current ? `'${current[field]}' -> ` : ''}'${patterns[field]}'`,
