@@ -17,6 +17,7 @@ const ADDED = [
   'history-replay',
   'history-erase',
   'permits',
+  ...['progress', 'stored', 'reset', 'list-groups', 'all-offsets', 'delete-group'].map((name) => `rocketmq-${name}`),
 ];
 
 const JUNK = [null, 7, 'text', [], {}, { group: '' }, Buffer.from('bytes')];
@@ -108,6 +109,7 @@ const SAMPLES = [
     },
   ],
   ['rocketmq-at-time', 1],
+  ['rocketmq-progress', { group: 'readers', offset: 1 }],
   ['rocketmq-message', 0],
   ['rocketmq-search', { key: 'k', begin: 0, end: 1, max: 1, searchedBytesMax: 1, foundBytesMax: 1 }],
   ['redrive-list', { from: 0, end: 9, max: 1, offsets: [0], filter: '' }],

@@ -155,7 +155,7 @@ it('groups are created, shown and deleted, also those of gRPC consumers', () =>
     expect([...node.image().groupConfigs.get('g').keys()]).toEqual(['consumer.session.timeout.ms']);
     expect([await admin.committed(), (await grpc.receive()).length]).toEqual([2, 2]);
     expect(node.image().topicsByName.has(topicOf('%DLQ%g'))).toBe(true);
-    expect((await admin.call('deleteGroup', { groupName: 'g', cleanOffset: true })).code).toBe(0);
+    expect((await admin.call('deleteGroup', { groupName: 'g', removeOffset: true })).code).toBe(0);
     expect([await listed(), (await admin.json('groupProgress', { consumerGroup: 'g' })).offsetTable]).toEqual([{}, {}]);
     expect((await admin.call('groupProgress', { consumerGroup: 'unknown' })).code).toBe(17);
   }));
@@ -249,6 +249,7 @@ it('every request needs its permissions, and lists hide what the user may not de
           missing ? 16 : 0,
         );
       }
+    expect((await ann.json('groupProgress', { consumerGroup: 'g' })).offsetTable).toEqual({});
 
     expect((await wait(eve.client.send(TRACE, 'Pub'))).code).toBe(16);
     await grant('eve', `write topic ${TRACE}`);

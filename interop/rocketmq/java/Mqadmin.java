@@ -93,13 +93,18 @@ public class Mqadmin extends Clients {
     return only(run(new ResetOffsetByTimeCommand(), "-g " + group + " -t " + topic + " " + arguments), "flotilla .*|reset consumer offset to.*");
   }
 
+  /** On a busy machine, RocketMQ can take longer for its status than mqadmin 4 waits. */
+  static List<String> status(SubCommand command, String arguments) throws Exception {
+    return until(() -> run(command, arguments), lines -> !lines.toString().contains("RemotingTimeoutException"));
+  }
+
   static void broker() throws Exception {
-    step("clusterList", run(new ClusterListSubCommand(), "").stream()
+    step("clusterList", status(new ClusterListSubCommand(), "").stream()
         .map(line -> line.replaceAll("V\\d\\w+", "VERSION").replaceAll("\\([^)]*\\d(ms)?\\)", "(LOAD)").replaceAll("\\d+-\\d+\\S* .*\\)", "TIMER")
             .replaceAll("(?<=[)R]) \\d+ RATE", " WAIT RATE")).toList());
     step("clusterList -m", run(new ClusterListSubCommand(), "-m").stream().map(line -> line.replaceAll("\\d+", "N")).toList());
     String keys = "ADDRESS (brokerVersionDesc|bootTimestamp|putTps|commitLogDiskRatio|msgPutTotalTodayNow) ?:.*";
-    step("brokerStatus", only(run(new BrokerStatusSubCommand(), "-c flotilla"), keys).stream()
+    step("brokerStatus", only(status(new BrokerStatusSubCommand(), "-c flotilla"), keys).stream()
         .map(line -> line.replaceAll("V\\d\\w+|\\b\\d+$|RATE.*", "VALUE")).toList());
   }
 

@@ -58,7 +58,8 @@ export const deleteGroup: Handler = async ({ admin, node }, client, request) => 
     client.topics.deniedGroup(group, 'delete') ??
     (keys.length > 0 ? client.topics.deniedGroup(group, 'alter-configs') : null);
   if (refusal !== null) return refusal;
-  if (request.text('cleanOffset', '') === 'true') {
+  // `mqadmin` 4 uses the second name.
+  if (request.text('cleanOffset', request.text('removeOffset', '')) === 'true') {
     const deleted = await admin.deletePositions(group);
     if (deleted.kind === 'error') return deleted;
     client.topics.audit(`delete the offsets and subscriptions of group ${group}`);
