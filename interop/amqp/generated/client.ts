@@ -27,6 +27,8 @@ export class Client {
   readonly #prefix: string;
   readonly #channels = new Map<number, ObservedChannel>();
   readonly #probes = new Map<string, ObservedChannel>();
+  /** How many messages each stream has, as a consumer of its own sees them. */
+  readonly #lengths = new Map<string, { seen: number }>();
   #nextId = 0;
 
   /** `prefix` replaces the `N.` of names. */
@@ -150,7 +152,7 @@ export class Client {
     const probe = await this.#probe(queue);
     try {
       const { messageCount, consumerCount } = await probe.checkQueue(queue);
-      if (!this.#listed.countsMessages(queue)) return [];
+      if (!this.#listed.countsMessages(queue)) return [await this.#streamLength(queue, probe)];
       return this.#listed.countsConsumers(queue) ? [messageCount, consumerCount] : [messageCount];
     } catch (error) {
       if (this.#probes.get(queue)?.error?.[0] === NOT_FOUND) return null;
@@ -158,7 +160,18 @@ export class Client {
     }
   }
 
+  async #streamLength(queue: string, probe: Channel): Promise<number> {
+    const known = this.#lengths.get(queue);
+    if (known !== undefined) return known.seen;
+    const length = { seen: 0 };
+    this.#lengths.set(queue, length);
+    await probe.prefetch(1000);
+    await probe.consume(queue, () => (length.seen += 1), { arguments: { 'x-stream-offset': 'first' } });
+    return length.seen;
+  }
+
   #onDeleted(queue: string): void {
+    this.#lengths.delete(queue);
     this.#listed.onDeleted(queue);
     this.#version += 1;
     // Their tags stay valid, but they belong to no later queue of this name.
