@@ -148,7 +148,7 @@ const steps = {
       () => channel.reject(got[2], false),
       () => channel.recover(),
     ]) {
-      await settle();
+      await Promise.resolve(settle());
       seen.push(await offsets());
     }
     return seen;
