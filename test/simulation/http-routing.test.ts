@@ -41,6 +41,19 @@ it("imports RabbitMQ's definitions once, names what it skips, and exports them f
   expect(await other.ok('GET /definitions')).toEqual(exported);
 });
 
+it('names hash-header as skipped only on an exchange that does not use it', async () => {
+  const { ok } = await start();
+  const exchanges = ['x-consistent-hash', 'direct'].map((type) => ({
+    name: type,
+    type,
+    arguments: { 'hash-header': 'h' },
+  }));
+  const { results } = await ok('POST /definitions', { exchanges });
+  expect(results.filter(({ action }) => action === 'skip')).toMatchObject([
+    { name: 'direct', changes: ['no effect: hash-header'] },
+  ]);
+});
+
 it('changes nothing if one item of the file is bad', async () => {
   const { ok, send } = await start();
   const faults = [

@@ -1,6 +1,7 @@
 /** Names what an import leaves out of a RabbitMQ definitions file. It never repeats a value, which may be a password. */
 import type { Static } from '@sinclair/typebox';
-import { COMPARED_QUEUE_ARGUMENTS } from '../../../../cluster/metadata/routing/index.ts';
+import { COMPARED_QUEUE_ARGUMENTS, routingTypeOf } from '../../../../cluster/metadata/routing/index.ts';
+import type { Exchange } from '../../../../cluster/metadata/routing/index.ts';
 import { ROUTING_ITEMS } from '../schemas/index.ts';
 import type { Definitions } from '../schemas/index.ts';
 import { skipped } from './import-step.ts';
@@ -12,6 +13,7 @@ type Item = Readonly<Record<string, unknown>>;
 const QUEUE_ARGUMENTS = [...COMPARED_QUEUE_ARGUMENTS, 'x-queue-type', 'x-consumer-timeout'];
 const POLICY_KEYS = [...QUEUE_ARGUMENTS.map((name) => name.slice('x-'.length)), 'alternate-exchange'];
 const EXCHANGE_ARGUMENTS = ['alternate-exchange', 'x-delayed-type'];
+const HASH_EXCHANGE_ARGUMENTS = [...EXCHANGE_ARGUMENTS, 'hash-header', 'hash-property'];
 const VHOST_METADATA = ['description', 'tags', 'default_queue_type'];
 
 export function inVhost(name: string, vhost: string): string {
@@ -36,6 +38,11 @@ export function unknownKeys(table: unknown, known: readonly string[]): string[] 
 
 function leftOut(kind: ImportResult['kind'], name: string, keys: readonly string[]): Step[] {
   return keys.length === 0 ? [] : [skipped(kind, name, `no effect: ${[...new Set(keys)].join(', ')}`)];
+}
+
+function exchangeArguments({ type, arguments: given }: Item): readonly string[] {
+  const exchange = { type, arguments: given ?? {} } as Exchange;
+  return routingTypeOf(exchange) === 'x-consistent-hash' ? HASH_EXCHANGE_ARGUMENTS : EXCHANGE_ARGUMENTS;
 }
 
 export function unusedFields(file: File): Step[] {
@@ -69,7 +76,7 @@ export function unusedFields(file: File): Step[] {
     ...exchanges.flatMap((each) =>
       leftOut('exchange', nameOf(each, 'name'), [
         ...fields(each, 'exchanges'),
-        ...unknownKeys(each.arguments, EXCHANGE_ARGUMENTS),
+        ...unknownKeys(each.arguments, exchangeArguments(each)),
       ]),
     ),
     ...queues.flatMap((each) =>
