@@ -101,6 +101,19 @@ it('reject-publish-dlx dead-letters what a queue on another node refuses, before
     expect(bodies([...(await owner.take('own')), ...(await owner.take('kept'))])).toEqual(['first', 'first']);
   }));
 
+it('full queues that dead-letter to each other do so once for each publish', () =>
+  routingStory({ nodes: 1 }, async ({ connect, refused }) => {
+    const client = connect();
+    await client.bind('amq.fanout', await client.queue('dead', {}, { exclusive: true }));
+    for (const name of 'abcde')
+      await client.bind(
+        'amq.fanout',
+        await client.queue(name, { ...REFUSING, 'x-max-length': 0 }, { exclusive: true }),
+      );
+    expect(await refused(client.publish('', 'a'))).toMatch(/^full/);
+    expect(await client.count('dead')).toBe(5);
+  }));
+
 it('needs feature level 3', () =>
   routingStory({ nodes: 1, settings: ['feature.level.initial=2'] }, async ({ connect, refused, routing }) => {
     const { session } = connect();

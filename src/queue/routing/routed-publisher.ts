@@ -106,7 +106,13 @@ export class RoutedPublisher {
     });
   }
 
-  #send({ targets, headers: shared, priority }: Rerouted, { key = null, value }: Payload, user: string | null): Sent {
+  #send(
+    { targets, headers: shared, priority }: Rerouted,
+    { key = null, value }: Payload,
+    user: string | null,
+    refusedEarlier?: Set<string>,
+  ): Sent {
+    let refused = refusedEarlier;
     const sent: Sent[] = [];
     const plain = { key, value, headers: shared };
     const byNode = new Map<NodeId, string[]>();
@@ -114,7 +120,8 @@ export class RoutedPublisher {
       const headers = withPriority(shared, priority, target);
       const message = headers === shared ? plain : { key, value, headers };
       const { temporary } = target;
-      if (target.deadLettersRefused === true) sent.push(this.#sendOrDeadLetter(target, message, user));
+      if (target.deadLettersRefused === true)
+        sent.push(this.#sendOrDeadLetter(target, message, user, (refused ??= new Set())));
       else if (temporary === null || message !== plain) sent.push(this.#sendTo(target, message, user));
       else if (byNode.get(temporary.node)?.push(temporary.address) === undefined)
         byNode.set(temporary.node, [temporary.address]);
@@ -129,10 +136,14 @@ export class RoutedPublisher {
       : this.#sender.send(temporary.node, [temporary.address], message, user);
   }
 
-  /** `reject-publish-dlx`. The publisher gets the refusal once the dead letter's targets have responded, whatever they say. */
-  async #sendOrDeadLetter(target: Target, message: NewMessage, user: string | null): Sent {
+  /**
+   * `reject-publish-dlx`. The publisher gets the refusal once the dead letter's targets have responded, whatever they say.
+   * `refused` lets each queue dead-letter a publish once. Otherwise n full queues behind one exchange would make n! copies.
+   */
+  async #sendOrDeadLetter(target: Target, message: NewMessage, user: string | null, refused: Set<string>): Sent {
     const result = await this.#sendTo(target, message, user);
-    if (result.kind === 'ok' || result.isLengthLimit !== true) return result;
+    if (result.kind === 'ok' || result.isLengthLimit !== true || refused.has(target.topic)) return result;
+    refused.add(target.topic);
     const { image, ports } = this.#context;
     const queue = image().routing.queues.get(target.topic);
     if (queue === undefined) return result;
@@ -140,7 +151,7 @@ export class RoutedPublisher {
     const settings = queueSettings(image().routing, queue);
     const dying = { queue, settings, reason: 'maxlen', time: ports.clock.wallNow(), headers } as const;
     const rerouted = routeDeadLetter(this.#routes, dying, headers);
-    if (rerouted !== null) await this.#send(rerouted, message, user);
+    if (rerouted !== null) await this.#send(rerouted, message, user, refused);
     return result;
   }
 
