@@ -4,6 +4,7 @@ import { first, last, run, until } from './steps.mjs';
 
 const connections = await Promise.all([first, last].map((address) => connect(`amqp://${address}`)));
 const range = (count) => Array.from({ length: count }, (_, index) => index);
+const byText = (left, right) => left.localeCompare(right);
 const codeOf = (call) => call.then(() => 'ok').catch(({ code }) => code);
 
 async function open(node = 0) {
@@ -70,7 +71,7 @@ const hashing = {
       keyed(60).map(([key], n) => [key, { CC: [`c${n}`] }]),
       1,
     );
-    return [[...new Set(places)].sort(), again.join() === places.join()];
+    return [[...new Set(places)].sort(byText), again.join() === places.join()];
   },
   async 'consistent: weights'(name) {
     const places = await (await shards(name, 'x-consistent-hash', ['1', '4']))(keyed(600));
@@ -114,7 +115,7 @@ async function refused(name, options) {
   await channel.assertQueue(name, { ...options, arguments: given });
   const sender = await open(1);
   const confirms = await Promise.all(
-    [...'abcd'].map((body) => publish(sender, '', name, body, { expiration: '60000', priority: 3 })),
+    ['a', 'b', 'c', 'd'].map((body) => publish(sender, '', name, body, { expiration: '60000', priority: 3 })),
   );
   await until(async () => (await channel.checkQueue(`${name}dead`)).messageCount > 0);
   const kept = (await takeAll(channel, name)).map(({ content }) => String(content));
@@ -144,7 +145,7 @@ async function preferred(name, options) {
   }
   for (const body of 'abcd') await publish(channel, '', name, body);
   await until(() => got.length === 4);
-  return got.sort();
+  return got.sort(byText);
 }
 
 const QUORUM = { arguments: { 'x-queue-type': 'quorum' } };

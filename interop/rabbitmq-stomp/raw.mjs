@@ -97,7 +97,7 @@ const steps = {
     const clients = [await subscriber(`/exchange/${name}/1`), await subscriber(`/exchange/${name}/1`)];
     await sent(`/exchange/${name}/customer`, 'a', 'b', 'c');
     const counts = await Promise.all(clients.map(async (client) => (await client.bodies(0)).length));
-    return [counts.sort(), (await subscriber(`/exchange/${name}/key`)).response];
+    return [counts.sort((left, right) => left - right), (await subscriber(`/exchange/${name}/key`)).response];
   },
   async 'existing queue'(name) {
     await amqp.assertQueue(`${name}/q`, { arguments: { 'x-max-length': 9 } });
@@ -156,7 +156,7 @@ const steps = {
       clients.push(
         await subscriber(`/amq/queue/${name}`, { ack: 'client', 'x-priority': priority, 'prefetch-count': prefetch }),
       );
-    await sent(`/amq/queue/${name}`, ...'abcd');
+    await sent(`/amq/queue/${name}`, 'a', 'b', 'c', 'd');
     return Promise.all(clients.map((client) => client.bodies(0)));
   },
 };

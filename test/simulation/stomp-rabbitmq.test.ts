@@ -79,6 +79,7 @@ it('/amq/queue/ creates nothing, and bad destinations and headers are refused by
     [send(`/exchange/amq.direct/${'k'.repeat(256)}`, ''), '255 bytes'],
     [send('/amq/queue/q', '', { expiration: 'soon' }), 'expiration'],
     [subscribe('/exchange/amq.direct', { 'x-max-length': 'few' }), 'x-max-length'],
+    [subscribe('/exchange/amq.direct', { ...KEPT, 'x-queue-type': 'stream' }), 'x-queue-type'],
     [subscribe('/topic/t', { durable: true }), 'durable is not supported'],
   ])
     expect(await (await connect()).send([frame])).toMatchObject([

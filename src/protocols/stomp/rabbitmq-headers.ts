@@ -29,6 +29,7 @@ export function subscriptionQueueOf(frame: Frame): SubscriptionQueue | Refusal {
     if (value === null) return refusal(`${name}: ${quoted(text)} is not a number`);
     given[name] = value;
   }
+  if (given['x-queue-type'] === 'stream') return refusal('x-queue-type: a stream cannot be read over STOMP');
   return {
     name: frame.headers.get('x-queue-name') ?? '',
     durable: isShared(frame) && asksDurable(frame),
