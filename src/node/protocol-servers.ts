@@ -5,6 +5,7 @@ import type { AmqpMessages, NodeServices, ProtocolServer } from '../protocols/in
 
 interface ProtocolModule {
   readonly createServer: (node: NodeServices, config: ProtocolConfig) => ProtocolServer;
+  readonly AMQP_MESSAGES?: AmqpMessages;
 }
 
 // oxlint-disable flotilla/no-dynamic-import -- the simulator preloads them
@@ -17,18 +18,17 @@ const MODULES = {
 } satisfies Readonly<Record<AdapterName, () => Promise<ProtocolModule>>>;
 
 const preloaded = new Map<ProtocolName, ProtocolModule>();
-let amqpMessages: AmqpMessages | undefined;
 
 /** For the simulator, in which a node cannot wait for an import. */
 export async function preloadProtocols(protocols: readonly Pick<ProtocolConfig, 'name'>[]): Promise<void> {
   for (const { name } of protocols) {
-    if (name === MANAGEMENT) await loadAmqpMessages();
-    else preloaded.set(name, await MODULES[name]());
+    const adapter = name === MANAGEMENT ? 'amqp' : name;
+    preloaded.set(adapter, await MODULES[adapter]());
   }
 }
 
 export async function loadAmqpMessages(): Promise<AmqpMessages> {
-  return (amqpMessages ??= (await MODULES.amqp()).AMQP_MESSAGES);
+  return preloaded.get('amqp')?.AMQP_MESSAGES ?? (await MODULES.amqp()).AMQP_MESSAGES;
 }
 
 /** Null for the management API, which is loaded with the HTTP API. */

@@ -1,5 +1,5 @@
-/** Reads the fields of a request's body as leniently as RabbitMQ does. A field without a fallback is required, and null counts as absent. */
-import { Buffer, isUtf8 } from 'node:buffer';
+/** Reads a body's fields as leniently as RabbitMQ does. A field without a fallback is required, and null counts as absent. */
+import { isUtf8 } from 'node:buffer';
 import type { Arguments } from '../../../queue/routing/index.ts';
 import { refuseLoneSurrogates } from '../api/request-input.ts';
 import { argumentsOf } from '../api/routing-calls.ts';

@@ -4,7 +4,7 @@ import { mapInTurns } from '../../../platform/ports/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
 import { isObject } from './fields.ts';
 import { badRequest, ManagementError, notFound } from './errors.ts';
-import type { JsonObject, ManagementCall } from './route.ts';
+import type { ManagementCall } from './route.ts';
 
 const CONTENT_TYPE = 'application/json';
 const PAGE_SIZE = 100;
@@ -130,7 +130,7 @@ async function filtered<Row extends object>(call: ManagementCall, rows: readonly
       ? await call.node.options.ports.patterns.compile(`(?is).*(?:${wanted}).*`)
       : (name: string): boolean => name.toLowerCase().includes(wanted.toLowerCase());
   if (matches === null) throw badRequest(`name is not an RE2 regular expression, or is too large: ${wanted}`);
-  const isKept = await mapInSlices(call, rows, (row) => matches(String((row as JsonObject)['name'] ?? '')));
+  const isKept = await mapInSlices(call, rows, (row) => matches((row as { readonly name?: string }).name ?? ''));
   return rows.filter((_, at) => isKept[at]);
 }
 

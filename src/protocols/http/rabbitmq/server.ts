@@ -1,4 +1,4 @@
-/** Serves RabbitMQ's management API: checks Host and Origin, authenticates, finds the route, authorizes, and words errors as RabbitMQ does. */
+/** Serves RabbitMQ's management API: checks Host and Origin, authenticates, finds the route, authorizes and reports errors. */
 import { Buffer } from 'node:buffer';
 import { assert } from '../../../../raft/index.ts';
 import type { KafkaClient } from '../../../client/index.ts';
