@@ -15,8 +15,16 @@ import type {
   SubscriptionStats,
 } from './types.ts';
 
+const NO_CAUSES = Object.fromEntries(CAUSES.map((cause) => [cause, 0])) as CauseCounts;
+
+/** Most counters are 0, and copying an object is much faster than building one. */
 function byCause(counters: readonly number[]): CauseCounts {
-  return Object.fromEntries(CAUSES.map((cause, code) => [cause, counters[code] ?? 0])) as CauseCounts;
+  const counts: Record<keyof CauseCounts, number> = { ...NO_CAUSES };
+  for (const [code, cause] of CAUSES.entries()) {
+    const count = counters[code] ?? 0;
+    if (count !== 0) counts[cause] = count;
+  }
+  return counts;
 }
 
 export abstract class SubscriptionView {
