@@ -1,4 +1,4 @@
-/** The routes for exchanges. */
+/** The routes that list, declare and delete exchanges, with the permissions of an AMQP client. */
 import { findExchange, policyOfExchange } from '../../../../cluster/metadata/routing/index.ts';
 import type { ExchangeInfo } from '../../../../queue/routing/index.ts';
 import { routingOf } from '../../api/routing-calls.ts';

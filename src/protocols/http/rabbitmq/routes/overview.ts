@@ -1,4 +1,4 @@
-/** The routes for the cluster's overview and its nodes. */
+/** The routes that report the cluster's versions and totals, and the state of each of its nodes. */
 import type { Broker } from '../../../../cluster/metadata/index.ts';
 import { EXCHANGE_TYPES } from '../../../../cluster/metadata/routing/index.ts';
 import { sleep } from '../../../../platform/ports/index.ts';

@@ -1,4 +1,4 @@
-/** The routes for policies and operator policies. */
+/** The routes that list, set and delete the policies and operator policies of a virtual host. */
 import { policiesIn } from '../../../../cluster/metadata/routing/index.ts';
 import type { Policy } from '../../../../queue/routing/index.ts';
 import { valueOf } from '../../api/queue-calls.ts';

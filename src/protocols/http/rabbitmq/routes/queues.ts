@@ -1,4 +1,4 @@
-/** The routes for queues. */
+/** The routes that list, declare, purge and delete queues. Counts are read only if the response needs them. */
 import { cappedPolicy, operatorPolicyOf, queueSettings } from '../../../../cluster/metadata/routing/index.ts';
 import type { MetadataImage } from '../../../../cluster/metadata/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
