@@ -26,6 +26,7 @@ const TASKS = {
   'interop:amqp': ['bin', 'interop/amqp/main.ts', 'compare the AMQP clients'],
   'interop:beanstalk': ['bin', 'interop/beanstalk/main.ts', 'compare the beanstalkd clients'],
   'interop:frameworks': ['bin', 'interop/frameworks/main.ts', 'compare Connect, MirrorMaker, Flink and Spring'],
+  'interop:rabbit-hole': ['bin', 'interop/rabbitmq-management/rabbit-hole.ts', "run rabbit-hole's specs"],
   'interop:rocketmq': ['bin', 'interop/rocketmq/main.ts', 'compare the RocketMQ clients'],
   'interop:rocketmq-grpc': ['bin', 'interop/rocketmq/grpc/main.ts', 'compare the RocketMQ gRPC clients'],
   'interop:stomp': ['bin', 'interop/stomp/main.ts', 'compare the STOMP clients'],

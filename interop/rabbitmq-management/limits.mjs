@@ -83,6 +83,11 @@ await runInVhosts({
     await channel.assertQueue('named', { arguments: { 'x-queue-type': 'classic' } });
     return (await api('GET', `queues/${vhost}?columns=name,type`)).body;
   },
+  'the last limit is deleted': async (vhost) => {
+    await api('PUT', `vhost-limits/${vhost}/max-queues`, { value: 1 });
+    await api('DELETE', `vhost-limits/${vhost}/max-queues`);
+    return (await api('GET', `vhost-limits/${vhost}`)).body;
+  },
   mistakes: async (vhost) => {
     const outcomes = {};
     for (const [method, path, body] of [
@@ -101,7 +106,7 @@ await runInVhosts({
       ['DELETE', `global-parameters/${vhost}`],
       ['PUT', `vhosts/${vhost}`, { default_queue_type: 'fast' }],
     ])
-      outcomes[`${method} ${path}`] = reason(await api(method, path, body));
+      outcomes[`${String(method)} ${String(path)}`] = reason(await api(method, path, body));
     return outcomes;
   },
 });

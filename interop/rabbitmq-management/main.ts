@@ -69,6 +69,20 @@ await runSuite({
     },
     limits: () => script('limits.mjs'),
   },
-  differences: {},
+  differences: {
+    'rabbitmqadmin-1/built-in exchanges': {
+      outcome: ['', 'amq.direct', 'amq.fanout', 'amq.headers', 'amq.match', 'amq.topic'],
+      reason: 'there is no amq.rabbitmq.trace',
+    },
+    'terraform/rabbitmq_topic_permissions': {
+      outcome: [501, 501, 404, 404, 404],
+      reason: 'ACLs cannot restrict routing keys',
+    },
+    'terraform/rabbitmq_queue plain': {
+      outcome: [201, 204, ['plain', 'N/prod', true, false, {}], 204, 404],
+      reason: 'RabbitMQ adds x-queue-type to the arguments',
+    },
+    'limits/the last limit is deleted': { outcome: [], reason: 'RabbitMQ keeps an empty entry' },
+  },
   start: (nodes) => startFlotilla(nodes, 0),
 });

@@ -36,13 +36,13 @@ await runInVhosts({
       'declare queue name=audit queue_type=quorum arguments={"x-max-length":10}',
       'declare binding source=events destination=audit routing_key=order.*',
       'list queues name type durable auto_delete arguments',
-      'list exchanges name type durable internal',
       'list bindings source destination routing_key properties_key',
       'delete binding source=events destination_type=queue destination=audit properties_key=order.%2A',
       'delete exchange name=events',
       'delete queue name=audit',
       'list bindings',
     ),
+  'built-in exchanges': async (vhost) => (await admin(vhost, 'list exchanges name type')).map(({ name }) => name),
   messages: async (vhost) => [
     ...(await each(
       vhost,
@@ -60,19 +60,22 @@ await runInVhosts({
       'get queue=work',
     )),
   ],
-  'policies and limits': (vhost) =>
+  policies: (vhost) =>
     each(
       vhost,
       'declare policy name=ttl pattern=^work definition={"message-ttl":60000} apply-to=queues priority=2',
       'declare operator_policy name=cap pattern=.* definition={"max-length":5} apply-to=queues',
-      `declare vhost_limit vhost=${vhost} name=max-queues value=3`,
       'list policies',
       'list operator_policies',
-      'list vhost_limits',
       'delete policy name=ttl',
       'delete operator_policy name=cap',
-      `delete vhost_limit vhost=${vhost} name=max-queues`,
+    ),
+  limits: (vhost) =>
+    each(
+      vhost,
+      `declare vhost_limit vhost=${vhost} name=max-queues value=3`,
       'list vhost_limits',
+      `delete vhost_limit vhost=${vhost} name=max-queues`,
     ),
   users: async (name) => [
     await admin(name, `declare user name=${name} password=secret tags=management`),

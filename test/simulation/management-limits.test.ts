@@ -27,6 +27,7 @@ it('connection and channel limits refuse further AMQP clients, but no HTTP reque
     expect(await ok('GET /user-limits')).toEqual([
       { user: 'guest', value: { 'max-channels': 1, 'max-connections': 2 } },
     ]);
+    expect((await ok('GET /users/guest')).limits).toEqual({ 'max-channels': 1, 'max-connections': 2 });
     await first.send([['connection.close']]);
     expect((await open()).greeting).toContain('connection.open-ok');
   }));
@@ -82,7 +83,7 @@ it('an operator policy caps the policy of replicated and exclusive queues until 
 it('all of them are in a snapshot and in the definitions, and those of a virtual host go with it', () =>
   routingStory({ nodes: 1 }, async ({ cluster, rig, table }) => {
     const { ok, send } = serveManagement(cluster);
-    await ok('PUT /user-limits/shop/max-channels', { value: 1 });
+    await ok('PUT /user-limits/guest/max-channels', { value: 1 });
     await ok('PUT /global-parameters/owner', { value: [{ team: 'é' }] });
     await ok('PUT /cluster-name', { name: 'east' });
     const { bytes } = table(1);
@@ -104,6 +105,8 @@ it('all of them are in a snapshot and in the definitions, and those of a virtual
     for (const [line, body] of [
       ['PUT /vhost-limits/shop/max-channels', { value: 1 }],
       ['PUT /vhost-limits/shop/max-queues', { value: 1.5 }],
+      ['PUT /user-limits/nobody/max-channels', { value: 1 }],
+      ['PUT /vhosts/other', { description: 5 }],
       ['PUT /vhosts/other', { default_queue_type: 'fast' }],
       ['PUT /operator-policies/shop/cap', policy({ 'dead-letter-exchange': 'x' })],
       ['PUT /global-parameters/large', { value: 'x'.repeat(20_000) }],

@@ -1,4 +1,6 @@
 /** The routes for the limits of virtual hosts and users. */
+import { hasUser } from '../../../../cluster/metadata/index.ts';
+import { findParameter, LIMIT_NAMES } from '../../../../cluster/metadata/routing/index.ts';
 import type { LimitComponent } from '../../../../cluster/metadata/routing/index.ts';
 import { ANONYMOUS, userName } from '../../../../security/index.ts';
 import type { Principal } from '../../../../security/index.ts';
@@ -6,6 +8,7 @@ import { requiresLogin } from '../../../../server/index.ts';
 import { valueOf } from '../../api/queue-calls.ts';
 import { routingOf } from '../../api/routing-calls.ts';
 import { onCluster } from '../../route.ts';
+import { badRequest, notFound } from '../errors.ts';
 import { integerField } from '../fields.ts';
 import { list, NO_CONTENT } from '../replies.ts';
 import { route, vhostOf } from '../route.ts';
@@ -21,13 +24,32 @@ interface Subject {
 
 const VHOSTS: Subject = { field: 'vhost', ownerOf: vhostOf, nameOf: (owner) => owner };
 
-/** Like ACLs and quotas, limits may name a principal that is no user, such as the subject of a token, and outlive their user. */
+const principalOf = (call: ManagementCall, user: string): string =>
+  user === 'guest' && !requiresLogin(call.node) ? ANONYMOUS : `User:${user}`;
+
+/** Like ACLs and quotas, limits outlive their user. They can still be read and deleted then. */
+function userOwner(call: ManagementCall): string {
+  const user = call.param('user');
+  const owner = principalOf(call, user);
+  if (owner === ANONYMOUS || hasUser(call.node.image().security, user)) return owner;
+  if (call.request.method === 'PUT') throw badRequest(`no such user: ${user}`);
+  if (Object.keys(limitsOfUser(call, user)).length === 0) throw notFound();
+  return owner;
+}
+
 const USERS: Subject = {
   field: 'user',
-  ownerOf: (call) =>
-    call.param('user') === 'guest' && !requiresLogin(call.node) ? ANONYMOUS : `User:${call.param('user')}`,
+  ownerOf: userOwner,
   nameOf: (owner) => (owner === ANONYMOUS ? 'guest' : userName(owner as Principal)),
 };
+
+export function limitsOfUser(call: ManagementCall, user: string): object {
+  const [{ routing }, owner] = [call.node.image(), principalOf(call, user)];
+  const limits = LIMIT_NAMES['user-limit'].flatMap(
+    (name) => findParameter(routing, { component: 'user-limit', owner, name }) ?? [],
+  );
+  return Object.fromEntries(limits.map(({ name, value }) => [name, value]));
+}
 
 function limitRoutes({ field, ownerOf, nameOf }: Subject): readonly ManagementRoute[] {
   const component: LimitComponent = `${field}-limit`;

@@ -19,6 +19,7 @@ import { isObject, textField } from '../fields.ts';
 import { item, list, NO_CONTENT, pagedList, stored } from '../replies.ts';
 import { route, vhostOf } from '../route.ts';
 import type { ManagementCall, ManagementRoute } from '../route.ts';
+import { limitsOfUser } from './limits.ts';
 
 const [DESCRIBE, ALTER] = [onCluster('describe'), onCluster('alter')];
 
@@ -56,7 +57,7 @@ function userRow(call: ManagementCall, name: string): object {
   const account = call.node.image().security.accounts.get(name);
   const tags = isAllowedEverything(call, name) ? ['administrator'] : (account?.tags ?? []);
   const algorithm = algorithmName(account?.passwordHash?.algorithm ?? 'sha256');
-  return { name, password_hash: '', hashing_algorithm: algorithm, tags, limits: {} };
+  return { name, password_hash: '', hashing_algorithm: algorithm, tags, limits: limitsOfUser(call, name) };
 }
 
 export function userRows(call: ManagementCall): readonly object[] {

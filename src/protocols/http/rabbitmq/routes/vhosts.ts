@@ -5,7 +5,7 @@ import { valueOf } from '../../api/queue-calls.ts';
 import { routingOf } from '../../api/routing-calls.ts';
 import { onCluster } from '../../route.ts';
 import { badRequest, notFound, unsupported } from '../errors.ts';
-import { flagField } from '../fields.ts';
+import { flagField, textField } from '../fields.ts';
 import { countFields, historyTime, queueStats, sumStats } from '../queue-stats.ts';
 import type { QueueStats } from '../queue-stats.ts';
 import { item, NO_CONTENT, pagedList, stored } from '../replies.ts';
@@ -57,6 +57,8 @@ export const VHOST_ROUTES: readonly ManagementRoute[] = [
     if (flagField(call.body, 'protected_from_deletion', false)) throw unsupported('deletion protection');
     const vhost = call.param('vhost');
     const existed = call.node.image().routing.vhosts.has(vhost);
+    textField(call.body, 'description', '');
+    if (!Array.isArray(call.body['tags'])) textField(call.body, 'tags', '');
     const parameter = metadataParameter(call.node.image().routing, vhost, call.body);
     // Checked first, so that a refusal leaves no new virtual host.
     const invalid =
