@@ -77,7 +77,11 @@ async function until(what: string, isDone: () => boolean | Promise<boolean>): Pr
 
 async function withChannel(url: string, work: (channel: ConfirmChannel) => Promise<void>): Promise<void> {
   const connection = await connect(url, { noDelay: true });
-  await work(await connection.createConfirmChannel()).finally(() => connection.close());
+  try {
+    await work(await connection.createConfirmChannel());
+  } finally {
+    await connection.close();
+  }
 }
 
 /** Returns RabbitMQ's export, without what belongs to others. */

@@ -197,6 +197,19 @@ it('reaches no internal topic, Kafka topic, group or cluster, and serves no othe
   }
 });
 
+it('reaches no other virtual host, also where stored names are truncated', () => {
+  for (const vhost of VHOSTS) {
+    const authorizer = authorizerOf({ user: 'app', vhost, configure: '.*', write: '.*', read: '.*' });
+    const topics = VHOSTS.filter((other) => other !== vhost).flatMap((other) =>
+      [...WORDS, 'a'.repeat(255)].map((text) => topicOfQueue(crypto, other, text)),
+    );
+    expect(
+      topics.filter((topic) => authorizer.allows(caller, 'read', 'topic', topic)),
+      vhost,
+    ).toEqual([]);
+  }
+});
+
 it('covers a truncated name by a prefix, wherever the cut falls', () => {
   const authorizer = authorizerOf({ user: 'app', vhost: 'shop', configure: '', write: '', read: '^a' });
   for (const character of ['-', 'é', '€', '😀'])

@@ -141,15 +141,17 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'routing-changed':
       draft.routing = applyRouting(draft.routing, record.change);
       return;
-    case 'subscription-set': {
-      const touched = topicOf(draft, record.topicId);
-      touched.topic = withSubscription(touched.topic, record);
-      return;
-    }
+    case 'subscription-set':
+      return setSubscription(draft, record);
     case 'no-op':
       return;
   }
   unreachable(record);
+}
+
+function setSubscription(draft: Draft, record: Extract<MetadataRecord, { kind: 'subscription-set' }>): void {
+  const touched = topicOf(draft, record.topicId);
+  touched.topic = withSubscription(touched.topic, record);
 }
 
 function setFeatureLevel(draft: Draft, level: number): void {

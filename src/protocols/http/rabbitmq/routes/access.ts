@@ -1,4 +1,4 @@
-/** The routes for users, permissions and definitions. */
+/** The part of the management API's route table for users, permissions and definitions. */
 import type { ManagementRoute } from '../route.ts';
 import { DEFINITION_ROUTES } from './definitions.ts';
 import { USER_ROUTES } from './users.ts';

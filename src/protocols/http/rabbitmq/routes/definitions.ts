@@ -1,4 +1,4 @@
-/** Exports and imports definitions in RabbitMQ's form, of the cluster or of one virtual host. An import includes users, as with `--users`. */
+/** Exports and imports definitions in RabbitMQ's form, of the cluster or of one virtual host. An import includes the users. */
 import { vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
 import { ApiError } from '../../api/api-error.ts';
