@@ -1,6 +1,10 @@
 /** The settings that the routing table holds beside the topology: metadata and limits of virtual hosts, limits of users, global values. */
-import type { RoutingTable } from './table.ts';
 import type { Parameter, ParameterId } from './types.ts';
+
+/** The routing table. */
+interface WithParameters {
+  readonly parameters: ReadonlyMap<string, Parameter>;
+}
 
 export const LIMIT_NAMES = {
   'vhost-limit': ['max-connections', 'max-queues'],
@@ -15,7 +19,7 @@ export type LimitComponent = keyof typeof LIMIT_NAMES;
 /** No component or name contains the separator. */
 export const parameterKey = ({ component, owner, name }: ParameterId): string => `${component}\0${owner}\0${name}`;
 
-export function findParameter(table: RoutingTable, id: ParameterId): Parameter | undefined {
+export function findParameter(table: WithParameters, id: ParameterId): Parameter | undefined {
   return table.parameters.get(parameterKey(id));
 }
 
@@ -24,7 +28,7 @@ export const belongsToVhost = ({ component }: ParameterId): boolean => component
 
 /** Null: there is none. A negative limit is none too. */
 export function limitOf<Component extends LimitComponent>(
-  table: RoutingTable,
+  table: WithParameters,
   component: Component,
   owner: string,
   name: (typeof LIMIT_NAMES)[Component][number],
@@ -42,7 +46,7 @@ export interface VhostMetadata {
 
 export const NO_VHOST_METADATA: VhostMetadata = { description: '', tags: [], defaultQueueType: 'classic' };
 
-export function vhostMetadata(table: RoutingTable, vhost: string): VhostMetadata {
+export function vhostMetadata(table: WithParameters, vhost: string): VhostMetadata {
   const stored = findParameter(table, { component: 'vhost-metadata', owner: vhost, name: '' })?.value;
   return { ...NO_VHOST_METADATA, ...(stored as Partial<VhostMetadata> | undefined) };
 }

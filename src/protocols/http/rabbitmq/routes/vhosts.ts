@@ -1,4 +1,4 @@
-/** The routes for virtual hosts. */
+/** The routes that list, create and delete virtual hosts, with their metadata and the sums of their queues. */
 import { changeAboveLevel, invalidChange, vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
 import { metadataJson, metadataParameter } from '../../api/endpoints/parameter-definitions.ts';
 import { valueOf } from '../../api/queue-calls.ts';
