@@ -40,7 +40,7 @@ const WORDS = [
   'vhost:',
   'amq.default',
 ];
-const VHOSTS = ['/', 'a', 'ab', 'a:', 'a%3A', 'a--b', '-', 'é', 'a'.repeat(220)];
+const VHOSTS = ['/', 'a', 'ab', 'a:', 'a%3A', 'a--b', '-', 'é', `:${'a'.repeat(220)}`];
 const SYNTAX = [
   ...'ab.-é^$|()[]*+?\\',
   '.*',
