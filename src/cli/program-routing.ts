@@ -22,7 +22,11 @@ function exchangeCommands(exchange: Command, on: On): void {
     (await load()).listExchanges(context, options),
   );
   const create = inVhost(add(exchange, 'create', 'create an exchange').argument('<name>'))
-    .option('-t, --type <type>', 'direct, topic, fanout, headers, x-consistent-hash, x-modulus-hash or x-delayed-message', 'direct')
+    .option(
+      '-t, --type <type>',
+      'direct, topic, fanout, headers, x-consistent-hash, x-modulus-hash or x-delayed-message',
+      'direct',
+    )
     .option('--auto-delete', 'delete it when its last binding is deleted')
     .option('--internal', 'only other exchanges may publish to it')
     .option(...ARGUMENT);
@@ -81,7 +85,7 @@ function definitionCommands(definitions: Command, on: On): void {
   const commands = () => import('./commands/definitions.ts');
   const exported = add(definitions, 'export', 'print topics, queues, routing, configs and ACLs as JSON').option(
     '--no-schedules',
-    'leave out the schedules, which need the queues to be online',
+    'leave out the schedules',
   );
   on(exported, async (context, _arguments, options) => (await commands()).exportDefinitions(context, options));
   const imported = add(definitions, 'import', 'create and update what a file defines; nothing is deleted')

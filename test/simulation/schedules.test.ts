@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { TestCluster } from '../../chaos/testing.ts';
+import { exportDefinitions } from '../../src/cli/commands/definitions.ts';
 import { deleteSchedule, listSchedules, setSchedule } from '../../src/cli/commands/schedule.ts';
 import { textHeader } from '../../src/message/index.ts';
 import { scheduleMetrics } from '../../src/protocols/http/node-metrics.ts';
@@ -339,7 +340,37 @@ it('is exported only with read on its queue, and imported only with write', asyn
   expect(await statusOf('GET /definitions')).toBe(200);
   const body = { version: 1, schedules: [{ topic: 'q', name: 's', every: '1h', value: 'secret' }] };
   await ok('POST /definitions', body);
-  expect([await statusOf('GET /definitions'), await statusOf('GET /definitions?schedules=false')]).toEqual([403, 200]);
+  const partial = await ok('GET /definitions', undefined, as('ops'));
+  expect(partial.omittedSchedules).toEqual([{ topic: 'q', reason: 'User:ops needs read on the topic' }]);
+  expect(partial).not.toHaveProperty('schedules');
   await allow('read', 'topic', 'q');
-  expect([await statusOf('GET /definitions'), await statusOf('POST /definitions?dryRun', body)]).toEqual([200, 403]);
+  expect(await ok('GET /definitions', undefined, as('ops'))).not.toHaveProperty('omittedSchedules');
+  expect(await statusOf('POST /definitions?dryRun', body)).toBe(403);
+});
+
+it('is left out of an export while its queue is offline, which the file, the CLI and an import say', async () => {
+  const { cluster, simulation, queue, run } = await start({ nodes: 3 });
+  const { ok } = serveApi(simulation);
+  await run(queue.schedule('s', '@yearly', 'v'));
+  await ok('POST /queues', { name: 'lone', replicationFactor: 1 });
+  const down = cluster.leader('lone', 0);
+  const node = (down % 3) + 1;
+  cluster.kill(down);
+  // First the metadata still names the dead leader, then none.
+  for (const waitMs of [0, 20_000]) {
+    await cluster.pass(waitMs);
+    const before = cluster.now();
+    const file = await ok('GET /definitions', undefined, { node });
+    expect(cluster.now() - before).toBeLessThan(3000);
+    expect(file.omittedSchedules).toContainEqual({ topic: 'lone', reason: expect.any(String) });
+  }
+  const file = await ok('GET /definitions', undefined, { node });
+  expect(file).toMatchObject({ schedules: [{ topic: 'q' }], omittedSchedules: [{ topic: 'lone' }] });
+  const { results } = await ok('POST /definitions', file, { node });
+  expect(results.filter(({ action }) => action !== 'unchanged')).toMatchObject([
+    { kind: 'schedule', name: 'all of lone', action: 'skip', error: null },
+  ]);
+  const note = vi.fn();
+  await exportDefinitions({ access: { api: async () => file }, format: 'json', write: vi.fn(), note });
+  expect(note.mock.calls).toEqual([[expect.stringMatching(/warning: .* schedules of lone: .*no leader/)]]);
 });

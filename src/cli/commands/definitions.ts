@@ -6,7 +6,7 @@ import { apiPath } from '../admin-servers.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { asTyped, table } from '../output.ts';
+import { asTyped, printable, table } from '../output.ts';
 
 /** The largest body that the API takes. */
 const FILE_BYTES_MAX = 4 << 20;
@@ -18,10 +18,12 @@ export async function exportDefinitions(
   { schedules }: { readonly schedules?: boolean } = {},
 ): Promise<void> {
   // A node of an earlier version does not know the parameter.
-  const value = await context.access.api(
+  const value = (await context.access.api(
     'GET',
     apiPath(['definitions'], schedules === false ? { schedules: 'false' } : {}),
-  );
+  )) as Static<typeof Schemas.Definitions>;
+  for (const { topic, reason } of value.omittedSchedules ?? [])
+    context.note(printable(`flotilla: warning: the export lacks any schedules of ${topic}: ${reason}`));
   await show(context, { value, table: () => JSON.stringify(value, null, 2) });
 }
 

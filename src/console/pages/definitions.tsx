@@ -94,7 +94,11 @@ function Import(): VNode {
 }
 
 async function exportDefinitions(): Promise<void> {
-  download('flotilla-definitions.json', `${JSON.stringify(await request(apiUrl(['definitions'])), null, 2)}\n`);
+  const file = await request<Api<'Definitions'>>(apiUrl(['definitions']));
+  download('flotilla-definitions.json', `${JSON.stringify(file, null, 2)}\n`);
+  const omitted = file.omittedSchedules?.length ?? 0;
+  if (omitted > 0)
+    announce(`The export lacks the schedules of ${counted(omitted, 'queue')}: see omittedSchedules in it`);
 }
 
 export function DefinitionsPage(): VNode {

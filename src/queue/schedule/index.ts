@@ -114,8 +114,8 @@ export class NodeSchedules {
   }
 
   /** With their messages, for a caller that authorizes the result. */
-  async listUnchecked(topic: Topic): Promise<Result<readonly ScheduleStatus[]>> {
-    return this.#isEnabled() ? this.#list(home(topic), true) : ok([]);
+  async listUnchecked(topic: Topic, timeoutMs: number): Promise<Result<readonly ScheduleStatus[]>> {
+    return this.#isEnabled() ? this.#list(home(topic), true, timeoutMs) : ok([]);
   }
 
   /** Of the queues whose schedules this node runs. */

@@ -18,7 +18,7 @@ import { mapFew } from './groups.ts';
 import { demand } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
 import { exportRouting, ROUTING_SECTIONS, RoutingImport } from './routing-definitions.ts';
-import { exportSchedules, scheduleSteps } from './schedule-definitions.ts';
+import { exportSchedules, omittedScheduleSteps, scheduleSteps } from './schedule-definitions.ts';
 import { withUnits } from './topics.ts';
 import { exportSubscriptions, subscriptionStep } from './subscription-definitions.ts';
 import { unusedFields } from './unsupported-definitions.ts';
@@ -41,11 +41,11 @@ const exportAll = endpoint({
   summary: 'Export topics, queues, exchanges, bindings, policies, configs and ACLs',
   requires: onCluster('describe'),
   needs:
-    'describe on the cluster, and describe-configs on it and on every topic and group; read on queues with schedules',
+    'describe on the cluster, and describe-configs on it and on every topic and group; read on a queue to include its schedules',
   query: input({
     schedules: Type.Boolean({
       default: true,
-      description: 'False: leave out the schedules, which need the queues to be online.',
+      description: 'False: leave out the schedules.',
     }),
   }),
   returns: Definitions,
@@ -170,7 +170,7 @@ async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
     ...['deny', 'allow'].map((kind) =>
       entries.filter(({ permission }) => permission === kind).map((acl) => aclStep(call, acl)),
     ),
-    unusedFields(call.body),
+    [...omittedScheduleSteps(call.body), ...unusedFields(call.body)],
     ...(await userStages(call, call.body, call.query.users, call.query.vhost)),
   ];
 }

@@ -5,18 +5,19 @@ import type { Topic } from '../../../../cluster/metadata/index.ts';
 import type { ScheduleDefinition, ScheduleStatus } from '../../../../message/index.ts';
 import { scheduleJson } from '../../../../operations/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
-import { ApiError } from '../api-error.ts';
 import type { ApiCall } from '../endpoint.ts';
-import type { ScheduleEntry } from '../schemas/index.ts';
+import type { Definitions, ScheduleEntry } from '../schemas/index.ts';
 import { mapFew } from './groups.ts';
-import { demand } from './import-step.ts';
+import { demand, skipped } from './import-step.ts';
 import type { Step } from './import-step.ts';
 import { scheduleOf, schedulesOf } from './schedules.ts';
 
 type Entry = Static<typeof ScheduleEntry>;
+type Sections = Pick<Static<typeof Definitions>, 'schedules' | 'omittedSchedules'>;
 
 /** The import may just have created the queue. */
 const NEW_TOPIC_WAIT_MS = 2000;
+const LIST_TIMEOUT_MS = 2000;
 
 function entryOf(topic: string, status: ScheduleStatus): Entry {
   const { name, cron, timeZone, everyMs, missed, message } = scheduleJson(status);
@@ -32,26 +33,37 @@ function entryOf(topic: string, status: ScheduleStatus): Entry {
   };
 }
 
-function unavailable(topic: string, reason: string): ApiError {
-  const advice = 'retry, or export without schedules (schedules=false, --no-schedules)';
-  return new ApiError(503, `cannot read the schedules of ${topic}: ${reason}; ${advice}`);
+/** Resolves to the queue's schedules, or to the reason why they are left out. `silent` collects the leaders that did not answer. */
+async function readSchedules({ node, caller }: ApiCall, topic: Topic, silent: Set<number>): Promise<Entry[] | string> {
+  const leader = topic.partitions[0]?.leader ?? null;
+  if (leader === null) return 'its partition 0 has no leader';
+  if (silent.has(leader)) return `its leader, node ${leader}, did not answer for another queue`;
+  const listed = await node.messages.schedules.listUnchecked(topic, LIST_TIMEOUT_MS);
+  if (listed.kind === 'error' && listed.code === 'unavailable') silent.add(leader);
+  if (listed.kind === 'error') return listed.code === 'not-found' ? [] : listed.message;
+  if (
+    listed.value.length > 0 &&
+    !node.security.authorizer.authorize(caller, 'read', 'topic', topic.name, 'definitions')
+  )
+    return `${caller.principal} needs read on the topic`;
+  return listed.value.map((status) => entryOf(topic.name, status));
 }
 
-/** Without schedules the field is left out, because earlier versions refuse it. Only a queue that has some needs read permission. */
-export async function exportSchedules(call: ApiCall, topics: readonly Topic[]): Promise<{ schedules?: Entry[] }> {
+/** Never fails the export, which must work during an outage. Empty fields are left out, because earlier versions refuse them. */
+export async function exportSchedules(call: ApiCall, topics: readonly Topic[]): Promise<Sections> {
   const queues =
     call.node.image().featureLevel < FeatureLevel.V3 ? [] : topics.filter((each) => queueMode(each) !== null);
-  const offline = queues.find(({ partitions }) => partitions[0]?.leader === null);
-  if (offline !== undefined) throw unavailable(offline.name, 'its partition 0 has no leader');
-  const lists = await mapFew(queues, async (topic) => {
-    const listed = await call.node.messages.schedules.listUnchecked(topic);
-    if (listed.kind === 'error' && listed.code === 'not-found') return [];
-    if (listed.kind === 'error') throw unavailable(topic.name, listed.message);
-    if (listed.value.length > 0) demand(call, 'read', 'topic', topic.name);
-    return listed.value.map((status) => entryOf(topic.name, status));
-  });
-  const schedules = lists.flat();
-  return schedules.length === 0 ? {} : { schedules };
+  const silent = new Set<number>();
+  const lists = await mapFew(queues, async (topic) => [topic.name, await readSchedules(call, topic, silent)] as const);
+  const schedules = lists.flatMap(([, list]) => (typeof list === 'string' ? [] : list));
+  const omitted = lists.flatMap(([topic, reason]) => (typeof reason === 'string' ? [{ topic, reason }] : []));
+  return { ...(schedules.length > 0 && { schedules }), ...(omitted.length > 0 && { omittedSchedules: omitted }) };
+}
+
+export function omittedScheduleSteps({ omittedSchedules = [] }: Sections): Step[] {
+  return omittedSchedules.map(({ topic, reason }) =>
+    skipped('schedule', `all of ${topic}`, `the export could not include them: ${reason}`),
+  );
 }
 
 /** A message that the caller may not read counts as changed. */

@@ -95,6 +95,12 @@ export const Definitions = input({
   groups: Type.Optional(Type.Array(input({ name: Name, configs: Configs }), ITEMS)),
   subscriptions: Type.Optional(Type.Array(SubscriptionEntry, ITEMS)),
   schedules: Type.Optional(Type.Array(ScheduleEntry, ITEMS)),
+  omittedSchedules: Type.Optional(
+    Type.Array(input({ topic: Name, reason: Type.String() }), {
+      ...ITEMS,
+      description: 'The queues whose schedules the export could not include. An import reports each as skipped.',
+    }),
+  ),
   acls: Type.Optional(Type.Array(AclEntry, ITEMS)),
   vhosts: Type.Optional(Type.Array(ROUTING_ITEMS.vhosts, ITEMS)),
   policies: Type.Optional(Type.Array(ROUTING_ITEMS.policies, ITEMS)),
