@@ -61,6 +61,8 @@ it('refuses bad options by name', () =>
     const queue = await run(client.queue('q'));
     for (const [options, text] of [
       [{ dedupeId: '' }, 'dedupeId must be a non-empty string'],
+      [{ dedupeId: 'a\ud800' }, 'dedupeId must be well-formed text'],
+      [{ dedupeId: '\udc00', debounce: '1s' }, 'dedupeId must be well-formed text'],
       [{ dedupeId: 'é'.repeat(129) }, 'flotilla-dedupe-id: invalid value'],
       [{ dedupeId: 'a', dedupeWindow: 0 }, 'flotilla-dedupe-window: invalid value'],
       [{ debounce: '1s' }, 'flotilla-debounce: set flotilla-dedupe-id too'],

@@ -7,7 +7,7 @@ import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
 import { onQueueNode } from '../queue/queue-route.ts';
-import { text } from './arguments.ts';
+import { invalid, text } from './arguments.ts';
 import type { DedupeOptions } from './dedupe-types.ts';
 import { messageId } from './message.ts';
 import type { Sent } from './topic-types.ts';
@@ -16,6 +16,7 @@ import type { Sent } from './topic-types.ts';
 const VERDICT_WAIT_MS = 5000;
 /** An id of this many characters is within the limit, whatever they are. */
 const SHORT_ID = Math.floor(HEADER_LIMITS.keyBytes / 3);
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
 type Verdicts = Decoded<typeof API_TABLE.queueDuplicates.schema.response>;
 
@@ -38,6 +39,8 @@ interface Question {
 export function onlyIdHeaders(options: DedupeOptions): RecordHeader[] | null {
   if (options.dedupeId === undefined) return null;
   const id = text('dedupeId', options.dedupeId);
+  // UTF-8 has one replacement for all lone surrogates, so different ids would become one.
+  if (LONE_SURROGATE.test(id)) throw invalid('dedupeId', 'well-formed text', id);
   for (const name in options) if (name !== 'dedupeId' && name !== 'key') return null;
   return id.length > SHORT_ID ? null : [{ key: HEADERS.dedupeId, value: Buffer.from(id) }];
 }
