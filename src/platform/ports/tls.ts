@@ -35,8 +35,8 @@ export interface TlsPolicy {
 
 export interface Tls {
   network(policy: TlsPolicy): Network;
-  /** When the certificate that is in use expires, in milliseconds since 1970. */
-  expiresAt(policy: TlsPolicy): number;
+  /** When the certificate that is in use expires, in ISO 8601. */
+  expiresAt(policy: TlsPolicy): string;
 }
 
 /** The network for a port; a null policy means plaintext. */

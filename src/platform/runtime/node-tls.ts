@@ -58,9 +58,9 @@ export class NodeTls implements Tls {
     return this.#network.secured(this.security(policy));
   }
 
-  expiresAt({ files }: TlsPolicy): number {
+  expiresAt({ files }: TlsPolicy): string {
     const { current } = present(this.#credentials.get(JSON.stringify(files)), 'loaded TLS files');
-    return Date.parse(new X509Certificate(current.cert).validTo);
+    return new Date(new X509Certificate(current.cert).validTo).toISOString();
   }
 
   security(policy: TlsPolicy): SocketSecurity {

@@ -1,6 +1,7 @@
 /** The health checks. Each responds with 200, or with 503 and the reason. */
 import { countingReplicas, partitionTolerance, whyIrreplaceable } from '../../../../cluster/metadata/index.ts';
 import type { Partition, Topic } from '../../../../cluster/metadata/index.ts';
+import { isoTime } from '../../../../message/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
 import { listenersOf } from '../../api/node-sessions.ts';
 import { routingOf } from '../../api/routing-calls.ts';
@@ -56,8 +57,8 @@ function certificateExpiration(call: ManagementCall): HttpAnswer {
   const deadline = ports.clock.wallNow() + Number(call.param('within')) * days * DAY_MS;
   const expired = [...config.protocols, ...config.listeners, config.admin, config.peer].flatMap(({ tls, port }) => {
     const expiresAt = tls === null ? undefined : ports.tls?.expiresAt(tls);
-    if (expiresAt === undefined || expiresAt > deadline) return [];
-    return [{ node: nodeName(config.node), port, certfile_expires_on: [new Date(expiresAt).toISOString()] }];
+    if (expiresAt === undefined || (isoTime(expiresAt) ?? 0) > deadline) return [];
+    return [{ node: nodeName(config.node), port, certfile_expires_on: [expiresAt] }];
   });
   return expired.length === 0 ? passed() : failed('Certificates expiring', { expired });
 }
