@@ -11,7 +11,8 @@ type File = Static<typeof Definitions>;
 type Item = Readonly<Record<string, unknown>>;
 
 const QUEUE_ARGUMENTS = [...COMPARED_QUEUE_ARGUMENTS, 'x-queue-type', 'x-consumer-timeout'];
-const POLICY_KEYS = [...QUEUE_ARGUMENTS.map((name) => name.slice('x-'.length)), 'alternate-exchange'];
+const STREAM_ARGUMENTS = [...QUEUE_ARGUMENTS, 'x-max-age', 'x-stream-max-segment-size-bytes'];
+const POLICY_KEYS = [...STREAM_ARGUMENTS.map((name) => name.slice('x-'.length)), 'alternate-exchange'];
 const EXCHANGE_ARGUMENTS = ['alternate-exchange', 'x-delayed-type'];
 const HASH_EXCHANGE_ARGUMENTS = [...EXCHANGE_ARGUMENTS, 'hash-header', 'hash-property'];
 const VHOST_METADATA = ['description', 'tags', 'default_queue_type'];
@@ -82,7 +83,12 @@ export function unusedFields(file: File): Step[] {
     ...queues.flatMap((each) =>
       leftOut('queue', nameOf(each, 'name'), [
         ...fields(each, 'queues'),
-        ...unknownKeys(each.arguments, QUEUE_ARGUMENTS),
+        ...unknownKeys(
+          each.arguments,
+          ((each.arguments as Item | undefined)?.['x-queue-type'] ?? each.type) === 'stream'
+            ? STREAM_ARGUMENTS
+            : QUEUE_ARGUMENTS,
+        ),
       ]),
     ),
     ...bindings.flatMap((each) => leftOut('binding', nameOf(each, 'source', 'destination'), fields(each, 'bindings'))),
