@@ -82,7 +82,6 @@ await runSuite({
       outcome: [201, 204, ['plain', 'N/prod', true, false, {}], 204, 404],
       reason: 'RabbitMQ adds x-queue-type to the arguments',
     },
-    'limits/the last limit is deleted': { outcome: [], reason: 'RabbitMQ keeps an empty entry' },
   },
   start: (nodes) => startFlotilla(nodes, 0),
 });

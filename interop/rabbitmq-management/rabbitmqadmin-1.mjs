@@ -4,14 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connectTo, execute, management, pick, runInVhosts, until } from './calls.mjs';
 
+// A version manager's shim would double the time of each command.
+const python = (await execute('python3', ['-c', 'import sys; print(sys.executable)'])).stdout.trim();
+
 /** Arguments are separated by spaces. */
 async function admin(vhost, line) {
   const options = ['-H', management.hostname, '-P', management.port, '-V', vhost, '-f', 'raw_json'];
-  const { code, stdout, stderr } = await execute('python3', [
-    process.env.RABBITMQADMIN,
-    ...options,
-    ...line.split(' '),
-  ]);
+  const { code, stdout, stderr } = await execute(python, [process.env.RABBITMQADMIN, ...options, ...line.split(' ')]);
   if (code !== 0) return [code, stderr.trim()];
   return /^[[{]/.test(stdout) ? JSON.parse(stdout) : stdout.trim();
 }
@@ -106,7 +105,7 @@ await runInVhosts({
       'list consumers consumer_tag prefetch_count ack_required queue',
       ({ queue }) => queue.vhost === vhost,
     );
-    await execute('python3', [
+    await execute(python, [
       process.env.RABBITMQADMIN,
       '-H',
       management.hostname,
