@@ -185,3 +185,16 @@ it('gets back a job whose delivery was lost with the connection, and keeps the j
   await cluster.pass(10_000);
   expect([seen, await run(queue.counts())]).toEqual([['running 1', 'lost 1'], { ...EMPTY, acquired: 2 }]);
 });
+
+it('counts no attempt for a job whose delivery was lost while the worker was idle', async () => {
+  const { cluster, run, sendAll } = await start();
+  const { simulation } = cluster;
+  const app = openClient(simulation.client('app'), () => undefined);
+  const seen = [];
+  (await run(app.queue('q'))).work((job) => void seen.push(`${job.text()} ${job.attempts}`));
+  await cluster.pass(500);
+  simulation.world.network.cut(simulation.machine(1), simulation.world.machine('app'), 'reset', 10, null);
+  await sendAll(['lost']);
+  await cluster.pass(10_000);
+  expect(seen).toEqual(['lost 1']);
+});

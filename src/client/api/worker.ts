@@ -199,12 +199,11 @@ export class QueueWorker extends BackgroundTask {
     this.#settler.session = null;
     this.#failedNode = session.node;
     session.poller.close();
-    if (this.#leases.size === 0) return;
-    // If the node is alive, this stops it from releasing what is still being worked on.
+    // If the node is alive, it returns the jobs of a lost response. Closing stops it from releasing what is still being worked on.
     const closer = this.kafka.fork();
     const closing = settleMessages(closer, session.node, this.#plan.source, [], {
       consumerId: session.id,
-      close: true,
+      close: this.#leases.size > 0,
       received: session.received,
     });
     void Promise.allSettled([closing]).then(() => closer.close());

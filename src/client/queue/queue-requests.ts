@@ -47,7 +47,7 @@ export interface SettleOptions {
   /** Ends that consumer. What it holds stays locked; with `untilDisconnect` only while its connection is open. */
   readonly close?: boolean;
   readonly untilDisconnect?: boolean;
-  /** With `close`: how many messages that consumer has received, so that the node can return the rest. */
+  /** Ends that consumer's deliveries: how many messages it has received, so that the node can return the rest. */
   readonly received?: number;
   /** Set by a worker, whose acks carry results only while the queue keeps them. */
   readonly results?: ResultsListener | null;

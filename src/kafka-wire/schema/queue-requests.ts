@@ -83,7 +83,7 @@ export const queueSettle = {
     untilDisconnect: 'bool 0+ tag 0 = false',
     /** An ack without a report has a result that the worker did not send. */
     withholdsResults: 'bool 0+ tag 1 = false',
-    /** With `close`: how many messages the consumer has received in all, or -1. Those of a response that was lost are returned. */
+    /** How many messages the consumer has received in all, or -1. It gets no more, and those of a lost response are returned. */
     received: 'int64 0+ tag 2 = -1',
     settlements: struct('[]', {
       ...POSITION,

@@ -68,8 +68,8 @@ class QueueConsumers {
     if (tooMany !== null) return { ...statusOf(this.#broker, topic, tooMany), results: [] };
     const source = sourceOf(request);
     const session = this.#sessions.get(sessionKey(request, context));
-    if (request.close && request.received >= 0) session?.returnUnreceived(request.received);
-    if (request.close) session?.drain();
+    if (request.received >= 0) session?.returnUnreceived(request.received);
+    if (request.close || request.received >= 0) session?.drain();
     const consumer = session?.consumer ?? null;
     const queues = this.#broker.queues.as(context.caller, 'QueueSettle');
     const takesReports = reportSupport(this.#broker, request) !== REPORT_SUPPORT.none;
