@@ -217,4 +217,9 @@ it('signed calls have the ACLs and quotas of their access key', () =>
     const startedAt = clock.now();
     for (let count = 0; count < 8; count += 1) expect((await client.send('x'.repeat(1000))).code).toBe('OK');
     expect(clock.now() - startedAt).toBeGreaterThan(4000);
+    // A property counts only its name and value.
+    const userProperties = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`${index}`, 'v']));
+    const resumedAt = clock.now();
+    for (let count = 0; count < 8; count += 1) expect((await client.send('x', {}, { userProperties })).code).toBe('OK');
+    expect(clock.now() - resumedAt).toBeLessThan(5000);
   }));

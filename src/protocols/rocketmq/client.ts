@@ -2,7 +2,7 @@
 import { delayTopicOf } from '../../cluster/controller/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import type { Messages } from '../../queue/message-service/index.ts';
-import { payloadBytes, queueError } from '../../queue/service/index.ts';
+import { contentBytes, queueError } from '../../queue/service/index.ts';
 import type { MessageId, QueueError, Queues, Result } from '../../queue/service/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
 import { Admission } from '../../server/index.ts';
@@ -99,7 +99,7 @@ export class RocketClient {
 
   /** A request's size says little about what it stores, so a publish is admitted for nothing and charged here. */
   chargePublish(record: RocketRecord): void {
-    if (this.node.security.quotas.enabled) this.admission.account.charge('producer_byte_rate', payloadBytes(record));
+    if (this.node.security.quotas.enabled) this.admission.account.charge('producer_byte_rate', contentBytes(record));
   }
 
   /** Charges a record that waits for an internal queue to be created, and so is not in the publish buffer yet. */

@@ -60,9 +60,14 @@ export function orderKeyOf({ key, headers }: Pick<LogRecord, 'key' | 'headers'>)
   return prefix.toString('latin1') + (bytes.length > prefix.length ? crc32c(bytes).toString(16) : '');
 }
 
-/** What a record counts against the size limits of reads and deliveries. */
-export function payloadBytes({ key, value, headers }: Pick<LogRecord, 'key' | 'value' | 'headers'>): number {
+/** What a record counts against a byte quota. */
+export function contentBytes({ key, value, headers }: Pick<LogRecord, 'key' | 'value' | 'headers'>): number {
   let bytes = (key?.length ?? 0) + (value?.length ?? 0);
-  for (const header of headers) bytes += HEADER_BYTES + header.key.length + (header.value?.length ?? 0);
+  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
   return bytes;
+}
+
+/** What a record counts against the size limits of reads and deliveries. */
+export function payloadBytes(record: Pick<LogRecord, 'key' | 'value' | 'headers'>): number {
+  return contentBytes(record) + HEADER_BYTES * record.headers.length;
 }

@@ -5,7 +5,7 @@
  * instead, and keeps its messages while it is connected, for up to three hours.
  */
 import { Inbox } from '../../../queue/inbox/index.ts';
-import { payloadBytes } from '../../../queue/service/index.ts';
+import { contentBytes } from '../../../queue/service/index.ts';
 import type { Delivery, Receipt, Result, Settlement } from '../../../queue/service/index.ts';
 import type { ConsumerInfo } from '../../../server/index.ts';
 import { reportIgnored } from '../ignored.ts';
@@ -211,7 +211,7 @@ export class Consuming {
     });
     call.send(v2.ReceiveMessageResponse, { message });
     connection.countDelivered();
-    admission.chargeDelivery(payloadBytes(delivery));
+    admission.chargeDelivery(contentBytes(delivery));
   }
 
   /** Null if no inbox of this connection holds the message. */
