@@ -1,13 +1,17 @@
 /**
  * What feature level 3 adds: registered subscriptions, uncounted deliveries, counted body bytes, message groups, parked messages,
- * an unverified batch, jobs and a sealed queue. Committed fixtures hold this sample, so its values must not change.
+ * an unverified batch, jobs, RabbitMQ's users, parameters, streams and hash exchanges, and a sealed queue.
+ * Committed fixtures hold this sample, so its values must not change.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../deadline.ts';
+import { accounts } from './account-sample.ts';
 import { verifyJobSample, writeJobSample } from './job-sample.ts';
 import { NODES, TIMEOUT_MS } from './mixed-cluster.ts';
+import { parameters } from './parameter-sample.ts';
 import { lengthOf, nextIn, openChannel, withClient } from './queue-sample.ts';
+import { stream } from './stream-sample.ts';
 
 const QUORUM = { 'x-queue-type': 'quorum' };
 const REJECTING = { 'x-overflow': 'reject-publish' };
@@ -114,13 +118,64 @@ const unverified = {
   },
 };
 
+/** Each key must reach the queue that holds its earlier message. The overflowing queue is full. */
+const HASHED = ['x-consistent-hash', 'x-modulus-hash'];
+const KEYS = [...'abcdefgh'];
+const hashing = {
+  async write(cluster) {
+    const { channel } = await openChannel(cluster);
+    for (const type of HASHED) {
+      await channel.assertExchange(type, type);
+      for (const weight of ['1', '2']) {
+        await channel.assertQueue(`${type}-${weight}`);
+        await channel.bindQueue(`${type}-${weight}`, type, weight);
+      }
+      for (const key of KEYS) channel.publish(type, key, Buffer.from(key));
+    }
+    await channel.waitForConfirms();
+    await channel.assertQueue('overflowed');
+    const toDead = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'overflowed' };
+    const limit = { 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx' };
+    await channel.assertQueue('overflowing', { arguments: { ...toDead, ...limit } });
+    assert.ok(await publish(channel, 'overflowing', 'kept'));
+  },
+  async verify(cluster) {
+    const { connection, channel } = await openChannel(cluster);
+    for (const type of HASHED) {
+      for (const key of KEYS) channel.publish(type, key, Buffer.from(key));
+      await channel.waitForConfirms();
+      const halves = [];
+      for (const queue of [`${type}-1`, `${type}-2`]) {
+        let keys = '';
+        for (let next; (next = await channel.get(queue, { noAck: true }));) keys += next.content;
+        halves.push(keys.slice(0, keys.length / 2));
+        assert.equal(keys, halves.at(-1).repeat(2));
+      }
+      assert.deepEqual([...halves.join('')].sort(), KEYS);
+    }
+    assert.equal(await publish(channel, 'overflowing', 'refused'), false);
+    assert.equal(String((await nextIn(channel, 'overflowed')).content), 'refused');
+    await connection.close();
+  },
+};
+
+const rocketGroup = {
+  write: (cluster, cli) => cli('config set group listed rocketmq.group=true'),
+  verify: async (cluster, cli) => assert.match(await cli('config show group listed'), /rocketmq\.group +true/),
+};
+
 const PARTS = [
+  accounts,
+  hashing,
   subscriptions,
   deliveries,
   bodyBytes,
   parked,
   groups,
   unverified,
+  rocketGroup,
+  stream,
+  parameters,
   { write: writeJobSample, verify: verifyJobSample },
 ];
 
