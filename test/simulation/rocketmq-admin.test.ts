@@ -110,6 +110,30 @@ it('a reset outlasts stale commits and its coordinator, and moves a running cons
     expect([await admin.committed(), (await consumer.pull(3)).code]).toEqual([2, 19]);
   }));
 
+it('a lite pull consumer, which goes on committing its old offset, does not undo a reset', () =>
+  story({}, async ({ remoting }) => {
+    const [admin, consumer] = [await remoting(), await remoting()];
+    await admin.send('a', 'b', 'c');
+    await consumer.commit(1);
+    await admin.reset({ timestamp: -1 });
+    await consumer.commit(1);
+    expect(await consumer.pull(1)).toMatchObject({ code: 21, next: 3 });
+    expect((await consumer.pull(3)).code).toBe(19);
+    await consumer.commit(1);
+    expect(await admin.committed()).toBe(3);
+    // The application seeks.
+    expect((await consumer.pull(1, { maxMsgNums: 1 })).bodies).toEqual(['b']);
+    await consumer.commit(2);
+    expect(await admin.committed()).toBe(2);
+
+    await admin.reset();
+    await consumer.commit(2);
+    expect(await consumer.pull(2)).toMatchObject({ code: 21, next: 0 });
+    await consumer.pull(0, { maxMsgNums: 1 });
+    await consumer.commit(2);
+    expect(await admin.committed()).toBe(0);
+  }));
+
 it('a consumer that starts after a reset is not moved again, and a reset checks its target', () =>
   story({}, async ({ remoting }) => {
     const [admin, consumer] = [await remoting(), await remoting()];

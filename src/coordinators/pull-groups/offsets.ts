@@ -144,7 +144,7 @@ export class GroupOffsets {
       isQueued: false,
     };
     this.#pending.set(group, pending);
-    const reset = cursor?.followed;
+    const reset = cursor?.followedBy(offset.offset);
     const commit = reset === undefined ? offset : { ...offset, reset };
     pending.offsets.set(`${topic}/${partition}`, { commit, topicId, cursor });
     pending.timer ??= this.#node.options.ports.clock.setTimer(COLLECT_MS, () => void this.flush(group));

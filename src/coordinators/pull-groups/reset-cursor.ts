@@ -2,7 +2,8 @@
  * How far one consumer of one partition has followed a reset of its group's offset.
  *
  * A reset is a committed offset with a mark. While the mark is there, the coordinator accepts only commits that name the reset, and
- * responds to the others with it. A consumer's commits name it once the consumer has pulled from the new offset.
+ * responds to the others with it. A consumer's commits name it once it has pulled from the new offset,
+ * if they lie within what it has pulled since.
  *
  * ```
  *  reads the offset ─▶ offered ── pulls there ─────────────────────────────▶ resumed
@@ -25,6 +26,9 @@ export class ResetCursor {
   #reset: Reset | null = null;
   #stage: 'offered' | 'due' | 'told' | 'resumed' = 'resumed';
   #tells = 0;
+  /** The offsets that its pulls have covered since it resumed. */
+  #lowest = 0;
+  #highest = 0;
 
   /** @param onDue ends the consumer's waiting pull */
   constructor(onDue: () => void) {
@@ -41,9 +45,9 @@ export class ResetCursor {
     return this.#stage !== 'resumed';
   }
 
-  /** The id that its commits carry. */
-  get followed(): string | undefined {
-    return this.isBehind ? undefined : this.#reset?.id;
+  /** The id that a commit of this offset carries. A lite pull consumer repeats its old offset until the next poll. */
+  followedBy(offset: number): string | undefined {
+    return this.isBehind || offset < this.#lowest || offset > this.#highest ? undefined : this.#reset?.id;
   }
 
   /** It has read the committed offset, which is this reset or none. */
@@ -58,8 +62,16 @@ export class ResetCursor {
   }
 
   onPull(offset: number): void {
+    if (this.isBehind) this.#lowest = this.#highest = offset;
+    this.cover(offset);
     if (this.#stage === 'offered' || this.#stage === 'told')
       this.#stage = offset === this.#reset?.offset || this.#tells >= TELLS_MAX ? 'resumed' : 'due';
+  }
+
+  /** A pull began or ended at this offset. */
+  cover(offset: number): void {
+    this.#lowest = Math.min(this.#lowest, offset);
+    this.#highest = Math.max(this.#highest, offset);
   }
 
   /** The offset that a pull must be sent to now, or null. */

@@ -129,6 +129,7 @@ export const pull: Handler = async (broker, client, request) => {
     return { ...moved, remark: 'OFFSET_RESET' };
   }
   position.next = pulled.value.next;
+  cursor.cover(position.next);
   client.connection.countDelivered(pulled.value.count);
   broker.status.pulled.add(broker.clock.wallNow(), pulled.value.count);
   return pullResponse(pulled.value);
