@@ -134,6 +134,15 @@ it('a lite pull consumer, which goes on committing its old offset, does not undo
     expect(await admin.committed()).toBe(0);
   }));
 
+it('the trace topic, which has a route before the first trace, is empty until then', () =>
+  story({}, async ({ wait, remoting }) => {
+    const reader = await remoting();
+    expect((await reader.call('maxOffset', { topic: TRACE, queueId: 0 })).fields).toMatchObject({ offset: '0' });
+    const query = { topic: TRACE, key: 'k', maxNum: 1, beginTimestamp: 0, endTimestamp: 1 };
+    expect((await reader.call('queryMessage', query)).code).toBe(22);
+    expect((await wait(reader.client.pull(TRACE, 0))).code).toBe(19);
+  }));
+
 it('a consumer that starts after a reset is not moved again, and a reset checks its target', () =>
   story({}, async ({ remoting }) => {
     const [admin, consumer] = [await remoting(), await remoting()];

@@ -5,7 +5,7 @@ import type { Pulled } from '../../../../queue/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { PartitionRef, QueueError, Result } from '../../../../queue/service/index.ts';
 import type { Operation } from '../../../../security/index.ts';
-import { isRetryTopic, topicOf } from '../../names.ts';
+import { isCreatedOnUse, topicOf } from '../../names.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
 import { REQUEST, RESPONSE, SUCCESS } from '../codes.ts';
@@ -38,11 +38,11 @@ interface MessageQueue extends PartitionRef {
   readonly topic: Topic;
 }
 
-/** Null for a retry topic that no failure has created yet. Reports the request's fault, so read the other fields first. */
+/** Null for a retry or trace topic that no message has created yet. Reports the request's fault, so read the other fields first. */
 function queueOf(client: Client, request: Request, operation: Operation): Result<MessageQueue | null> {
   const [name, partition] = [request.text('topic'), request.integer('queueId')];
   const topic = request.fault ?? client.topics.find(name, operation);
-  if (topic.kind === 'error') return topic.code === 'not-found' && isRetryTopic(name) ? ok(null) : topic;
+  if (topic.kind === 'error') return topic.code === 'not-found' && isCreatedOnUse(name) ? ok(null) : topic;
   const { id, partitions } = topic.value;
   return partitions[partition] === undefined
     ? queueError('invalid', `queueId is ${partition}, but the topic has ${partitions.length} queues`)

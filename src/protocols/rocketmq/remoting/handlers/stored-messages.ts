@@ -7,7 +7,7 @@ import { ok, payloadBytes, queueError } from '../../../../queue/service/index.ts
 import type { Result, StoredMessage } from '../../../../queue/service/index.ts';
 import { fromRecord, PROPERTY, toRecord } from '../../message.ts';
 import type { RocketMessage, RocketRecord } from '../../message.ts';
-import { deadLetterTopicOf, groupOfTopic, nameOf, retryTopicOf, topicOf } from '../../names.ts';
+import { deadLetterTopicOf, groupOfTopic, isCreatedOnUse, nameOf, retryTopicOf, topicOf } from '../../names.ts';
 import { delayOfLevel } from '../../delay.ts';
 import type { Broker } from '../broker.ts';
 import type { Client, Handler } from '../client.ts';
@@ -103,16 +103,17 @@ export const queryMessage: Handler = async (broker, client, request) => {
   const max = Math.max(1, Math.min(request.integer('maxNum'), FOUND_MAX));
   const isId = request.text('_UNIQUE_KEY_QUERY', '') === 'true' || request.text('indexType', '') === 'U';
   const topic = request.fault ?? client.topics.find(name, 'read');
-  if (topic.kind === 'error') return topic;
-  const searchedBytesMax = SEARCHED_BYTES_MAX / topic.value.partitions.length;
-  const search = { key, isId, begin, end, max, searchedBytesMax, foundBytesMax: FOUND_BYTES_MAX };
-  const found = await broker.turns.run(client, FOUND_BYTES_MAX, () => findByKey(broker, client, topic.value, search));
-  if (found.kind === 'error') return found;
   const fields = {
     indexLastUpdateTimestamp: String(Math.floor(broker.clock.wallNow())),
     indexLastUpdatePhyoffset: '0',
   };
-  if (found.value.length === 0) return { code: RESPONSE.queryNotFound, remark: 'no message has this key', fields };
+  const nothing = { code: RESPONSE.queryNotFound, remark: 'no message has this key', fields };
+  if (topic.kind === 'error') return topic.code === 'not-found' && isCreatedOnUse(name) ? nothing : topic;
+  const searchedBytesMax = SEARCHED_BYTES_MAX / topic.value.partitions.length;
+  const search = { key, isId, begin, end, max, searchedBytesMax, foundBytesMax: FOUND_BYTES_MAX };
+  const found = await broker.turns.run(client, FOUND_BYTES_MAX, () => findByKey(broker, client, topic.value, search));
+  if (found.kind === 'error') return found;
+  if (found.value.length === 0) return nothing;
   return { ...SUCCESS, fields, body: encode(broker, name, topic.value, keepNewest(found.value, max).reverse()) };
 };
 
