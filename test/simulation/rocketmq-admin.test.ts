@@ -228,6 +228,8 @@ const GUARDED = [
   ['trafficStatistics', { statsName: 'GROUP_GET_NUMS', statsKey: 't@g' }, ['describe topic t', 'describe group g']],
   ['groupProgress', {}, ['describe topic t', 'describe group g']],
   ['groupConnections', {}, ['describe group g']],
+  // `mqadmin` finds the broker of a group by this route.
+  ['route', { topic: '%RETRY%g' }, ['describe group g']],
   ['groupConfig', {}, ['describe-configs group g']],
   ['resetOffsets', {}, ['read topic t', 'read group g']],
   ['deleteGroup', { cleanOffset: true }, ['delete group g', 'alter-configs group g']],
@@ -266,10 +268,13 @@ it('every request needs its permissions, and lists hide what the user may not de
     await ann.commit(0);
 
     expect(await eve.json('topicList')).toEqual({ topicList: [] });
-    await grant('eve', 'describe topic t');
+    await grant('eve', 'describe topic *');
+    expect((await eve.json('topicList')).topicList).not.toContain('%RETRY%g');
     expect(await eve.json('groupsOfTopic', { topic: 't' })).toEqual({ groupList: [] });
     await revoke();
     await grant('eve', 'describe group g');
+    expect(await eve.json('topicList')).toEqual({ topicList: ['%RETRY%g'] });
+    expect((await wait(eve.client.send('%RETRY%g', 'x'))).code).toBe(16);
     expect((await eve.json('listGroups')).subscriptionGroupTable).toEqual({});
     expect((await eve.json('groupProgress', { consumerGroup: 'g' })).offsetTable).toEqual({});
     expect((await eve.json('groupConnections', { consumerGroup: 'g' })).subscriptionTable).toEqual({});

@@ -3,6 +3,7 @@
  * lets groups lease their messages as well as pull them.
  *
  * A group's retry and dead-letter topics belong to the group: READ on the group allows reading, writing and creating them.
+ * DESCRIBE on the group allows describing its retry topic, whose route leads admin tools to the group.
  * WRITE on the trace topic allows creating it.
  */
 import { delayTopicOf } from '../../cluster/controller/index.ts';
@@ -18,6 +19,7 @@ import {
   groupOfTopic,
   invalidGroup,
   invalidTopic,
+  isRetryTopic,
   nameOf,
   REPLY_TOPIC,
   topicOf,
@@ -82,7 +84,8 @@ export class Topics {
   /** Audits nothing, and the topic need not exist. */
   allows(operation: 'read' | 'write' | 'describe', name: string): boolean {
     return (
-      invalidTopic(name) === null && (this.#isOwnGroups(name) || this.access.allows(operation, 'topic', topicOf(name)))
+      invalidTopic(name) === null &&
+      (this.#isAllowedByGroup(operation, name) || this.access.allows(operation, 'topic', topicOf(name)))
     );
   }
 
@@ -174,6 +177,12 @@ export class Topics {
     return group !== null && this.access.allows('read', 'group', group);
   }
 
+  #isAllowedByGroup(operation: Operation, name: string): boolean {
+    const isUse = operation === 'read' || operation === 'write' || operation === 'describe';
+    if (isUse && this.#isOwnGroups(name)) return true;
+    return operation === 'describe' && isRetryTopic(name) && this.allowsGroup('describe', groupOfTopic(name) ?? '');
+  }
+
   /** A cluster whose ACLs name nobody else has no limit. */
   #hasRoomForGroupTopic(): boolean {
     const { topicsByName, security } = this.#node.image();
@@ -185,8 +194,7 @@ export class Topics {
   /** Like `find`, without the existence. */
   denied(name: string, operation: Operation): QueueError | null {
     if (!this.#node.security.authorizer.enabled) return null;
-    const isUse = operation === 'read' || operation === 'write' || operation === 'describe';
-    if ((isUse && this.#isOwnGroups(name)) || !this.access.denies(operation, 'topic', topicOf(name))) return null;
+    if (this.#isAllowedByGroup(operation, name) || !this.access.denies(operation, 'topic', topicOf(name))) return null;
     return queueError('denied', `not authorized to ${operation} topic ${name}`);
   }
 

@@ -70,6 +70,7 @@ export const topicList: Handler = async (broker, client) => {
   if (groups.kind === 'error')
     broker.log.log('warn', 'RocketMQ topic list may lack retry topics', { reason: groups.message });
   const retryTopics = (groups.kind === 'ok' ? groups.value : [])
+    .filter((group) => client.topics.allowsGroup('describe', group))
     .map(retryTopicOf)
     .filter((name) => client.topics.allows('describe', name));
   return jsonResponse({ topicList: [...new Set([...client.topics.list(), ...retryTopics])].sort() });
