@@ -70,16 +70,20 @@ it('any node reports the offsets, lag, rates and consumers of the whole cluster'
       connectionSet: [{ clientId: 'worker' }],
       subscriptionTable: { t: { subString: '*' } },
     });
-    expect((await producer.json('brokerStatus')).table).toMatchObject({
-      msgPutTotalTodayNow: '5',
-      brokerActive: 'true',
-    });
+    const totals = { msgPutTotalTodayNow: '5', msgGetTotalTodayNow: '4', brokerActive: 'true' };
+    expect((await admin.json('brokerStatus')).table).toMatchObject({ ...totals, flotillaNodesMissing: '' });
 
     consumer.client.end();
     await cluster.run(200);
     expect((await admin.call('groupConnections', { consumerGroup: 'g' })).code).toBe(206);
     expect((await admin.json('groupProgress', { consumerGroup: 'g' })).offsetTable['t/0'].pullOffset).toBe(1);
     expect((await admin.call('topicStatus', { topic: 'other' })).code).toBe(17);
+    cluster.kill(2);
+    expect((await admin.json('brokerStatus')).table).toMatchObject({
+      msgPutTotalTodayNow: '5',
+      flotillaNodes: '1,3',
+      flotillaNodesMissing: '2',
+    });
   }));
 
 it('a reset outlasts stale commits and its coordinator, and moves a running consumer once', () =>
