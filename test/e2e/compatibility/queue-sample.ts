@@ -66,7 +66,7 @@ const shareState = {
   },
   verify: (cluster) =>
     withShareMember(cluster, 'shared', 'sharers', async (member) => {
-      assert.deepEqual(await member.take(1), [{ offset: 1, value: 'released', count: 2 }]);
+      assert.deepEqual(await member.take(1), [{ offset: 1, headers: [], value: 'released', count: 2 }]);
       assert.deepEqual(await member.fetch(), []);
     }),
 };
