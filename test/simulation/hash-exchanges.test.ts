@@ -114,6 +114,23 @@ it('full queues that dead-letter to each other do so once for each publish', () 
     expect(await client.count('dead')).toBe(5);
   }));
 
+it('exclusive queues that multiply their dead letters drop those that outgrow the memory for them', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, connect, ok, rig }) => {
+    const client = connect();
+    const given = { 'x-max-length': 0, 'x-dead-letter-exchange': 'amq.fanout' };
+    for (const name of 'abcdef') await client.bind('amq.fanout', await client.queue(name, given, { exclusive: true }));
+    const discarded = async (bytes) => {
+      await ok(client.publish('', 'a', Buffer.alloc(bytes)));
+      await cluster.run(100);
+      return Object.fromEntries(rig.node(1).routing.usage.discarded);
+    };
+    // One for each path through the queues, as in RabbitMQ.
+    expect(await discarded(1)).toEqual({ maxlen: 326 });
+    const { maxlen, undeliverable } = await discarded(4 << 20);
+    expect([maxlen < 2 * 326, undeliverable > 0]).toEqual([true, true]);
+    expect(await discarded(1)).toEqual({ maxlen: maxlen + 326, undeliverable });
+  }));
+
 it('needs feature level 3', () =>
   routingStory({ nodes: 1, settings: ['feature.level.initial=2'] }, async ({ connect, refused, routing }) => {
     const { session } = connect();

@@ -16,7 +16,6 @@ import { exchangeRouter } from './exchange-router.ts';
 import type { CallerParts, NodeParts } from './parts.ts';
 import { QueueKeepers } from './queue-keepers.ts';
 import { readStatistics, serveStatistics } from './queue-statistics.ts';
-import { routeDeadLetter } from './rerouting.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import { RoutedPublisher } from './routed-publisher.ts';
@@ -24,6 +23,7 @@ import { Routes } from './routes.ts';
 import { StreamQueues } from './stream-queues.ts';
 import { TableLease } from './table-lease.ts';
 import { TableWriter } from './table-writer.ts';
+import { TemporaryDeadLetters } from './temporary-dead-letters.ts';
 import { TemporaryQueues } from './temporary-queues.ts';
 
 export class NodeRouting implements RoutingService {
@@ -40,12 +40,14 @@ export class NodeRouting implements RoutingService {
     const routes = new Routes(context);
     const lease = new TableLease(context);
     const writer = new TableWriter(context, lease);
-    const temporaries = new TemporaryQueues(context, writer, (dying, message) => {
-      const rerouted = routeDeadLetter(routes, dying, message.headers);
-      // Deferred, because the queue may be its own target.
-      if (rerouted !== null) context.ports.clock.defer(() => publisher.sendUnconfirmed(rerouted, message));
+    const temporaries = new TemporaryQueues(context, writer, (dying, message) => deadLetters.add(dying, message));
+    const publisher = new RoutedPublisher(context, lease, temporaries, routes);
+    const deadLetters: TemporaryDeadLetters = new TemporaryDeadLetters({
+      clock: context.ports.clock,
+      routes,
+      publisher,
+      totals: temporaries.totals,
     });
-    const publisher: RoutedPublisher = new RoutedPublisher(context, lease, temporaries, routes);
     this.#parts = {
       context,
       routes,
