@@ -6,6 +6,8 @@ import { bodies, frameOf, send, start, subscribe } from './stomp-rig.ts';
 const KEPT = { durable: true, 'auto-delete': false, exclusive: false };
 const nodeOf = (cluster) => cluster.node(1).node;
 const queuesOf = (cluster) => [...nodeOf(cluster).image().routing.queues.values()].map(({ name }) => name);
+const sessionOf = (cluster) =>
+  nodeOf(cluster).routing.as({ principal: ANONYMOUS, host: '127.0.0.1' }, 'test').connect('/').value.session();
 const ignored = (cluster) =>
   nodeOf(cluster)
     .ignoredOptions.list()
@@ -13,10 +15,7 @@ const ignored = (cluster) =>
 
 it('a subscription to an exchange has a queue of its own, which ends with it', async () => {
   const { cluster, connect } = await start(1);
-  const session = nodeOf(cluster)
-    .routing.as({ principal: ANONYMOUS, host: '127.0.0.1' }, 'test')
-    .connect('/')
-    .value.session();
+  const session = sessionOf(cluster);
   await cluster.wait(
     session.declareExchange({ name: 'a/b', type: 'x-delayed-message', arguments: { 'x-delayed-type': 'direct' } }),
   );
@@ -86,4 +85,21 @@ it('/amq/queue/ creates nothing, and bad destinations and headers are refused by
       { command: 'ERROR', body: expect.stringContaining(reason) },
     ]);
   expect(queuesOf(cluster)).toEqual(['q']);
+});
+
+it('hash-header finds the JMSXGroupID of a SEND, and a subscription that cannot be bound leaves no queue', async () => {
+  const { cluster, connect } = await start(1);
+  const session = sessionOf(cluster);
+  const given = { 'hash-header': 'JMSXGroupID' };
+  await cluster.wait(session.declareExchange({ name: 'x', type: 'x-consistent-hash', arguments: given }));
+  const client = await connect();
+  await client.send([...'ab'].map((id) => subscribe('/exchange/x/1', { id, 'x-queue-name': id })));
+  const frames = await client.send([...'abcdefghijkl'].map((JMSXGroupID) => send('/exchange/x', '', { JMSXGroupID })));
+  expect(new Set(frames.map(({ subscription }) => subscription)).size).toBe(2);
+  await cluster.wait(session.declareQueue({ name: 'old' }));
+  for (const headers of [{ exclusive: false }, KEPT, { ...KEPT, 'x-queue-name': 'old' }])
+    expect(await (await connect()).send([subscribe('/exchange/x/key', headers)])).toMatchObject([
+      { command: 'ERROR', body: expect.stringContaining('is a weight') },
+    ]);
+  expect(new Set(queuesOf(cluster))).toEqual(new Set(['a', 'b', 'old']));
 });

@@ -103,12 +103,14 @@ async function exchangeQueue(
 ): Promise<Found> {
   const { destination, selector, isExclusive } = request;
   const source = exchangeOf(destination);
-  // A replicated queue would be left behind if the binding failed.
+  // A replicated queue outlives the connection, so a subscription that fails should not create one.
   const exists = queue.exclusive ? null : context.session.checkExchange(source);
   if (exists?.kind === 'error') return exists;
+  const name = queue.name === '' && queue.durable ? subscriptionQueueName(context, request) : queue.name;
+  const isNew = name === '' || !context.node.image().topicsByName.has(topicOf(context, name));
   const created = await context.session.declareQueue({
     ...queue,
-    name: queue.name === '' && queue.durable ? subscriptionQueueName(context, request) : queue.name,
+    name,
     arguments: {
       ...(queue.exclusive && BACKLOG_LIMITS),
       ...(isExclusive && { 'x-single-active-consumer': true }),
@@ -116,7 +118,12 @@ async function exchangeQueue(
     },
   });
   if (created.kind === 'error') return created;
-  return bound(context, { ...topicBinding(created.value.name, '', selector), source, routingKey: destination.name });
+  const binding = { ...topicBinding(created.value.name, '', selector), source, routingKey: destination.name };
+  const found = await bound(context, binding);
+  // Others may know a queue that the client has named. The client hears of the binding's error, whatever the deletion says.
+  if (found.kind === 'error' && isNew && !queue.exclusive && queue.name === '')
+    await context.session.deleteQueue(created.value.name, { ifUnused: true, ifEmpty: true });
+  return found;
 }
 
 /** As in JMS, subscribing with another topic or selector discards the old subscription. */

@@ -1,4 +1,5 @@
 /** What the arguments and binding keys of `x-consistent-hash` and `x-modulus-hash` exchanges mean, and which are valid. */
+import { HEADERS } from '../../../message/index.ts';
 import type { Arguments, ArgumentValue, Exchange } from './types.ts';
 
 export const HASH_ARGUMENTS: readonly string[] = ['hash-header', 'hash-property'];
@@ -23,6 +24,8 @@ export function hashedHeaders({
   'hash-header': header,
   'hash-property': property,
 }: Arguments): readonly string[] | null {
+  // STOMP stores this one as the order key.
+  if (header === 'JMSXGroupID') return [header, HEADERS.orderKey];
   // AMQP escapes a header whose name is that of a property.
   return typeof header === 'string' ? [`amqp-header:${header}`, header] : (PROPERTY_HEADERS.get(property) ?? null);
 }
