@@ -134,9 +134,12 @@ class Session {
     const chosen = this.#held[index];
     if (chosen === undefined) return;
     const action = source.drawAction(user);
-    const covered = action === 'ack' && this.#isCumulative ? this.#held.slice(0, index + 1) : [chosen];
+    const isRabbitMq = /^\/(exchange|amq\/queue)\//.test(source.topic);
+    const covered = (action === 'ack' || isRabbitMq) && this.#isCumulative ? this.#held.slice(0, index + 1) : [chosen];
     const command = action === 'ack' ? 'ACK' : 'NACK';
-    const headers = { id: chosen.id, ...(action === 'requeue' && { requeue: true }) };
+    // Each convention's default needs no header.
+    const needsHeader = action === (isRabbitMq ? 'reject' : 'requeue');
+    const headers = { id: chosen.id, ...(needsHeader && { requeue: action === 'requeue' }) };
     const isTransactional = this.#usesTransactions && source.misbehaves(user, 2);
     if (isTransactional) {
       client.send('BEGIN', IN_TRANSACTION);

@@ -64,12 +64,14 @@ export const stompQueue: Scenario = {
     const first = { to: [queue], ...(isLarge && { bytes: LARGE_BYTES }) };
     await holdAll(context, { topic: name, everyMs: 0, next: () => first }, queue, 1, 'NACK');
     const next = (user: User) => ({ to: [queue], tag: user.pick('a', 'b') });
-    context.task('producer', (user) =>
-      produceOverStomp(context, user, { topic: name, everyMs: 240, delays: true, next }),
-    );
+    const destination = (): string => (random.below(2) === 0 ? name : `/amq/queue/${name}`);
+    const plan = { topic: destination(), everyMs: 240, delays: true, next };
+    context.task('producer', (user) => produceOverStomp(context, user, plan));
     const selects = random.below(2) === 0;
-    for (const tag of ['a', 'b'])
-      spawnConsumer(context, tag, { source: new Source(context, queue, { rejects: true, ...(selects && { tag }) }) });
+    for (const tag of ['a', 'b']) {
+      const options = { topic: destination(), rejects: true, ...(selects && { tag }) };
+      spawnConsumer(context, tag, { source: new Source(context, queue, options) });
+    }
     spawnConsumer(context, 'dead-letters', { source: new Source(context, deadLetters) });
   },
 };
@@ -137,7 +139,10 @@ async function comeAndGo(
   }
 }
 
-/** A topic with a virtual topic's queue and two durable subscriptions. One has a selector, and the other comes and goes. */
+/**
+ * A topic with a virtual topic's queue and three durable subscriptions. One has a selector, one comes and goes, and one is to
+ * the topic's exchange.
+ */
 export const stompTopics: Scenario = {
   protocols: ['stomp'],
   worksAtLevel2: true,
@@ -145,18 +150,24 @@ export const stompTopics: Scenario = {
     const { ledger } = context;
     const virtual = { source: new Source(context, ledger.queue('Consumer.A.VirtualTopic.news')) };
     const [picky, passing] = [durable(context, 'picky', 'a'), durable(context, 'passing')];
+    const viaExchange = '/exchange/amq.topic/VirtualTopic.news';
+    const relay = {
+      source: new Source(context, ledger.queue('relay'), { topic: viaExchange }),
+      headers: { 'x-queue-name': 'relay', durable: true, exclusive: false, 'auto-delete': false },
+    };
     const setup = context.user('setup');
-    for (const each of [virtual, picky, passing]) await change(context, setup, each, 'SUBSCRIBE');
+    for (const each of [virtual, picky, passing, relay]) await change(context, setup, each, 'SUBSCRIBE');
     const exists = ledger.condition(true);
     const next = (user: User) => {
       const tag = user.pick('a', 'b');
-      const always = [virtual, ...(tag === 'a' ? [picky] : [])].map(({ source }) => source.queue);
+      const always = [virtual, relay, ...(tag === 'a' ? [picky] : [])].map(({ source }) => source.queue);
       return { tag, to: [...always, { queue: passing.source.queue, when: [exists] }] };
     };
-    const plan = { topic: '/topic/VirtualTopic.news', everyMs: 400, next };
+    const plan = { topic: setup.pick('/topic/VirtualTopic.news', viaExchange), everyMs: 400, next };
     context.task('producer', (user) => produceOverStomp(context, user, plan));
     spawnConsumer(context, 'virtual', virtual);
     spawnConsumer(context, 'picky', picky);
+    spawnConsumer(context, 'relay', relay);
     context.spawn('passing', (user) => comeAndGo(context, user, passing, exists));
   },
 };
