@@ -205,6 +205,19 @@ it('counts queues on every node, through a failover, and never reports an unknow
   ]);
 });
 
+it('gives no count from a leader that was replaced while it was paused', async () => {
+  const { cluster, ok, send } = await start(3);
+  await ok('PUT /queues/%2F/q');
+  await cluster.run(500);
+  const old = cluster.leader('q', 0);
+  cluster.machine(old).pause();
+  await cluster.run(8000);
+  const message = { routing_key: 'q', properties: {}, payload: 'm', payload_encoding: 'string' };
+  await ok('POST /exchanges/%2F/amq.default/publish', message, { node: (old % 3) + 1 });
+  cluster.machine(old).resume();
+  expect((await send('GET /queues/%2F/q?columns=messages', undefined, { node: old })).body).toEqual({ messages: 1 });
+});
+
 it('refuses counts below feature level 3, and serves the rest', async () => {
   const { ok, send } = await start(1, 'feature.level.initial=2');
   await ok('PUT /queues/%2F/q');

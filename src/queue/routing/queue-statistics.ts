@@ -41,6 +41,8 @@ export function serveStatistics({ context, keepers, streams, temporaries }: Node
     return (isStreamTopic(context.image().routing, partition.id.topic) ? streams : keepers).statisticsAt(partition);
   };
   context.streams.serve(STATISTICS, async (targets) => {
+    // A node that was paused or is cut off may not know yet that others lead its partitions.
+    if (context.ports.clock.now() >= context.heardAt() + context.sessionMs) return ok(targets.map(() => null));
     const all = await Promise.all(await mapInTurns(context.ports.clock, targets, read));
     return ok(all.map((each) => each && FIELDS.map((field) => each[field])));
   });
