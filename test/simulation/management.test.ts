@@ -64,6 +64,13 @@ describe('one node', () => {
     });
   });
 
+  it('refuses a deeply nested body, but not brackets in a string', async () => {
+    const deep = Buffer.from(`{"tags":${'['.repeat(20_000)}${']'.repeat(20_000)}}`);
+    for (const line of ['PUT /vhosts/deep', 'POST /definitions'])
+      expect((await api.send(line, deep)).body.reason, line).toContain('levels of nesting');
+    expect(await api.publish('nowhere', `\\"${'['.repeat(100)}`)).toEqual({ routed: false });
+  });
+
   it('finds a binding by the location that its creation returned', async () => {
     await api.ok('PUT /queues/%2F/bound');
     const path = '/bindings/%2F/e/amq.headers/q/bound';

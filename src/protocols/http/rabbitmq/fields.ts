@@ -6,8 +6,23 @@ import { argumentsOf } from '../api/routing-calls.ts';
 import { badRequest } from './errors.ts';
 import type { JsonObject } from './route.ts';
 
+const DEPTH_MAX = 64;
+
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Comes before parsing: a million levels would hold up the node, and then overflow the stack of whatever reads the value. */
+export function refuseDeepNesting(json: Buffer): void {
+  let [depth, isInString] = [0, false];
+  for (let at = 0; at < json.length; at += 1) {
+    const character = String.fromCharCode(json[at] as number);
+    if (character === '"') isInString = !isInString;
+    else if (isInString) at += Number(character === '\\');
+    else if (character === '[' || character === '{') depth += 1;
+    else if (character === ']' || character === '}') depth -= 1;
+    if (depth > DEPTH_MAX) throw badRequest(`the body has more than ${DEPTH_MAX} levels of nesting`);
+  }
 }
 
 /** An empty body counts as `{}`. The content type is not checked, because tools send none or a wrong one. */

@@ -15,7 +15,7 @@ import type { TrackedAnswerer, TrackedRequest } from '../http-connection.ts';
 import type { RouteCall, RouteInput } from '../route.ts';
 import { foreignSite } from '../site-check.ts';
 import { badRequest, ManagementError, managementErrorOf, notFound, unavailable } from './errors.ts';
-import { parseObject } from './fields.ts';
+import { parseObject, refuseDeepNesting } from './fields.ts';
 import { logIn } from './login.ts';
 import { reply } from './replies.ts';
 import type { ManagementRoute, ManagementServices } from './route.ts';
@@ -71,6 +71,7 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
 async function serve(route: ManagementRoute, services: ManagementServices, call: RouteCall): Promise<HttpAnswer> {
   await untilAdmitted({ node: services.node, caller: call.caller }, [['request_rate', 1]]);
   const bytes = route.method === 'PUT' || route.method === 'POST' ? await readBytes(call.request) : Buffer.alloc(0);
+  refuseDeepNesting(bytes);
   const body = route.rawBody === true ? {} : parseObject(bytes);
   let client: KafkaClient | undefined;
   const kafka = (): KafkaClient => (client ??= services.clients.open(call.caller, WRITE_TIMEOUT_MS));
