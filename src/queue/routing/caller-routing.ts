@@ -1,4 +1,5 @@
 /** Routing for one caller: connections, listings, virtual hosts and policies. */
+import type { Clock } from '../../../storage/index.ts';
 import { isReachable, notFound } from '../../cluster/controller/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
@@ -41,6 +42,47 @@ const FOREIGN_QUEUE = { node: null, durable: true, exclusive: false, autoDelete:
 function* queueTopics({ topicsByName, routing }: MetadataImage): Iterable<string> {
   yield* topicsByName.keys();
   for (const topic of routing.queues.keys()) if (!topicsByName.has(topic)) yield topic;
+}
+
+function queueOfTopic(image: MetadataImage, topic: string): api.RoutedQueueInfo | undefined {
+  const queue = image.routing.queues.get(topic);
+  if (queue === undefined) {
+    const found = image.topicsByName.get(topic);
+    const name = found !== undefined && queueMode(found) === 'queue' ? queueNameOfTopic(topic) : null;
+    return name === null ? undefined : { vhost: DEFAULT_VHOST, name, topic, ...FOREIGN_QUEUE };
+  }
+  const { vhost, name, durable, autoDelete, home } = queue;
+  if (home !== null && !isReachable(image, home)) return undefined;
+  return {
+    vhost,
+    name,
+    durable,
+    autoDelete,
+    arguments: queue.arguments,
+    topic: home === null ? topic : null,
+    node: home?.node ?? null,
+    exclusive: home !== null,
+    policy: policyOfQueue(image.routing, queue)?.name ?? null,
+  };
+}
+
+interface Listed {
+  /** The resource of its ACLs. */
+  readonly topic: string;
+  readonly queue: api.RoutedQueueInfo;
+}
+
+/** Monitoring tools ask for the list far more often than the metadata changes. */
+const LISTINGS = new WeakMap<MetadataImage, Promise<readonly Listed[]>>();
+
+/** All queues, by virtual host and name. */
+async function listing(image: MetadataImage, clock: Clock): Promise<readonly Listed[]> {
+  const byKey = new Map<string, Listed>();
+  await mapInTurns(clock, queueTopics(image), (topic) => {
+    const queue = queueOfTopic(image, topic);
+    if (queue !== undefined) byKey.set(`${queue.vhost}\0${queue.name}`, { topic, queue });
+  });
+  return mapInTurns(clock, [...byKey.keys()].sort(), (key) => byKey.get(key) as Listed);
 }
 
 function describe({ component, owner, name }: ParameterId): string {
@@ -88,12 +130,13 @@ export class CallerRouting implements api.Routing {
 
   async listQueues(vhost?: string): Promise<readonly api.RoutedQueueInfo[]> {
     const [image, { clock }] = [this.#parts.context.image(), this.#parts.context.ports];
-    const byKey = new Map<string, api.RoutedQueueInfo>();
-    await mapInTurns(clock, queueTopics(image), (topic) => {
-      const queue = this.#queueOfTopic(image, topic, vhost);
-      if (queue !== undefined) byKey.set(`${queue.vhost}\0${queue.name}`, queue);
+    const all = LISTINGS.get(image) ?? listing(image, clock);
+    LISTINGS.set(image, all);
+    const shown: api.RoutedQueueInfo[] = [];
+    await mapInTurns(clock, await all, ({ topic, queue }) => {
+      if (queue.vhost === (vhost ?? queue.vhost) && this.#shows(topic)) shown.push(queue);
     });
-    return mapInTurns(clock, [...byKey.keys()].sort(), (key) => byKey.get(key) as api.RoutedQueueInfo);
+    return shown;
   }
 
   queue(vhost: string, name: string): api.RoutedQueueInfo | undefined {
@@ -180,27 +223,8 @@ export class CallerRouting implements api.Routing {
   }
 
   #queueOfTopic(image: MetadataImage, topic: string, only: string | undefined): api.RoutedQueueInfo | undefined {
-    const queue = image.routing.queues.get(topic);
-    const vhost = queue?.vhost ?? DEFAULT_VHOST;
-    if (vhost !== (only ?? vhost) || !this.#shows(topic)) return undefined;
-    if (queue === undefined) {
-      const found = image.topicsByName.get(topic);
-      const name = found !== undefined && queueMode(found) === 'queue' ? queueNameOfTopic(topic) : null;
-      return name === null ? undefined : { vhost, name, topic, ...FOREIGN_QUEUE };
-    }
-    const { name, durable, autoDelete, home } = queue;
-    if (home !== null && !isReachable(image, home)) return undefined;
-    return {
-      vhost,
-      name,
-      durable,
-      autoDelete,
-      arguments: queue.arguments,
-      topic: home === null ? topic : null,
-      node: home?.node ?? null,
-      exclusive: home !== null,
-      policy: policyOfQueue(image.routing, queue)?.name ?? null,
-    };
+    const queue = queueOfTopic(image, topic);
+    return queue !== undefined && queue.vhost === (only ?? queue.vhost) && this.#shows(topic) ? queue : undefined;
   }
 
   #shows(resource: string): boolean {

@@ -64,9 +64,8 @@ async function sample(call: Call, queues: readonly RoutedQueueInfo[]): Promise<(
   // Samples of deleted queues are dropped once they may be half of all.
   if (samples.size > 2 * (topicsByName.size + routing.queues.size))
     for (const [key, { at }] of samples) if (now - at > WINDOW_MAX_MS) samples.delete(key);
-  let index = 0;
-  return mapInSlices(call, queues, ({ topic, vhost, name }) => {
-    const statistics = all[index++];
+  return mapInSlices(call, queues, ({ topic, vhost, name }, index) => {
+    const statistics = all[index];
     if (statistics == null) return null;
     const key = topicsByName.get(topic ?? '')?.id ?? `${vhost}\0${name}`;
     const { messages, unacknowledged, consumers, published, delivered, acknowledged } = statistics;

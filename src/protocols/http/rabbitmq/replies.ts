@@ -63,7 +63,7 @@ export function item(call: ManagementCall, value: object | null | undefined): Ht
 export function mapInSlices<Row, Result>(
   { node }: Pick<ManagementCall, 'node'>,
   rows: readonly Row[],
-  map: (row: Row) => Result,
+  map: (row: Row, index: number) => Result,
 ): Promise<Result[]> {
   return mapInTurns(node.options.ports.clock, rows, map);
 }
@@ -90,23 +90,30 @@ function sorted<Row extends object>({ query }: ManagementCall, rows: readonly Ro
   return query.get('sort_reverse') === 'true' ? ascending.toReversed() : ascending;
 }
 
-async function encodeArray(call: ManagementCall, rows: readonly object[]): Promise<Buffer> {
+/** Encodes each row as soon as it is made, so that a long list leaves the collector little to keep. Leaves out null rows. */
+export async function unsortedList<Source>(
+  call: ManagementCall,
+  sources: readonly Source[],
+  rowOf: (source: Source, index: number) => object | null,
+): Promise<HttpAnswer> {
   const columns = columnsOf(call);
   const chunks: Buffer[] = [];
   let [text, separator] = ['[', ''];
-  await mapInSlices(call, rows, (row) => {
+  await mapInSlices(call, sources, (source, index) => {
+    const row = rowOf(source, index);
+    if (row === null) return;
     text += separator + JSON.stringify(project(row, columns));
     separator = ',';
     if (text.length < CHUNK_LENGTH) return;
     chunks.push(Buffer.from(text));
     text = '';
   });
-  return Buffer.concat([...chunks, Buffer.from(`${text}]`)]);
+  return { status: 200, contentType: CONTENT_TYPE, body: Buffer.concat([...chunks, Buffer.from(`${text}]`)]) };
 }
 
 /** A plain array, for the routes that RabbitMQ does not page. Pass the rows in their default order. */
-export async function list(call: ManagementCall, rows: readonly object[]): Promise<HttpAnswer> {
-  return { status: 200, contentType: CONTENT_TYPE, body: await encodeArray(call, sorted(call, rows)) };
+export function list(call: ManagementCall, rows: readonly object[]): Promise<HttpAnswer> {
+  return unsortedList(call, sorted(call, rows), (row) => row);
 }
 
 function pagingOf({ query }: ManagementCall): { readonly page: number; readonly size: number } | null {

@@ -8,7 +8,7 @@ import { badRequest, notFound } from '../errors.ts';
 import { flagField, tableField, textField } from '../fields.ts';
 import { sessionsOf } from '../node-state.ts';
 import { countFields, historyTime, queueStats } from '../queue-stats.ts';
-import { columnsOf, item, mapInSlices, NO_CONTENT, pagedList, stored } from '../replies.ts';
+import { columnsOf, item, mapInSlices, NO_CONTENT, pagedList, stored, unsortedList } from '../replies.ts';
 import { nodeName, perVhost, route, vhostOf } from '../route.ts';
 import type { ManagementCall, ManagementRoute } from '../route.ts';
 import { isSet, queueOf, withSession } from '../routing-calls.ts';
@@ -16,6 +16,7 @@ import { consumerRows } from './consumers.ts';
 
 const COUNTED_FIELD = /^(messages?(_|$)|consumer(s|_details)$)/;
 const NO_DEFINITION = {};
+const ORDER_PARAMETERS = ['page', 'page_size', 'sort', 'sort_reverse'];
 
 /** False if the request needs no counts, so that it is served while some are unknown. */
 export function wantsCounts(call: ManagementCall): boolean {
@@ -62,24 +63,38 @@ function queueRow(image: MetadataImage, queue: RoutedQueueInfo): QueueRow {
   return row;
 }
 
-/** Leaves out the queues that have been deleted meanwhile. */
-async function withCounts(call: ManagementCall, rows: readonly QueueRow[]): Promise<readonly QueueRow[]> {
-  if (!wantsCounts(call)) return rows;
+/** Reads the counts, and returns what makes each queue's row. That is null for a queue that has been deleted meanwhile. */
+async function rowMaker(
+  call: ManagementCall,
+  queues: readonly RoutedQueueInfo[],
+): Promise<(queue: RoutedQueueInfo, index: number) => QueueRow | null> {
+  const all = wantsCounts(call) ? await queueStats(call, queues) : [];
+  const [image, sampledAt] = [call.node.image(), historyTime(call)];
+  return (queue, index) => {
+    const stats = all[index];
+    if (stats === null) return null;
+    const row = queueRow(image, queue);
+    if (stats !== undefined) Object.assign(row, countFields(stats, sampledAt))['consumers'] = stats.consumers;
+    return row;
+  };
+}
+
+async function fullRows(call: ManagementCall, rows: readonly QueueRow[]): Promise<QueueRow[]> {
   const queues = rows.map((row) => row[QUEUE]);
-  const [all, sampledAt] = [await queueStats(call, queues), historyTime(call)];
-  let index = 0;
-  await mapInSlices(call, rows, (row) => {
-    const stats = all[index++];
-    if (stats != null) Object.assign(row, countFields(stats, sampledAt))['consumers'] = stats.consumers;
-  });
-  return rows.filter((_, at) => all[at] !== null);
+  return (await mapInSlices(call, queues, await rowMaker(call, queues))).filter((row) => row !== null);
 }
 
 async function listQueues(call: ManagementCall, vhost: string | undefined): Promise<HttpAnswer> {
   const queues = await routingOf(call).listQueues(vhost);
+  if (!ORDER_PARAMETERS.some((name) => call.query.has(name)))
+    return unsortedList(call, queues, await rowMaker(call, queues));
   const image = call.node.image();
-  const rows = await mapInSlices(call, queues, (queue) => queueRow(image, queue));
-  return pagedList(call, rows, (page) => withCounts(call, page));
+  // Only sorting by another field needs more than the name of a queue that is not on the page.
+  const needsName = (call.query.get('sort') ?? 'name') === 'name';
+  const rows = await mapInSlices(call, queues, (queue) =>
+    needsName ? { [QUEUE]: queue, name: queue.name } : queueRow(image, queue),
+  );
+  return pagedList(call, rows, (page) => fullRows(call, page));
 }
 
 async function declareQueue(call: ManagementCall): Promise<HttpAnswer> {
@@ -116,7 +131,7 @@ function existingQueue(call: ManagementCall): RoutedQueueInfo {
 
 async function describeQueue(call: ManagementCall): Promise<HttpAnswer> {
   const queue = existingQueue(call);
-  const [row] = await withCounts(call, [queueRow(call.node.image(), queue)]);
+  const row = (await rowMaker(call, [queue]))(queue, 0);
   if (row?.['consumers'] === undefined || columnsOf(call)?.has('consumer_details') === false) return item(call, row);
   const sessions = row['consumers'] === 0 ? [] : await sessionsOf(call, { vhost: queue.vhost, queue: queue.name });
   return item(call, { ...row, consumer_details: await consumerRows(call, sessions, queue.name) });
