@@ -106,7 +106,7 @@ await runInVhosts({
       ['DELETE', `global-parameters/${vhost}`],
       ['PUT', `vhosts/${vhost}`, { default_queue_type: 'fast' }],
     ])
-      outcomes[`${String(method)} ${String(path)}`] = reason(await api(method, path, body));
+      outcomes[/** @type {string[]} */ ([method, path]).join(' ')] = reason(await api(method, path, body));
     return outcomes;
   },
 });

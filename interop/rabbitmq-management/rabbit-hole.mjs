@@ -15,7 +15,7 @@ for (const [path, body] of [
   ['cluster-name', { name: 'rabbitmq@localhost' }],
 ]) {
   const { status, body: error } = await api('PUT', path, body);
-  if (status >= 300) throw new Error(`PUT ${String(path)}: ${status} ${JSON.stringify(error)}`);
+  if (status >= 300) throw new Error(`PUT ${JSON.stringify(path)}: ${status} ${JSON.stringify(error)}`);
 }
 
 mkdirSync('dist/run', { recursive: true });

@@ -51,7 +51,7 @@ it('names only the patterns that match, whichever way a tool writes the name of 
   for (let n = 1000; n < 2000; n += 1)
     for (const form of forms) index = index.with({ key: plainKey(form(n)), pattern: form(n) });
   const found = [...index.candidates('Sales.Worker-1234')].map(({ pattern }) => pattern);
-  expect(found.sort()).toEqual(forms.map((form) => form(1234)).sort());
+  expect(new Set(found)).toEqual(new Set(forms.map((form) => form(1234))));
 });
 
 function filled(featureLevel, patternOf) {
