@@ -29,6 +29,8 @@ interface Indexes {
   readonly inVhosts: AclIndex | null;
 }
 
+const isDeny = (match: AclMatch): boolean => typeof match !== 'string' && match.permission === 'deny';
+
 export class Authorizer {
   readonly enabled: boolean;
   readonly #settings: AuthorizerSettings;
@@ -104,16 +106,16 @@ export class Authorizer {
     return { allowed: by === 'no-acls' && this.#settings.allowIfNoAcl, by };
   }
 
-  /** An ACL on the stored name decides first, so its deny beats a permission on the virtual host. */
+  /** A deny on either name beats any allow. Otherwise an ACL on the stored name decides first. */
   #match(caller: Caller, action: Action, type: ResourceType, name: string): AclMatch | 'not-ready' {
     const indexes = this.#indexes();
     if (indexes === null) return 'not-ready';
     const direct = indexes.all.match(caller, operationOf(action), type, name);
-    if (typeof direct !== 'string' || indexes.inVhosts === null || type !== 'topic' || this.#isPlainTopic(name))
-      return direct;
+    if (isDeny(direct) || indexes.inVhosts === null || type !== 'topic' || this.#isPlainTopic(name)) return direct;
     const question = vhostQuestion(action, name);
     const granted = question && indexes.inVhosts.match(caller, question.operation, type, question.name);
-    return granted === null || granted === 'no-acls' ? direct : granted;
+    if (granted === null || granted === 'no-acls') return direct;
+    return typeof direct === 'string' || isDeny(granted) ? granted : direct;
   }
 
   #indexes(): Indexes | null {

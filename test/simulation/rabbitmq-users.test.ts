@@ -177,9 +177,9 @@ it("applies a permission by RabbitMQ's rules, to queues and exchanges only", asy
   expect(await send('log')).toBe('ok');
   await api.ok('POST /acls', acl('write', 'topic', 'other', { permission: 'deny' }));
   expect([await send('other'), await bind('other')]).toEqual(['denied', 'denied']);
-  expect((await api.send('POST /acls', acl('read', 'topic', 'vhost:/:q', { permission: 'deny' }))).error).toContain(
-    'can only allow',
-  );
+  await api.ok('POST /acls', acl('read', 'topic', '*'));
+  await api.ok('POST /acls', acl('read', 'topic', 'vhost:/:amq.direct', { permission: 'deny' }));
+  expect([await bind('q/1'), await alice('purge', 'q/1')]).toEqual(['denied', 'ok']);
 });
 
 it('needs configure to redeclare, and all three on a server-named queue to bind it', async () => {

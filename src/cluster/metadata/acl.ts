@@ -89,7 +89,7 @@ export function describeAcl({ permission, principal, operation, resourceType, pa
 }
 
 /** Why `acl` cannot be stored, or null. */
-export function invalidAcl({ resourceType, name, principal, host, permission }: Acl): string | null {
+export function invalidAcl({ resourceType, name, principal, host }: Acl): string | null {
   for (const [field, value] of Object.entries({ 'resource name': name, principal, host })) {
     if (value.length === 0 || value.length > SECURITY_NAME_MAX)
       return `the ${field} has ${value.length} characters; expected 1 to ${SECURITY_NAME_MAX}`;
@@ -97,8 +97,6 @@ export function invalidAcl({ resourceType, name, principal, host, permission }: 
   if (!principal.includes(':')) return `invalid principal "${principal}": expected User:<name>`;
   if (resourceType === 'cluster' && name !== CLUSTER_RESOURCE)
     return `invalid cluster resource name "${name}": expected ${CLUSTER_RESOURCE}`;
-  if (resourceType === 'topic' && permission === 'deny' && name.startsWith(VHOST_RESOURCE))
-    return `an ACL on ${VHOST_RESOURCE} can only allow; deny the stored name of the queue or exchange instead`;
   return null;
 }
 
