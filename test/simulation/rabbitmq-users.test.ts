@@ -278,3 +278,20 @@ it('needs feature level 3', async () => {
   for (const line of ['PUT /users/app', 'DELETE /users/alice', 'PUT /permissions/%2F/alice'])
     expect((await send(line, { ...ALL, tags: '' })).body.reason, line).toContain('feature level 3');
 });
+
+it("removes a user's permissions when Kafka's API deletes its last credential", async () => {
+  const { node, api, ok } = await start();
+  await ok('PUT /users/app', hashed('app', 'x'));
+  for (const user of ['app', 'alice', 'admin']) await ok(`PUT /permissions/%2F/${user}`, ALL);
+  await api.ok('POST /acls', acl('read', 'topic', 'payments'));
+  await api.ok('PATCH /users/app', { password: 'new' });
+  expect(await ok('GET /permissions')).toHaveLength(3);
+  for (const user of ['app', 'alice']) {
+    await api.ok(`DELETE /users/${user}`);
+    await ok(`PUT /users/${user}`, hashed(user, 'other'));
+  }
+  expect(await ok('GET /permissions')).toMatchObject([{ user: 'admin' }]);
+  expect([...node.image().security.acls.values()].filter(({ principal }) => principal !== 'User:admin')).toMatchObject([
+    { name: 'payments' },
+  ]);
+});

@@ -61,7 +61,10 @@ export async function userDelete(context: CliContext, name: string): Promise<voi
     deletions: credentials.map(({ mechanism }) => ({ name, mechanism })),
     upsertions: [],
   });
-  await show(context, { value: { name }, table: () => `deleted user ${printable(name)}; its ACLs are unchanged` });
+  await show(context, {
+    value: { name },
+    table: () => `deleted user ${printable(name)}; its ACLs are unchanged, except those on virtual hosts`,
+  });
 }
 
 export async function userList(context: CliContext): Promise<void> {

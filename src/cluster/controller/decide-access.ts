@@ -3,6 +3,7 @@ import { aclKey, invalidAcl, matchesFilter, SCRAM_ITERATIONS, SECURITY_NAME_MAX 
 import type { Acl, MetadataImage, ScramCredential } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { Answers, ItemResult } from './command.ts';
+import { permissionRemovals } from './decide-accounts.ts';
 import { decideItems, refused, SECURITY_ENTRIES_MAX } from './decide-items.ts';
 import type { Decision } from './decision.ts';
 import type { AlterUsers, CreateAcls, DeleteAcls, UserChange } from './security-command.ts';
@@ -42,7 +43,7 @@ export function decideDeleteAcls(image: MetadataImage, { filters }: DeleteAcls):
 
 export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Decision<Answers['alter-users']> {
   const { users, accounts, bootstrapped } = image.security;
-  return decideItems(image, command.users, (change, records) => {
+  const decision = decideItems(image, command.users, (change, records) => {
     const { name, set, remove } = change;
     const before = users.get(name) ?? [];
     const account = accounts.get(name);
@@ -67,6 +68,11 @@ export function decideAlterUsers(image: MetadataImage, command: AlterUsers): Dec
       });
     return done(null);
   });
+  const deleted = new Set(
+    decision.records.flatMap((each) => (each.kind === 'user-set' && each.credentials.length === 0 ? each.name : [])),
+  );
+  const removals = deleted.size === 0 ? [] : permissionRemovals(image.security, ({ user }) => deleted.has(user));
+  return { ...decision, records: [...decision.records, ...removals] };
 }
 
 function invalidUserChange({ name, set, remove }: UserChange, before: readonly ScramCredential[]): ItemResult | null {

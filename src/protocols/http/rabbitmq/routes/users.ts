@@ -64,7 +64,7 @@ export function userRows(call: ManagementCall): readonly object[] {
   return namesOf(call).map((name) => userRow(call, name));
 }
 
-/** Deleting a user through Kafka's API leaves its ACLs, which then show again with a new user of that name. */
+/** `flotilla acl` can name a user or a virtual host that does not exist. Such ACLs are left out. */
 export function permissionRows(call: ManagementCall): readonly VhostPermission[] {
   const { security, routing } = call.node.image();
   const ofGuest = isAllowedEverything(call, GUEST) ? [...routing.vhosts.keys()].sort() : [];
