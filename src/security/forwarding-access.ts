@@ -30,7 +30,7 @@ function usesDefaultDeadLetterTopic(configs: ReadonlyMap<string, string>): boole
 
 function deniedTarget(access: RequestAccess, image: MetadataImage, key: string, target: string): string | null {
   if (access.denies('write', 'topic', target)) return `${key} needs the write permission on topic ${target}`;
-  return key === DEAD_LETTER_TOPIC && !image.topicsByName.has(target) && access.deniesTopicCreation(target)
+  return key === DEAD_LETTER_TOPIC && !image.topicsByName.has(target) && access.deniesQueueCreation(target)
     ? `${key} needs the create permission on topic ${target}, which does not exist`
     : null;
 }

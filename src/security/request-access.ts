@@ -48,7 +48,13 @@ export class RequestAccess {
     return this.#authorizer.allowsAll(this.#caller, operation, type);
   }
 
+  /** For a topic that is no queue. */
   deniesTopicCreation(name: string): boolean {
+    return !this.allows('create', 'cluster') && this.denies('create-topic', 'topic', name);
+  }
+
+  /** Also for an exchange. */
+  deniesQueueCreation(name: string): boolean {
     return !this.allows('create', 'cluster') && this.denies('create', 'topic', name);
   }
 }

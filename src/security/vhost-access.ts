@@ -7,8 +7,11 @@
 import { queueOfStoredName, vhostResource } from '../cluster/metadata/index.ts';
 import type { Operation } from '../cluster/metadata/index.ts';
 
-/** Binding a queue and purging it are asked for by name, because the two kinds of ACL need different operations for them. */
-export type Action = Operation | 'bind' | 'purge';
+/**
+ * Binding a queue and purging it are asked for by name, because the two kinds of ACL need different operations for them.
+ * `create-topic` is for a topic that is no queue, which no permission on a virtual host allows.
+ */
+export type Action = Operation | 'bind' | 'purge' | 'create-topic';
 
 export interface VhostQuestion {
   readonly operation: Operation;
@@ -21,6 +24,7 @@ const DEFAULT_EXCHANGE = 'amq.default';
 /** What an ACL on the stored name must allow. */
 export function operationOf(action: Action): Operation {
   if (action === 'bind') return 'write';
+  if (action === 'create-topic') return 'create';
   return action === 'purge' ? 'delete' : action;
 }
 
@@ -28,7 +32,7 @@ export function operationOf(action: Action): Operation {
 export function vhostQuestion(action: Action, resource: string): VhostQuestion | null {
   const isExchange = resource.startsWith(EXCHANGE);
   const found = queueOfStoredName(isExchange ? resource.slice(EXCHANGE.length) : resource);
-  if (found === null) return null;
+  if (found === null || action === 'create-topic') return null;
   const { vhost, name, isTruncated } = found;
   // Dead letters that go there by their own key could reach any Kafka topic.
   if (isExchange && action === 'write' && name === DEFAULT_EXCHANGE && vhost === '/') return null;

@@ -295,3 +295,21 @@ it("removes a user's permissions when Kafka's API deletes its last credential", 
     { name: 'payments' },
   ]);
 });
+
+it('lets a permission create queues, but no other topic', async () => {
+  const { cluster, ok } = await start(['auto.create.topics.enable=true']);
+  await ok('PUT /permissions/%2F/alice', ALL);
+  const alice = await cluster.login('alice');
+  const topics = [null, 'subscriptions', 'queue'].map((mode) => ({
+    name: mode ?? 'plain',
+    numPartitions: 1,
+    replicationFactor: 1,
+    assignments: [],
+    configs: mode === null ? [] : [{ name: 'queue.mode', value: mode }],
+  }));
+  const created = await alice.ask('createTopics', { topics, timeoutMs: 5000 });
+  const asked = await alice.ask('metadata', { topics: [{ name: 'automatic' }], allowAutoTopicCreation: true });
+  expect(
+    Object.fromEntries([...created.topics, ...asked.topics].map(({ name, errorCode }) => [name, errorCode])),
+  ).toEqual({ plain: 29, subscriptions: 29, queue: 0, automatic: 29 });
+});

@@ -18,7 +18,7 @@ export function denied(
 }
 
 export function deniedCreation(access: Access, name: string): QueueError | null {
-  const isDenied = access?.deniesTopicCreation(name) === true;
+  const isDenied = access?.deniesQueueCreation(name) === true;
   return isDenied ? queueError('denied', `not authorized to create topic ${name}`) : null;
 }
 

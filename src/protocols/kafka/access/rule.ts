@@ -3,8 +3,8 @@ import { ACL_OPERATIONS, operationCode } from '../../../cluster/metadata/index.t
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { errorCode, OPERATIONS_NOT_ASKED } from '../../../kafka-wire/index.ts';
 import type { API_TABLE, ApiName, Decoded, Encodable } from '../../../kafka-wire/index.ts';
-import { deniedForwarding } from '../../../security/index.ts';
-import type { Operation, RequestAccess, ResourceType } from '../../../security/index.ts';
+import { deniedForwarding, operationOf } from '../../../security/index.ts';
+import type { Action, Operation, RequestAccess, ResourceType } from '../../../security/index.ts';
 
 export type RequestOf<Name extends ApiName> = Decoded<(typeof API_TABLE)[Name]['schema']['request']>;
 export type ResponseOf<Name extends ApiName> = Encodable<(typeof API_TABLE)[Name]['schema']['response']>;
@@ -41,14 +41,14 @@ const DENIAL_ERRORS = {
 /** Null: allowed. The message leaves out the name, which a caller who used an id may not know. */
 export function check(
   access: RequestAccess,
-  operation: Operation,
+  action: Action,
   type: keyof typeof DENIAL_ERRORS,
   name?: string,
 ): Denial | null {
-  if (!access.denies(operation, type, name)) return null;
+  if (!access.denies(action, type, name)) return null;
   return {
     errorCode: errorCode(DENIAL_ERRORS[type]),
-    errorMessage: `Authorization failed: this needs the ${operation} permission on the ${type}`,
+    errorMessage: `Authorization failed: this needs the ${operationOf(action)} permission on the ${type}`,
   };
 }
 

@@ -1,12 +1,17 @@
 /** What the topic APIs require. Permission is checked before existence, so a denial does not reveal whether a topic exists. */
+import { QUEUE_MODE } from '../../../cluster/metadata/index.ts';
 import { errorCode, ZERO_UUID } from '../../../kafka-wire/index.ts';
-import type { RequestAccess } from '../../../security/index.ts';
+import type { Action, RequestAccess } from '../../../security/index.ts';
 import { check, checkForwarding, checkTopicId, perItem, permittedBits, refusePartitions } from './rule.ts';
-import type { ResponseOf, Rules } from './rule.ts';
+import type { ConfigEntry, ResponseOf, Rules } from './rule.ts';
 
 type CreatedTopic = ResponseOf<'createTopics'>['topics'][number];
 
 const DELETE_BY_ID_SINCE = 6;
+
+function creationOf(configs: readonly ConfigEntry[]): Action {
+  return configs.findLast(({ name }) => name === QUEUE_MODE)?.value === 'queue' ? 'create' : 'create-topic';
+}
 
 export const TOPIC_RULES = {
   /** Write on the topic, and on the transactional id if there is one. */
@@ -77,7 +82,7 @@ export const TOPIC_RULES = {
   createTopics: async (request, { access, image, next }) => ({
     topics: await perItem(request.topics, {
       check: ({ name, configs }) =>
-        (access.allows('create', 'cluster') ? null : check(access, 'create', 'topic', name)) ??
+        (access.allows('create', 'cluster') ? null : check(access, creationOf(configs), 'topic', name)) ??
         checkForwarding({ access, image }, 'topic', name, configs),
       serve: async (topics) => (await next({ topics })).topics.map((topic) => withPermittedConfigs(access, topic)),
       refuse: ({ name }, denial) => ({ name, ...denial }),
