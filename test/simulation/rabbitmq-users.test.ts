@@ -313,3 +313,27 @@ it('lets a permission create queues, but no other topic', async () => {
     Object.fromEntries([...created.topics, ...asked.topics].map(({ name, errorCode }) => [name, errorCode])),
   ).toEqual({ plain: 29, subscriptions: 29, queue: 0, automatic: 29 });
 });
+
+it("sets the parameters of RabbitMQ's file only if asked, because they can drop messages", async () => {
+  const { node, api } = await start();
+  const value = { pattern: '', definition: { 'max-length': 1 } };
+  const file = {
+    vhosts: [{ name: '/', metadata: { default_queue_type: 'quorum' } }],
+    parameters: [
+      { vhost: '/', component: 'operator_policy', name: 'cap', value },
+      { vhost: '/', component: 'vhost-limits', name: 'limits', value: { 'max-connections': 0 } },
+    ],
+    global_parameters: [{ name: 'cluster_name', value: 'old' }],
+  };
+  const actions = async (line: string, body: object) => Object.values(outcomes(await api.ok(line, body), 'parameter'));
+  const before = node.image().routing;
+  expect(await actions('POST /definitions', file)).toEqual(Array(4).fill('skip'));
+  const unreadable = {
+    vhosts: [],
+    global_parameters: [{ name: 'deep', value: JSON.parse(`${'['.repeat(40)}${']'.repeat(40)}`) }],
+  };
+  expect(await actions('POST /definitions', unreadable)).toEqual(['skip']);
+  expect(node.image().routing).toBe(before);
+  expect(await actions('POST /definitions?parameters', file)).toEqual(Array(4).fill('create'));
+  expect(await actions('POST /definitions', await api.ok('GET /definitions'))).toEqual(Array(3).fill('unchanged'));
+});

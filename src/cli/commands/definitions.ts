@@ -13,6 +13,13 @@ const FILE_BYTES_MAX = 4 << 20;
 
 type Imported = Static<typeof Schemas.Imported>;
 
+interface ImportOptions {
+  readonly dryRun?: boolean;
+  readonly users?: boolean;
+  readonly parameters?: boolean;
+  readonly vhost?: string;
+}
+
 export async function exportDefinitions(
   context: CliContext,
   { schedules }: { readonly schedules?: boolean } = {},
@@ -51,7 +58,7 @@ const showImport = (context: CliContext, imported: Imported): Promise<void> =>
 export async function importDefinitions(
   context: CliContext,
   name: string,
-  { dryRun, users, vhost }: { readonly dryRun?: boolean; readonly users?: boolean; readonly vhost?: string },
+  { dryRun, users, parameters, vhost }: ImportOptions,
 ): Promise<number> {
   const file = await readTextFile(name, 'definitions file', FILE_BYTES_MAX);
   if ('problem' in file) throw new CliError(EXIT.data, file.problem);
@@ -59,7 +66,7 @@ export async function importDefinitions(
   try {
     const imported = (await context.access.api(
       'POST',
-      apiPath(['definitions'], { dryRun, users, vhost }),
+      apiPath(['definitions'], { dryRun, users, parameters, vhost }),
       file.text,
     )) as Imported;
     await showImport(context, imported);

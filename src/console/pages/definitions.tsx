@@ -52,7 +52,11 @@ function Import(): VNode {
   const send = async (fields: Fields): Promise<string | null> => {
     const body: unknown = JSON.parse((await file?.text()) ?? '');
     const imported = await request<Api<'Imported'>>(
-      apiUrl(['definitions'], { dryRun: preview === null, users: fields('users') !== '' }),
+      apiUrl(['definitions'], {
+        dryRun: preview === null,
+        users: fields('users') !== '',
+        parameters: fields('parameters') !== '',
+      }),
       {
         method: 'POST',
         body,
@@ -87,6 +91,10 @@ function Import(): VNode {
       <label class="toggle">
         <input type="checkbox" name="users" />
         Also import RabbitMQ's users and permissions
+      </label>
+      <label class="toggle">
+        <input type="checkbox" name="parameters" />
+        Also import RabbitMQ's operator policies, limits and other parameters
       </label>
       {preview && <Changes results={preview} />}
     </Action>

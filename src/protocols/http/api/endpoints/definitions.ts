@@ -25,7 +25,7 @@ import { unusedFields } from './unsupported-definitions.ts';
 import { userStages } from './user-definitions.ts';
 
 type File = Static<typeof Definitions>;
-type ImportCall = ApiCall<{ readonly dryRun: boolean; readonly users: boolean; readonly vhost?: string }, File>;
+type ImportCall = ApiCall<Readonly<Record<'dryRun' | 'users' | 'parameters', boolean> & { vhost?: string }>, File>;
 
 function failureOf(work: Promise<unknown>): Promise<string | null> {
   return orClientError(work.then(() => null)).then((error) => error?.message ?? null);
@@ -157,13 +157,15 @@ function aclStep(call: ApiCall, acl: Acl): Step {
 async function plan(call: ImportCall): Promise<readonly (readonly Step[])[]> {
   const { clusterConfigs, topics = [], groups = [], acls: entries = [] } = call.body;
   const image = call.node.image();
+  // Earlier releases skipped the parameters in RabbitMQ's files, and exported none. An operator policy can drop messages.
+  const setsParameters = call.query.parameters || call.body.version !== undefined;
   // Cluster configs are the defaults of topics, and deny rules must be in force before the rules that they limit.
   return [
     clusterConfigs === undefined
       ? []
       : [configStep(call, ['cluster', CLUSTER_RESOURCE], image.clusterConfigs, clusterConfigs)],
     topics.map((topic) => topicStep(call, topic)),
-    ...new RoutingImport(call, call.body, call.query.vhost).stages(),
+    ...new RoutingImport(call, call.body, call.query.vhost).stages(setsParameters),
     groups.map(({ name, configs }) => configStep(call, ['group', name], image.groupConfigs.get(name), configs)),
     (call.body.subscriptions ?? []).map((subscription) => subscriptionStep(call, subscription)),
     await scheduleSteps(call, call.body.schedules),
@@ -222,6 +224,10 @@ const importAll = endpoint({
     users: Type.Boolean({
       default: false,
       description: "Also import RabbitMQ's users and permissions. Needs alter on the cluster.",
+    }),
+    parameters: Type.Boolean({
+      default: false,
+      description: "Also import RabbitMQ's operator policies, limits, metadata of virtual hosts and global parameters.",
     }),
     vhost: Type.Optional(Type.String({ description: 'The virtual host of items that name none.' })),
   }),

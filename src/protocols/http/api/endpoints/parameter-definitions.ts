@@ -12,6 +12,7 @@ import { argumentsOf } from '../routing-calls.ts';
 import { inVhost } from './unsupported-definitions.ts';
 
 type Item = Readonly<Record<string, unknown>>;
+type Sections = Partial<Record<'vhosts' | 'parameters' | 'global_parameters', readonly Item[]>>;
 
 export interface ParameterItem {
   readonly name: string;
@@ -20,6 +21,8 @@ export interface ParameterItem {
 }
 
 export const CLUSTER_ID_PARAMETER = 'internal_cluster_id';
+
+const NOT_ASKED = 'it is imported only with --parameters (parameters=true)';
 
 const tableOf = (value: unknown): Arguments => argumentsOf('parameters', typeof value === 'object' ? value : null);
 const setting = (parameter: Parameter): ParameterItem['change'] => ({ kind: 'set-parameter', parameter });
@@ -95,11 +98,7 @@ function runtimeParameter({ component, name, value, ...item }: Item, defaultVhos
   return [{ name: shown(component, name), change: { kind: 'set-policy', vhost, policy, operator: true } }];
 }
 
-export function parameterItems(
-  table: RoutingTable,
-  file: Partial<Record<'vhosts' | 'parameters' | 'global_parameters', readonly Item[]>>,
-  defaultVhost: string,
-): ParameterItem[] {
+export function parameterItems(table: RoutingTable, file: Sections, defaultVhost: string): ParameterItem[] {
   const { vhosts = [], parameters = [], global_parameters: globals = [] } = file;
   return [
     ...vhosts.flatMap((item) => {
@@ -120,4 +119,18 @@ export function parameterItems(
             }),
     })),
   ];
+}
+
+/** It reads no value, so a faulty one cannot fail the import. */
+export function skippedParameters(table: RoutingTable, file: Sections, defaultVhost: string): ParameterItem[] {
+  const { vhosts = [], parameters = [], global_parameters: globals = [] } = file;
+  const withoutValue = (item: Item): Item => ({
+    ...item,
+    value: item['component'] === 'vhost-limits' ? { limits: 0 } : null,
+  });
+  const named = { vhosts, parameters: parameters.map(withoutValue), global_parameters: globals.map(withoutValue) };
+  return parameterItems(table, named, defaultVhost).map(({ name, change }) => ({
+    name,
+    change: typeof change === 'string' ? change : NOT_ASKED,
+  }));
 }

@@ -25,7 +25,7 @@ import { argumentsOf, inSession, routingOf } from '../routing-calls.ts';
 import type { Definitions } from '../schemas/index.ts';
 import { demand, skipped } from './import-step.ts';
 import type { ImportResult, Step } from './import-step.ts';
-import { exportedMetadata, exportParameters, parameterItems } from './parameter-definitions.ts';
+import { exportedMetadata, exportParameters, parameterItems, skippedParameters } from './parameter-definitions.ts';
 import type { ParameterItem } from './parameter-definitions.ts';
 import { inVhost } from './unsupported-definitions.ts';
 
@@ -128,10 +128,15 @@ export class RoutingImport {
 
   /** The steps of one stage do not depend on each other. Policies come early, so that no queue exists without its policy.
    * Parameters come last, so that no limit or default type applies to the file's own queues. */
-  stages(): Step[][] {
+  stages(setsParameters: boolean): Step[][] {
     const { vhosts = [], policies = [], exchanges = [], queues = [], bindings = [] } = this.#file;
     const isImplied = [policies, exchanges, queues, bindings].flat().some(({ vhost }) => vhost === undefined);
     const names = new Set([...vhosts.map(({ name }) => name), ...(isImplied ? [this.#defaultVhost] : [])]);
+    const parameters = (setsParameters ? parameterItems : skippedParameters)(
+      this.#image.routing,
+      this.#file,
+      this.#defaultVhost,
+    );
     return [
       [...names].map((vhost) =>
         this.#step('vhost', vhost, { kind: 'create-vhost', vhost }, () => routingOf(this.#call).createVhost(vhost)),
@@ -140,7 +145,7 @@ export class RoutingImport {
       exchanges.map((item, index) => this.#exchange(item, `exchanges.${index}.arguments`)),
       queues.map((item, index) => this.#queue(item, `queues.${index}.arguments`)),
       bindings.map((item, index) => this.#binding(item, `bindings.${index}.arguments`)),
-      parameterItems(this.#image.routing, this.#file, this.#defaultVhost).map((item) => this.#parameter(item)),
+      parameters.map((item) => this.#parameter(item)),
     ];
   }
 

@@ -1,4 +1,4 @@
-/** Exports and imports definitions in RabbitMQ's form, of the cluster or of one virtual host. An import includes the users. */
+/** Exports and imports definitions in RabbitMQ's form, of the cluster or of one virtual host. An import includes users and parameters. */
 import { vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
 import { ApiError } from '../../api/api-error.ts';
@@ -97,9 +97,11 @@ function nameFailures(error: unknown): never {
 
 async function importFile(call: ManagementCall, vhost: string | undefined): Promise<HttpAnswer> {
   const body = checked(Definitions, fileOf(call, vhost), 'the body');
-  const { results } = await importDefinitions({ ...call, body, query: { dryRun: false, users: true } }).catch(
-    nameFailures,
-  );
+  const { results } = await importDefinitions({
+    ...call,
+    body,
+    query: { dryRun: false, users: true, parameters: true },
+  }).catch(nameFailures);
   // The response has no room for them.
   for (const { kind, name, changes } of results.filter(({ action }) => action === 'skip'))
     call.node.ignoredOptions.report({
