@@ -337,3 +337,26 @@ it("sets the parameters of RabbitMQ's file only if asked, because they can drop 
   expect(await actions('POST /definitions?parameters', file)).toEqual(Array(4).fill('create'));
   expect(await actions('POST /definitions', await api.ok('GET /definitions'))).toEqual(Array(3).fill('unchanged'));
 });
+
+it('imports many users in few commits, and splits a batch of large permissions', async () => {
+  const { node, api } = await start();
+  const users = Array.from({ length: 120 }, (_unused, at) => hashed(`u${at}`, 'x'));
+  const permissions = users.map(({ name }, at) => ({
+    user: name,
+    vhost: '/',
+    ...ALL,
+    ...(at < 5 && { configure: `^${'n'.repeat(900)}\\d\\d$` }),
+  }));
+  const [commands, sizes] = [node.commands(), [] as number[]];
+  node.commands = () => ({
+    submit(command, timeout) {
+      if (command.kind === 'change-accounts') sizes.push(command.changes.length);
+      return commands.submit(command, timeout);
+    },
+  });
+  const imported = await api.ok('POST /definitions?users', { users, permissions });
+  expect(sizes).toEqual([100, 20, 100, 100, 17]);
+  expect(imported.results.map(({ action }) => action)).toEqual(Array(240).fill('create'));
+  const { accounts, acls } = node.image().security;
+  expect([accounts.size, acls.size]).toEqual([120, 120 * 4 + 5 * 198]);
+});

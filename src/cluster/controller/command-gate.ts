@@ -178,7 +178,7 @@ const COMMAND = union<JsonCommand>({
     users: list(object({ name: text, set: list(credential), remove: list(mechanism) })),
     bootstrap: flag,
   }),
-  'change-account': object({ change: accountChange }),
+  'change-accounts': object({ changes: list(accountChange) }),
   'alter-quotas': object({ entries: list(quotaChange), validateOnly: flag }),
   'create-topics': object({
     topics: list(

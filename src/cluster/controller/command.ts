@@ -18,7 +18,7 @@ import type { Refusal } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
 import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
-import type { ChangeAccount, SecurityCommand } from './security-command.ts';
+import type { ChangeAccounts, SecurityCommand } from './security-command.ts';
 
 /** One life of a broker. */
 export interface BrokerLife {
@@ -250,7 +250,7 @@ export interface ReassignPartitions {
 
 export type AdminCommand =
   | SecurityCommand
-  | ChangeAccount
+  | ChangeAccounts
   | ChangeRouting
   | ChangeSubscription
   | ReassignPartitions
@@ -340,8 +340,8 @@ export interface Answers {
   /** Per filter: the ACLs that it deleted. */
   readonly 'delete-acls': readonly ItemResult<readonly Acl[]>[];
   readonly 'alter-users': readonly ItemResult[];
-  /** Whether the user or permission existed before. */
-  readonly 'change-account': ItemResult<boolean>;
+  /** Whether each user or permission existed before. Changes beyond the end of the list did not fit, and must be sent again. */
+  readonly 'change-accounts': readonly ItemResult<boolean>[];
   readonly 'alter-quotas': readonly ItemResult[];
   readonly 'change-routing': RoutingAnswer;
   readonly 'change-subscription': SubscriptionAnswer;

@@ -17,11 +17,14 @@ import { done } from './command.ts';
 import type { Answers, ItemResult } from './command.ts';
 import { refused, SECURITY_ENTRIES_MAX } from './decide-items.ts';
 import type { Decision } from './decision.ts';
-import type { AccountChange, ChangeAccount, PutUser, SetPermission } from './security-command.ts';
+import type { AccountChange, ChangeAccounts, PutUser, SetPermission } from './security-command.ts';
 
 type Owner = Pick<VhostPermission, 'user' | 'vhost'>;
 
 const TAGS = { count: 32, length: 255 };
+const BATCH_CHARACTERS = 512 << 10;
+/** More than the entries that one change can add. */
+const CHANGE_ENTRIES_MAX = 1000;
 /** In ACLs, these names stand for everyone and for clients without a login. */
 const RESERVED_NAMES: readonly string[] = ['*', 'ANONYMOUS'];
 
@@ -50,11 +53,26 @@ function invalidUser({ tags, passwordHash }: PutUser): string | null {
     : `password_hash must be the base64 of ${expected} bytes for ${algorithm}`;
 }
 
-/** The answer says whether the user or permission existed before. */
-export function decideChangeAccount(
+/** Decides at least the first change. Near a limit it decides only that one, because the checks do not count the others. */
+export function decideChangeAccounts(
   image: MetadataImage,
-  { change }: ChangeAccount,
-): Decision<Answers['change-account']> {
+  { changes }: ChangeAccounts,
+): Decision<Answers['change-accounts']> {
+  const { users, accounts, acls, permissions } = image.security;
+  const room = SECURITY_ENTRIES_MAX - Math.max(users.size, accounts.size, acls.size, permissions.size);
+  const [records, answer]: [MetadataRecord[], ItemResult<boolean>[]] = [[], []];
+  let characters = 0;
+  for (const change of changes) {
+    const decision = decideChange(image, change);
+    for (const record of decision.records) records.push(record);
+    answer.push(decision.answer);
+    characters += JSON.stringify(decision.records).length;
+    if (characters > BATCH_CHARACTERS || records.length + CHANGE_ENTRIES_MAX > room) break;
+  }
+  return { records, answer };
+}
+
+function decideChange(image: MetadataImage, change: AccountChange): Decision<ItemResult<boolean>> {
   const invalid = invalidAccountChange(image, change);
   if (invalid !== null) return refuse(refused('invalid-request', invalid));
   if (change.kind === 'put-user') return putUser(image.security, change);

@@ -33,7 +33,7 @@ import {
   withThrottleReset,
 } from './decide-reassignment.ts';
 import { decideAlterUsers, decideCreateAcls, decideDeleteAcls } from './decide-access.ts';
-import { decideChangeAccount } from './decide-accounts.ts';
+import { decideChangeAccounts } from './decide-accounts.ts';
 import { decideRouting } from './decide-routing.ts';
 import { decideSubscription } from './decide-subscription.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
@@ -102,8 +102,8 @@ function decideAny(
       return decideDeleteAcls(image, command);
     case 'alter-users':
       return decideAlterUsers(image, command);
-    case 'change-account':
-      return decideChangeAccount(image, command);
+    case 'change-accounts':
+      return decideChangeAccounts(image, command);
     case 'alter-quotas':
       return decideAlterQuotas(image, command);
     case 'change-routing':

@@ -54,9 +54,10 @@ export interface SetPermission {
 
 export type AccountChange = PutUser | SetPermission | { readonly kind: 'delete-user'; readonly user: string };
 
-export interface ChangeAccount {
-  readonly kind: 'change-account';
-  readonly change: AccountChange;
+/** The changes must not depend on each other: all are judged against the same image. */
+export interface ChangeAccounts {
+  readonly kind: 'change-accounts';
+  readonly changes: readonly AccountChange[];
 }
 
 export interface QuotaChange {

@@ -34,6 +34,7 @@ export const NO_TOPIC_PERMISSIONS = 'ACLs cannot restrict routing keys';
 export const TAGS_EFFECT = 'tags grant nothing; allow administration with ACLs on the cluster';
 
 const PASSWORD_BYTES_MAX = 4096;
+const BATCH_CHANGES = 100;
 /** Short, because a later change may have replaced this one. */
 const APPLY_TIMEOUT_MS = 2000;
 
@@ -126,35 +127,66 @@ function describeChange(change: AccountChange): string {
   return `permission of ${change.user} in vhost ${change.vhost}: ${JSON.stringify(change.patterns)}`;
 }
 
-/** Resolves to whether the user or permission existed before. */
-export async function changeAccount(call: ApiCall, change: AccountChange): Promise<boolean> {
+/** Whether the user or permission existed before, or why it was not changed. */
+export type ChangeResult = boolean | ApiError;
+
+async function submit(call: ApiCall, changes: readonly AccountChange[]): Promise<readonly ChangeResult[]> {
   const { node, caller } = call;
-  const { authorizer, audit } = node.security;
-  if (!authorizer.authorize(caller, 'alter', 'cluster', CLUSTER_RESOURCE, requestName(call)))
-    throw new ApiError(403, `access denied: ${caller.principal} needs alter on the cluster`);
-  // A controller of an earlier release would not understand the command.
-  const invalid =
-    change.kind === 'set-permission' && change.patterns !== null
-      ? invalidPermission(call, change.user, change.vhost, change.patterns)
-      : invalidAccountChange(node.image(), change);
-  if (invalid !== null) throw new ApiError(400, invalid);
-  const outcome = await node.commands().submit({ kind: 'change-account', change }, millis(WRITE_TIMEOUT_MS));
-  const result = outcome.kind === 'answer' ? outcome.answer.kind : outcome.kind;
-  audit.change(caller, requestName(call), { target: describeChange(change), result });
-  if (outcome.kind !== 'answer') throw new ApiError(503, noAnswer(outcome).message);
-  if (outcome.answer.kind === 'refused') throw new ApiError(400, outcome.answer.refusal.message);
-  const existed = outcome.answer.value;
-  if (!(existed && change.kind === 'put-user' && change.ifMissing))
-    await node.untilApplied(({ security }) => isApplied(security, change), APPLY_TIMEOUT_MS);
-  return existed;
+  const outcome = await node.commands().submit({ kind: 'change-accounts', changes }, millis(WRITE_TIMEOUT_MS));
+  const audit = (change: AccountChange, result: string): void =>
+    node.security.audit.change(caller, requestName(call), { target: describeChange(change), result });
+  if (outcome.kind !== 'answer') {
+    for (const change of changes) audit(change, outcome.kind);
+    return changes.map(() => new ApiError(503, noAnswer(outcome).message));
+  }
+  const [results, made]: [ChangeResult[], AccountChange[]] = [[], []];
+  for (const [at, change] of changes.entries()) {
+    const answer = outcome.answer[at];
+    if (answer === undefined) break;
+    audit(change, answer.kind);
+    results.push(answer.kind === 'refused' ? new ApiError(400, answer.refusal.message) : answer.value);
+    if (answer.kind !== 'refused' && !(answer.value && change.kind === 'put-user' && change.ifMissing))
+      made.push(change);
+  }
+  await node.untilApplied(({ security }) => made.every((change) => isApplied(security, change)), APPLY_TIMEOUT_MS);
+  return results;
 }
 
-/** Resolves to whether it existed. An unchanged password keeps its credentials, and so the user's connections. */
-export async function putUser(call: ApiCall, user: RabbitUser, ifMissing: boolean): Promise<boolean> {
+/** For changes that do not depend on each other. They go in batches, because each batch copies the users or ACLs on every node. */
+export async function changeAccounts(
+  call: ApiCall,
+  changes: readonly AccountChange[],
+): Promise<readonly ChangeResult[]> {
+  const { node, caller } = call;
+  if (!node.security.authorizer.authorize(caller, 'alter', 'cluster', CLUSTER_RESOURCE, requestName(call)))
+    throw new ApiError(403, `access denied: ${caller.principal} needs alter on the cluster`);
+  // A controller of an earlier release would not understand the command.
+  for (const change of changes) {
+    const invalid =
+      change.kind === 'set-permission' && change.patterns !== null
+        ? invalidPermission(call, change.user, change.vhost, change.patterns)
+        : invalidAccountChange(node.image(), change);
+    if (invalid !== null) throw new ApiError(400, invalid);
+  }
+  const results: ChangeResult[] = [];
+  while (results.length < changes.length)
+    results.push(...(await submit(call, changes.slice(results.length, results.length + BATCH_CHANGES))));
+  return results;
+}
+
+/** Resolves to whether the user or permission existed before. */
+export async function changeAccount(call: ApiCall, change: AccountChange): Promise<boolean> {
+  const [result] = await changeAccounts(call, [change]);
+  if (result instanceof ApiError) throw result;
+  return result === true;
+}
+
+/** An unchanged password keeps its credentials, and so the user's connections. */
+export async function userChange(call: ApiCall, user: RabbitUser, ifMissing: boolean): Promise<AccountChange> {
   const { name, tags, password, passwordHash } = user;
   const { crypto } = call.node.security;
   const isKept = password !== null && call.node.image().security.users.has(name) && (await hasSecret(call, user));
   const salted = password === null || isKept ? [] : await saltedPasswords(call, password);
   const credentials = isKept ? null : salted.map((each) => credentialOf(crypto, each));
-  return changeAccount(call, { kind: 'put-user', user: name, tags, passwordHash, credentials, ifMissing });
+  return { kind: 'put-user', user: name, tags, passwordHash, credentials, ifMissing };
 }

@@ -5,22 +5,23 @@
  * import be repeated.
  */
 import type { Static } from '@sinclair/typebox';
+import type { AccountChange } from '../../../../cluster/controller/index.ts';
 import { hasUser, listPermissions, permissionKey } from '../../../../cluster/metadata/index.ts';
 import type { PermissionPatterns } from '../../../../cluster/metadata/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import {
-  changeAccount,
+  changeAccounts,
   hasSecret,
   invalidPermission,
   isSamePermission,
   NO_TOPIC_PERMISSIONS,
   PATTERN_FIELDS,
-  putUser,
   readUser,
   TAGS_EFFECT,
   USER_FIELDS,
+  userChange,
 } from '../account-calls.ts';
-import type { RabbitUser } from '../account-calls.ts';
+import type { ChangeResult, RabbitUser } from '../account-calls.ts';
 import { ApiError } from '../api-error.ts';
 import type { ApiCall } from '../endpoint.ts';
 import type { Definitions } from '../schemas/index.ts';
@@ -39,11 +40,34 @@ function failed(kind: Step['kind'], name: string, error: string): Step {
   return { kind, name, action: 'create', changes: [], error };
 }
 
-function failureOf(work: Promise<string | null>): Promise<string | null> {
-  return work.then(undefined, (error: unknown) => {
-    if (error instanceof ApiError) return error.message;
-    throw error;
-  });
+/** Null leaves a change out. */
+type PlannedChange = () => Promise<AccountChange | null>;
+
+/** The changes of one stage. The first step that is applied sends them all. */
+class Batch {
+  readonly #call: ApiCall;
+  readonly #planned: PlannedChange[] = [];
+  #results: Promise<ReadonlyMap<PlannedChange, ChangeResult | undefined>> | null = null;
+
+  constructor(call: ApiCall) {
+    this.#call = call;
+  }
+
+  /** The returned function resolves to undefined if the change was left out. */
+  add(planned: PlannedChange): () => Promise<ChangeResult | undefined> {
+    this.#planned.push(planned);
+    return async () => (await (this.#results ??= this.#send())).get(planned);
+  }
+
+  async #send(): Promise<ReadonlyMap<PlannedChange, ChangeResult | undefined>> {
+    const changes = new Map<PlannedChange, AccountChange>();
+    for (const planned of this.#planned) {
+      const change = await planned();
+      if (change !== null) changes.set(planned, change);
+    }
+    const results = await changeAccounts(this.#call, [...changes.values()]);
+    return new Map([...changes.keys()].map((planned, at) => [planned, results[at]]));
+  }
 }
 
 function textOf(item: Item, field: string, fallback = ''): string {
@@ -62,10 +86,14 @@ class UserImport {
   /** Users that are to be created, and have not been yet. */
   readonly #pending = new Set<string>();
   readonly #permissions = new Set<string>();
+  readonly #userBatch: Batch;
+  readonly #permissionBatch: Batch;
 
   constructor(call: ApiCall, file: File, defaultVhost: string) {
     const { routing, security } = call.node.image();
     this.#call = call;
+    this.#userBatch = new Batch(call);
+    this.#permissionBatch = new Batch(call);
     this.#defaultVhost = defaultVhost;
     this.#vhosts = new Set([...routing.vhosts.keys(), ...(file.vhosts ?? []).map(({ name }) => name)]);
     this.#current = new Map(listPermissions(security).map((each) => [permissionKey(each), each]));
@@ -86,19 +114,15 @@ class UserImport {
         : this.#skip(name, 'a user of this name exists with another password');
     if (typeof user === 'string') return failed('user', name, user);
     this.#pending.add(name);
+    const put = this.#userBatch.add(() => userChange(this.#call, user, true));
     const apply = async (): Promise<string | null> => {
-      const isOwn = !(await putUser(this.#call, user, true)) || (await hasSecret(this.#call, user));
+      const existed = await put();
+      if (existed instanceof ApiError) return existed.message;
+      const isOwn = existed === false || (await hasSecret(this.#call, user));
       if (isOwn) this.#pending.delete(name);
       return isOwn ? null : 'a user of this name was created meanwhile';
     };
-    return {
-      kind: 'user',
-      name,
-      action: 'create',
-      changes: this.#notes(user, item),
-      error: null,
-      apply: () => failureOf(apply()),
-    };
+    return { kind: 'user', name, action: 'create', changes: this.#notes(user, item), error: null, apply };
   }
 
   /** A super user or an ACL can name a certificate or a token, whose rights an imported password must not gain. */
@@ -140,10 +164,14 @@ class UserImport {
     const changes = PATTERN_FIELDS.map(
       (field) => `${field}: ${current ? `'${current[field]}' -> ` : ''}'${patterns[field]}'`,
     );
-    const apply = async (): Promise<string | null> =>
-      this.#pending.has(user)
-        ? 'skipped, because its user failed'
-        : failureOf(changeAccount(this.#call, { kind: 'set-permission', user, vhost, patterns }).then(() => null));
+    const set = this.#permissionBatch.add(() =>
+      Promise.resolve(this.#pending.has(user) ? null : { kind: 'set-permission', user, vhost, patterns }),
+    );
+    const apply = async (): Promise<string | null> => {
+      const result = await set();
+      if (result === undefined) return 'skipped, because its user failed';
+      return result instanceof ApiError ? result.message : null;
+    };
     return { kind, name, action: current ? 'update' : 'create', changes, error: null, apply };
   }
 

@@ -9,9 +9,9 @@ import {
   changeAccount,
   isSamePermission,
   NO_TOPIC_PERMISSIONS,
-  putUser,
   readUser,
   TAGS_EFFECT,
+  userChange,
 } from '../../api/account-calls.ts';
 import { onCluster } from '../../route.ts';
 import { badRequest, notFound, unsupported } from '../errors.ts';
@@ -94,7 +94,7 @@ async function setUser(call: ManagementCall): Promise<HttpAnswer> {
       throw unsupported(`${field} in the body of a user; set them through their own route`);
   const user = readUser(call, changeable(call, call.param('user')), body);
   if (typeof user === 'string') throw badRequest(user);
-  const existed = await putUser(call, user, false);
+  const existed = await changeAccount(call, await userChange(call, user, false));
   if (user.tags.length > 0)
     node.ignoredOptions.report({
       protocol: 'http',
