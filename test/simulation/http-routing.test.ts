@@ -16,9 +16,9 @@ async function start() {
 
 it("imports RabbitMQ's definitions once, names what it skips, and exports them for another cluster", async () => {
   const [{ cluster, ok }, other] = [await start(), await start()];
-  const preview = await ok('POST /definitions?dryRun', FILE);
+  const preview = await ok('POST /definitions?dryRun&parameters', FILE);
   expect(await ok('GET /definitions')).toEqual(EMPTY);
-  const { results } = await ok('POST /definitions', FILE);
+  const { results } = await ok('POST /definitions?parameters', FILE);
   expect(results).toEqual(preview.results);
   expect(results.filter(({ action }) => action === 'create')).toHaveLength(11);
   expect(results.filter(({ action }) => action === 'skip')).toMatchObject([
