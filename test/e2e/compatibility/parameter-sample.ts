@@ -12,7 +12,7 @@ const FILE = {
 };
 
 async function expectImport(cluster, expected: string): Promise<void> {
-  const response = await fetch(`http://${cluster.address(2, 'admin')}/api/v1/definitions`, {
+  const response = await fetch(`http://${cluster.address(2, 'admin')}/api/v1/definitions?parameters=true`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(FILE),
