@@ -1,4 +1,4 @@
-/** Each kind of parameter but a user's limit, and an operator policy. Committed fixtures hold this sample, so its values must not change. */
+/** Each kind of parameter but a user's limit, and an operator policy. Committed fixtures hold it, so its values must not change. */
 import assert from 'node:assert/strict';
 
 const vhost = 'limited';
