@@ -4,7 +4,7 @@
  */
 import { DURATION_MAX_MS } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { isStream, STREAM_DEFAULT_CONFIGS, streamConfigs } from './streams.ts';
+import { isStream, streamConfigs } from './streams.ts';
 import type { RoutingTable } from './table.ts';
 import type { Arguments, DeclaredQueue, Exchange, Policy } from './types.ts';
 
@@ -236,8 +236,8 @@ export function argumentsConfigs(given: Arguments): ReadonlyMap<string, string> 
 /** All topic configs of a replicated queue at this feature level. */
 export function queueConfigs(table: RoutingTable, queue: DeclaredQueue, level: number): ReadonlyMap<string, string> {
   if (isStream(queue.arguments)) {
-    const own = streamConfigs(queue.arguments, effectivePolicy(table, queue)?.definition ?? {});
-    return new Map(Object.entries({ ...MESSAGE_SIZE, ...STREAM_DEFAULT_CONFIGS, ...queue.configs, ...own }));
+    const own = streamConfigs(queue, effectivePolicy(table, queue)?.definition ?? {});
+    return new Map(Object.entries({ ...MESSAGE_SIZE, ...own }));
   }
   const base = Object.entries({ ...DEFAULT_CONFIGS, ...queue.configs, 'queue.mode': 'queue' });
   return new Map([...base, ...configsOf(queueSettings(table, queue, level), level)]);

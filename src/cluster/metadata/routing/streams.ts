@@ -60,9 +60,7 @@ export function invalidStream(queue: DeclaredQueue, owner: string): string | nul
   return key === undefined ? null : `invalid arg '${key}' for ${owner}: a stream does not support it`;
 }
 
-/** The policy wins over an argument. Without either, nothing is deleted, whatever the cluster's defaults are. */
-export function streamConfigs(given: Arguments, definition: Arguments): Readonly<Record<string, string>> {
-  const valueOf = (key: string): ArgumentValue | undefined => definition[key] ?? given[`x-${key}`];
+function limitConfigs(valueOf: (key: string) => ArgumentValue | undefined): Readonly<Record<string, string>> {
   const segmentBytes = valueOf('stream-max-segment-size-bytes');
   const configs = {
     'retention.ms': intervalMs(valueOf('max-age')),
@@ -74,7 +72,18 @@ export function streamConfigs(given: Arguments, definition: Arguments): Readonly
   );
 }
 
-export const STREAM_DEFAULT_CONFIGS: Readonly<Record<string, string>> = {
+/** An export has the configs that an operator changed, so they win over the arguments. The policy wins over both. */
+export function streamConfigs(queue: DeclaredQueue, definition: Arguments): Readonly<Record<string, string>> {
+  return {
+    ...DEFAULT_CONFIGS,
+    ...limitConfigs((key) => queue.arguments[`x-${key}`]),
+    ...queue.configs,
+    ...limitConfigs((key) => definition[key]),
+  };
+}
+
+/** Without a limit, nothing is deleted, whatever the cluster's defaults are. */
+const DEFAULT_CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'delete',
   'message.timestamp.type': 'LogAppendTime',
   'retention.bytes': '-1',
