@@ -141,7 +141,8 @@ export class ForwardCheck {
         return invalid(`topic ${name} is compacted, so its messages need a key`);
       const bytes = messageBytes(message);
       if (bytes <= bytesMax) return testNext?.(message) ?? null;
-      const text = `a message of ${bytes} bytes exceeds max.message.bytes (${bytesMax}) of topic ${name}`;
+      const limit = bytesMax < settings.admission.batchBytesMax ? 'segment.bytes' : 'max.message.bytes';
+      const text = `a message of ${bytes} bytes exceeds ${limit} (${bytesMax}) of topic ${name}`;
       return { code: 'too-large', message: text };
     };
   }

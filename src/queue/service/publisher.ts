@@ -83,12 +83,10 @@ export class Publisher {
     if (topic.partitions[partition] === undefined)
       return queueError('not-found', `partition: topic ${topic.name} has no partition ${partition}`);
     const bytesMax = this.#batchBytesMax(topic.id);
-    if (bytes + BATCH_OVERHEAD > bytesMax)
-      return queueError(
-        'too-large',
-        `a message of ${bytes + BATCH_OVERHEAD} bytes exceeds max.message.bytes (${bytesMax})`,
-      );
-    return null;
+    if (bytes + BATCH_OVERHEAD <= bytesMax) return null;
+    const segmentBytes = setTopicConfig(this.#options.router.context.image(), topic, 'segment.bytes');
+    const limit = segmentBytes === String(bytesMax) ? 'segment.bytes' : 'max.message.bytes';
+    return queueError('too-large', `a message of ${bytes + BATCH_OVERHEAD} bytes exceeds ${limit} (${bytesMax})`);
   }
 
   #publishersOf(topicId: string): TopicPublishers {
