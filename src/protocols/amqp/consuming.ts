@@ -142,7 +142,7 @@ export class Consuming {
     const resource = `a consumer of queue '${queue}' in vhost '${vhost}'`;
     for (const [option, effect] of ignored) node.ignoredOptions.report({ protocol: 'amqp', option, resource, effect });
     const given = shownFields(argumentsOf(method.arguments));
-    const shown = { isExclusive: exclusive, arguments: given, lockMs: options.lockMs ?? null };
+    const shown = { isExclusive: exclusive, arguments: given, lockMs: isStream ? 0 : (options.lockMs ?? null) };
     consumer = { tag, queue, noAck, traits: { ...traits, isStream }, handle: started.value, shown };
     this.#consumers.set(tag, consumer);
     if (!method.noWait) output.method(id, 'basic.consume-ok', { consumerTag: tag });
