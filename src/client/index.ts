@@ -46,6 +46,8 @@ export type { ClientQuota, QuotaTarget } from './quota-admin.ts';
 export { PASSWORD_MECHANISMS, passwordLogin, tokenLogin } from './sasl.ts';
 export type { PasswordMechanism, SaslLogin } from './sasl.ts';
 export type { ClientAccess } from './client-access.ts';
+export { AbortedBatches } from './aborted-batches.ts';
+export type { AbortedFrom } from './aborted-batches.ts';
 export { openBatches } from './open-batches.ts';
 export { openClient } from './api/client.ts';
 export type { Client } from './api/client-types.ts';

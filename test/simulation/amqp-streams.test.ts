@@ -1,7 +1,8 @@
 /** Stream queues: plain topics that AMQP consumers read from a position of their own. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { TransactionalProducer } from '../../src/client/index.ts';
 import { textHeader } from '../../src/message/index.ts';
+import { buildBatch } from '../../storage/batch/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
 import { ACK, bodies, REJECT, routingStory } from './routing-rig.ts';
 
@@ -134,6 +135,22 @@ it('applies its limits and policy as retention, which a slow consumer skips over
     expect(bodies(got)).toEqual(['0', 'new']);
   }));
 
+it('prefers the configs of a definitions file to its arguments, and a policy to both', () =>
+  routingStory({ nodes: 1 }, async ({ connect, routing, rig, ok }) => {
+    const retention = () => rig.node().image().topicsByName.get('s').configs.get('retention.ms');
+    await connect().queue('s', { ...STREAM, 'x-max-age': '1h' }, { configs: { 'retention.ms': '9000000' } });
+    expect(retention()).toBe('9000000');
+    await ok(routing().setPolicy('/', policy({ 'max-age': '1m' })));
+    expect(retention()).toBe('60000');
+  }));
+
+it('names the segment size when a message does not fit', () =>
+  routingStory({ nodes: 1 }, async ({ connect, refused }) => {
+    const { queue, publish } = connect();
+    await queue('s', { ...STREAM, 'x-stream-max-segment-size-bytes': 1 << 20 });
+    expect(await refused(publish('', 's', 'x'.repeat(1 << 20)))).toContain('exceeds segment.bytes (1048576)');
+  }));
+
 it('continues at a new leader without a gap or a repeat, also after its credit was taken back', () =>
   routingStory({}, async ({ cluster, connect, ok }) => {
     await connect().queue('s', STREAM);
@@ -212,4 +229,25 @@ it('ends a consumer that loses read', () =>
     await submit(story, { kind: 'create-acls', acls: [{ ...acl, permission: 'deny' }] });
     await story.cluster.run(50);
     expect(ended).toEqual(['denied']);
+  }));
+
+it('reads a large batch once per consumer, however many take it in small steps', () =>
+  routingStory({ nodes: 1 }, async ({ cluster, connect, ok, rig }) => {
+    const { queue, consume } = connect();
+    await queue('s', STREAM);
+    await cluster.run(200);
+    const partition = rig.node().hosting.partition(rig.node().image().topicsByName.get('s').id, 0);
+    const records = numbers(8000).map((body) => ({ key: null, value: Buffer.from(body), timestamp: 0 }));
+    const batch = Buffer.from(buildBatch({ records }));
+    await cluster.wait(new Promise((done) => partition.produce(batch, 'all', { internal: false, version: 9 }, done)));
+    const reads = vi.spyOn(partition, 'read');
+    const readers = [];
+    for (let index = 0; index < 10; index += 1) readers.push(await consume('s', from(index, { prefetch: 1 })));
+    for (let round = 0; round < 3; round += 1) {
+      await cluster.run(20);
+      for (const { consumer, got } of readers) await ok(consumer.settle(got[round], ACK));
+    }
+    await cluster.run(20);
+    expect(readers.map(({ got }) => bodies(got))).toEqual(readers.map((_, index) => numbers(index + 4).slice(index)));
+    expect(reads.mock.calls.length).toBe(readers.length);
   }));

@@ -5,9 +5,10 @@
  */
 import { byteCount, millis } from '../../../raft/index.ts';
 import { nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
-import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
+import type { LogRecord } from '../../../storage/batch/index.ts';
 import { decompressedBytesMax } from '../../../storage/compression/index.ts';
 import { openBatches } from '../../client/index.ts';
+import type { AbortedFrom } from '../../client/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { LEADER_CHANGED } from '../forwarding/index.ts';
@@ -36,34 +37,37 @@ function hasCompressedBatch(batches: Buffer): boolean {
   return false;
 }
 
-/**
- * Null if `from` is outside the log.
- * @param wanted records are not decoded unless the page may contain these bytes
- * @param isVerified false: the batch's records come without the headers that only the broker may write
- */
-export async function readPage(
-  partition: Partition,
-  from: number,
-  wanted?: Buffer,
-  isVerified?: (batch: BatchHeader) => boolean,
-): Promise<Result<Page | null>> {
+export interface StoredPage {
+  /** Empty at the end of the log. */
+  readonly batches: Buffer;
+  readonly aborted: readonly AbortedFrom[];
+  readonly next: number;
+}
+
+/** Null if `from` is outside the log. */
+export async function readStoredPage(partition: Partition, from: number): Promise<Result<StoredPage | null>> {
   const read = await partition.read(from, byteCount(PAGE_BYTES), true, VIEW);
   if (read.kind === 'offset-out-of-range') return ok(null);
   if (read.kind !== 'read') return LEADER_CHANGED;
-  const { run } = read;
-  if (run === null) return ok({ records: [], next: from, bytes: 0 });
-  const bytes = Buffer.concat(run.buffers);
-  const isSkipped = wanted !== undefined && !bytes.includes(wanted) && !hasCompressedBatch(bytes);
-  const end = run.positions.at(-1)?.end ?? from;
-  run.release();
-  if (isSkipped) return ok({ records: [], next: end, bytes: bytes.length });
+  const { run, aborted } = read;
+  const [batches, next] = [Buffer.concat(run?.buffers ?? []), run?.positions.at(-1)?.end ?? from];
+  run?.release();
+  return ok({ batches, aborted: aborted ?? [], next });
+}
+
+/**
+ * Null if `from` is outside the log.
+ * @param wanted records are not decoded unless the page may contain these bytes
+ */
+export async function readPage(partition: Partition, from: number, wanted?: Buffer): Promise<Result<Page | null>> {
+  const stored = await readStoredPage(partition, from);
+  if (stored.kind === 'error') return stored;
+  if (stored.value === null) return ok(null);
+  const { batches: bytes, aborted, next } = stored.value;
+  if (wanted !== undefined && !bytes.includes(wanted) && !hasCompressedBatch(bytes))
+    return ok({ records: [], next, bytes: bytes.length });
   const batchBytesMax = decompressedBytesMax(bytes.length);
-  const { records, position, unreadable } = openBatches(bytes, {
-    from,
-    aborted: read.aborted ?? [],
-    batchBytesMax,
-    isVerified,
-  });
+  const { records, position, unreadable } = openBatches(bytes, { from, aborted, batchBytesMax });
   if (unreadable !== null && position === from)
     return queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
   const decoded = records.reduce(
@@ -73,10 +77,11 @@ export async function readPage(
   return ok({ records, next: position, bytes: Math.max(bytes.length, decoded) });
 }
 
-export class PageRemainders {
+/** A page must not change its `bytes` while it is kept. */
+export class PageRemainders<Kept extends Pick<Page, 'bytes'> = Page> {
   readonly #clock: Clock;
   /** Oldest first. */
-  readonly #kept = new Map<string, Page>();
+  readonly #kept = new Map<string, Kept>();
   #bytes = 0;
   #expiry: Timer | null = null;
 
@@ -85,17 +90,18 @@ export class PageRemainders {
   }
 
   /** Removes and returns the page that was kept for this offset. Readers that follow each other closely need a `reader` each. */
-  take(partition: Partition, from: number, reader = 0): Page | null {
+  take(partition: Partition, from: number, reader = 0): Kept | null {
     return from < partition.logStart ? null : this.#remove(keyOf(partition, from, reader));
   }
 
-  keep(partition: Partition, from: number, page: Page, reader = 0): void {
+  keep(partition: Partition, from: number, page: Kept, reader = 0): void {
     const key = keyOf(partition, from, reader);
     this.#remove(key);
     this.#kept.set(key, page);
     this.#bytes += page.bytes;
     for (const oldest of this.#kept.keys()) {
-      if (this.#bytes <= KEPT_BYTES_MAX) break;
+      // The newest stays whatever its size, or a huge batch would be decompressed again for every read.
+      if (this.#bytes <= KEPT_BYTES_MAX || oldest === key) break;
       this.#remove(oldest);
     }
     this.#expiry ??= this.#clock.setTimer(KEPT_MS, () => this.clear());
@@ -108,7 +114,7 @@ export class PageRemainders {
     this.#bytes = 0;
   }
 
-  #remove(key: string): Page | null {
+  #remove(key: string): Kept | null {
     const page = this.#kept.get(key) ?? null;
     this.#kept.delete(key);
     this.#bytes -= page?.bytes ?? 0;

@@ -8,6 +8,7 @@ import type { LeaderCall, Result } from '../service/index.ts';
 import { LEADERSHIP_LOST } from '../service/leader-calls.ts';
 import type { QueueCounts, QueueStatistics } from './api.ts';
 import type { RoutingContext } from './context.ts';
+import type { RecordScanner } from './record-scanner.ts';
 import { StreamConsumer } from './stream-consumer.ts';
 import type { StreamConsumerOptions } from './stream-consumer.ts';
 import { READ_STREAM, ReadBudget, StreamReader } from './stream-reader.ts';
@@ -19,7 +20,7 @@ export class StreamQueues {
   readonly #totals = new WeakMap<Partition, StreamTotals>();
   /** By the consumers' node, so that one which stops responding holds up no other. */
   readonly #budgets = new Map<number, ReadBudget>();
-  readonly #remainders: PageRemainders;
+  readonly #remainders: PageRemainders<RecordScanner>;
   readonly #counts: LeaderCall<null, QueueCounts>;
   #lastReader = 0;
 

@@ -8,20 +8,20 @@
  * The consumer answers each chunk at once, with `max` 0 if it has no room. That confirms the chunk, and frees its bytes in the budget.
  */
 import { offset as toOffset } from '../../../raft/index.ts';
-import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
-import { isUnverified } from '../../../storage/batch/index.ts';
+import type { LogRecord } from '../../../storage/batch/index.ts';
 import { headerText } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../replication/rpc/index.ts';
-import { readPage } from '../pull/pages.ts';
-import type { Page, PageRemainders } from '../pull/pages.ts';
+import { readPage, readStoredPage } from '../pull/pages.ts';
+import type { PageRemainders } from '../pull/pages.ts';
 import { ok, payloadBytes, queueError } from '../service/index.ts';
 import type { Result, StoredMessage } from '../service/index.ts';
 import { LEADERSHIP_LOST } from '../service/leader-calls.ts';
 import { storedMessage } from '../service/leader-read.ts';
 import type { LeaderMethod } from '../service/relay/router.ts';
 import type { StreamOptions, StreamStart } from './api.ts';
+import { RecordScanner } from './record-scanner.ts';
 
 export interface ReadRequest extends StreamOptions {
   /** The consumer's node. */
@@ -91,8 +91,6 @@ export class ReadBudget {
   }
 }
 
-const isVerified = (batch: BatchHeader): boolean => !isUnverified(batch);
-
 /** Markers and aborted records may follow the last message, so the search goes back in growing steps. */
 async function lastOffset(partition: Partition, end: number): Promise<Result<number>> {
   for (let back = 1; ; back *= 2) {
@@ -140,7 +138,7 @@ export interface ReaderContext {
   /** Unique on this node. */
   readonly id: number;
   readonly budget: ReadBudget;
-  readonly remainders: PageRemainders;
+  readonly remainders: PageRemainders<RecordScanner>;
   readonly totals: StreamTotals;
 }
 
@@ -231,26 +229,29 @@ export class StreamReader implements ServerListener<Demand | Acknowledged> {
   async #read({ from, max }: Demand): Promise<Result<Chunk | null>> {
     const partition = this.#partition;
     const kept = this.#context.remainders.take(partition, from, this.#context.id);
-    const page = kept === null ? await readPage(partition, from, undefined, isVerified) : ok(kept);
+    if (kept !== null) return this.#select(kept, max);
+    const page = await readStoredPage(partition, from);
     if (page.kind === 'error') return page;
-    if (page.value !== null) return ok(page.value.next === from ? null : this.#select(page.value, max));
+    if (page.value !== null) return this.#select(new RecordScanner(page.value, from), max);
     // Retention has overtaken the consumer, or an unclean election has shortened the log.
     return ok({ records: [], next: from < partition.logStart ? partition.logStart : partition.highWatermark });
   }
 
-  #select(page: Page, max: number): Chunk {
+  #select(scanner: RecordScanner, max: number): Result<Chunk | null> {
+    const from = scanner.position;
     const records: StoredMessage[] = [];
-    let bytes = 0;
-    for (const [index, record] of page.records.entries()) {
-      if (records.length >= max || bytes >= CHUNK_BYTES_MAX) {
-        const rest = { ...page, records: page.records.slice(index) };
-        this.#context.remainders.keep(this.#partition, record.offset, rest, this.#context.id);
-        return { records, next: record.offset };
-      }
+    for (let bytes = 0; records.length < max && bytes < CHUNK_BYTES_MAX;) {
+      const record = scanner.next();
+      if (record === null) break;
       if (!this.#matches(record)) continue;
       records.push(storedMessage(0, record));
       bytes += payloadBytes(record) + RECORD_OVERHEAD;
     }
-    return { records, next: page.next };
+    const { position: next, unreadable } = scanner;
+    if (!scanner.isDone) this.#context.remainders.keep(this.#partition, next, scanner, this.#context.id);
+    if (next > from) return ok({ records, next });
+    return unreadable === null
+      ? ok(null)
+      : queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
   }
 }
