@@ -54,6 +54,25 @@ it('names hash-header as skipped only on an exchange that does not use it', asyn
   ]);
 });
 
+it('names the arguments of quorum queues as skipped only on other queues', async () => {
+  const { ok } = await start();
+  const definition = {
+    'delayed-retry-type': 'all',
+    'delayed-retry-min': 100,
+    'delayed-retry-max': 200,
+    'consumer-disconnected-timeout': 1000,
+    'dead-letter-strategy': 'at-least-once',
+  };
+  const given = Object.fromEntries(Object.entries(definition).map(([key, value]) => [`x-${key}`, value]));
+  const { results } = await ok('POST /definitions', {
+    queues: ['quorum', 'classic'].map((type) => ({ name: type, type, arguments: given })),
+    policies: [{ name: 'p', pattern: '^quorum', definition }],
+  });
+  expect(results.filter(({ action }) => action === 'skip')).toMatchObject([
+    { name: 'classic', changes: [`no effect: ${Object.keys(given).join(', ')}`] },
+  ]);
+});
+
 it('changes nothing if one item of the file is bad', async () => {
   const { ok, send } = await start();
   const faults = [

@@ -1,6 +1,10 @@
 /** Names what an import leaves out of a RabbitMQ definitions file. It never repeats a value, which may be a password. */
 import type { Static } from '@sinclair/typebox';
-import { COMPARED_QUEUE_ARGUMENTS, routingTypeOf } from '../../../../cluster/metadata/routing/index.ts';
+import {
+  COMPARED_QUEUE_ARGUMENTS,
+  LENIENT_QUEUE_KEYS,
+  routingTypeOf,
+} from '../../../../cluster/metadata/routing/index.ts';
 import type { Exchange } from '../../../../cluster/metadata/routing/index.ts';
 import { ROUTING_ITEMS } from '../schemas/index.ts';
 import type { Definitions } from '../schemas/index.ts';
@@ -12,7 +16,11 @@ type Item = Readonly<Record<string, unknown>>;
 
 const QUEUE_ARGUMENTS = [...COMPARED_QUEUE_ARGUMENTS, 'x-queue-type', 'x-consumer-timeout'];
 const STREAM_ARGUMENTS = [...QUEUE_ARGUMENTS, 'x-max-age', 'x-stream-max-segment-size-bytes'];
-const POLICY_KEYS = [...STREAM_ARGUMENTS.map((name) => name.slice('x-'.length)), 'alternate-exchange'];
+const QUORUM_ARGUMENTS = [...QUEUE_ARGUMENTS, ...Object.keys(LENIENT_QUEUE_KEYS).map((key) => `x-${key}`)];
+const POLICY_KEYS = [
+  ...[...STREAM_ARGUMENTS, ...QUORUM_ARGUMENTS].map((name) => name.slice('x-'.length)),
+  'alternate-exchange',
+];
 const EXCHANGE_ARGUMENTS = ['alternate-exchange', 'x-delayed-type'];
 const HASH_EXCHANGE_ARGUMENTS = [...EXCHANGE_ARGUMENTS, 'hash-header', 'hash-property'];
 const VHOST_METADATA = ['description', 'tags', 'default_queue_type'];
@@ -39,6 +47,11 @@ export function unknownKeys(table: unknown, known: readonly string[]): string[] 
 
 function leftOut(kind: ImportResult['kind'], name: string, keys: readonly string[]): Step[] {
   return keys.length === 0 ? [] : [skipped(kind, name, `no effect: ${[...new Set(keys)].join(', ')}`)];
+}
+
+function queueArguments({ type, arguments: given }: Item): readonly string[] {
+  const declared = (given as Item | undefined)?.['x-queue-type'] ?? type;
+  return declared === 'stream' ? STREAM_ARGUMENTS : declared === 'quorum' ? QUORUM_ARGUMENTS : QUEUE_ARGUMENTS;
 }
 
 function exchangeArguments({ type, arguments: given }: Item): readonly string[] {
@@ -83,12 +96,7 @@ export function unusedFields(file: File): Step[] {
     ...queues.flatMap((each) =>
       leftOut('queue', nameOf(each, 'name'), [
         ...fields(each, 'queues'),
-        ...unknownKeys(
-          each.arguments,
-          ((each.arguments as Item | undefined)?.['x-queue-type'] ?? each.type) === 'stream'
-            ? STREAM_ARGUMENTS
-            : QUEUE_ARGUMENTS,
-        ),
+        ...unknownKeys(each.arguments, queueArguments(each)),
       ]),
     ),
     ...bindings.flatMap((each) => leftOut('binding', nameOf(each, 'source', 'destination'), fields(each, 'bindings'))),
