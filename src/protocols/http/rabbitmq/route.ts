@@ -12,10 +12,7 @@ export interface ManagementServices extends ApiServices {
 }
 
 /** It is an `ApiCall`, so the helpers of `/api/v1` take it. `body` is `{}` if the request has none. */
-export interface ManagementCall extends ApiCall<URLSearchParams, JsonObject>, ManagementServices {
-  /** The body as it was sent. */
-  readonly bytes: Buffer;
-}
+export interface ManagementCall extends ApiCall<URLSearchParams, JsonObject>, ManagementServices {}
 
 export interface ManagementRoute {
   /** GET also serves HEAD. */
@@ -26,8 +23,6 @@ export interface ManagementRoute {
   readonly requires: Permission | 'filtered';
   /** Writes an audit line of its own. Changes through routing and Kafka requests are audited there. */
   readonly audited?: true;
-  /** The body need not be JSON: the handler reads `bytes`. */
-  readonly rawBody?: true;
   /** Throws `ManagementError`, `ApiError`, `ClientError` or `InvalidInput` to fail. */
   handle(call: ManagementCall): HttpAnswer | Promise<HttpAnswer>;
 }
@@ -37,7 +32,7 @@ export function route(
   line: `${ManagementRoute['method']} /${string}`,
   requires: ManagementRoute['requires'],
   handle: ManagementRoute['handle'],
-  options: Pick<ManagementRoute, 'audited' | 'rawBody'> = {},
+  options: Pick<ManagementRoute, 'audited'> = {},
 ): ManagementRoute {
   const [method, path] = line.split(' ') as [ManagementRoute['method'], string];
   return { method, path, requires, handle, ...options };

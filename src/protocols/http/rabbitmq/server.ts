@@ -72,11 +72,11 @@ async function serve(route: ManagementRoute, services: ManagementServices, call:
   await untilAdmitted({ node: services.node, caller: call.caller }, [['request_rate', 1]]);
   const bytes = route.method === 'PUT' || route.method === 'POST' ? await readBytes(call.request) : Buffer.alloc(0);
   refuseDeepNesting(bytes);
-  const body = route.rawBody === true ? {} : parseObject(bytes);
+  const body = parseObject(bytes);
   let client: KafkaClient | undefined;
   const kafka = (): KafkaClient => (client ??= services.clients.open(call.caller, WRITE_TIMEOUT_MS));
   try {
-    return await route.handle({ ...services, ...call, body, bytes, kafka });
+    return await route.handle({ ...services, ...call, body, kafka });
   } finally {
     client?.close();
   }
