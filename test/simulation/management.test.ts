@@ -1,6 +1,7 @@
 /** RabbitMQ's management API on simulated clusters: topology, lists, messages, counts and rates. Statuses are RabbitMQ 4.3's. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
+import { optionHeaders } from '../../src/message/index.ts';
 import { ANONYMOUS, callerOf } from '../../src/security/index.ts';
 import { serveApi } from './http-api-rig.ts';
 import { serveManagement } from './management-rig.ts';
@@ -210,6 +211,20 @@ it('counts queues on every node, through a failover, and never reports an unknow
     {},
     { state: 'running' },
   ]);
+});
+
+it.each([
+  ['the queue', { 'queue.lock.ms': '50' }, {}],
+  ['each message', {}, { headers: optionHeaders({ lock: 50 }) }],
+])('holds the messages of a get for longer than the lock of %s', async (_, configs, own) => {
+  const { cluster, get } = await start(3);
+  await serveApi(cluster).ok('POST /queues', { name: 'q', configs: { ...configs, 'queue.delivery.limit': '1' } });
+  const payloads = Array.from({ length: 60 }, (_unused, index) => String(index));
+  const { internal } = cluster.node(1).node.queues;
+  await cluster.wait(Promise.all(payloads.map((text) => internal.publish('q', { value: Buffer.from(text), ...own }))));
+  for (const mode of ['ack_requeue_true', 'ack_requeue_false'])
+    expect((await get('q', mode, { count: 100 })).map(({ payload }) => payload).sort()).toEqual(payloads.toSorted());
+  expect(await get('q', 'ack_requeue_true')).toEqual([]);
 });
 
 it('gives no count from a leader that was replaced while it was paused', async () => {

@@ -19,6 +19,10 @@ import { exchangeName, queueOf, withSession } from '../routing-calls.ts';
 const GET_COUNT_MAX = 1000;
 /** A get takes no further message once it holds so many bytes. */
 const GET_BYTES_MAX = 4 << 20;
+/** Nor after this long, because the queue's consumers cannot have what it holds. */
+const GET_MS_MAX = 10_000;
+/** Outlasts a get. A lock that expired meanwhile would count as a failed attempt, and the get would take its message again. */
+const LOCK = { lockMs: 3_600_000 };
 const ROUTING_KEY_BYTES_MAX = 255;
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
@@ -118,13 +122,19 @@ function messageRow(amqp: AmqpMessages, wanted: GetRequest, traits: QueueTraits,
 async function take(call: ManagementCall, wanted: GetRequest, session: Session): Promise<RoutingResult<object[]>> {
   const [amqp, traits] = [await call.loadAmqpMessages(), session.traitsOf(wanted.queue)];
   const taken: Fetched[] = [];
+  const { clock } = call.node.options.ports;
+  const deadline = clock.now() + GET_MS_MAX;
   let bytes = 0;
-  while (taken.length < wanted.count && bytes < GET_BYTES_MAX && call.request.isGone?.() !== true) {
-    const result = await session.get(wanted.queue);
+  while (taken.length < wanted.count && bytes < GET_BYTES_MAX && clock.now() < deadline) {
+    if (call.request.isGone?.() === true) break;
+    const result = await session.get(wanted.queue, LOCK);
     if (result.kind === 'error' && taken.length === 0) return result;
     if (result.kind === 'error' || result.value === null) break;
     taken.push(result.value);
-    bytes += memoryOf(result.value.delivery);
+    const { delivery, settle } = result.value;
+    bytes += memoryOf(delivery);
+    // A message's own lock, such as beanstalkd's time to run, overrides the consumer's.
+    if (delivery.lockMs < LOCK.lockMs) await settle(delivery, { kind: 'renew', ...LOCK });
   }
   await untilAdmitted(call, [['consumer_byte_rate', bytes]]);
   const rows = taken.map((fetched) => messageRow(amqp, wanted, traits, fetched));
