@@ -147,6 +147,15 @@ it('the trace topic, which has a route before the first trace, is empty until th
     expect((await wait(reader.client.pull(TRACE, 0))).code).toBe(19);
   }));
 
+it('a reset that may not advance leaves a queue without a commit alone', () =>
+  story({}, async ({ remoting }) => {
+    const admin = await remoting();
+    await admin.send('a', 'b', 'c');
+    await admin.call('createGroup', {}, { groupName: 'g' });
+    const response = await admin.reset({ timestamp: -1, isForce: false });
+    expect([response.code, parse(response).offsetTable]).toEqual([0, {}]);
+  }));
+
 it('a consumer that starts after a reset is not moved again, and a reset checks its target', () =>
   story({}, async ({ remoting }) => {
     const [admin, consumer] = [await remoting(), await remoting()];

@@ -182,7 +182,8 @@ export const resetOffsets: Handler = async (broker, client, request) => {
   const refusal = refusedReset(group, described.value, topic);
   if (refusal !== null) return refusal;
   const committed = committedIn(described.value, topic);
-  const partitions = queueId < 0 ? topic.partitions : topic.partitions.slice(queueId, queueId + 1);
+  const named = queueId < 0 ? topic.partitions : topic.partitions.slice(queueId, queueId + 1);
+  const partitions = named.filter(({ index }) => mayAdvance || committed.has(index));
   const targets = await onPartitions({ ...topic, partitions }, async ({ topicId, partition }) => {
     const target = await targetOffset(broker, { topicId, partition }, time, offset);
     if (target.kind === 'error') return target;
