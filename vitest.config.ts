@@ -1,5 +1,5 @@
 /**
- * The test suites, as vitest projects. `npm run check` runs them all; each has its own npm script.
+ * The test suites, as vitest projects. `npm run check` runs all but `browser` and `campaigns`; each has its own npm script.
  *
  *   unit         test/<room>/**          pure or on simulated ports, without isolation (the product has no module state)
  *   scripts      test/raft/*script*      golden scripts of the replication core; `UPDATE=1` rewrites them
@@ -9,6 +9,7 @@
  *   e2e          test/e2e/**             real processes, one file after the other
  *   browser      test/e2e/console/**     the console in Chromium; not part of `npm run check`, which needs no browser
  *   package      test/package/**         the tarball
+ *   campaigns    two files               the chaos suite's own tests that run whole campaigns
  *
  * With `TEST_BUILD=1`, as under `npm run check`, tests import the product from dist/lib. Node then loads it directly. Through vitest,
  * each module is transformed first and each use of an import is a getter call, which together double the CPU time of a simulation.
@@ -41,6 +42,7 @@ const simulation = ['test/simulation/**/*.test.ts', 'test/chaos/workload/**/*.te
 const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
 const tarball = ['test/package/**/*.test.ts'];
+const campaigns = ['test/simulation/campaign.test.ts', 'test/package/canaries.test.ts'];
 // Threads cannot take V8 flags.
 const shared = {
   pool: 'forks',
@@ -71,11 +73,12 @@ export default defineConfig({
       },
       { test: { name: 'scripts', include: scripts, ...shared } },
       { test: { name: 'properties', include: properties, exclude: simulation, ...shared, testTimeout: 120_000 } },
-      { test: { name: 'simulation', include: simulation, ...shared, testTimeout: 240_000 } },
+      { test: { name: 'simulation', include: simulation, exclude: campaigns, ...shared, testTimeout: 240_000 } },
       { test: { name: 'tools', include: tools, ...shared, testTimeout: 60_000 } },
       { test: { name: 'e2e', include: processes, exclude: browser, ...real, testTimeout: 120_000 } },
       { test: { name: 'browser', include: browser, ...real, testTimeout: 120_000 } },
-      { test: { name: 'package', include: tarball, ...real, testTimeout: 240_000 } },
+      { test: { name: 'package', include: tarball, exclude: campaigns, ...real, testTimeout: 240_000 } },
+      { test: { name: 'campaigns', include: campaigns, ...shared, testTimeout: 240_000 } },
     ].map(({ test }) => ({ plugins: usesBuild ? [importFromBuild] : [], test: { ...test, ...modules } })),
   },
 });

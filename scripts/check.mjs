@@ -1,5 +1,5 @@
 /**
- * `npm run check`: what `npm test` runs after building. CI adds `npm run chaos:check` and the browser tests.
+ * `npm run check`: what `npm test` runs after building. CI adds `npm run campaigns`, `npm run chaos:check` and the browser tests.
  *
  *   1  build, if it is stale          the tests import the product from it
  *   2  types, lint, format, proto,    two at a time: they share no state

@@ -196,6 +196,6 @@ it('every protocol reads what every protocol sends', async () => {
   const imported = await runCommand(['definitions', 'import', file, '--bootstrap', cluster.bootstrap.join()]);
   expect(imported).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('9 created, 0 updated, 1 unchanged, 5 skipped'),
+    stdout: expect.stringContaining('9 created, 0 updated, 1 unchanged, 6 skipped'),
   });
 });

@@ -42,7 +42,13 @@ it('temporary queues and direct replies are reachable from every node, and end w
     await cluster.wait(owner.owner.close());
     expect([table(3).bytes, rig.node(2).routing.usage]).toEqual([
       0,
-      { owners: 0, temporaryQueues: 0, temporaryBytes: 0, discarded: new Map([['deleted', 1]]) },
+      {
+        owners: 0,
+        temporaryQueues: 0,
+        temporaryBytes: 0,
+        discarded: new Map([['deleted', 1]]),
+        queueChurn: { declared: 1, created: 1, deleted: 1 },
+      },
     ]);
 
     const doomed = connect(2);
