@@ -98,3 +98,15 @@ it('reports a silent node as an error until it is fenced, and then calls the oth
     expect((await check('reached-target-cluster-size')).status).toBe(503);
     expect((await check('quorum-queues-without-elected-leaders/vhost/%2F/pattern/jo')).status).toBe(200);
   }));
+
+it('sends a long list in parts, and frees its slot afterwards', () =>
+  amqplibStory({}, async ({ cluster }) => {
+    const { ok, begin } = serveManagement(cluster);
+    const vhosts = Array.from({ length: 90 }, (_, index) => `v${index}`);
+    for (const vhost of vhosts) await ok(`PUT /vhosts/${vhost}`);
+    const all = await ok('GET /exchanges?columns=vhost,name');
+    expect(all).toHaveLength(6 * 91);
+    expect(all.slice(0, 500)).toEqual((await ok('GET /exchanges?columns=vhost,name&page=1&page_size=500')).items);
+    for (let count = 0; count < 60; count += 1)
+      expect((await cluster.wait(begin('GET /exchanges?columns=x'))).status).toBe(200);
+  }));

@@ -21,7 +21,9 @@ export function serveManagement(cluster, defaults = {}) {
     const bytes = Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body) ?? '');
     const readBody = async (bytesMax) => (bytes.length > bytesMax ? null : bytes);
     const answer = await ports.get(node)({ method, target: `/api${path}`, remote, headers, readBody });
-    const text = answer.body.toString();
+    let text = '';
+    if (typeof answer.body === 'function') await answer.body(async (part) => ((text += part), true));
+    else text = answer.body.toString();
     return { status: answer.status, headers: answer.headers, body: text === '' ? null : JSON.parse(text) };
   };
   const send = (line, body?, options?) => cluster.wait(begin(line, body, options));

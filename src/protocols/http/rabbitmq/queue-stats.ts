@@ -29,6 +29,7 @@ const WINDOW_MAX_MS = 120_000;
 /** A request for at most so many queues waits for a second sample if it needs one. It is the largest page. */
 const WAITING_QUEUES_MAX = 500;
 const NO_RATES: Rates = { published: 0, delivered: 0, acknowledged: 0, messages: 0, unacknowledged: 0 };
+const RATE_FIELDS = Object.keys(NO_RATES) as readonly (keyof Rates)[];
 
 /** Of each node, by topic id, or for a temporary queue by its name. */
 const SAMPLES = new WeakMap<Call['node'], Map<string, Sample>>();
@@ -49,8 +50,11 @@ function ratesAt(samples: Map<string, Sample>, key: string, statistics: QueueSta
   const last = samples.get(key);
   if (last === undefined || now - last.at > WINDOW_MAX_MS) samples.set(key, { at: now, statistics, rates: null });
   else if (now - last.at >= WINDOW_MIN_MS) {
-    last.rates = ratesBetween(last.statistics, statistics, now - last.at);
-    [last.at, last.statistics] = [now, statistics];
+    // An idle queue keeps its objects. New ones would outlive the request, and so cost a full garbage collection.
+    const isIdle = RATE_FIELDS.every((field) => statistics[field] === last.statistics[field]);
+    last.rates = isIdle ? NO_RATES : ratesBetween(last.statistics, statistics, now - last.at);
+    if (!isIdle) last.statistics = statistics;
+    last.at = now;
   }
   return statistics.published === 0 ? NO_RATES : (samples.get(key)?.rates ?? null);
 }

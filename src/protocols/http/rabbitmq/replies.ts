@@ -1,7 +1,6 @@
 /** Responses of the management API, with RabbitMQ's query parameters for them: `columns`, `sort`, paging and name filters. */
-import { Buffer } from 'node:buffer';
 import { mapInTurns } from '../../../platform/ports/index.ts';
-import type { HttpAnswer } from '../../../platform/ports/index.ts';
+import type { HttpAnswer, HttpWrite } from '../../../platform/ports/index.ts';
 import { isObject } from './fields.ts';
 import { badRequest, ManagementError, notFound } from './errors.ts';
 import type { ManagementCall } from './route.ts';
@@ -9,8 +8,8 @@ import type { ManagementCall } from './route.ts';
 const CONTENT_TYPE = 'application/json';
 const PAGE_SIZE = 100;
 const PAGE_SIZE_MAX = 500;
-/** Of a part of a long response that is encoded in one step. */
-const CHUNK_LENGTH = 32 << 10;
+/** Of one write of a long list. */
+const CHUNK_ROWS = 100;
 
 export function reply(value: unknown, status = 200, headers: HttpAnswer['headers'] = {}): HttpAnswer {
   return { status, contentType: CONTENT_TYPE, headers, body: JSON.stringify(value) };
@@ -90,25 +89,36 @@ function sorted<Row extends object>({ query }: ManagementCall, rows: readonly Ro
   return query.get('sort_reverse') === 'true' ? ascending.toReversed() : ascending;
 }
 
-/** Encodes each row as soon as it is made, so that a long list leaves the collector little to keep. Leaves out null rows. */
+/**
+ * Leaves out null rows. A long list is sent while its rows are made: as one buffer, it would cause a full garbage collection every few
+ * requests, and that delays publishers.
+ */
 export async function unsortedList<Source>(
   call: ManagementCall,
   sources: readonly Source[],
   rowOf: (source: Source, index: number) => object | null,
 ): Promise<HttpAnswer> {
   const columns = columnsOf(call);
-  const chunks: Buffer[] = [];
-  let [text, separator] = ['[', ''];
-  await mapInSlices(call, sources, (source, index) => {
-    const row = rowOf(source, index);
-    if (row === null) return;
-    text += separator + JSON.stringify(project(row, columns));
-    separator = ',';
-    if (text.length < CHUNK_LENGTH) return;
-    chunks.push(Buffer.from(text));
-    text = '';
-  });
-  return { status: 200, contentType: CONTENT_TYPE, body: Buffer.concat([...chunks, Buffer.from(`${text}]`)]) };
+  const encode = async (start: number, count: number): Promise<string> => {
+    const texts = await mapInSlices(call, sources.slice(start, start + count), (source, index) => {
+      const row = rowOf(source, start + index);
+      return row === null ? null : JSON.stringify(project(row, columns));
+    });
+    return texts.filter((text) => text !== null).join(',');
+  };
+  const send = async (write: HttpWrite): Promise<void> => {
+    let separator = '';
+    await write('[');
+    for (let start = 0; start < sources.length; start += CHUNK_ROWS) {
+      const text = await encode(start, CHUNK_ROWS);
+      if (text !== '' && !(await write(separator + text))) return;
+      if (text !== '') separator = ',';
+      await new Promise<void>((resolve) => call.node.options.ports.clock.defer(resolve));
+    }
+    await write(']');
+  };
+  const body = sources.length > PAGE_SIZE_MAX ? send : `[${await encode(0, sources.length)}]`;
+  return { status: 200, contentType: CONTENT_TYPE, body };
 }
 
 /** A plain array, for the routes that RabbitMQ does not page. Pass the rows in their default order. */

@@ -58,7 +58,7 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
     const release = slots.take(caller);
     if (release === null) throw new ManagementError(429, 'too_many_requests', slots.refusal);
     const allows: RouteCall['allows'] = (...permission) => node.security.authorizer.allows(caller, ...permission);
-    return serve(route, services, { ...input, request, caller, login, allows }).finally(release);
+    return holding(serve(route, services, { ...input, request, caller, login, allows }), release, services);
   };
   return (request) =>
     answer(request).then(undefined, (thrown: unknown) => {
@@ -66,6 +66,25 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
         thrown instanceof ManagementError ? thrown : managementErrorOf(explain(thrown, services));
       return reply({ error, reason: message }, status, HEADERS[status]);
     });
+}
+
+/** A streamed body keeps its slot until it is sent. If it fails, the client gets incomplete JSON and the log has the cause. */
+async function holding(
+  serving: Promise<HttpAnswer>,
+  release: () => void,
+  services: ManagementServices,
+): Promise<HttpAnswer> {
+  let isStreamed = false;
+  try {
+    const answer = await serving;
+    const { body } = answer;
+    if (typeof body !== 'function') return answer;
+    isStreamed = true;
+    const onError = (error: unknown): void => void explain(error, services);
+    return { ...answer, body: (write) => body(write).then(undefined, onError).finally(release) };
+  } finally {
+    if (!isStreamed) release();
+  }
 }
 
 async function serve(route: ManagementRoute, services: ManagementServices, call: RouteCall): Promise<HttpAnswer> {
