@@ -1,5 +1,6 @@
 /** The management API's overview, nodes, health checks, connections, channels and consumers. */
 import { expect, it } from 'vitest';
+import { httpAnswerers } from '../../chaos/wire/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
 import { serveManagement } from './management-rig.ts';
 
@@ -99,7 +100,7 @@ it('reports a silent node as an error until it is fenced, and then calls the oth
     expect((await check('quorum-queues-without-elected-leaders/vhost/%2F/pattern/jo')).status).toBe(200);
   }));
 
-it('sends a long list in parts, and frees its slot afterwards', () =>
+it('sends a long list in parts, and only a few of them at once', () =>
   amqplibStory({}, async ({ cluster }) => {
     const { ok, begin } = serveManagement(cluster);
     const vhosts = Array.from({ length: 90 }, (_, index) => `v${index}`);
@@ -109,4 +110,12 @@ it('sends a long list in parts, and frees its slot afterwards', () =>
     expect(all.slice(0, 500)).toEqual((await ok('GET /exchanges?columns=vhost,name&page=1&page_size=500')).items);
     for (let count = 0; count < 60; count += 1)
       expect((await cluster.wait(begin('GET /exchanges?columns=x'))).status).toBe(200);
+    const { management } = httpAnswerers(cluster.node(1).node);
+    const unread = (target) => cluster.wait(management({ method: 'GET', target, remote: '127.0.0.1:5', headers: {} }));
+    const held = [];
+    for (let count = 0; count < 9; count += 1) held.push(await unread('/api/exchanges'));
+    expect(held.map(({ status }) => status)).toEqual([...Array(8).fill(200), 429]);
+    expect((await unread('/api/whoami')).status).toBe(200);
+    await cluster.wait(held[0].body(async () => false));
+    expect((await unread('/api/exchanges')).status).toBe(200);
   }));

@@ -5,6 +5,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { MANAGEMENT } from '../../../config/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
 import { ANONYMOUS, callerOf } from '../../../security/index.ts';
+import type { Caller } from '../../../security/index.ts';
 import { accessRefusal, siteRules } from '../admin-server.ts';
 import { WRITE_TIMEOUT_MS } from '../api/caller-clients.ts';
 import { explain } from '../api/endpoint-routes.ts';
@@ -37,6 +38,7 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
   const site = siteRules(config, port ?? config.admin);
   const isGuestLocal = port?.settings['amqp.guest.loopback.only'] !== 'false';
   const slots = new RequestSlots('requests');
+  const listSlots = new RequestSlots('long lists');
   const answer = async (request: TrackedRequest): Promise<HttpAnswer> => {
     const foreign = foreignSite(site, request, { method: request.method === 'HEAD' ? 'GET' : request.method });
     if (foreign !== null) {
@@ -58,7 +60,8 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
     const release = slots.take(caller);
     if (release === null) throw new ManagementError(429, 'too_many_requests', slots.refusal);
     const allows: RouteCall['allows'] = (...permission) => node.security.authorizer.allows(caller, ...permission);
-    return holding(serve(route, services, { ...input, request, caller, login, allows }), release, services);
+    const served = await serve(route, services, { ...input, request, caller, login, allows }).finally(release);
+    return limitStreams(served, listSlots, caller, services);
   };
   return (request) =>
     answer(request).then(undefined, (thrown: unknown) => {
@@ -68,23 +71,19 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
     });
 }
 
-/** A streamed body keeps its slot until it is sent. If it fails, the client gets incomplete JSON and the log has the cause. */
-async function holding(
-  serving: Promise<HttpAnswer>,
-  release: () => void,
+/** A long list stays in memory until it is sent. If it fails, the client gets incomplete JSON and the log has the cause. */
+function limitStreams(
+  answer: HttpAnswer,
+  slots: RequestSlots,
+  caller: Caller,
   services: ManagementServices,
-): Promise<HttpAnswer> {
-  let isStreamed = false;
-  try {
-    const answer = await serving;
-    const { body } = answer;
-    if (typeof body !== 'function') return answer;
-    isStreamed = true;
-    const onError = (error: unknown): void => void explain(error, services);
-    return { ...answer, body: (write) => body(write).then(undefined, onError).finally(release) };
-  } finally {
-    if (!isStreamed) release();
-  }
+): HttpAnswer {
+  const { body } = answer;
+  if (typeof body !== 'function') return answer;
+  const release = slots.take(caller);
+  if (release === null) throw new ManagementError(429, 'too_many_requests', slots.refusal);
+  const onError = (error: unknown): void => void explain(error, services);
+  return { ...answer, body: (write) => body(write).then(undefined, onError).finally(release) };
 }
 
 async function serve(route: ManagementRoute, services: ManagementServices, call: RouteCall): Promise<HttpAnswer> {
