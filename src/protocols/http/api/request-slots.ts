@@ -2,7 +2,7 @@
 import { ANONYMOUS } from '../../../security/index.ts';
 import type { Caller } from '../../../security/index.ts';
 
-/** Together they stay below the port's 100 connections, which leaves room for health checks. */
+/** Requests and streams together stay below the port's 100 connections, which leaves room for health checks. */
 export const RUNNING_MAX = { requests: 48, streams: 40, 'long lists': 4 };
 /** Beyond those, each caller may still run this many, so that one who is throttled or waits does not shut out the others. */
 const OWN_SLOTS = 8;

@@ -24,6 +24,7 @@ import { MANAGEMENT_ROUTES } from './routes/index.ts';
 import { unsupportedRoute } from './unsupported.ts';
 
 const TABLE = MANAGEMENT_ROUTES.map((route) => ({ route, pattern: `api${route.path}`.split('/') }));
+const TOO_MANY_LISTS = 'this node is sending too many long lists; retry, or ask for one page at a time';
 const RETRY = { 'retry-after': '1' };
 const HEADERS: Readonly<Record<number, HttpAnswer['headers']>> = {
   401: { 'www-authenticate': 'Basic realm="RabbitMQ Management"' },
@@ -81,7 +82,7 @@ function limitStreams(
   const { body } = answer;
   if (typeof body !== 'function') return answer;
   const release = slots.take(caller);
-  if (release === null) throw new ManagementError(429, 'too_many_requests', slots.refusal);
+  if (release === null) throw new ManagementError(429, 'too_many_requests', TOO_MANY_LISTS);
   const onError = (error: unknown): void => void explain(error, services);
   return { ...answer, body: (write) => body(write).then(undefined, onError).finally(release) };
 }
