@@ -83,3 +83,4 @@ export type { Job } from './api/result-types.ts';
 export { HistoryAdmin } from './queue/history-admin.ts';
 export type { HistoryRange } from './queue/history-admin.ts';
 export { ScheduleAdmin } from './queue/schedule-admin.ts';
+export type { BackupSession, Cut, CutBatches, CutPartition, LogPrefix } from './backup/backup-types.ts';
