@@ -1,13 +1,39 @@
-/** Runs and shrinks one seed of any profile: `log` embeds the library in its nodes, and all others run brokers. */
-import { logCampaign, smallerLogShapes } from './machine/index.ts';
-import type { LogShape } from './machine/index.ts';
+/** Runs and shrinks one seed of any profile. Most profiles are mixes of faults on one cluster; some have a run of their own. */
+import type { Random } from '../raft/index.ts';
+import { drawLogShape, LOG_FAULT_NAMES, LOG_MARKERS, logCampaign, smallerLogShapes } from './machine/index.ts';
 import { campaign, shrinkRun, smallerShapes } from './nemesis/index.ts';
-import type { CampaignShape, FixedShape, RunResult, ShapeOptions, ShrinkOptions } from './nemesis/index.ts';
+import type { CampaignShape, FixedShape, RunResult, ShapeOptions, Shrinkable, ShrinkOptions } from './nemesis/index.ts';
 import { Recorder } from './report/index.ts';
 import type { NodeRecorder } from './report/index.ts';
 import type { Decision } from './schedule/index.ts';
 
-export type AnyShape = CampaignShape | LogShape;
+/** A profile with its own shape and run. `--faults`, `--nodes` and `--ms` fix the shape's `faults`, `nodes` and `milliseconds`. */
+export interface OwnProfile<Shape> {
+  run(options: {
+    readonly seed: string;
+    readonly shape?: Partial<Shape> | undefined;
+    readonly decisions?: readonly Decision[] | undefined;
+    readonly onRecorder?: ((recorder: NodeRecorder) => void) | undefined;
+  }): Promise<RunResult<Shape>>;
+  draw(random: Random): Shape;
+  smallerShapes(shape: Shape): readonly ((shape: never) => Partial<Shape>)[];
+  readonly faults: readonly string[];
+  /** Its keys are the rare states that a run may report. */
+  readonly markers: object;
+}
+
+export const OWN_PROFILES = {
+  log: {
+    run: logCampaign,
+    draw: drawLogShape,
+    smallerShapes: smallerLogShapes,
+    faults: LOG_FAULT_NAMES,
+    markers: LOG_MARKERS as object,
+  },
+};
+
+export type OwnShape = ReturnType<(typeof OWN_PROFILES)[keyof typeof OWN_PROFILES]['draw']>;
+export type AnyShape = CampaignShape | OwnShape;
 export type SeedResult = RunResult<AnyShape>;
 
 /** The parts of a shape that are not to be drawn. A replay's shape names its own profile. */
@@ -16,7 +42,7 @@ export interface SeedShape {
   readonly faults?: readonly string[];
   readonly nodes?: number;
   readonly milliseconds?: number;
-  readonly shape?: FixedShape | Partial<LogShape>;
+  readonly shape?: FixedShape | Partial<OwnShape>;
 }
 
 export interface SeedOptions extends SeedShape {
@@ -26,14 +52,16 @@ export interface SeedOptions extends SeedShape {
   readonly onRecorder?: (recorder: NodeRecorder) => void;
 }
 
-export function isLogProfile({ profile, shape }: SeedShape): boolean {
-  return (shape?.profile ?? profile) === 'log';
+/** Null for the profiles of `nemesis/profiles.ts`. */
+export function ownProfile({ profile, shape }: SeedShape): OwnProfile<AnyShape> | null {
+  const name = shape?.profile ?? profile ?? '';
+  return Object.hasOwn(OWN_PROFILES, name) ? OWN_PROFILES[name as keyof typeof OWN_PROFILES] : null;
 }
 
 export function playSeed({ seed, decisions, onRecorder, ...fixed }: SeedOptions): Promise<SeedResult> {
   const { shape, ...flags } = fixed;
-  if (isLogProfile(fixed))
-    return logCampaign({ seed, decisions, onRecorder, shape: { ...flags, ...shape } as Partial<LogShape> });
+  const own = ownProfile(fixed);
+  if (own !== null) return own.run({ seed, decisions, onRecorder, shape: { ...flags, ...shape } as Partial<AnyShape> });
   return campaign({
     ...(fixed as ShapeOptions),
     seed,
@@ -46,8 +74,6 @@ export function shrinkSeed(
   first: SeedResult,
   options: ShrinkOptions,
 ): Promise<{ readonly result: SeedResult; readonly runs: number }> {
-  const { shape } = first;
-  return shape.profile === 'log'
-    ? shrinkRun({ run: logCampaign, smallerShapes: smallerLogShapes }, { ...first, shape }, options)
-    : shrinkRun({ run: campaign, smallerShapes }, { ...first, shape }, options);
+  const profile = ownProfile({ shape: first.shape }) ?? { run: campaign, smallerShapes };
+  return shrinkRun(profile as Shrinkable<AnyShape>, first, options);
 }

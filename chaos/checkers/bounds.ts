@@ -51,7 +51,7 @@ export function heldBytes(
 
 export class Bounds {
   readonly #cluster: SimCluster;
-  #count = 0;
+  #count: number;
   #sweepAt = 0;
   /** Ends of the committed metadata at the last sweeps, the oldest first. */
   readonly #decided: { readonly at: number; readonly end: number; readonly started: number }[] = [];
@@ -64,6 +64,7 @@ export class Bounds {
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
+    this.#count = cluster.world.trace.count;
   }
 
   /** After every event, with the index of the machine that it was for; below 0: none. */

@@ -214,7 +214,7 @@ export async function writable(cluster: SimCluster, history: History, expected: 
   }
   await cluster.wait(Promise.all(writes), 2 * writesMs);
   client.close();
-  cluster.world.machine('prober').kill();
+  cluster.clientMachine('prober').kill();
 }
 
 /** Everything that must hold once the cluster is whole again. */

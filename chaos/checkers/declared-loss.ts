@@ -47,7 +47,7 @@ export class DeclaredLoss implements DeclaredLosses {
     const before = world.afterEvent;
     world.afterEvent = (machine) => {
       before?.(machine);
-      this.#look(machine + 1);
+      this.#look(this.#cluster.numberOn(machine));
     };
     return this;
   }
@@ -171,6 +171,6 @@ async function readWhatThereIs(
   }, end);
   await cluster.world.run(() => isOver, { milliseconds: PATIENCE_MS });
   client.close();
-  cluster.world.machine(name).kill();
+  cluster.clientMachine(name).kill();
   return found;
 }

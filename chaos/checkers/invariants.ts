@@ -135,12 +135,16 @@ export class Invariants {
 
   /** Checks after every event from now on. */
   watch(): this {
-    this.#cluster.world.afterEvent = (machine) => {
+    const { world } = this.#cluster;
+    const before = world.afterEvent;
+    world.afterEvent = (machine) => {
+      before?.(machine);
       if (this.isResting) return;
       this.bounds.look(machine);
-      const running = machine < 0 ? null : this.#cluster.node(machine + 1);
-      if (running !== null) this.#check(machine + 1, running);
-      else if (machine >= 0) this.#checkLast(machine + 1);
+      const number = this.#cluster.numberOn(machine);
+      const running = this.#cluster.node(number);
+      if (running !== null) this.#check(number, running);
+      else if (number > 0) this.#checkLast(number);
       this.queues.afterEvent();
       this.#disks.judgeEnds();
       this.#stops.judge(this.#images.newest);

@@ -61,10 +61,11 @@ export class Markers implements MarkerSink {
     const before = world.afterEvent;
     world.afterEvent = (machine) => {
       before?.(machine);
-      const running = machine < 0 ? null : cluster.node(machine + 1);
+      const number = cluster.numberOn(machine);
+      const running = cluster.node(number);
       if (running !== null) {
         images.look(running.node.image());
-        this.#look(cluster, machine + 1, running, replicas);
+        this.#look(cluster, number, running, replicas);
       }
       if (world.now() < this.#sweepAt) return;
       this.#sweepAt = world.now() + SWEEP_MS;

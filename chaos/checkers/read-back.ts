@@ -39,7 +39,7 @@ export async function readBack(
     }
   }
   client.close();
-  cluster.world.machine('auditor').kill();
+  cluster.clientMachine('auditor').kill();
   judgeLogs(history, logs);
   return logs.reduce((sum, { values }) => sum + values.size, 0);
 }

@@ -25,13 +25,11 @@ import { LifeEnded } from '../sim/index.ts';
 import type { Machine } from '../sim/index.ts';
 import { framedHttp2 } from '../wire/framed-streams.ts';
 import { SimNodes } from './sim-nodes.ts';
+import type { SimNodesOptions } from './sim-nodes.ts';
 import { withSizes } from './small-sizes.ts';
 import type { Sizes } from './small-sizes.ts';
 
-export interface SimClusterOptions {
-  readonly seed: string | number;
-  /** 1, 3 or 5. */
-  readonly nodes: number;
+export interface SimClusterOptions extends SimNodesOptions {
   /** How many of them elect the controller: the first ones; default all. */
   readonly voters?: number;
   /** `key=value` of node settings, for all nodes. */
@@ -41,8 +39,6 @@ export interface SimClusterOptions {
   readonly sizes?: Sizes | undefined;
   /** Opens the admin port of a node that has started. Absent: it stays closed. */
   readonly serveHttp?: (node: RunningNode['node']) => Promise<void>;
-  /** Keep every event as text. */
-  readonly record?: boolean;
 }
 
 /** Sizes that keep a simulated run small: each node is one of many in this process. */
@@ -77,6 +73,11 @@ export class SimCluster extends SimNodes {
     this.#options = options;
   }
 
+  /** Another cluster in this one's world, not started yet. Its nodes run on the machines `NAME1`, `NAME2`, … */
+  neighbor(name: string, options: Omit<SimClusterOptions, 'seed' | 'beside'>): SimCluster {
+    return new SimCluster({ ...options, seed: this.world.seed, beside: { world: this.world, name } });
+  }
+
   /** The node that runs as `number`, or null. */
   node(number: number): RunningNode | null {
     return this.#running.get(number) ?? null;
@@ -93,7 +94,7 @@ export class SimCluster extends SimNodes {
 
   /** Addresses for clients. */
   bootstrap(): readonly string[] {
-    return this.numbers().map((number) => `node${number}:9092`);
+    return this.numbers().map((number) => `${this.host(number)}:9092`);
   }
 
   /** From its next start on the node has these settings, `key=value`, over those of all. Null, or why it may not have them. */
@@ -113,12 +114,12 @@ export class SimCluster extends SimNodes {
   #read(number: number, more: readonly string[]): NodeConfig | string {
     const voters = this.numbers()
       .slice(0, this.#options.voters ?? this.#options.nodes)
-      .map((each) => `${each}@node${each}:9192`);
+      .map((each) => `${each}@${this.host(each)}:9192`);
     const flags = [
       `node.id=${number}`,
       'data.dir=/data',
       `voters=${voters.join(',')}`,
-      `host=node${number}`,
+      `host=${this.host(number)}`,
       ...SMALL,
       ...(this.#options.settings ?? []),
       ...more,
@@ -134,7 +135,7 @@ export class SimCluster extends SimNodes {
 
   /** Ports of a machine of its own, for a client. */
   clientPorts(name = 'client'): Ports {
-    return this.world.machine(name).ports();
+    return this.clientMachine(name).ports();
   }
 
   /** A Kafka client on a machine of its own; `stopClients` closes it. */
@@ -221,12 +222,13 @@ export class SimCluster extends SimNodes {
 
   /** The machine of the second process. */
   twin(number: number): Machine {
-    return this.world.machine(`twin${number}`);
+    return this.clientMachine(`twin${number}`);
   }
 
   /** Kills them all. */
   endTwins(): void {
-    for (const machine of this.world.machines()) if (machine.name.startsWith('twin')) machine.kill();
+    const prefix = this.name === null ? 'twin' : `${this.name}-twin`;
+    for (const machine of this.world.machines()) if (machine.name.startsWith(prefix)) machine.kill();
   }
 
   /** Whether the node runs, is registered and serves. */

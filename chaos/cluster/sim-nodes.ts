@@ -16,8 +16,22 @@ export interface GroupRequest {
   readonly via: number;
 }
 
+export interface SimNodesOptions {
+  readonly seed: string | number;
+  readonly nodes: number;
+  /** Keep every event as text. */
+  readonly record?: boolean;
+  /**
+   * Joins the world of another cluster, whose seed and `record` apply. With the name `target`, the nodes run on the machines
+   * `target1`, `target2`, …, and the client `admin` on `target-admin`.
+   */
+  readonly beside?: { readonly world: World; readonly name: string };
+}
+
 export abstract class SimNodes {
   readonly world: World;
+  /** Null for the cluster that created the world. */
+  readonly name: string | null;
   /** Nodes that ended by themselves, refused to start or exited, oldest first. */
   readonly ends: {
     readonly node: number;
@@ -33,10 +47,13 @@ export abstract class SimNodes {
   readonly #numbers: readonly number[];
   /** By number. */
   readonly #machines: Machine[] = [];
+  readonly #firstMachine: number;
 
-  constructor(options: { readonly seed: string | number; readonly nodes: number; readonly record?: boolean }) {
+  constructor(options: SimNodesOptions) {
     this.#numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
-    this.world = new World({ seed: options.seed, record: options.record ?? false });
+    this.world = options.beside?.world ?? new World({ seed: options.seed, record: options.record ?? false });
+    this.name = options.beside?.name ?? null;
+    this.#firstMachine = this.world.machines().length;
     for (const number of this.#numbers)
       this.machine(number).onExit = ({ code, reason }) => this.ended(number, `exit ${code}: ${reason}`);
   }
@@ -66,12 +83,28 @@ export abstract class SimNodes {
     return this.#numbers;
   }
 
+  /** The name of the node's machine, which is also its address. */
+  host(number: number): string {
+    return `${this.name ?? 'node'}${number}`;
+  }
+
+  /** The node on the machine with that index; 0 for a client, another cluster's node, or the world's own event. */
+  numberOn(machine: number): number {
+    const number = machine - this.#firstMachine + 1;
+    return number >= 1 && number <= this.#numbers.length ? number : 0;
+  }
+
+  /** The machine of one of this cluster's clients. */
+  clientMachine(name: string): Machine {
+    return this.world.machine(this.name === null ? name : `${this.name}-${name}`);
+  }
+
   machine(number: number): Machine {
     const known = this.#machines[number];
     if (known !== undefined) return known;
     // A fault on a machine that no node runs on would pass for one that was survived.
     assert(this.#numbers.includes(number), () => `there is no node ${number}: they are 1 to ${this.#numbers.length}`);
-    const machine = this.world.machine(`node${number}`);
+    const machine = this.world.machine(this.host(number));
     this.#machines[number] = machine;
     return machine;
   }
@@ -87,7 +120,7 @@ export abstract class SimNodes {
     this.forget(number);
   }
 
-  /** Undoes every fault of network, disks and clocks. Dead nodes stay dead. */
+  /** Undoes every fault of network, disks and clocks. Dead nodes stay dead. The network heals for all clusters in the world. */
   heal(): void {
     this.world.network.heal();
     for (const number of this.#numbers) {

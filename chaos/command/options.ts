@@ -7,12 +7,12 @@ import { parseArgs } from 'node:util';
 import { seededRandom } from '../../raft/index.ts';
 import { SIZE_NAMES } from '../cluster/index.ts';
 import { drawAdapters, SCENARIO_NAMES } from '../adapters/index.ts';
-import { drawLogShape, LOG_FAULT_NAMES, SMALL_LOG_SIZES } from '../machine/index.ts';
+import { SMALL_LOG_SIZES } from '../machine/index.ts';
 import type { LogShape } from '../machine/index.ts';
 import { drawShape, FAULT_NAMES, LEFT_OUT, PROFILE_NAMES } from '../nemesis/index.ts';
 import type { FixedShape } from '../nemesis/index.ts';
-import { isLogProfile } from '../seed.ts';
-import type { AnyShape, SeedShape } from '../seed.ts';
+import { OWN_PROFILES, ownProfile } from '../seed.ts';
+import type { AnyShape, OwnProfile, OwnShape, SeedShape } from '../seed.ts';
 
 /** Bad usage; the message is the user's. Exit code 64. */
 export class UsageError extends Error {
@@ -159,11 +159,11 @@ export function readMinutes(text = '10'): number {
 
 function readShape(text: (key: string) => string | undefined): SeedShape {
   const profile = text('profile');
-  checkNames('profile', profile === undefined ? [] : [profile], [...PROFILE_NAMES, 'log']);
+  checkNames('profile', profile === undefined ? [] : [profile], [...PROFILE_NAMES, ...Object.keys(OWN_PROFILES)]);
   const faults = text('faults')?.split(',');
   const shape = text('shape');
-  const isLog = isLogProfile({ profile, shape: shape === undefined ? {} : readFixed(shape) } as SeedShape);
-  checkNames('fault', faults ?? [], isLog ? LOG_FAULT_NAMES : FAULT_NAMES);
+  const own = ownProfile({ profile, shape: shape === undefined ? {} : readFixed(shape) } as SeedShape);
+  checkNames('fault', faults ?? [], own?.faults ?? FAULT_NAMES);
   const nodes = whole('--nodes', text('nodes'), 1, NODES_MAX);
   const milliseconds = whole('--ms', text('ms'), 1, 3_600_000);
   return {
@@ -171,7 +171,7 @@ function readShape(text: (key: string) => string | undefined): SeedShape {
     ...(faults === undefined ? {} : { faults }),
     ...(nodes === null ? {} : { nodes }),
     ...(milliseconds === null ? {} : { milliseconds }),
-    ...(shape === undefined ? {} : { shape: isLog ? readLogShape(shape) : readCampaignShape(shape) }),
+    ...(shape === undefined ? {} : { shape: own === null ? readCampaignShape(shape) : readOwnShape(shape, own) }),
   };
 }
 
@@ -194,11 +194,17 @@ function readCampaignShape(text: string): FixedShape {
   return shape;
 }
 
-function readLogShape(text: string): Partial<LogShape> {
-  const shape = readFixed(text) as Partial<LogShape>;
-  checkNames('shape parameter', Object.keys(shape), Object.keys(drawLogShape(seededRandom('known'))));
+function readOwnShape(text: string, profile: OwnProfile<AnyShape>): Partial<OwnShape> {
+  const shape = readFixed(text) as Partial<OwnShape>;
+  const known = profile.draw(seededRandom('known'));
+  checkNames('shape parameter', Object.keys(shape), Object.keys(known));
+  checkNames('fault', shape.faults ?? [], profile.faults);
+  if (known.profile === 'log') checkLogShape(shape as Partial<LogShape>);
+  return shape;
+}
+
+function checkLogShape(shape: Partial<LogShape>): void {
   checkNames('size', Object.keys(shape.sizes ?? {}), Object.keys(SMALL_LOG_SIZES));
-  checkNames('fault', shape.faults ?? [], LOG_FAULT_NAMES);
   const { profile: _profile, faults: _faults, creepMs: _creepMs, sizes, ...numbers } = shape;
   for (const [name, value] of Object.entries({ ...numbers, ...sizes })) {
     const least = ['stores', 'plainLogs', 'padding', 'tailBytes'].includes(name) ? 0 : 1;
@@ -209,7 +215,6 @@ function readLogShape(text: string): Partial<LogShape> {
       ['nodes', 'voters', 'stores', 'plainLogs'].includes(name) ? NODES_MAX : 2 ** 30,
     );
   }
-  return shape;
 }
 
 function checkNames(what: string, names: readonly string[], known: readonly string[]): void {

@@ -11,10 +11,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { randomInt } from 'node:crypto';
 import { inspect } from 'node:util';
-import { LOG_MARKERS } from '../machine/index.ts';
 import { writeReplay } from '../schedule/index.ts';
 import type { ReplayFile } from '../schedule/index.ts';
-import { isLogProfile } from '../seed.ts';
+import { ownProfile } from '../seed.ts';
 import { buildId } from './build-id.ts';
 import { drawCampaign, needsWritable } from './draw.ts';
 import { seedText } from './options.ts';
@@ -94,7 +93,7 @@ class Run {
     this.#pool = pool;
     this.#options = options;
     this.#parts = parts;
-    this.#tally = new Tally(isLogProfile(options.shape) ? LOG_MARKERS : undefined);
+    this.#tally = new Tally(ownProfile(options.shape)?.markers);
     this.#seeds = seedsOf(options.what, () => performance.now() - this.#started);
   }
 

@@ -9,6 +9,7 @@
  * The other suites run a test file or the explorer in place of seeds (`source-mutants.ts`).
  */
 import type { ChildProcess } from 'node:child_process';
+import { OWN_PROFILES } from '../seed.ts';
 import { seededRandom } from '../../raft/index.ts';
 import { copyWith, CopyError } from './mutant-copy.ts';
 import type { MutantCopy } from './mutant-copy.ts';
@@ -265,8 +266,9 @@ class Planting {
       if ('edit' in mutant) return await this.#detected(mutant);
       copy = copyWith(this.#root, mutant);
       this.#copies.add(copy);
-      // A bug of the library can only show in its own profile.
-      const unhinted = mutant.hint.shape?.['profile'] === 'log' ? { shape: { profile: 'log' } } : null;
+      // What only one profile runs can only fail there.
+      const profile = String(mutant.hint.shape?.['profile']);
+      const unhinted = profile in OWN_PROFILES ? { shape: { profile } } : null;
       const hint = swarm ? unhinted : mutant.hint;
       const { seeds, shrinks = false } = this.#options;
       const outcome = await hunt({

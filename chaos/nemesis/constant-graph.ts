@@ -50,7 +50,8 @@ export async function worksInGraph(
   const isMade = (): boolean => cluster.image()?.topicsByName.has(topic.name) === true;
   let asking: Promise<void> | null = null;
   const admins = order.map(
-    (node) => new AdminClient(cluster.client(`asker${node}`, { bootstrap: [{ host: `node${node}`, port: 9092 }] })),
+    (node) =>
+      new AdminClient(cluster.client(`asker${node}`, { bootstrap: [{ host: cluster.host(node), port: 9092 }] })),
   );
   /** Each voter in turn: one that does not hear the controller refuses. */
   const ask = async (attempt: number): Promise<void> => {

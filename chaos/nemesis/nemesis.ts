@@ -17,7 +17,7 @@ export interface NemesisParts<Cluster, Budget, Name extends string> {
   readonly faults: Readonly<Record<Name, (context: ContextOf<Cluster, Budget>) => void>>;
   readonly random: Random;
   readonly budget: Budget;
-  readonly schedule: Schedule;
+  readonly schedule: Pick<Schedule, 'act'>;
 }
 
 /** A process that ended itself is started again after so many virtual milliseconds. */

@@ -52,7 +52,8 @@ export function drawnDecisions(decisions: readonly Decision[], end: number): rea
 
 /** `node2`, or one direction of a link: `node1 → node3`. */
 function placeOf(decision: Decision): string {
-  return 'node' in decision ? `node${decision.node}` : `${decision.from} → ${decision.to}`;
+  const place = 'node' in decision ? `node${decision.node}` : `${decision.from} → ${decision.to}`;
+  return decision.cluster === undefined ? place : `${decision.cluster}: ${place}`;
 }
 
 /** The kind that ends it; null: it does not last. */
@@ -61,6 +62,6 @@ function endOf(decision: Decision): DecisionKind | null {
   if (kind === 'fail' && decision.times !== null) return null;
   if (!(kind in AS_USUAL)) return ENDED_BY[kind] ?? null;
   const { at: _at, kind: _kind, ...deed } = decision;
-  const values = Object.entries(deed).filter(([key]) => !['node', 'from', 'to'].includes(key));
+  const values = Object.entries(deed).filter(([key]) => !['node', 'from', 'to', 'cluster'].includes(key));
   return values.every(([, value]) => value === AS_USUAL[kind]) ? null : kind;
 }

@@ -15,7 +15,7 @@ export interface OnNode {
   readonly node: number;
 }
 
-/** One direction between two machines, by their names: `node1`, `writer2`. */
+/** One direction between two machines, by their names: `node1`, `writer2`. `node1` is a node of the cluster that the decision is for. */
 export interface OnLink {
   readonly from: string;
   readonly to: string;
@@ -52,7 +52,9 @@ export function onLink<Arguments extends OnLink>(
 ): Act<Arguments> {
   return (cluster, what) => {
     const machines = cluster.world.machines();
-    const [from, to] = [what.from, what.to].map((name) => machines.find((machine) => machine.name === name));
+    const [from, to] = [what.from, what.to]
+      .map((name) => name.replace(/^node(?=\d+$)/, cluster.name ?? 'node'))
+      .map((name) => machines.find((machine) => machine.name === name));
     if (from === undefined || to === undefined)
       return `there is no machine ${from === undefined ? what.from : what.to}`;
     return act(cluster, from, to, what) ?? null;

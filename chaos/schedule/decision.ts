@@ -23,8 +23,8 @@ const ACTS = {
   ...CLOCK_DECISIONS,
 } as const;
 
-/** `at`: virtual milliseconds since the world began. */
-export type Decision = DecisionOf<typeof ACTS>;
+/** `at`: virtual milliseconds since the world began. `cluster`: the name of a second cluster that it is for. */
+export type Decision = DecisionOf<typeof ACTS> & { readonly cluster?: string };
 export type DecisionKind = Decision['kind'];
 
 type WithoutTime<Each> = Each extends Decision ? Omit<Each, 'at'> : never;
@@ -50,8 +50,9 @@ export function apply(cluster: SimNodes, deed: Deed): string | null {
 
 /** `block node1 node3`: the kind and its arguments in their order. */
 export function describeDeed(deed: Deed): string {
-  const parts = Object.entries(deed).filter(([key]) => key !== 'at' && key !== 'kind');
-  return [deed.kind, ...parts.map(([key, value]) => (key === 'node' ? `node${value}` : value))].join(' ');
+  const parts = Object.entries(deed).filter(([key]) => key !== 'at' && key !== 'kind' && key !== 'cluster');
+  const text = [deed.kind, ...parts.map(([key, value]) => (key === 'node' ? `node${value}` : value))].join(' ');
+  return deed.cluster === undefined ? text : `${deed.cluster}: ${text}`;
 }
 
 /** Why `value` is no decision; null: it is one. Arguments are judged when it is applied. */

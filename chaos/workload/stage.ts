@@ -123,7 +123,7 @@ export class Stage extends BareStage<SimCluster> {
     this.heal();
     if (expected.dead === undefined) cluster.startDead();
     await this.settle();
-    const living = this.members.filter(({ name }) => cluster.world.machine(name).running);
+    const living = this.members.filter(({ name }) => cluster.clientMachine(name).running);
     await agreement(this, living, this.#rebalancedMs);
     const enders = this.workers.filter(({ atEnd }) => atEnd !== undefined);
     const first = enders.length > 0 ? await recovered(cluster, { ...expected, groupsBusy: this.groupsBusy }) : null;

@@ -1,7 +1,7 @@
 /** The planted bugs are still possible: each edit of each mutant has exactly one place in the tree, and seeds have caught it. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { LOG_FAULT_NAMES } from '../../chaos/machine/index.ts';
+import { ownProfile } from '../../chaos/seed.ts';
 import { chooseMutants, sampleMutants } from '../../chaos/mutants/index.ts';
 import type { Mutant as Compiled } from '../../chaos/mutants/index.ts';
 import { outcomeOf } from '../../chaos/mutants/source-mutants.ts';
@@ -33,7 +33,7 @@ it.each(named)('%s applies', (_title, { edits, hint, expects, source }) => {
     expect(replace).not.toBe(search);
     changed.set(file, parts.join(replace));
   }
-  const known = hint.shape?.['profile'] === 'log' ? LOG_FAULT_NAMES : Object.keys(FAULTS);
+  const known = ownProfile({ shape: hint.shape ?? {} })?.faults ?? Object.keys(FAULTS);
   for (const fault of hint.faults ?? []) expect(known).toContain(fault);
   expect(expects.length).toBeGreaterThan(0);
   expect(source).not.toBe('');
