@@ -19,6 +19,7 @@ const layers = [
   ['cli', 'console'],
   ['node'],
   ['protocols'],
+  ['backup'],
   ['operations'],
   ['server'],
   ['coordinators'],

@@ -1,0 +1,55 @@
+/** Reads the batches of a backed-up partition, and walks over runs of batches without decoding their records. */
+import { BATCH_HEADER_SIZE, nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
+import type { BatchHeader } from '../../storage/batch/index.ts';
+import { BackupError } from './backup-error.ts';
+import type { Chunk, PartitionBackup } from './manifest.ts';
+import type { Repository } from './repository.ts';
+
+export interface PlacedBatch {
+  readonly header: BatchHeader;
+  readonly bytes: Buffer;
+  /** One past its last offset. */
+  readonly end: number;
+}
+
+/** Checks the framing but not the CRCs. `what` names the run in errors. */
+export function* batchesIn(run: Buffer, what: string): Generator<PlacedBatch> {
+  for (let at = 0; at < run.length;) {
+    const next = nextBatch(run, at);
+    if (next.kind !== 'batch' || next.size < BATCH_HEADER_SIZE)
+      throw new BackupError('damaged', `${what} has no whole batch at byte ${at}`);
+    const header = readBatchHeader(run, at);
+    yield { header, bytes: run.subarray(at, at + next.size), end: header.baseOffset + header.lastOffsetDelta + 1 };
+    at += next.size;
+  }
+}
+
+/** Consecutive whole batches. The first may begin before the offset that was asked for. */
+export interface BatchRun {
+  readonly batches: Buffer;
+  /** One past the last offset of the last batch. */
+  readonly end: number;
+}
+
+/** Yields the batches that end after `from`, one chunk at a time, while it reads the next chunk. */
+export async function* readPartition(
+  repository: Repository,
+  partition: PartitionBackup,
+  from = partition.start,
+): AsyncGenerator<BatchRun> {
+  const chunks = partition.chunks.filter(({ end }) => end > from);
+  const read = (chunk: Chunk | undefined): Promise<PromiseSettledResult<Buffer>[]> =>
+    Promise.allSettled(chunk === undefined ? [] : [repository.read(chunk)]);
+  let ahead = read(chunks[0]);
+  for (const [at, chunk] of chunks.entries()) {
+    const [result] = await ahead;
+    if (result?.status !== 'fulfilled') throw result?.reason;
+    ahead = read(chunks[at + 1]);
+    let skipped = 0;
+    for (const { bytes, end } of batchesIn(result.value, `chunk ${chunk.digest}`)) {
+      if (end > from) break;
+      skipped += bytes.length;
+    }
+    yield { batches: result.value.subarray(skipped), end: chunk.end };
+  }
+}

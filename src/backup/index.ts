@@ -1,0 +1,11 @@
+/** Public API of backups: the repository format and the operations on it. */
+export { BackupError } from './backup-error.ts';
+export type { BackupErrorKind } from './backup-error.ts';
+export { batchesIn, readPartition } from './batch-runs.ts';
+export type { BatchRun } from './batch-runs.ts';
+export type { BackupCrypto, Cipher, Encryption } from './envelope.ts';
+export { backupTime, blobsOf, totalBytes } from './manifest.ts';
+export type { Blob, Chunk, Manifest, PartitionBackup } from './manifest.ts';
+export { Repository } from './repository.ts';
+export type { RepositoryOptions } from './repository.ts';
+export type { BackupStore, StoredObject } from './store.ts';

@@ -1,0 +1,185 @@
+/**
+ * A repository: the backups of one cluster in one store. Everything that it returns has been checked.
+ *
+ * ```
+ *  repository.json   format, cluster id, key id         backups/<id>   manifests, written last
+ *  chunks/<xx>/<digest>   batches and metadata          partial/<id>   progress of unfinished backups
+ * ```
+ */
+import { Buffer } from 'node:buffer';
+import { isJsonObject, isName, isWhole, readJson } from '../../storage/index.ts';
+import { BackupError } from './backup-error.ts';
+import { envelopeFor, openWithChecksum, sealWithChecksum } from './envelope.ts';
+import type { BackupCrypto, Encryption, Envelope } from './envelope.ts';
+import { isBackupId, isManifest } from './manifest.ts';
+import type { Blob, Manifest } from './manifest.ts';
+import type { BackupStore } from './store.ts';
+
+export const REPOSITORY_FORMAT = 1;
+export const MANIFEST_BYTES_MAX = 256 * 1024 * 1024;
+const DESCRIPTOR = 'repository.json';
+
+export interface RepositoryOptions {
+  readonly store: BackupStore;
+  readonly crypto: BackupCrypto;
+  readonly encryption: Encryption | null;
+}
+
+export type ManifestFolder = 'backups' | 'partial';
+
+export const blobKey = (digest: string): string => `chunks/${digest.slice(0, 2)}/${digest}`;
+
+export class Repository {
+  readonly store: BackupStore;
+  readonly clusterId: string;
+  readonly envelope: Envelope;
+
+  private constructor(store: BackupStore, clusterId: string, envelope: Envelope) {
+    this.store = store;
+    this.clusterId = clusterId;
+    this.envelope = envelope;
+  }
+
+  /** Fails if there is no repository, or if the key is wrong or missing. Writes nothing. */
+  static async open({ store, crypto, encryption }: RepositoryOptions): Promise<Repository> {
+    const stored = await store.get(DESCRIPTOR);
+    if (stored === null)
+      throw new BackupError(
+        'missing',
+        `${store.location} is not a backup repository: it has no ${DESCRIPTOR}`,
+        'check the location',
+      );
+    const { clusterId, keyId } = parseDescriptor(store, stored);
+    const envelope = envelopeFor(crypto, encryption);
+    if (keyId !== envelope.keyId) throw keyMismatch(store, keyId, envelope.keyId);
+    return new Repository(store, clusterId, envelope);
+  }
+
+  /** Creates the repository if there is none. Refuses one that belongs to another cluster. */
+  static async openFor(clusterId: string, options: RepositoryOptions): Promise<Repository> {
+    const { store, crypto, encryption } = options;
+    if ((await store.get(DESCRIPTOR)) === null) {
+      if ((await store.list('backups')).length > 0 || (await store.list('chunks')).length > 0)
+        throw new BackupError(
+          'refused',
+          `${store.location} holds backups/ or chunks/, but no ${DESCRIPTOR}`,
+          'use an empty location',
+        );
+      const descriptor = { format: REPOSITORY_FORMAT, clusterId, keyId: envelopeFor(crypto, encryption).keyId };
+      await store.put(DESCRIPTOR, Buffer.from(`${JSON.stringify(descriptor)}\n`));
+    }
+    const repository = await Repository.open(options);
+    if (repository.clusterId === clusterId) return repository;
+    throw new BackupError(
+      'refused',
+      `${store.location} holds the backups of cluster ${repository.clusterId}, but this is cluster ${clusterId}`,
+      'give each cluster its own location; a restored cluster has a new id',
+    );
+  }
+
+  /** Oldest first. */
+  async ids(folder: ManifestFolder = 'backups'): Promise<readonly string[]> {
+    const names = (await this.store.list(folder)).map(({ key }) => key.slice(folder.length + 1));
+    return names.filter(isBackupId).sort();
+  }
+
+  async manifest(id: string, folder: ManifestFolder = 'backups'): Promise<Manifest> {
+    const key = `${folder}/${id}`;
+    const stored = await this.store.get(key);
+    if (stored === null)
+      throw new BackupError('missing', `${this.store.location} has no backup ${id}`, 'see `flotilla backup list`');
+    const contents = openWithChecksum(this.envelope, key, stored);
+    if (contents === null) throw this.#damaged(key, 'fails its checksum');
+    const manifest = contents.length > MANIFEST_BYTES_MAX ? undefined : readJson(contents);
+    if (!isManifest(manifest) || manifest.id !== id) throw this.#damaged(key, `is not the manifest of backup ${id}`);
+    if (manifest.clusterId !== this.clusterId)
+      throw this.#damaged(key, `belongs to another cluster, ${manifest.clusterId}`);
+    return manifest;
+  }
+
+  /** Returns the size of the stored object. */
+  async writeManifest(manifest: Manifest, folder: ManifestFolder): Promise<number> {
+    const key = `${folder}/${manifest.id}`;
+    const contents = Buffer.from(JSON.stringify(manifest));
+    if (contents.length > MANIFEST_BYTES_MAX)
+      throw new BackupError('refused', `the manifest has ${contents.length} bytes; the limit is ${MANIFEST_BYTES_MAX}`);
+    const stored = sealWithChecksum(this.envelope, key, contents);
+    await this.store.put(key, stored);
+    return stored.length;
+  }
+
+  /** The contents of a chunk, or of a manifest's `metadata`. */
+  async read({ digest, bytes }: Blob): Promise<Buffer> {
+    const key = blobKey(digest);
+    const stored = await this.store.get(key);
+    if (stored === null) throw this.#damaged(key, 'is missing');
+    const expected = bytes + this.envelope.overhead;
+    if (stored.length !== expected) throw this.#damaged(key, `has ${stored.length} bytes instead of ${expected}`);
+    const contents = this.envelope.open(key, stored);
+    // Decryption has authenticated the name already.
+    if (contents === null || (this.envelope.keyId === null && this.envelope.digest(contents) !== digest))
+      throw this.#damaged(key, 'fails its checksum');
+    return contents;
+  }
+
+  write(digest: string, contents: Buffer): Promise<void> {
+    return this.store.put(blobKey(digest), this.envelope.seal(blobKey(digest), contents));
+  }
+
+  /** The size before encryption of every stored chunk, by digest. */
+  async inventory(): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>();
+    for (const { key, bytes } of await this.store.list('chunks')) {
+      const digest = key.slice(-64);
+      if (/^[0-9a-f]{64}$/.test(digest) && key === blobKey(digest)) sizes.set(digest, bytes - this.envelope.overhead);
+    }
+    return sizes;
+  }
+
+  /** Fails unless every blob exists and has the right size. It reads no contents. */
+  async requireStored(blobs: readonly Blob[]): Promise<void> {
+    const sizes = await this.inventory();
+    const bad = blobs.find(({ digest, bytes }) => sizes.get(digest) !== bytes);
+    if (bad !== undefined)
+      throw this.#damaged(blobKey(bad.digest), sizes.has(bad.digest) ? 'has the wrong size' : 'is missing');
+  }
+
+  #damaged(key: string, problem: string): BackupError {
+    return new BackupError(
+      'damaged',
+      `${key} in ${this.store.location} ${problem}`,
+      'run `flotilla backup verify` to find an intact backup',
+    );
+  }
+}
+
+function parseDescriptor(
+  { location }: BackupStore,
+  stored: Buffer,
+): { readonly clusterId: string; readonly keyId: string | null } {
+  const value = readJson(stored);
+  const { format, clusterId, keyId } = isJsonObject(value) ? value : ({} as Readonly<Record<string, unknown>>);
+  if (isWhole(format) && format > REPOSITORY_FORMAT)
+    throw new BackupError(
+      'refused',
+      `${location} has repository format ${format}; this version reads ${REPOSITORY_FORMAT}`,
+      'upgrade Flotilla',
+    );
+  if (format === REPOSITORY_FORMAT && isName(clusterId) && (keyId === null || isName(keyId)))
+    return { clusterId, keyId };
+  throw new BackupError(
+    'damaged',
+    `${DESCRIPTOR} in ${location} is damaged`,
+    'docs/internals/backup.md shows how to write it again',
+  );
+}
+
+function keyMismatch({ location }: BackupStore, stored: string | null, given: string | null): BackupError {
+  if (stored === null)
+    return new BackupError('refused', `${location} is not encrypted`, 'omit --key-file, or use a new location');
+  if (given === null) return new BackupError('denied', `${location} is encrypted`, 'pass its key with --key-file');
+  return new BackupError(
+    'denied',
+    `wrong key: ${location} is encrypted with key id ${stored}, but the key file has id ${given}`,
+  );
+}
