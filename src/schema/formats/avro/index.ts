@@ -1,0 +1,59 @@
+/** The Avro format. A reference supplies its named types, whatever the reference's own name is. */
+import type { Buffer } from 'node:buffer';
+import { parseJson, stringifyJson } from '../json-text.ts';
+import type { FormatSchema, SchemaSource } from '../schema.ts';
+import { AvroComparison } from './compatibility.ts';
+import { AvroDecoder } from './decoder.ts';
+import { AvroEncoder } from './encoder.ts';
+import { AvroReader } from './reader.ts';
+import type { ReadType } from './reader.ts';
+import { shortName, typeName } from './types.ts';
+
+export class AvroSchema implements FormatSchema {
+  readonly canonical: string;
+  readonly #root: ReadType;
+
+  constructor({ schema, references = [] }: SchemaSource) {
+    const reader = new AvroReader();
+    for (const text of new Set(references.map((reference) => reference.schema))) reader.read(text);
+    this.#root = reader.read(schema);
+    this.canonical = stringifyJson(this.#root.spell(false));
+    const encoder = new AvroEncoder();
+    for (const type of reader.named.values())
+      for (const field of type.kind === 'record' ? type.fields : []) {
+        const encoded =
+          field.default === undefined ? null : encoder.encode(field.type, field.default, `${type.name}.${field.name}`);
+        if (typeof encoded === 'string') throw new Error(`invalid default of ${encoded}`);
+      }
+  }
+
+  get #name(): string {
+    return shortName(typeName(this.#root.type));
+  }
+
+  normalized(): string {
+    return stringifyJson(this.#root.spell(true));
+  }
+
+  incompatibilities(writer: this): Iterable<string> {
+    return new AvroComparison().reasons(this.#root.type, writer.#root.type, this.#name);
+  }
+
+  encode(json: string): Buffer {
+    const bytes = new AvroEncoder().encode(this.#root.type, parseJson(json), this.#name);
+    if (typeof bytes === 'string') throw new Error(bytes);
+    // Confluent's serializers write the value of the schema "bytes" without a length.
+    if (this.#root.type.kind !== 'bytes') return bytes;
+    const decoder = new AvroDecoder(bytes);
+    decoder.long();
+    return decoder.rest;
+  }
+
+  decode(payload: Buffer): string {
+    if (this.#root.type.kind === 'bytes') return JSON.stringify(payload.toString('latin1'));
+    const decoder = new AvroDecoder(payload);
+    const json = decoder.value(this.#root.type);
+    if (decoder.rest.length > 0) throw new Error(`${decoder.rest.length} bytes follow the value`);
+    return json;
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * Reads Avro schemas that share their named types. avsc checks each one. The result is the type graph and the schema in the
+ * spelling of Apache Avro's `Schema.toString`, so that a serializer's text finds a schema that was registered from a file.
+ */
+import avsc from 'avsc';
+import { isObject, parseJson, sortedEntries } from '../json-text.ts';
+import type { JsonObject } from '../json-text.ts';
+import { elementBudget } from '../limits.ts';
+import { namespaceOf, PRIMITIVES, qualified, shortName } from './types.ts';
+import type { AvroNamed, AvroRecord, AvroType } from './types.ts';
+
+export interface ReadType {
+  readonly type: AvroType;
+  /** @param sorted whether custom properties and aliases are sorted */
+  spell(sorted: boolean): unknown;
+}
+
+const PRIMITIVE_TYPES: ReadonlyMap<unknown, AvroType> = new Map(PRIMITIVES.map((kind) => [kind, { kind }]));
+
+function properties(json: JsonObject, reserved: readonly string[], sorted: boolean): JsonObject {
+  return Object.fromEntries(
+    (sorted ? sortedEntries(json) : Object.entries(json)).filter(([key]) => !reserved.includes(key)),
+  );
+}
+
+function aliasesOf({ aliases = [] }: JsonObject): readonly string[] {
+  if (Array.isArray(aliases) && aliases.every((alias) => typeof alias === 'string')) return aliases;
+  throw new Error('aliases must be an array of strings');
+}
+
+function spellAliases(aliases: readonly string[], sorted: boolean): readonly string[] | undefined {
+  if (aliases.length === 0) return undefined;
+  return sorted ? aliases.toSorted() : aliases;
+}
+
+function relativeName(name: string, namespace: string): string {
+  return namespaceOf(name) === namespace ? shortName(name) : name;
+}
+
+export class AvroReader {
+  readonly named = new Map<string, AvroNamed>();
+  readonly #checked = Object.create(null) as Record<string, avsc.Type>;
+  readonly #budget = elementBudget();
+
+  read(text: string): ReadType {
+    const json = parseJson(text);
+    avsc.Type.forSchema(this.#forAvsc(json) as avsc.Schema, {
+      registry: this.#checked,
+      noAnonymousTypes: true,
+      wrapUnions: true,
+      omitRecordMethods: true,
+      typeHook: (schema, { namespace }) =>
+        typeof schema === 'string'
+          ? (this.#checked[qualified(schema, namespace ?? '')] ?? this.#checked[schema])
+          : undefined,
+    });
+    return this.#type(json, '');
+  }
+
+  /** Leaves out the defaults of fields: avsc refuses large longs, and a union's default that is not of its first branch. */
+  #forAvsc(json: unknown): unknown {
+    if (Array.isArray(json)) return json.map((branch) => this.#forAvsc(branch));
+    this.#budget.spend();
+    if (typeof json === 'string') return json;
+    if (!isObject(json) || typeof json['type'] !== 'string')
+      throw new Error('a type must be a name, an array of types, or an object whose "type" is a name');
+    const { type, items, values, fields, name, namespace } = json;
+    if (type === 'array') return { type, items: this.#forAvsc(items) };
+    if (type === 'map') return { type, values: this.#forAvsc(values) };
+    if (!['record', 'error', 'enum', 'fixed'].includes(type)) return type;
+    if (typeof name !== 'string' || typeof (namespace ?? '') !== 'string')
+      throw new Error(`the name and the namespace of a ${type} must be strings`);
+    const named = {
+      ...json,
+      doc: undefined,
+      aliases: undefined,
+      namespace: name.includes('.') ? undefined : (namespace ?? undefined),
+    };
+    if (type === 'enum' || type === 'fixed' || !Array.isArray(fields)) return named;
+    const checkable = fields.map((field: unknown) => {
+      if (!isObject(field) || field['type'] === undefined) throw new Error(`a field of ${name} has no type`);
+      return { name: field['name'], order: field['order'], type: this.#forAvsc(field['type']) };
+    });
+    return { ...named, fields: checkable };
+  }
+
+  #type(json: unknown, namespace: string): ReadType {
+    if (Array.isArray(json)) {
+      const branches = json.map((branch) => this.#type(branch, namespace));
+      return {
+        type: { kind: 'union', branches: branches.map(({ type }) => type) },
+        spell: (sorted) => branches.map((branch) => branch.spell(sorted)),
+      };
+    }
+    const object = isObject(json) ? json : { type: json };
+    const kind = object['type'] as string;
+    const primitive = PRIMITIVE_TYPES.get(kind);
+    if (primitive !== undefined) {
+      const isPlain = Object.keys(object).length === 1;
+      return {
+        type: primitive,
+        spell: (sorted) => (isPlain ? kind : { type: kind, ...properties(object, ['type'], sorted) }),
+      };
+    }
+    if (isObject(json) && (kind === 'array' || kind === 'map')) {
+      const key = kind === 'array' ? 'items' : 'values';
+      const element = this.#type(object[key], namespace);
+      return {
+        type: { kind, element: element.type },
+        spell: (sorted) => ({ type: kind, [key]: element.spell(sorted), ...properties(object, ['type', key], sorted) }),
+      };
+    }
+    if (isObject(json) && ['record', 'error', 'enum', 'fixed'].includes(kind)) return this.#define(json, namespace);
+    const type = this.named.get(qualified(kind, namespace)) ?? this.named.get(kind);
+    if (type === undefined) throw new Error(`undefined type name: ${kind}`);
+    return { type, spell: () => relativeName(type.name, namespace) };
+  }
+
+  #define(json: JsonObject, outer: string): ReadType {
+    const name = qualified(json['name'] as string, (json['namespace'] ?? outer) as string);
+    const namespace = namespaceOf(name);
+    const common = { name, aliases: aliasesOf(json).map((alias) => qualified(alias, namespace)) };
+    const { type: kind, doc, symbols, size } = json;
+    const type: AvroNamed =
+      kind === 'enum'
+        ? { ...common, kind, symbols: symbols as string[], hasDefault: json['default'] !== undefined }
+        : kind === 'fixed'
+          ? { ...common, kind, size: size as number }
+          : { ...common, kind: 'record', fields: [] };
+    this.named.set(name, type);
+    const fields =
+      type.kind === 'record' ? (json['fields'] as JsonObject[]).map((field) => this.#field(type, field)) : null;
+    const aliases = common.aliases.map((alias) =>
+      alias.includes('.') || namespace === '' ? relativeName(alias, namespace) : `.${alias}`,
+    );
+    const spell = (sorted: boolean): unknown => {
+      const body =
+        fields?.map((field) => field(sorted)) ?? (kind === 'enum' ? { symbols, default: json['default'] } : { size });
+      const own = {
+        type: kind,
+        name: shortName(name),
+        namespace: namespace === outer ? undefined : namespace,
+        doc,
+        ...(Array.isArray(body) ? { fields: body } : body),
+      };
+      return {
+        ...own,
+        ...properties(json, [...Object.keys(own), 'aliases'], sorted),
+        aliases: spellAliases(aliases, sorted),
+      };
+    };
+    return { type, spell };
+  }
+
+  /** Adds the field to its record, and returns how to spell it. */
+  #field(record: AvroRecord, json: JsonObject): ReadType['spell'] {
+    const { type, spell } = this.#type(json['type'], namespaceOf(record.name));
+    const { name, doc, order } = json;
+    const aliases = aliasesOf(json);
+    record.fields.push({ name: name as string, aliases, type, default: json['default'] });
+    return (sorted) => {
+      const own = {
+        name,
+        type: spell(sorted),
+        doc,
+        default: json['default'],
+        order: order === 'ascending' ? undefined : order,
+        aliases: spellAliases(aliases, sorted),
+      };
+      return { ...own, ...properties(json, Object.keys(own), sorted) };
+    };
+  }
+}

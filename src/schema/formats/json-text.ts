@@ -1,0 +1,63 @@
+/** JSON with a depth limit and exact 64-bit integers, which `JSON.parse` would round. */
+import { checkDepth } from './limits.ts';
+
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[[\]{}]|\s+/g;
+const LARGE_INTEGER = /^-?\d{16,20}$/;
+
+export function isObject(value: unknown): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Ignores inherited properties, since users choose the names. */
+export function member(object: JsonObject, name: string): unknown {
+  return Object.hasOwn(object, name) ? object[name] : undefined;
+}
+
+/** Checks the text and removes its white space. */
+export function compactJson(text: string): string {
+  JSON.parse(text);
+  let depth = 0;
+  return text.replaceAll(TOKENS, (token) => {
+    if (token === '{' || token === '[') checkDepth((depth += 1));
+    else if (token === '}' || token === ']') depth -= 1;
+    return token.trim();
+  });
+}
+
+/** `exact` has the shape of `value`, with the digits of each large integer as a string. */
+function withBigInts(value: unknown, exact: unknown): unknown {
+  if (typeof value === 'number')
+    return typeof exact === 'string' && !Number.isSafeInteger(value) ? BigInt(exact) : value;
+  if (Array.isArray(value)) return value.map((item, at) => withBigInts(item, (exact as unknown[])[at]));
+  if (!isObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [key, withBigInts(item, (exact as JsonObject)[key])]),
+  );
+}
+
+/** The text with each integer that a double may not hold in quotes. */
+export function quoteLargeIntegers(compact: string): string {
+  return compact.replaceAll(TOKENS, (token) => (LARGE_INTEGER.test(token) ? `"${token}"` : token));
+}
+
+/** Integers beyond 2^53 of up to 20 digits become bigints. */
+export function parseJson(text: string): unknown {
+  const compact = compactJson(text);
+  const quoted = quoteLargeIntegers(compact);
+  return quoted === compact ? JSON.parse(compact) : withBigInts(JSON.parse(compact), JSON.parse(quoted));
+}
+
+export function sortedEntries(object: JsonObject): [string, unknown][] {
+  return Object.entries(object).sort(([left], [right]) => (left < right ? -1 : 1));
+}
+
+export function stringifyJson(value: unknown, entriesOf: typeof sortedEntries = Object.entries): string {
+  if (typeof value === 'bigint') return String(value);
+  if (Array.isArray(value)) return `[${value.map((item) => stringifyJson(item, entriesOf)).join(',')}]`;
+  if (value === Infinity || value === -Infinity) throw new Error('a number is too large');
+  if (!isObject(value)) return JSON.stringify(value);
+  const entries = entriesOf(value).filter(([, item]) => item !== undefined);
+  return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${stringifyJson(item, entriesOf)}`).join(',')}}`;
+}

@@ -1,0 +1,74 @@
+/** Parses a schema of any format, and turns whatever a format or its library throws into a reason for the user. */
+import { Buffer } from 'node:buffer';
+import { AvroSchema } from './avro/index.ts';
+import { FORMAT_LIMITS } from './limits.ts';
+import type { FormatSchema, Outcome, ParsedSchema, SchemaSource, SchemaType } from './schema.ts';
+
+const FORMATS: Readonly<Partial<Record<SchemaType, new (source: SchemaSource) => FormatSchema>>> = {
+  AVRO: AvroSchema,
+};
+
+function shortened(reason: string): string {
+  return reason.length > FORMAT_LIMITS.reasonLength ? `${reason.slice(0, FORMAT_LIMITS.reasonLength)}...` : reason;
+}
+
+/** The libraries report bad input with errors of any class, a stack overflow among them. */
+function attempt<Value>(work: () => Value): Outcome<Value> {
+  try {
+    return { ok: true, value: work() };
+  } catch (error) {
+    return { ok: false, reason: shortened(error instanceof Error ? error.message : String(error)) };
+  }
+}
+
+class Schema implements ParsedSchema {
+  readonly type: SchemaType;
+  readonly canonical: string;
+  readonly #format: FormatSchema;
+
+  constructor(type: SchemaType, format: FormatSchema) {
+    this.type = type;
+    this.canonical = format.canonical;
+    this.#format = format;
+  }
+
+  normalized(): string {
+    return this.#format.normalized();
+  }
+
+  serialized(fileName = 'default'): string {
+    return this.#format.serialized?.(fileName) ?? this.canonical;
+  }
+
+  incompatibilities(writer: ParsedSchema): readonly string[] {
+    if (writer.type !== this.type)
+      return [`the reader's schema type is ${this.type} and the writer's is ${writer.type}`];
+    const outcome = attempt(() => [...new Set(this.#format.incompatibilities((writer as Schema).#format))]);
+    return outcome.ok
+      ? outcome.value.slice(0, FORMAT_LIMITS.reasons).map(shortened)
+      : [`cannot be judged: ${outcome.reason}`];
+  }
+
+  encode(json: string, message?: string): Outcome<Buffer> {
+    if (message !== undefined && this.type !== 'PROTOBUF')
+      return { ok: false, reason: `only a Protobuf schema has messages to choose from, and this one is ${this.type}` };
+    return attempt(() => this.#format.encode(json, message));
+  }
+
+  decode(payload: Buffer): Outcome<string> {
+    return attempt(() => this.#format.decode(payload));
+  }
+}
+
+export function parseSchema(source: SchemaSource): Outcome<ParsedSchema> {
+  const { type, schema, references = [] } = source;
+  const { schemaBytes, closureBytes } = FORMAT_LIMITS;
+  const size = Buffer.byteLength(schema);
+  if (size > schemaBytes) return { ok: false, reason: `the schema has ${size} bytes, and the limit is ${schemaBytes}` };
+  const total = references.reduce((sum, reference) => sum + Buffer.byteLength(reference.schema), size);
+  if (total > closureBytes)
+    return { ok: false, reason: `the schema and its references have ${total} bytes, and the limit is ${closureBytes}` };
+  const Format = FORMATS[type];
+  if (Format === undefined) return { ok: false, reason: `the schema type ${type} is not supported` };
+  return attempt(() => new Schema(type, new Format(source)));
+}
