@@ -21,6 +21,7 @@ const layers = [
   ['protocols'],
   ['backup'],
   ['operations'],
+  ['schema'],
   ['server'],
   ['coordinators'],
   ['queue'],
@@ -35,7 +36,7 @@ const layers = [
 ];
 
 /** Captures the module of a file: a layer, or one folder of a layer that has several modules. */
-const moduleOfFile = '^src/((?:platform|replication|cluster|coordinators|protocols)/[^/]+|[^/]+)';
+const moduleOfFile = '^src/((?:platform|replication|cluster|coordinators|protocols|schema)/[^/]+|[^/]+)';
 
 const forbidden = [
   ...layers.flatMap((row, depth) =>
