@@ -777,6 +777,126 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of an ImportOwner.
+         * @deprecated Use flotilla.metadata.ImportOwner.$Properties instead.
+         */
+        interface IImportOwner extends flotilla.metadata.ImportOwner.$Properties {
+        }
+
+        /** Represents an ImportOwner. */
+        class ImportOwner {
+
+            /**
+             * Constructs a new ImportOwner.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.ImportOwner.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ImportOwner kind. */
+            kind: string;
+
+            /** ImportOwner name. */
+            name: string;
+
+            /**
+             * Encodes the specified ImportOwner message. Does not implicitly {@link flotilla.metadata.ImportOwner.verify|verify} messages.
+             * @param message ImportOwner message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.ImportOwner.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportOwner message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.ImportOwner & flotilla.metadata.ImportOwner.$Shape} ImportOwner
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.ImportOwner & flotilla.metadata.ImportOwner.$Shape;
+        }
+
+        namespace ImportOwner {
+
+            /** Properties of an ImportOwner. */
+            interface $Properties {
+
+                /** ImportOwner kind */
+                kind?: (string|null);
+
+                /** ImportOwner name */
+                name?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportOwner. */
+            type $Shape = flotilla.metadata.ImportOwner.$Properties;
+        }
+
+        /**
+         * Properties of an ImportFinished.
+         * @deprecated Use flotilla.metadata.ImportFinished.$Properties instead.
+         */
+        interface IImportFinished extends flotilla.metadata.ImportFinished.$Properties {
+        }
+
+        /** Represents an ImportFinished. */
+        class ImportFinished {
+
+            /**
+             * Constructs a new ImportFinished.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.ImportFinished.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ImportFinished topicId. */
+            topicId: string;
+
+            /**
+             * Encodes the specified ImportFinished message. Does not implicitly {@link flotilla.metadata.ImportFinished.verify|verify} messages.
+             * @param message ImportFinished message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.ImportFinished.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportFinished message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.ImportFinished & flotilla.metadata.ImportFinished.$Shape} ImportFinished
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.ImportFinished & flotilla.metadata.ImportFinished.$Shape;
+        }
+
+        namespace ImportFinished {
+
+            /** Properties of an ImportFinished. */
+            interface $Properties {
+
+                /** ImportFinished topicId */
+                topicId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportFinished. */
+            type $Shape = flotilla.metadata.ImportFinished.$Properties;
+        }
+
+        /**
          * Properties of a TopicCreated.
          * @deprecated Use flotilla.metadata.TopicCreated.$Properties instead.
          */
@@ -803,6 +923,9 @@ export namespace flotilla {
 
             /** TopicCreated internal. */
             internal: boolean;
+
+            /** TopicCreated importing. */
+            importing?: (flotilla.metadata.ImportOwner.$Properties|null);
 
             /**
              * Encodes the specified TopicCreated message. Does not implicitly {@link flotilla.metadata.TopicCreated.verify|verify} messages.
@@ -836,6 +959,9 @@ export namespace flotilla {
 
                 /** TopicCreated internal */
                 internal?: (boolean|null);
+
+                /** TopicCreated importing */
+                importing?: (flotilla.metadata.ImportOwner.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3788,8 +3914,11 @@ export namespace flotilla {
             /** MetadataRecord subscriptionSet. */
             subscriptionSet?: (flotilla.metadata.SubscriptionSet.$Properties|null);
 
+            /** MetadataRecord importFinished. */
+            importFinished?: (flotilla.metadata.ImportFinished.$Properties|null);
+
             /** MetadataRecord record. */
-            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet");
+            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"importFinished");
 
             /**
              * Encodes the specified MetadataRecord message. Does not implicitly {@link flotilla.metadata.MetadataRecord.verify|verify} messages.
@@ -3878,8 +4007,11 @@ export namespace flotilla {
                 /** MetadataRecord subscriptionSet */
                 subscriptionSet?: (flotilla.metadata.SubscriptionSet.$Properties|null);
 
+                /** MetadataRecord importFinished */
+                importFinished?: (flotilla.metadata.ImportFinished.$Properties|null);
+
                 /** MetadataRecord record */
-                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet");
+                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"importFinished");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3908,9 +4040,10 @@ export namespace flotilla {
               security?: flotilla.metadata.SecurityRecord.$Shape|null;
               routing?: flotilla.metadata.RoutingChange.$Shape|null;
               subscriptionSet?: flotilla.metadata.SubscriptionSet.$Shape|null;
+              importFinished?: flotilla.metadata.ImportFinished.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape })
+              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; importFinished?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; importFinished?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; importFinished?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished: flotilla.metadata.ImportFinished.$Shape })
             );
         }
 
@@ -4212,6 +4345,9 @@ export namespace flotilla {
             /** TopicState subscriptions. */
             subscriptions?: (flotilla.metadata.Subscriptions.$Properties|null);
 
+            /** TopicState importing. */
+            importing?: (flotilla.metadata.ImportOwner.$Properties|null);
+
             /**
              * Encodes the specified TopicState message. Does not implicitly {@link flotilla.metadata.TopicState.verify|verify} messages.
              * @param message TopicState message or plain object to encode
@@ -4253,6 +4389,9 @@ export namespace flotilla {
 
                 /** TopicState subscriptions */
                 subscriptions?: (flotilla.metadata.Subscriptions.$Properties|null);
+
+                /** TopicState importing */
+                importing?: (flotilla.metadata.ImportOwner.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

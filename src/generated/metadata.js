@@ -1128,6 +1128,174 @@ export const flotilla = $root.flotilla = (() => {
             return BrokerRegistered;
         })();
 
+        metadata.ImportOwner = (function() {
+            const ImportOwner = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            ImportOwner.prototype.kind = "";
+            ImportOwner.prototype.name = "";
+            ImportOwner.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind") && message.kind !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.kind);
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.name);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            ImportOwner.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.ImportOwner();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.kind = value;
+                            else
+                                delete message.kind;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ImportOwner;
+        })();
+
+        metadata.ImportFinished = (function() {
+            const ImportFinished = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            ImportFinished.prototype.topicId = "";
+            ImportFinished.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.topicId);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            ImportFinished.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.ImportFinished();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topicId = value;
+                            else
+                                delete message.topicId;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ImportFinished;
+        })();
+
         metadata.TopicCreated = (function() {
             const TopicCreated = function (properties) {
                 if (properties)
@@ -1138,6 +1306,7 @@ export const flotilla = $root.flotilla = (() => {
             TopicCreated.prototype.topicId = "";
             TopicCreated.prototype.name = "";
             TopicCreated.prototype.internal = false;
+            TopicCreated.prototype.importing = null;
             TopicCreated.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1151,6 +1320,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 2, wireType 2 =*/18).string(message.name);
                 if (message.internal != null && $Object.hasOwnProperty.call(message, "internal") && message.internal !== false)
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.internal);
+                if (message.importing != null && $Object.hasOwnProperty.call(message, "importing"))
+                    $root.flotilla.metadata.ImportOwner.encode(message.importing, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1208,6 +1379,12 @@ export const flotilla = $root.flotilla = (() => {
                                 message.internal = value;
                             else
                                 delete message.internal;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.importing = $root.flotilla.metadata.ImportOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.importing);
                             continue;
                         }
                     }
@@ -5431,11 +5608,12 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.security = null;
             MetadataRecord.prototype.routing = null;
             MetadataRecord.prototype.subscriptionSet = null;
+            MetadataRecord.prototype.importFinished = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "importFinished"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -5487,6 +5665,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.RoutingChange.encode(message.routing, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
                 if (message.subscriptionSet != null && $Object.hasOwnProperty.call(message, "subscriptionSet"))
                     $root.flotilla.metadata.SubscriptionSet.encode(message.subscriptionSet, writer.uint32(/* id 50, wireType 2 =*/402).fork(), _depth + 1).ldelim();
+                if (message.importFinished != null && $Object.hasOwnProperty.call(message, "importFinished"))
+                    $root.flotilla.metadata.ImportFinished.encode(message.importFinished, writer.uint32(/* id 51, wireType 2 =*/410).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5643,6 +5823,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.subscriptionSet = $root.flotilla.metadata.SubscriptionSet.decode(reader, reader.size(), $undefined, _depth + 1, message.subscriptionSet);
+                            continue;
+                        }
+                    case 51: {
+                            if (wireType !== 2)
+                                break;
+                            message.importFinished = $root.flotilla.metadata.ImportFinished.decode(reader, reader.size(), $undefined, _depth + 1, message.importFinished);
                             continue;
                         }
                     }
@@ -6102,6 +6288,7 @@ export const flotilla = $root.flotilla = (() => {
             TopicState.prototype.partitions = $util.emptyArray;
             TopicState.prototype.configs = $util.emptyArray;
             TopicState.prototype.subscriptions = null;
+            TopicState.prototype.importing = null;
             TopicState.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -6123,6 +6310,8 @@ export const flotilla = $root.flotilla = (() => {
                         $root.flotilla.metadata.Config.encode(message.configs[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.subscriptions != null && $Object.hasOwnProperty.call(message, "subscriptions"))
                     $root.flotilla.metadata.Subscriptions.encode(message.subscriptions, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.importing != null && $Object.hasOwnProperty.call(message, "importing"))
+                    $root.flotilla.metadata.ImportOwner.encode(message.importing, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6202,6 +6391,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.subscriptions = $root.flotilla.metadata.Subscriptions.decode(reader, reader.size(), $undefined, _depth + 1, message.subscriptions);
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.importing = $root.flotilla.metadata.ImportOwner.decode(reader, reader.size(), $undefined, _depth + 1, message.importing);
                             continue;
                         }
                     }

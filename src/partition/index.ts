@@ -32,3 +32,6 @@ export { LossAcceptance } from './recovery/loss-acceptance.ts';
 export type { LossAccepted, LossOutcome } from './recovery/loss-outcome.ts';
 export { VoterReconciler } from './voter-reconciler.ts';
 export { replicationLimits } from './replication-limits.ts';
+export type { ImportRun } from './imported-batches.ts';
+export type { ImportEnd, ImportOutcome } from './partition-import.ts';
+export { importedProducerId, isImportedProducer } from './producer.ts';

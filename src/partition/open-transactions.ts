@@ -39,6 +39,11 @@ export class OpenTransactions {
     this.#ended = this.#ended.filter(({ markerOffset }) => markerOffset >= highWatermark);
   }
 
+  /** The producers that have a transaction without a marker, oldest first. */
+  get openProducers(): Iterable<number> {
+    return this.#open.keys();
+  }
+
   /** First offset of the oldest transaction without a marker; null: none is open. */
   get oldestOpen(): Offset | null {
     if (this.#open.size === 0) return null;

@@ -12,7 +12,7 @@ import {
   topicConfigList,
   topicConfigNumber,
 } from '../cluster/metadata/index.ts';
-import type { MetadataImage, QueueMode, Topic } from '../cluster/metadata/index.ts';
+import type { ImportOwner, MetadataImage, QueueMode, Topic } from '../cluster/metadata/index.ts';
 import { isStreamTopic } from '../cluster/metadata/routing/index.ts';
 import { present } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
@@ -29,7 +29,9 @@ export interface PartitionSettings {
   readonly producerExpirationMs: number;
   /** Null for quorum topics: a majority commits, there is no ISR to be too small. */
   readonly minInsyncReplicas: number | null;
-  /** Absent on plain topics. The queue engine moves the log start of the others. */
+  /** The only writer, until its import is finished. */
+  readonly importing?: ImportOwner;
+  /** Absent on plain and importing topics. The queue engine moves the log start of the others. */
   readonly queue?: QueueMode;
   /** A plain topic whose AMQP consumers believe the headers that the broker asserts. */
   readonly isStream?: true;
@@ -95,6 +97,7 @@ export function partitionSettings(
   };
   const policy = topicConfigList(image, topic, 'cleanup.policy', node);
   const queue = queueMode(topic);
+  const { importing } = topic;
   const compact = queue === null && policy.includes('compact');
   const batchBytesMax = Math.min(BATCH_BYTES_LIMIT, set('max.message.bytes', defaults.batchBytesMax));
   const segmentBytesMax = set(
@@ -117,7 +120,8 @@ export function partitionSettings(
       retentionBytes: bounded(set('retention.bytes', defaults.retentionBytes)),
       indexIntervalBytes,
       compact,
-      delete: queue !== 'queue' && policy.includes('delete'),
+      // An importing topic follows its source's log start instead.
+      delete: importing === undefined && queue !== 'queue' && policy.includes('delete'),
       deleteRetentionMs: topicConfigNumber(image, topic, 'delete.retention.ms', node),
       life: {
         segmentMs: finite(topicConfigNumber(image, topic, 'segment.ms', node)),
@@ -139,7 +143,7 @@ export function partitionSettings(
       keyRequired: compact,
       ...recompression(image, topic, node),
     },
-    ...(queue === null ? {} : { queue }),
+    ...(importing === undefined ? queue !== null && { queue } : { importing }),
     ...(isStreamTopic(image.routing, topic.name) && { isStream: true }),
     producerExpirationMs: integerOf(present(brokerConfig(image, null, PRODUCER_EXPIRATION), PRODUCER_EXPIRATION)),
     minInsyncReplicas: quorum || partition === undefined ? null : minInsyncReplicas(image, topic, partition),

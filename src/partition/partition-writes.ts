@@ -11,11 +11,13 @@
 import { offset as toOffset, present } from '../../raft/index.ts';
 import type { Offset, Term } from '../../raft/index.ts';
 import { buildControlBatch, markerBody, stampTimestamp, stampUnverified } from '../../storage/batch/index.ts';
+import { readOnlyReason } from '../cluster/metadata/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { admitBatch } from './admission.ts';
 import type { Admitted, BatchOrigin, VerifyTransaction } from './admission.ts';
 import type { Acknowledgement, PartitionRefusal, ProduceOutcome } from './outcome.ts';
 import type { PartitionSettings } from './partition-settings.ts';
+import { isImportedProducer } from './producer.ts';
 import type { ProducerBatch, SequencedBatch } from './producer.ts';
 import type { ProducerTracker } from './producer-tracker.ts';
 import type { QueueHooks } from './queue-hooks.ts';
@@ -32,6 +34,7 @@ export interface Leading {
 
 /** The partition as its writes see it. */
 export interface WrittenPartition {
+  readonly id: { readonly topic: string };
   readonly replica: Replica;
   readonly settings: PartitionSettings;
   readonly leading: Leading | null;
@@ -73,6 +76,21 @@ interface Appended {
 /** First Produce version whose clients bump their epoch with every transaction (TV2). */
 export const TV2_SINCE = 12;
 
+export function markerBatch(
+  marker: Omit<TransactionMarker, 'transactionVersion'>,
+  settings: PartitionSettings,
+  timestamp: number,
+): Buffer {
+  const batch = buildControlBatch({
+    type: marker.committed ? 'commit' : 'abort',
+    body: markerBody(marker.coordinatorTerm),
+    timestamp,
+    producer: { id: marker.producerId, epoch: marker.producerEpoch },
+  });
+  if (settings.admission.timestampType === 'append') stampTimestamp(batch, 'append', timestamp);
+  return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+}
+
 export class PartitionWrites {
   readonly #partition: WrittenPartition;
   readonly #hooks: WritesHooks;
@@ -104,6 +122,15 @@ export class PartitionWrites {
     if (this.#partition.leading === null) return done('lost');
     if (this.#partition.highWatermark >= end) return done('reached');
     this.#committed.add({ end, done });
+  }
+
+  /** At the leader: as {@link whenCommitted}, but a full disk ends the wait too. Null: committed. */
+  whenReplicated(end: Offset, done: (refusal: PartitionRefusal | null) => void): void {
+    const { leading } = this.#partition;
+    if (leading === null) return done(this.#partition.notServing());
+    this.#acknowledge('all', { base: end, end, term: leading.term, logAppendTime: null }, (outcome) =>
+      done(outcome.kind === 'acknowledged' ? null : outcome),
+    );
   }
 
   onCommitted(highWatermark: Offset): void {
@@ -228,16 +255,11 @@ export class PartitionWrites {
   #appendMarker(marker: TransactionMarker, done: (outcome: MarkerOutcome) => void): void {
     const { producers, replica, settings } = this.#partition;
     const refusal = this.#refuse('all') ?? producers.state.checkMarker(marker);
+    // A local transaction has no records in an importing topic, and its coordinator would retry a refusal for ever.
+    if (refusal?.kind === 'read-only' && !isImportedProducer(marker.producerId))
+      return done({ kind: 'written', end: this.#partition.highWatermark });
     if (refusal !== null) return done(refusal);
-    const timestamp = this.#hooks.wallNow();
-    const batch = buildControlBatch({
-      type: marker.committed ? 'commit' : 'abort',
-      body: markerBody(marker.coordinatorTerm),
-      timestamp,
-      producer: { id: marker.producerId, epoch: marker.producerEpoch },
-    });
-    if (settings.admission.timestampType === 'append') stampTimestamp(batch, 'append', timestamp);
-    const bytes = Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+    const bytes = markerBatch(marker, settings, this.#hooks.wallNow());
     const proposed = replica.propose([{ bytes, offsets: 1 }]);
     if (proposed.kind === 'refused') return done(this.#partition.notServing());
     if (proposed.kind === 'unwritable') return done({ kind: 'storage', reason: proposed.reason });
@@ -249,6 +271,13 @@ export class PartitionWrites {
   }
 
   #refuse(acks: Acknowledgement): PartitionRefusal | null {
+    const { id, leading, settings } = this.#partition;
+    if (settings.importing === undefined || leading === null) return this.unavailable(acks);
+    return { kind: 'read-only', reason: readOnlyReason(id.topic, settings.importing) };
+  }
+
+  /** Why nothing can be appended at the moment. */
+  unavailable(acks: Acknowledgement): PartitionRefusal | null {
     const { leading, settings, replica, producers } = this.#partition;
     if (leading === null) return this.#partition.notServing();
     const required = settings.minInsyncReplicas;

@@ -26,6 +26,9 @@ import type {
   PartitionRefusal,
   ProduceOutcome,
 } from './outcome.ts';
+import type { ImportRun } from './imported-batches.ts';
+import { PartitionImport } from './partition-import.ts';
+import type { ImportEnd, ImportOutcome } from './partition-import.ts';
 import type { PartitionSettings } from './partition-settings.ts';
 import { PartitionWrites } from './partition-writes.ts';
 import type { Leading } from './partition-writes.ts';
@@ -53,7 +56,7 @@ export interface PartitionHooks {
   readonly inSession: () => boolean;
   /** False while the node's disk is so far behind that what clients send would fill the memory. */
   readonly mayTakeMore: () => boolean;
-  /** Leadership of this replica began (`termStart` set) or ended. For coordinators. */
+  /** Leadership of this replica began (`termStart` set) or ended. For coordinators; not called while importing. */
   readonly onLeadership: (partition: Partition) => void;
   readonly onProposeIsr: (partition: Partition, proposal: Extract<Notice, { kind: 'propose-isr' }>) => void;
   readonly onViolation: (partition: Partition, reason: string) => void;
@@ -87,6 +90,7 @@ export class Partition {
   readonly #hooks: PartitionHooks;
   readonly #producers: ProducerTracker;
   readonly #writes: PartitionWrites;
+  readonly #import: PartitionImport;
   readonly #watchers = new Set<Watcher>();
   #moves = 0;
   #replica: Replica | null = null;
@@ -121,6 +125,7 @@ export class Partition {
       },
     });
     this.#writes = new PartitionWrites(this, hooks);
+    this.#import = new PartitionImport(this, this.#writes, hooks);
   }
 
   /** Called once, right after the replica was made with `notify: (n) => partition.notice(n)`. */
@@ -174,9 +179,9 @@ export class Partition {
   whenLowWatermark(to: Offset, done: (result: 'reached' | 'lost') => void): () => void {
     return this.replica.whenLowWatermark(to, done);
   }
-  /** Whether records may be deleted by request: not where only newer ones may take their place, nor on a queue topic. */
+  /** Whether records may be deleted by request: not where only newer ones may take their place, nor on a queue or importing topic. */
   get deletes(): boolean {
-    if (this.#settings.queue !== undefined) return false;
+    if (this.#settings.queue !== undefined || this.#settings.importing !== undefined) return false;
     return this.#settings.log.delete || !this.#settings.log.compact;
   }
   get producers(): ProducerTracker {
@@ -202,17 +207,32 @@ export class Partition {
   advanceLogStart(to: number): void {
     if (this.#leading === null) return;
     this.#wantedLogStart = Math.max(this.#wantedLogStart, to);
-    const allowed = Math.min(this.#wantedLogStart, this.forwardPin ?? Infinity);
+    // The source of an import has settled every batch below its log start.
+    const pin = this.#settings.importing === undefined ? this.forwardPin : null;
+    const allowed = Math.min(this.#wantedLogStart, pin ?? Infinity);
     if (allowed > this.logStart) this.replica.input({ kind: 'advance-log-start', to: toOffset(allowed) });
   }
 
   #reportPins(): void {
+    if (this.#settings.importing !== undefined) return;
     if (this.#producers.state.forwards.unsettled.size > 0) this.#hooks.onPinned?.(this);
   }
 
   /** Takes effect on what comes next; the log applies its own part as `ReplicaLog.configure` says. */
   configure(settings: PartitionSettings): void {
+    const wasImporting = this.#settings.importing !== undefined;
     this.#settings = settings;
+    if (wasImporting && settings.importing === undefined) this.#onImportFinished();
+  }
+
+  /** Starts everything that must not run on a partly imported log. */
+  #onImportFinished(): void {
+    this.#import.abortOpenTransactions();
+    if (this.#settings.queue !== undefined) this.#hooks.onQueuePartition?.(this);
+    this.#reportPins();
+    if (this.#leading === null) return;
+    this.queueHooks?.onLeadership();
+    this.#hooks.onLeadership(this);
   }
 
   /**
@@ -235,7 +255,21 @@ export class Partition {
    * with `acknowledged` before what `acks` asks for is true. Batches are appended in the order of the calls.
    */
   produce(bytes: Buffer, acks: Acknowledgement, origin: BatchOrigin, done: (outcome: ProduceOutcome) => void): void {
+    if (this.#import.isAbortPending) this.#import.abortOpenTransactions();
     this.#writes.produce(bytes, acks, origin, done);
+  }
+
+  /**
+   * Appends batches of another log at their own offsets, in the order of the calls. Batches below the log end are skipped, so a run
+   * may be repeated. `done` is called once, maybe before this returns; with `imported` when the log is committed up to the run's end.
+   */
+  importBatches(run: ImportRun, done: (outcome: ImportOutcome) => void): void {
+    this.#import.append(run, done);
+  }
+
+  /** After the last run: ends every open transaction, and waits until the log start is durable on all replicas. May be repeated. */
+  endImport(end: ImportEnd, done: (outcome: ImportOutcome) => void): void {
+    this.#import.end(end, done);
   }
 
   /**
@@ -310,7 +344,9 @@ export class Partition {
     const known = this.replica.term;
     if (term !== null && term < known) return { kind: 'stale-term' };
     if (term !== null && term > known) return { kind: 'unknown-term' };
-    return this.#leading === null && !anyReplica ? this.notServing() : null;
+    if (this.#leading === null && !anyReplica) return this.notServing();
+    // A consumer whose commit is not restored yet, or lies beyond the end so far, would reset its offset.
+    return this.#settings.importing?.kind === 'restore' ? { kind: 'offset-not-available' } : null;
   }
 
   /** Largest known term ≤ `term`, with the end of its records; null when none is known (wire: OffsetForLeaderEpoch). */
@@ -434,7 +470,7 @@ export class Partition {
     this.#producers.close();
     this.#writes.lose();
     this.#wake();
-    if (led) this.#hooks.onLeadership(this);
+    if (led && this.#settings.importing === undefined) this.#hooks.onLeadership(this);
   }
 
   #wake(): void {
@@ -456,8 +492,9 @@ export class Partition {
     this.#leading = leads ? { term: notice.term, termStart: present(notice.termStart, 'start of the own term') } : null;
     this.#wantedLogStart = 0;
     this.#producers.state.forwards.forgetSettled();
+    if (leads) this.#import.abortOpenTransactions();
     this.queueHooks?.onLeadership();
-    if (before !== null || leads) this.#hooks.onLeadership(this);
+    if ((before !== null || leads) && this.#settings.importing === undefined) this.#hooks.onLeadership(this);
     if (leads && this.#settings.minInsyncReplicas === null) this.#hooks.onQuorumLeader(this);
     this.#wake();
   }

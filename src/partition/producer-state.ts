@@ -15,6 +15,7 @@ import { AbortedIndex } from './aborted-index.ts';
 import { ForwardMarks } from './forward-marks.ts';
 import { OpenTransactions } from './open-transactions.ts';
 import { decodeProducers, encodeProducers } from './producer-snapshot.ts';
+import { isImportedProducer } from './producer.ts';
 import type { MarkerEntry, Producer, ProducerBatch, ProducerEntry, SequencedBatch } from './producer.ts';
 import type { TransactionMarker } from './transaction-marker.ts';
 
@@ -177,6 +178,8 @@ export class ProducerState {
   }
 
   #put(producerId: number, producer: SeenProducer): void {
+    // An imported producer never writes here, so only its open transaction matters.
+    if (producer.openFrom === null && isImportedProducer(producerId)) return void this.#producers.delete(producerId);
     // Delete first: the map then runs from the producer that wrote longest ago to the newest.
     if (producerId !== this.#newest) this.#producers.delete(producerId);
     this.#newest = producerId;

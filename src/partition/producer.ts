@@ -1,6 +1,16 @@
 /** A producer as one partition knows it, and what the log says of it: batches, and the ends of transactions. */
 import type { Offset } from '../../raft/index.ts';
+import { IMPORTED_PRODUCER_MIN } from '../../storage/batch/index.ts';
 import type { ForwardMark } from './forward-marks.ts';
+
+/** The id that a producer of another cluster has in imported batches. An id that was imported before stays as it is. */
+export function importedProducerId(sourceId: number): number {
+  return IMPORTED_PRODUCER_MIN + (sourceId % IMPORTED_PRODUCER_MIN);
+}
+
+export function isImportedProducer(producerId: number): boolean {
+  return producerId >= IMPORTED_PRODUCER_MIN;
+}
 
 /** What a v2 batch header says of its producer. */
 export interface ProducerBatch {

@@ -12,6 +12,7 @@ import {
   BATCH_HEADER_SIZE,
   BATCH_LENGTH_END,
   BATCH_MAGIC,
+  IMPORTED_PRODUCER_MIN,
   MAGIC_END,
   batchCrc,
   readBatchHeader,
@@ -153,7 +154,7 @@ function invalidHeader(header: BatchHeader): string | null {
   if (header.lastOffsetDelta !== header.recordCount - 1) {
     return `record count ${header.recordCount}, last offset delta ${header.lastOffsetDelta}`;
   }
-  if (header.producerId > Number.MAX_SAFE_INTEGER) return 'the producer id was never allocated';
+  if (header.producerId >= IMPORTED_PRODUCER_MIN) return 'the producer id was never allocated';
   if (header.producerId >= 0 && header.baseSequence < 0)
     return `producer ${header.producerId} with sequence ${header.baseSequence}`;
   if (header.control) return 'a control batch from a client';

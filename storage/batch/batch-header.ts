@@ -24,6 +24,8 @@ export const BATCH_HEADER_SIZE = 61;
 export const BATCH_LENGTH_END = 12;
 export const MAGIC_END = 17;
 export const BATCH_MAGIC = 2;
+/** Producer ids from here on belong to imported batches. They are never allocated, and Produce refuses them. */
+export const IMPORTED_PRODUCER_MIN = 2 ** 52;
 
 const LENGTH_AT = 8;
 const TERM_AT = 12;
@@ -166,6 +168,13 @@ export function stampBatch(batch: Uint8Array, baseOffset: Offset, stampedTerm: T
 export function stampUnverified(batch: Uint8Array): void {
   const view = viewOf(batch);
   view.setInt16(ATTRIBUTES_AT, view.getInt16(ATTRIBUTES_AT) | UNVERIFIED_BIT);
+  view.setUint32(CRC_AT, batchCrc(batch));
+}
+
+/** Replaces the producer id, in place, and the CRC with it. */
+export function stampProducerId(batch: Uint8Array, producerId: number): void {
+  const view = viewOf(batch);
+  writeInt64(view, PRODUCER_ID_AT, producerId);
   view.setUint32(CRC_AT, batchCrc(batch));
 }
 

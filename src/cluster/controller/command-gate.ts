@@ -17,6 +17,7 @@ import type {
 import {
   ACL_OPERATIONS,
   HASH_ALGORITHMS,
+  IMPORT_KINDS,
   PATTERN_TYPES,
   PERMISSIONS,
   QUOTA_ENTITY_TYPES,
@@ -49,6 +50,10 @@ const natural: Shape = (value, path) =>
 
 function nullable(shape: Shape): Shape {
   return (value, path) => (value === null ? null : shape(value, path));
+}
+
+function optional(shape: Shape): Shape {
+  return (value, path) => (value === undefined ? null : shape(value, path));
 }
 
 function oneOf(...values: readonly string[]): Shape {
@@ -95,6 +100,7 @@ const reportedVoters = object({
   position: object({ end: natural, term: natural }),
 });
 const assignments = nullable(list(list(natural)));
+const importOwner = object({ kind: oneOf(...IMPORT_KINDS), name: text });
 const numeric: Shape = (value, path) => (typeof value === 'number' ? null : `${path} must be a number`);
 const mechanism = oneOf(...SCRAM_MECHANISMS);
 const credential = object({ mechanism, iterations: whole, salt: text, storedKey: name, serverKey: name });
@@ -189,6 +195,7 @@ const COMMAND = union<JsonCommand>({
         assignments,
         configs: list(object({ key: text, value: text })),
         internal: flag,
+        importing: optional(object({ owner: importOwner, topicId: optional(text), termAbove: optional(whole) })),
       }),
     ),
     validateOnly: flag,
@@ -196,7 +203,11 @@ const COMMAND = union<JsonCommand>({
   'delete-topics': object({
     topics: list(union<TopicRef>({ name: object({ name: text }), id: object({ id: text }) })),
   }),
-  'create-partitions': object({ topics: list(object({ name: text, count: whole, assignments })), validateOnly: flag }),
+  'finish-import': object({ owner: importOwner }),
+  'create-partitions': object({
+    topics: list(object({ name: text, count: whole, assignments, importOwner: optional(importOwner) })),
+    validateOnly: flag,
+  }),
   'alter-configs': object({
     resources: list(
       object({

@@ -13,9 +13,10 @@
 import type { DirectoryId, Incarnation, Member, NodeId, Offset, Term } from '../../../raft/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LevelRange } from '../../platform/feature-level/index.ts';
-import type { Acl, ReportedVoters } from '../metadata/index.ts';
+import type { Acl, ImportOwner, ReportedVoters } from '../metadata/index.ts';
 import type { Refusal } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
+import type { FinishImport, TopicImport } from './decide-import.ts';
 import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
 import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 import type { ChangeAccounts, SecurityCommand } from './security-command.ts';
@@ -159,6 +160,7 @@ export interface NewTopic {
   readonly assignments: readonly (readonly NodeId[])[] | null;
   readonly configs: readonly { readonly key: string; readonly value: string }[];
   readonly internal: boolean;
+  readonly importing?: TopicImport;
 }
 
 export interface CreateTopics {
@@ -182,6 +184,8 @@ export interface CreatePartitions {
     readonly count: number;
     /** Replicas of each added partition; null: placed by the controller. */
     readonly assignments: readonly (readonly NodeId[])[] | null;
+    /** Only its owner may add partitions to an importing topic. */
+    readonly importOwner?: ImportOwner;
   }[];
   readonly validateOnly: boolean;
 }
@@ -257,6 +261,7 @@ export type AdminCommand =
   | ChangeVoter
   | RaiseFeatureLevel
   | CreateTopics
+  | FinishImport
   | DeleteTopics
   | CreatePartitions
   | AlterConfigs
@@ -322,6 +327,7 @@ export interface Answers {
   readonly 'create-topics': readonly ItemResult<CreatedTopic>[];
   /** Per topic: its id and name. */
   readonly 'delete-topics': readonly ItemResult<{ readonly topicId: string; readonly name: string }>[];
+  readonly 'finish-import': readonly string[];
   readonly 'create-partitions': readonly ItemResult[];
   readonly 'alter-configs': readonly ItemResult[];
   readonly 'elect-leaders': readonly {

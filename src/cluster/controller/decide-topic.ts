@@ -12,10 +12,12 @@ import {
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
+  isSameOwner,
   QUEUE_MODE,
   queueConfigsAboveLevel,
   queueMode,
   queueNumber,
+  readOnlyReason,
   tidyConfigValue,
   topicConfigDefinition,
   topicReplicationFactor,
@@ -33,6 +35,7 @@ import type {
   NewTopic,
   TopicRef,
 } from './command.ts';
+import { refuseImport } from './decide-import.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { refusal } from './refusal.ts';
 import { refuseRepeated, repeated } from './repeated.ts';
@@ -51,6 +54,7 @@ interface Progress {
   readonly load: Load;
   /** Of the topics that existed before the command. */
   readonly totals: TopicTotals;
+  readonly topicIds: Set<string>;
   readonly queueNumbers: Set<number>;
   partitionsLeft: number;
 }
@@ -65,6 +69,7 @@ export function decideCreateTopics(
     records: [],
     load: totals.load(),
     totals,
+    topicIds: new Set(),
     queueNumbers: new Set(),
     partitionsLeft: context.defaults.partitionsPerCommandMax,
   };
@@ -87,25 +92,34 @@ function createTopic(
   const isQueue = configs.some(({ key, value }) => key === QUEUE_MODE && value === 'queue');
   // Other brokers allow queues whose names differ only in '.' and '_'.
   const similar = isQueue ? undefined : progress.totals.names.get(collisionKey(topic.name));
+  const replication: Replication = configs.some(({ key, value }) => key === 'replication' && value === 'quorum')
+    ? 'quorum'
+    : 'isr';
+  const { importing } = topic;
   const refused =
     refuseName(topic.name, image.topicsByName.get(topic.name)?.name ?? similar) ??
     refuseConfigs(configs) ??
-    refuseQueue(image, configs);
+    refuseQueue(image, configs) ??
+    (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
   if (refused !== null) return refused;
   const assignments = assign(image, topic, progress, context);
   if ('reason' in assignments) return assignments;
   progress.partitionsLeft -= assignments.length;
   addLoad(progress.load, assignments);
-  const topicId = isQueue ? queueId(progress, context.random) : randomId(context.random);
+  const topicId = importing?.topicId ?? (isQueue ? queueId(progress, context.random) : randomId(context.random));
+  progress.topicIds.add(topicId);
   progress.queueNumbers.add(queueNumber(topicId));
-  const replication: Replication = configs.some(({ key, value }) => key === 'replication' && value === 'quorum')
-    ? 'quorum'
-    : 'isr';
-  progress.records.push({ kind: 'topic-created', topicId, name: topic.name, internal: topic.internal });
+  progress.records.push({
+    kind: 'topic-created',
+    topicId,
+    name: topic.name,
+    internal: topic.internal,
+    ...(importing && { importing: importing.owner }),
+  });
   for (const { key, value } of configs)
     progress.records.push({ kind: 'config-set', scope: { kind: 'topic', topicId }, key, value });
   for (const [index, replicas] of assignments.entries())
-    progress.records.push(partitionCreated(image, topicId, index, replicas, replication));
+    progress.records.push(partitionCreated(image, topicId, index, replicas, replication, importing?.termAbove));
   return { topicId, partitions: assignments.length, replicationFactor: assignments[0]?.length ?? 0, configs };
 }
 
@@ -263,6 +277,8 @@ export function decideCreatePartitions(
     if (topic === undefined) return { kind: 'refused', refusal: unknownTopic({ kind: 'name', name: item.name }) };
     if (twice.has(item.name)) return { kind: 'refused', refusal: refuseRepeated(`topic ${item.name}`) };
     if (topic.internal) return { kind: 'refused', refusal: refuseGrowth(topic) };
+    if (topic.importing !== undefined && !isSameOwner(topic.importing, item.importOwner))
+      return { kind: 'refused', refusal: refusal('invalid-request', readOnlyReason(topic.name, topic.importing)) };
     const added = addPartitions(image, topic, item, progress, context);
     if ('reason' in added) return { kind: 'refused', refusal: added };
     progress.partitionsLeft -= added.length;

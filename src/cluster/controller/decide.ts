@@ -1,6 +1,7 @@
 /**
  * From a command to a decision: the one place that knows all commands.
  */
+import { IMPORTED_PRODUCER_MIN } from '../../../storage/batch/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { AllocateProducerIds, AnswerOf, Answers, Command } from './command.ts';
@@ -34,6 +35,7 @@ import {
 } from './decide-reassignment.ts';
 import { decideAlterUsers, decideCreateAcls, decideDeleteAcls } from './decide-access.ts';
 import { decideChangeAccounts } from './decide-accounts.ts';
+import { decideFinishImport } from './decide-import.ts';
 import { decideRouting } from './decide-routing.ts';
 import { decideSubscription } from './decide-subscription.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
@@ -76,6 +78,8 @@ function decideAny(
       return decideAllocateProducerIds(image, command);
     case 'create-topics':
       return decideCreateTopics(image, command, context);
+    case 'finish-import':
+      return decideFinishImport(image, command);
     case 'delete-topics':
       return decideDeleteTopics(image, command);
     case 'create-partitions':
@@ -140,7 +144,7 @@ function decideAllocateProducerIds(
   if (found.kind === 'refused') return { records: [], answer: found };
   const first = image.nextProducerId;
   const next = first + PRODUCER_ID_BLOCK;
-  if (!Number.isSafeInteger(next)) {
+  if (next > IMPORTED_PRODUCER_MIN) {
     const refused = refusal('producer-ids-exhausted', 'producer ids are exhausted');
     return { records: [], answer: { kind: 'refused', refusal: refused } };
   }

@@ -96,6 +96,7 @@ export function partitionCreated(
   partition: number,
   replicas: readonly NodeId[],
   replication: Replication,
+  termAbove = 0,
 ): MetadataRecord {
   if (replication === 'quorum') {
     const leadership = { leader: null, leaderIncarnation: null, leaderTerm: term(0), unclean: false };
@@ -104,6 +105,6 @@ export function partitionCreated(
   const isr = replicas.filter((node) => isLive(image.brokers.get(node)));
   const leader = present(isr[0], 'a serving replica');
   const leaderIncarnation = present(image.brokers.get(leader), `broker ${leader}`).incarnation;
-  const leadership = { leader, leaderIncarnation, leaderTerm: term(1), unclean: false };
+  const leadership = { leader, leaderIncarnation, leaderTerm: term(termAbove + 1), unclean: false };
   return { kind: 'partition-created', topicId, partition, replicas, isr, leadership, replication };
 }

@@ -105,7 +105,9 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       draft.routing = withoutTemporaryQueues(draft.routing, record.node, null);
       return;
     case 'topic-created':
-      return createTopic(draft, record.topicId, record.name, record.internal);
+      return createTopic(draft, record);
+    case 'import-finished':
+      return finishImport(topicOf(draft, record.topicId));
     case 'topic-removed':
       draft.routing = withoutTopic(draft.routing, topicOf(draft, record.topicId).topic.name);
       draft.topics.set(record.topicId, null);
@@ -179,10 +181,24 @@ function changeBroker(
   brokersOf(draft).set(life.node, { ...broker, ...change });
 }
 
-function createTopic(draft: Draft, topicId: string, name: string, internal: boolean): void {
+function finishImport(touched: TopicDraft): void {
+  const { importing, ...topic } = touched.topic;
+  assert(importing !== undefined, () => `topic ${topic.name} is not importing`);
+  touched.topic = topic;
+}
+
+function createTopic(draft: Draft, record: Extract<MetadataRecord, { kind: 'topic-created' }>): void {
+  const { topicId, name, internal, importing } = record;
   assert(!draft.base.topicsById.has(topicId), () => `topic id ${topicId} exists`);
   assert(!draft.topics.has(topicId), () => `topic id ${topicId} was just used`);
-  const topic: Topic = { id: topicId, name, partitions: [], configs: new Map(), internal };
+  const topic: Topic = {
+    id: topicId,
+    name,
+    partitions: [],
+    configs: new Map(),
+    internal,
+    ...(importing && { importing }),
+  };
   draft.topics.set(topicId, { topic, partitions: [], configs: topic.configs });
 }
 

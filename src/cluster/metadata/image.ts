@@ -17,6 +17,7 @@ import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
+import type { ImportOwner } from './topic-import.ts';
 
 /** A registered broker. */
 export interface Broker {
@@ -123,6 +124,8 @@ export interface Topic {
   readonly internal: boolean;
   /** Absent until the first subscription is registered. */
   readonly subscriptions?: TopicSubscriptions;
+  /** Present while the topic is read-only for everyone but this mirror or restore. */
+  readonly importing?: ImportOwner;
 }
 
 export interface MetadataImage {

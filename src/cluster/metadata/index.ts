@@ -122,3 +122,5 @@ export { queueNameOfTopic, queueOfStoredName, queueOfTopic, topicOfQueue, topicO
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';
+export { IMPORT_KINDS, isSameOwner, readOnlyReason } from './topic-import.ts';
+export type { ImportOwner } from './topic-import.ts';

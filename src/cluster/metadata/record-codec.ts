@@ -28,6 +28,7 @@ import type { LifeMessage, RecordMessage, ScopeMessage } from './wire-parts.ts';
 import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
 import { readSubscription, writeSubscription } from './subscriptions.ts';
+import { readImportOwner } from './topic-import.ts';
 
 /** A decoded record, or why it cannot be applied; the node then stops, it must not guess. */
 export type DecodedRecord =
@@ -102,7 +103,9 @@ function recordMessage(record: MetadataRecord): RecordMessage {
     case 'broker-unregistered':
       return { brokerUnregistered: lifeMessage(record) };
     case 'topic-created':
-      return { topicCreated: { topicId: record.topicId, name: record.name, internal: record.internal } };
+      return { topicCreated: record };
+    case 'import-finished':
+      return { importFinished: record };
     case 'topic-removed':
       return { topicRemoved: { topicId: record.topicId } };
     case 'partition-created':
@@ -192,9 +195,16 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   if (message.brokerLeaving) return { kind: 'broker-leaving', ...readLife(message.brokerLeaving) };
   if (message.brokerUnregistered) return { kind: 'broker-unregistered', ...readLife(message.brokerUnregistered) };
   if (message.topicCreated) {
-    const { topicId, name, internal } = message.topicCreated;
-    return { kind: 'topic-created', topicId: topicId ?? '', name: name ?? '', internal: internal ?? false };
+    const { topicId, name, internal, importing } = message.topicCreated;
+    return {
+      kind: 'topic-created',
+      topicId: topicId ?? '',
+      name: name ?? '',
+      internal: internal ?? false,
+      ...readImportOwner(importing),
+    };
   }
+  if (message.importFinished) return { kind: 'import-finished', topicId: message.importFinished.topicId ?? '' };
   if (message.topicRemoved) return { kind: 'topic-removed', topicId: message.topicRemoved.topicId ?? '' };
   if (message.configSet) {
     const { scope, key, value } = message.configSet;

@@ -16,6 +16,7 @@ import type { ListenerEndpoint } from './broker-listeners.ts';
 import type { RoutingChange } from './routing/types.ts';
 import type { SecurityRecord } from './security-image.ts';
 import type { SubscriptionSet } from './subscriptions.ts';
+import type { ImportOwner } from './topic-import.ts';
 
 /** Who leads from now on; the four always change together. */
 export interface Leadership {
@@ -69,7 +70,15 @@ export type MetadataRecord =
   | { readonly kind: 'broker-leaving'; readonly node: NodeId; readonly incarnation: Incarnation }
   | { readonly kind: 'broker-unregistered'; readonly node: NodeId; readonly incarnation: Incarnation }
   /** A topic without partitions; these follow in the same batch. */
-  | { readonly kind: 'topic-created'; readonly topicId: string; readonly name: string; readonly internal: boolean }
+  | {
+      readonly kind: 'topic-created';
+      readonly topicId: string;
+      readonly name: string;
+      readonly internal: boolean;
+      readonly importing?: ImportOwner;
+    }
+  /** An importing topic becomes writable. */
+  | { readonly kind: 'import-finished'; readonly topicId: string }
   /** With its partitions, configs and subscriptions. */
   | { readonly kind: 'topic-removed'; readonly topicId: string }
   /** `partition` is the topic's partition count before this record. The partition's version is 0. */

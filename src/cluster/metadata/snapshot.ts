@@ -29,6 +29,7 @@ import type { ConfigMessage, PartitionMessage } from './wire-parts.ts';
 import { readRouting, writeRouting } from './routing/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
 import { readSubscriptions, writeSubscriptions } from './subscriptions.ts';
+import { readImportOwner } from './topic-import.ts';
 
 export type DecodedImage =
   | { readonly kind: 'image'; readonly image: MetadataImage }
@@ -57,6 +58,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
       partitions: topic.partitions.map(writePartition),
       configs: writeConfigs(topic.configs),
       subscriptions: writeSubscriptions(topic),
+      importing: topic.importing ?? null,
     })),
     clusterConfigs: writeConfigs(image.clusterConfigs),
     brokerConfigs: [...image.brokerConfigs].map(([node, configs]) => ({ node, configs: writeConfigs(configs) })),
@@ -105,6 +107,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
       configs: readConfigs(each.configs),
       internal: each.internal ?? false,
       ...readSubscriptions(each.subscriptions),
+      ...readImportOwner(each.importing),
     };
   });
   return {

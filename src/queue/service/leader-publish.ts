@@ -32,6 +32,7 @@ export function errorOfRefusal(refusal: PartitionRefusal): QueueError {
   const reason = 'reason' in refusal ? refusal.reason : kind.replaceAll('-', ' ');
   if (kind === 'too-large' || kind === 'larger-than-segment') return queueError('too-large', reason);
   if (kind === 'queue-full') return { ...queueError('full', reason), isLengthLimit: true };
+  if (kind === 'read-only') return queueError('conflict', reason);
   const isFinal = kind.startsWith('invalid-') || ['corrupt', 'out-of-order-sequence', 'producer-fenced'].includes(kind);
   return queueError(isFinal ? 'invalid' : 'unavailable', reason);
 }

@@ -32,6 +32,7 @@ export function refusalCode(refusal: PartitionRefusal): number {
     case 'larger-than-segment':
       return errorCode('RECORD_LIST_TOO_LARGE');
     case 'queue-full':
+    case 'read-only':
       return errorCode('POLICY_VIOLATION');
     case 'out-of-order-sequence':
       return errorCode('OUT_OF_ORDER_SEQUENCE_NUMBER');
@@ -66,6 +67,7 @@ export function refusalMessage(refusal: PartitionRefusal): string | null {
     case 'producer-fenced':
     case 'invalid-transaction-state':
     case 'unverified':
+    case 'read-only':
     case 'storage':
       return refusal.reason;
     case 'queue-full':
