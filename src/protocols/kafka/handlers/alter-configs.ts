@@ -7,11 +7,9 @@ import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
 import { BROKER_LOGGER } from './broker-loggers.ts';
 import type { BrokerLoggers } from './broker-loggers.ts';
+import { BROKER, CLIENT_METRICS, GROUP, NO_CLIENT_METRICS, TOPIC } from './config-resource-types.ts';
 import { resultCode } from './topic-admin.ts';
 
-const TOPIC = 2;
-const BROKER = 4;
-const GROUP = 32;
 const TIMEOUT = millis(30_000);
 const OPERATIONS: readonly ConfigChange['operation'][] = ['set', 'delete', 'append', 'subtract'];
 
@@ -66,6 +64,8 @@ async function alter(
     const named = { resourceType, resourceName };
     if (resourceType === BROKER_LOGGER && loggers !== undefined && changes !== null)
       return { ...named, ...loggers.alter(resourceName, changes, validateOnly) };
+    if (resourceType === CLIENT_METRICS)
+      return { ...named, errorCode: errorCode('INVALID_REQUEST'), errorMessage: NO_CLIENT_METRICS };
     const place = places[at] ?? null;
     if (place === null || outcome === null)
       return { ...named, errorCode: errorCode('INVALID_REQUEST'), errorMessage: 'no such resource or operation' };

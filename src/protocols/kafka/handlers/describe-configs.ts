@@ -22,12 +22,10 @@ import type { ApiHandler } from '../server/index.ts';
 import { BROKER_LOGGER } from './broker-loggers.ts';
 import type { BrokerLoggers } from './broker-loggers.ts';
 import type { BrokerView } from './broker-view.ts';
+import { BROKER, CLIENT_METRICS, GROUP, NO_CLIENT_METRICS, TOPIC } from './config-resource-types.ts';
 
 type Resource = DescribeConfigsRequest['resources'][number];
 
-const TOPIC = 2;
-const BROKER = 4;
-const GROUP = 32;
 /** Kafka's numbers of config types. */
 const CONFIG_TYPE: Readonly<Record<ConfigDefinition['type']['kind'], number>> = {
   boolean: 1,
@@ -72,6 +70,7 @@ function find(broker: BrokerView, resource: Resource, values: NodeValues, fixed:
     if (resourceName === '') return { code: errorCode('INVALID_REQUEST'), message: 'a group id must not be empty' };
     return { configs: describeGroupConfigs(image, resourceName, values) };
   }
+  if (resourceType === CLIENT_METRICS) return { code: errorCode('INVALID_REQUEST'), message: NO_CLIENT_METRICS };
   if (resourceType !== BROKER)
     return { code: errorCode('INVALID_REQUEST'), message: `resource type ${resourceType} has no configs here` };
   if (resourceName === '') return { configs: describeBrokerConfigs(image, null, values) };

@@ -8,11 +8,8 @@ import type { ApiHandler } from '../server/index.ts';
 import { API_TABLE, errorCode } from '../../../kafka-wire/index.ts';
 import { BROKER_LOGGER } from './broker-loggers.ts';
 import type { BrokerView } from './broker-view.ts';
+import { BROKER, CLIENT_METRICS, GROUP, TOPIC } from './config-resource-types.ts';
 
-const TOPIC = 2;
-const BROKER = 4;
-const CLIENT_METRICS = 16;
-const GROUP = 32;
 /** What Kafka knows, in its order. */
 const KNOWN: readonly number[] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP];
 

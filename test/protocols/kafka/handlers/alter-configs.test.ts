@@ -28,3 +28,13 @@ describe('a config that is refused', () => {
     expect(answer.responses.map(({ errorCode }) => errorCode)).toEqual([code]);
   });
 });
+
+it('refuses a client metrics subscription by name', async () => {
+  const configs = [{ name: 'interval.ms', configOperation: 0, value: '1000' }];
+  const { responses } = await new HandlerRig().ask<{ responses: readonly object[] }>(
+    incrementalAlterConfigsHandler(refusing),
+    1,
+    { resources: [{ resourceType: 16, resourceName: 'all', configs }], validateOnly: false },
+  );
+  expect(responses).toMatchObject([{ errorCode: 42, errorMessage: expect.stringContaining('client metrics') }]);
+});
