@@ -1,7 +1,7 @@
 /** What the server announces in `connection.start`, and the login that the client's `start-ok` asks for. */
 import { checkCredentials, requiresLogin } from '../../server/index.ts';
 import type { ClientConnection, Credentials, LoginOutcome } from '../../server/index.ts';
-import { VERSION } from '../../version.ts';
+import { RABBITMQ_VERSION, VERSION } from '../../version.ts';
 import type { ClientTraits, Server } from './channel-context.ts';
 import { AmqpError } from './codec/amqp-error.ts';
 import { readFields, tableOf, textField, textOf } from './codec/field-table.ts';
@@ -25,8 +25,7 @@ const TRUE: Field = { type: 't', value: true };
 const SERVER_PROPERTIES = tableOf({
   capabilities: { type: 'F', value: new Map(CAPABILITIES.map((name) => [name, TRUE])) },
   product: textField('Flotilla'),
-  // Clients choose features by comparing this with RabbitMQ's versions.
-  version: textField('4.3.0'),
+  version: textField(RABBITMQ_VERSION),
   flotilla_version: textField(VERSION),
   platform: textField('Node.js'),
 });

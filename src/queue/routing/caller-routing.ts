@@ -22,18 +22,7 @@ import { exchangeResource, topicOfQueue } from './names.ts';
 import type { CallerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingResult } from './result.ts';
-
-function sorted<Item extends { readonly vhost: string }>(
-  items: readonly Item[],
-  vhost: string | undefined,
-  keyOf: (item: Item) => string,
-): Item[] {
-  return items
-    .filter((item) => vhost === undefined || item.vhost === vhost)
-    .map((item) => ({ item, key: `${item.vhost}\0${keyOf(item)}` }))
-    .sort((left, right) => Number(left.key > right.key) - Number(left.key < right.key))
-    .map(({ item }) => item);
-}
+import { sortedByVhost } from './vhost-order.ts';
 
 /** A queue that another protocol created. */
 const FOREIGN_QUEUE = { node: null, durable: true, exclusive: false, autoDelete: false, arguments: {}, policy: null };
@@ -105,7 +94,7 @@ export class CallerRouting implements api.Routing {
   exchanges(vhost?: string): readonly api.ExchangeInfo[] {
     const table = this.#parts.context.image().routing;
     const all = [...this.vhosts().flatMap(builtInExchanges), ...table.exchanges.values()];
-    return sorted(all, vhost, ({ name }) => name)
+    return sortedByVhost(all, vhost, ({ name }) => name)
       .filter((exchange) => this.#showsExchange(exchange.vhost, exchange.name))
       .map((exchange) => ({ ...exchange, policy: policyOfExchange(table, exchange)?.name ?? null }));
   }
@@ -114,7 +103,11 @@ export class CallerRouting implements api.Routing {
     const all = [...this.#bindingsTo(vhost ?? DEFAULT_VHOST, ends)].filter(
       ({ source }) => source === (ends.source ?? source),
     );
-    return sorted(all, vhost, ({ source, destination, routingKey }) => `${source}\0${destination}\0${routingKey}`)
+    return sortedByVhost(
+      all,
+      vhost,
+      ({ source, destination, routingKey }) => `${source}\0${destination}\0${routingKey}`,
+    )
       .filter((binding) => this.#showsExchange(binding.vhost, binding.source))
       .filter((binding) =>
         binding.topic === null ? this.#showsExchange(binding.vhost, binding.destination) : this.#shows(binding.topic),
@@ -125,7 +118,7 @@ export class CallerRouting implements api.Routing {
   queues(vhost?: string): readonly api.RoutedQueueInfo[] {
     const image = this.#parts.context.image();
     const all = [...queueTopics(image)].flatMap((topic) => this.#queueOfTopic(image, topic, vhost) ?? []);
-    return sorted(all, vhost, ({ name }) => name);
+    return sortedByVhost(all, vhost, ({ name }) => name);
   }
 
   async listQueues(vhost?: string): Promise<readonly api.RoutedQueueInfo[]> {
@@ -151,7 +144,7 @@ export class CallerRouting implements api.Routing {
     const all = vhosts.flatMap(([owner, policies]) =>
       [...(operator ? policies.operator : policies).byName.values()].map((policy) => ({ ...policy, vhost: owner })),
     );
-    return sorted(all, vhost, ({ name }) => name);
+    return sortedByVhost(all, vhost, ({ name }) => name);
   }
 
   async counts(vhost: string, queue: string): Promise<RoutingResult<api.QueueCounts>> {

@@ -8,3 +8,4 @@ export { DIRECT_REPLY, exchangeResource, topicOfQueue } from './names.ts';
 export { NodeRouting } from './node-routing.ts';
 export { memoryOf } from './temporary-totals.ts';
 export type { RoutingError, RoutingErrorCode, RoutingResult } from './result.ts';
+export { sortedByVhost } from './vhost-order.ts';

@@ -1,5 +1,6 @@
 /** Collects connections and facts from all nodes. A node that should respond and does not is an error, not an empty list. */
 import { nodeId } from '../../../../raft/index.ts';
+import { sortedByVhost } from '../../../queue/routing/index.ts';
 import { CLUSTER_RESOURCE } from '../../../security/index.ts';
 import type { Principal } from '../../../security/index.ts';
 import { gather } from '../api/gather.ts';
@@ -38,6 +39,9 @@ export async function sessionsOf(call: ManagementCall, filter: Omit<SessionQuery
       pages.push(page.value);
       after = page.value.next;
     }
-  const keyed = pages.flatMap(({ sessions }) => sessions).map((row) => ({ row, key: `${row.vhost}\0${row.name}` }));
-  return keyed.sort((left, right) => Number(left.key > right.key) - Number(left.key < right.key)).map(({ row }) => row);
+  return sortedByVhost(
+    pages.flatMap(({ sessions }) => sessions),
+    undefined,
+    ({ name }) => name,
+  );
 }

@@ -1,6 +1,7 @@
 /** Exports and imports definitions in RabbitMQ's form, of the cluster or of one virtual host. An import includes users and parameters. */
 import { vhostMetadata } from '../../../../cluster/metadata/routing/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
+import { RABBITMQ_VERSION } from '../../../../version.ts';
 import { ApiError } from '../../api/api-error.ts';
 import { importDefinitions } from '../../api/endpoints/definitions.ts';
 import { demand } from '../../api/endpoints/import-step.ts';
@@ -18,7 +19,7 @@ import type { JsonObject, ManagementCall, ManagementRoute } from '../route.ts';
 import { globalParameters } from './parameters.ts';
 import { permissionRows, userRows } from './users.ts';
 
-const VERSIONS = { rabbit_version: '4.3.0', rabbitmq_version: '4.3.0', product_name: 'Flotilla' };
+const VERSIONS = { rabbit_version: RABBITMQ_VERSION, rabbitmq_version: RABBITMQ_VERSION, product_name: 'Flotilla' };
 const VHOST_SECTIONS: readonly string[] = ['parameters', 'policies', 'queues', 'exchanges', 'bindings'];
 const CLUSTER_SECTIONS: readonly string[] = [
   'users',

@@ -4,7 +4,7 @@ import { EXCHANGE_TYPES } from '../../../../cluster/metadata/routing/index.ts';
 import { sleep } from '../../../../platform/ports/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
 import type { RoutedQueueInfo } from '../../../../queue/routing/index.ts';
-import { VERSION } from '../../../../version.ts';
+import { RABBITMQ_VERSION, VERSION } from '../../../../version.ts';
 import type { NodeFacts } from '../../api/node-sessions.ts';
 import { routingOf } from '../../api/routing-calls.ts';
 import { onCluster } from '../../route.ts';
@@ -19,7 +19,7 @@ import { clusterName } from './parameters.ts';
 const RATE_WINDOW_MS = 600;
 /** Tools choose features by this version, and some fail without Erlang's. */
 const VERSIONS = {
-  rabbitmq_version: '4.3.0',
+  rabbitmq_version: RABBITMQ_VERSION,
   erlang_version: 'none',
   erlang_full_version: 'none: Flotilla runs on Node.js',
 };
