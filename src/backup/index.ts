@@ -9,3 +9,8 @@ export type { Blob, Chunk, Manifest, PartitionBackup } from './manifest.ts';
 export { Repository } from './repository.ts';
 export type { RepositoryOptions } from './repository.ts';
 export type { BackupStore, StoredObject } from './store.ts';
+export { OBJECT_BYTES_MAX, TEMPORARY_FOLDER } from './store.ts';
+export { pruneBackups } from './prune.ts';
+export type { PruneOptions, PruneResult } from './prune.ts';
+export { verifyBackups } from './verify.ts';
+export { forEachLimited } from './workers.ts';

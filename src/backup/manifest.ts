@@ -45,6 +45,8 @@ export interface Manifest {
   /** The cluster's metadata at the cut, in the cluster's own versioned encoding. */
   readonly metadata: Blob;
   readonly partitions: readonly PartitionBackup[];
+  /** Topics in the metadata that were deleted before they could be copied. They have no partitions here. */
+  readonly deletedTopics: readonly string[];
 }
 
 export const isBackupId = (text: string): boolean => /^\d{13}-[0-9a-f]{8}$/.test(text);
@@ -84,6 +86,7 @@ function isPartition(value: unknown): value is PartitionBackup {
 
 export function isManifest(value: unknown): value is Manifest {
   if (!isJsonObject(value)) return false;
-  const { id, clusterId, timeMs, metadata, partitions } = value;
+  const { id, clusterId, timeMs, metadata, partitions, deletedTopics } = value;
+  if (!isListOf(deletedTopics, isName)) return false;
   return isName(id) && isName(clusterId) && isWhole(timeMs) && isBlob(metadata) && isListOf(partitions, isPartition);
 }

@@ -19,3 +19,8 @@ export interface BackupStore {
   /** Succeeds if there is no such object. */
   delete(key: string): Promise<void>;
 }
+
+/** A store may keep unfinished writes here. Prune deletes those that a killed process left. */
+export const TEMPORARY_FOLDER = 'tmp';
+/** No stored object is larger. */
+export const OBJECT_BYTES_MAX = 512 * 1024 * 1024;

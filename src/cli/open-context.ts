@@ -63,14 +63,19 @@ export async function openContext(options: CommonOptions): Promise<CliContext> {
     ask: adminClient(options.timeout, admin),
     timeoutMs: options.timeout,
   });
+  return { ...openTerminal(options.output), access, timeoutMs: options.timeout };
+}
+
+/** The part of a context that needs no cluster. */
+export type Terminal = Omit<CliContext, 'access' | 'timeoutMs'>;
+
+export function openTerminal(format: Format): Terminal {
   let isOutputOpen = true;
   process.stdout.once('error', () => {
     isOutputOpen = false;
   });
   return {
-    access,
-    format: options.output,
-    timeoutMs: options.timeout,
+    format,
     write: (output) => {
       if (isOutputOpen) process.stdout.write(output);
     },
@@ -88,7 +93,7 @@ export async function openContext(options: CommonOptions): Promise<CliContext> {
         callback();
       });
     },
-    now: () => clock.wallNow(),
+    now: () => Date.now(),
   };
 }
 

@@ -22,6 +22,15 @@ export function duration(name: string, unit: 'ms' | 's', least: number, most: nu
   };
 }
 
+/** The value of `--throttle`, in bytes per second. */
+export function parseRate(text: string): number {
+  const [, amount, prefix = ' ', binary] =
+    /^(\d+(?:\.\d+)?) ?(?:([kmg])(i)?)?b?(?:\/s)?$/.exec(text.toLowerCase()) ?? [];
+  const rate = Math.ceil(Number(amount) * (binary === undefined ? 1000 : 1024) ** ' kmg'.indexOf(prefix));
+  if (Number.isSafeInteger(rate)) return rate;
+  throw new CliError(EXIT.usage, `--throttle: "${text}" is not a rate such as 50MB`);
+}
+
 /** One of `choices`. */
 export function choice<const Choice extends string>(
   name: string,

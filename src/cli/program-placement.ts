@@ -1,20 +1,11 @@
 /** Definitions of the commands that move partitions: move, rebalance, drain and decommission. */
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { CliError, EXIT } from './exit-code.ts';
-import { wholeNumber } from './option-values.ts';
+import { parseRate, wholeNumber } from './option-values.ts';
 import type { On } from './program-shared.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 const load = () => import('./commands/placement.ts');
-
-function parseRate(text: string): number {
-  const [, amount, prefix = ' ', binary] =
-    /^(\d+(?:\.\d+)?) ?(?:([kmg])(i)?)?b?(?:\/s)?$/.exec(text.toLowerCase()) ?? [];
-  const rate = Math.ceil(Number(amount) * (binary === undefined ? 1000 : 1024) ** ' kmg'.indexOf(prefix));
-  if (Number.isSafeInteger(rate)) return rate;
-  throw new CliError(EXIT.usage, `--throttle: "${text}" is not a rate such as 50MB`);
-}
 
 function throttleOption(): Option {
   return new Option('--throttle <rate>', 'bytes per second and node for all moves, such as 50MB; 0 for no limit')

@@ -7,6 +7,7 @@ import { choice, duration, gather, wholeNumber } from './option-values.ts';
 import { FORMATS } from './output.ts';
 import type { Format } from './output.ts';
 import { addAccessCommands } from './program-access.ts';
+import { addBackupCommands } from './program-backup.ts';
 import { addDataCommands } from './program-data.ts';
 import { inspectCommands } from './program-inspect.ts';
 import { localCommands, recoverCommand } from './program-local.ts';
@@ -356,6 +357,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
   addRoutingCommands(program, on);
   addConnectionCommands(program, on);
   addAccessCommands(program, on);
+  addBackupCommands(program, on);
   addShellCommands(program);
   inheritExit(program);
   return program;

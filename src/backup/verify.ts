@@ -1,0 +1,93 @@
+/** Reads every object of some backups and checks it down to the CRC of each batch. A shared chunk is read once. Writes nothing. */
+import { batchCrc } from '../../storage/batch/index.ts';
+import { BackupError } from './backup-error.ts';
+import { batchesIn } from './batch-runs.ts';
+import type { PlacedBatch } from './batch-runs.ts';
+import { blobsOf, totalBytes } from './manifest.ts';
+import type { Blob, Chunk, Manifest } from './manifest.ts';
+import { isSameMark, markOf } from './partition-copy.ts';
+import type { Repository } from './repository.ts';
+import { forEachLimited } from './workers.ts';
+
+export interface VerifyOptions {
+  /** Default: all. */
+  readonly ids?: readonly string[];
+  readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+}
+
+export interface Verification {
+  /** Oldest first. A backup that was pruned during the run is omitted. */
+  readonly backups: readonly { readonly id: string; readonly problems: readonly string[] }[];
+  readonly readBytes: number;
+}
+
+const PARALLEL_READS = 4;
+
+/** Damage is a result. Other failures, such as an unreachable store, are thrown. */
+async function orDamage<T>(work: Promise<T>): Promise<T | BackupError> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof BackupError && (error.kind === 'damaged' || error.kind === 'missing')) return error;
+    throw error;
+  }
+}
+
+export async function verifyBackups(
+  repository: Repository,
+  { ids, onProgress }: VerifyOptions = {},
+): Promise<Verification> {
+  const chosen = ids ?? (await repository.ids());
+  const blobs = new Map<string, Blob | Chunk>();
+  const problems = new Map<string, readonly string[]>();
+  for (const id of chosen) {
+    const manifest = await orDamage(repository.manifest(id));
+    if (manifest instanceof BackupError) problems.set(id, [manifest.message]);
+    else for (const blob of blobsOf(manifest)) blobs.set(blob.digest, blob);
+  }
+  const damage = new Map<string, string>();
+  const total = totalBytes([...blobs.values()]);
+  let readBytes = 0;
+  await forEachLimited([...blobs.values()], PARALLEL_READS, async (blob) => {
+    const result = await orDamage(checkBlob(repository, blob));
+    if (result instanceof BackupError) damage.set(blob.digest, result.message);
+    readBytes += blob.bytes;
+    onProgress?.(readBytes, total);
+  });
+  // Reading the manifests again is cheaper than keeping them all in memory.
+  for (const id of damage.size === 0 ? [] : chosen) {
+    const manifest = await orDamage(repository.manifest(id));
+    if (!(manifest instanceof BackupError)) problems.set(id, problemsOf(manifest, damage));
+  }
+  const remaining = new Set(await repository.ids());
+  return {
+    backups: chosen.filter((id) => remaining.has(id)).map((id) => ({ id, problems: problems.get(id) ?? [] })),
+    readBytes,
+  };
+}
+
+async function checkBlob(repository: Repository, blob: Blob | Chunk): Promise<void> {
+  const contents = await repository.read(blob);
+  if (!('last' in blob)) return;
+  const what = `chunk ${blob.digest}`;
+  let previous: PlacedBatch | null = null;
+  for (const batch of batchesIn(contents, what)) {
+    const { baseOffset, crc } = batch.header;
+    if (crc !== batchCrc(batch.bytes) || baseOffset < (previous?.end ?? 0) || batch.end <= blob.start)
+      throw new BackupError('damaged', `${what} has an invalid batch at offset ${baseOffset}`);
+    previous = batch;
+  }
+  if (previous === null || previous.end !== blob.end || !isSameMark(markOf(previous), blob.last))
+    throw new BackupError('damaged', `${what} does not end with the batch that the manifest names`);
+}
+
+function problemsOf({ metadata, partitions }: Manifest, damage: ReadonlyMap<string, string>): readonly string[] {
+  const problem = ({ digest }: Blob, what: string): readonly string[] =>
+    damage.has(digest) ? [`${what}: ${damage.get(digest)}`] : [];
+  return [
+    ...problem(metadata, 'metadata'),
+    ...partitions.flatMap(({ topic, index, chunks }) =>
+      chunks.flatMap((chunk) => problem(chunk, `${topic}-${index}, offsets ${chunk.start} to ${chunk.end - 1}`)),
+    ),
+  ];
+}

@@ -1,0 +1,20 @@
+/** The exit code of each kind of failure in a backup or a restore. */
+import { BackupError } from '../../backup/index.ts';
+import type { BackupErrorKind } from '../../backup/index.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+
+const EXIT_CODES: Readonly<Record<BackupErrorKind, number>> = {
+  missing: EXIT.data,
+  damaged: EXIT.data,
+  refused: EXIT.data,
+  denied: EXIT.denied,
+  store: EXIT.config,
+  temporary: EXIT.temporary,
+  interrupted: EXIT.interrupted,
+};
+
+export function backupFailure(error: Error): CliError | null {
+  return error instanceof BackupError
+    ? new CliError(EXIT_CODES[error.kind], error.message, error.next, { cause: error })
+    : null;
+}

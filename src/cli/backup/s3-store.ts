@@ -1,0 +1,222 @@
+/** A `BackupStore` in an S3 bucket: path-style addresses, plain signed bodies, no multipart uploads and no conditional writes. */
+import { request as httpRequest } from 'node:http';
+import type { OutgoingHttpHeaders } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { createHash } from 'node:crypto';
+import aws4 from 'aws4';
+import { BackupError, OBJECT_BYTES_MAX } from '../../backup/index.ts';
+import type { BackupStore, StoredObject } from '../../backup/index.ts';
+
+export interface S3Options {
+  readonly endpoint: URL;
+  readonly region: string;
+  readonly bucket: string;
+  /** Empty, or ends with a slash. */
+  readonly prefix: string;
+  readonly credentials: {
+    readonly accessKeyId: string;
+    readonly secretAccessKey: string;
+    readonly sessionToken?: string;
+  };
+  /** An attempt fails when its connection is silent for this long. */
+  readonly idleTimeoutMs: number;
+  /** Waits between attempts. */
+  readonly sleep: (ms: number) => Promise<void>;
+}
+
+interface Reply {
+  readonly status: number;
+  readonly body: Buffer;
+}
+
+/** The pauses between attempts, before jitter. */
+const BACKOFF_MS = [100, 200, 400, 800, 1600, 3200, 6400];
+const RETRIABLE_CODES = new Set([
+  'RequestTimeout',
+  'OperationAborted',
+  'IncompleteBody',
+  'XAmzContentSHA256Mismatch',
+  'BadDigest',
+]);
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+const ADVICE: Readonly<Record<string, string>> = {
+  NoSuchBucket: 'create the bucket first',
+  RequestTimeTooSkewed: "correct this machine's clock",
+  PermanentRedirect: "pass the endpoint of the bucket's region with --s3-endpoint",
+  AuthorizationHeaderMalformed: "pass the bucket's region with --s3-region",
+  InvalidObjectState: 'restore the object from its archive storage class',
+};
+
+export class S3Store implements BackupStore {
+  readonly location: string;
+  readonly #options: S3Options;
+
+  constructor(options: S3Options) {
+    this.#options = options;
+    this.location = `s3://${options.bucket}/${options.prefix}`.replace(/\/$/, '');
+  }
+
+  async get(key: string): Promise<Buffer | null> {
+    const reply = await this.#send('GET', this.#path(key), `read ${key}`);
+    if (reply.status === 404 && codeOf(reply) === 'NoSuchKey') return null;
+    return this.#bodyOf(reply, `read ${key}`);
+  }
+
+  async put(key: string, bytes: Buffer): Promise<void> {
+    this.#bodyOf(await this.#send('PUT', this.#path(key), `write ${key}`, bytes), `write ${key}`);
+  }
+
+  async delete(key: string): Promise<void> {
+    const reply = await this.#send('DELETE', this.#path(key), `delete ${key}`);
+    if (codeOf(reply) !== 'NoSuchKey') this.#bodyOf(reply, `delete ${key}`);
+  }
+
+  async list(folder: string): Promise<readonly StoredObject[]> {
+    const { bucket, prefix } = this.#options;
+    const [objects, what] = [[] as StoredObject[], `list ${folder}`];
+    const query = `/${encode(bucket)}?list-type=2&prefix=${encode(`${prefix}${folder}/`)}`;
+    const tokens = new Set<string>();
+    for (let path = query; ;) {
+      const page = this.#bodyOf(await this.#send('GET', path, what), what).toString();
+      // Prune deletes what no listed manifest needs, so an incomplete listing must never pass.
+      if (!/<\/ListBucketResult>\s*$/.test(page)) throw this.#malformed(what);
+      for (const [entry] of page.matchAll(/<Contents>.*?<\/Contents>/gs)) {
+        const [key, bytes] = [element(entry, 'Key'), Number(element(entry, 'Size') ?? Number.NaN)];
+        const modifiedMs = Date.parse(element(entry, 'LastModified') ?? '');
+        if (key?.startsWith(prefix) !== true || Number.isNaN(bytes + modifiedMs)) throw this.#malformed(what);
+        objects.push({ key: key.slice(prefix.length), bytes, modifiedMs });
+      }
+      if (element(page, 'IsTruncated') !== 'true') return objects;
+      const token = element(page, 'NextContinuationToken') ?? '';
+      if (token === '' || tokens.has(token)) throw this.#malformed(what);
+      tokens.add(token);
+      path = `${query}&continuation-token=${encode(token)}`;
+    }
+  }
+
+  #path(key: string): string {
+    return `/${`${this.#options.bucket}/${this.#options.prefix}${key}`.split('/').map(encode).join('/')}`;
+  }
+
+  /** Retries network errors and overload. Every request here is idempotent. */
+  async #send(method: string, path: string, what: string, body?: Buffer): Promise<Reply> {
+    const headers = {
+      'X-Amz-Content-Sha256': createHash('sha256')
+        .update(body ?? '')
+        .digest('hex'),
+      ...(body !== undefined && { 'Content-Type': 'application/octet-stream', 'Content-Length': body.length }),
+    };
+    for (let attempt = 0; ; attempt++) {
+      const reply = await this.#exchange(method, path, headers, body).catch((error: NodeJS.ErrnoException) => error);
+      if (reply instanceof Error && /CERT|TLS|SSL|EPROTO|UNABLE_TO_/.test(reply.code ?? ''))
+        throw this.#failure(
+          'store',
+          what,
+          reply.message,
+          'check --s3-endpoint; name a private CA in NODE_EXTRA_CA_CERTS',
+        );
+      if (!(reply instanceof Error) && !isRetriable(reply)) return reply;
+      const pause = BACKOFF_MS[attempt];
+      if (pause === undefined) {
+        const cause = reply instanceof Error ? reply.message || String(reply.code) : describe(reply);
+        throw this.#failure(
+          'temporary',
+          what,
+          `${cause}, after ${attempt + 1} attempts`,
+          'check --s3-endpoint, then run the command again',
+        );
+      }
+      await this.#options.sleep(Math.ceil(pause * (0.5 + Math.random())));
+    }
+  }
+
+  #exchange(method: string, path: string, headers: OutgoingHttpHeaders, body: Buffer | undefined): Promise<Reply> {
+    const { endpoint, region, credentials, idleTimeoutMs } = this.#options;
+    return new Promise((resolve, reject) => {
+      const signed = aws4.sign({ service: 's3', region, host: endpoint.host, method, path, headers }, credentials);
+      const send = endpoint.protocol === 'https:' ? httpsRequest : httpRequest;
+      const request = send(
+        endpoint,
+        { method, path: signed.path, headers: signed.headers, timeout: idleTimeoutMs },
+        (response) => {
+          const parts: Buffer[] = [];
+          let size = 0;
+          response.on('data', (part: Buffer) => {
+            parts.push(part);
+            size += part.length;
+            if (size > OBJECT_BYTES_MAX) request.destroy(new Error(`the response exceeds ${OBJECT_BYTES_MAX} bytes`));
+          });
+          response.on('error', reject);
+          response.on('end', () => {
+            resolve({ status: response.statusCode ?? 0, body: Buffer.concat(parts) });
+            // A refusal can arrive while the body is still being sent.
+            if (!request.writableFinished) request.destroy();
+          });
+        },
+      );
+      request.on('timeout', () => request.destroy(new Error(`no response in ${idleTimeoutMs} ms`)));
+      request.on('error', reject);
+      request.end(body);
+    });
+  }
+
+  #bodyOf(reply: Reply, what: string): Buffer {
+    if (reply.status === 200 || reply.status === 204) return reply.body;
+    const isDenied = reply.status === 401 || reply.status === 403;
+    const fallback = isDenied
+      ? 'check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and their permissions'
+      : 'check --s3-endpoint and the bucket';
+    const code = codeOf(reply) ?? '';
+    throw this.#failure(
+      isDenied ? 'denied' : 'store',
+      what,
+      describe(reply),
+      Object.hasOwn(ADVICE, code) ? (ADVICE[code] ?? '') : fallback,
+    );
+  }
+
+  #malformed(what: string): BackupError {
+    return this.#failure('store', what, 'the response is not a complete ListObjectsV2 result', 'check --s3-endpoint');
+  }
+
+  #failure(kind: BackupError['kind'], what: string, cause: string, next: string): BackupError {
+    return new BackupError(
+      kind,
+      `cannot ${what} in ${this.location} at ${this.#options.endpoint.origin}: ${cause}`,
+      next,
+    );
+  }
+}
+
+/** RFC 3986, as Signature V4 requires. */
+function encode(text: string): string {
+  return encodeURIComponent(text).replaceAll(
+    /[!'()*]/g,
+    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+}
+
+/** The text of the first XML element with this name. */
+function element(xml: string, name: string): string | undefined {
+  const text = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1];
+  return text?.replaceAll(
+    /&(?:#(x[\da-fA-F]{1,5}|\d{1,6})|(amp|lt|gt|quot|apos));/g,
+    (_, number?: string, entity?: string) =>
+      number === undefined ? (ENTITIES[entity ?? ''] ?? '') : String.fromCodePoint(Number(`0${number}`)),
+  );
+}
+
+function errorField({ status, body }: Reply, name: string): string | undefined {
+  return status < 300 ? undefined : element(body.toString('utf8', 0, 4096), name);
+}
+
+const codeOf = (reply: Reply): string | undefined => errorField(reply, 'Code');
+
+function isRetriable(reply: Reply): boolean {
+  return [408, 429, 500, 502, 503, 504].includes(reply.status) || RETRIABLE_CODES.has(codeOf(reply) ?? '');
+}
+
+function describe(reply: Reply): string {
+  const detail = [codeOf(reply), errorField(reply, 'Message')?.slice(0, 200)].filter(Boolean).join(': ');
+  return `HTTP ${reply.status}${detail === '' ? '' : ` (${detail})`}`;
+}

@@ -1,0 +1,68 @@
+/** Arguments and help texts of the `flotilla backup` commands. */
+import type { Command } from 'commander';
+import { durationOrNull } from '../platform/units/index.ts';
+import { CliError, EXIT } from './exit-code.ts';
+import type { Terminal } from './open-context.ts';
+import { wholeNumber } from './option-values.ts';
+import type { Format } from './output.ts';
+import { examples, withOutput } from './program-shared.ts';
+import type { On, Options } from './program-shared.ts';
+
+const load = () => import('./commands/backup.ts');
+
+function repositoryOptions(command: Command, flag: '--to' | '--from'): Command {
+  return command
+    .requiredOption(`${flag} <location>`, 'the repository: a directory on this machine, or s3://BUCKET/PREFIX')
+    .option('--key-file <file>', 'encryption key: 32 random bytes in hex or base64')
+    .option('--s3-endpoint <url>', 'address of the S3 service (default: AWS_ENDPOINT_URL_S3, then AWS_ENDPOINT_URL)')
+    .option(
+      '--s3-region <name>',
+      'region to sign for (default: that of an AWS endpoint, then AWS_REGION, then us-east-1)',
+    );
+}
+
+/** A number without a unit is refused: read as milliseconds, it would delete nearly every backup. */
+function keepWithin(text: string): number {
+  const value = durationOrNull(text);
+  if (value !== null && value > 0) return value;
+  throw new CliError(EXIT.usage, `--keep-within: "${text}" is not a duration with a unit, such as 48h or 30d`);
+}
+
+/** Adds a command that reads a repository and needs no cluster. */
+function offline(
+  parent: Command,
+  name: string,
+  description: string,
+  work: (terminal: Terminal, options: Options) => Promise<void>,
+): Command {
+  const command = withOutput(repositoryOptions(parent.command(name).description(description), '--from'));
+  return command.action(async () => {
+    const { openTerminal } = await import('./open-context.ts');
+    await work(openTerminal(command.opts<{ output: Format }>().output), command.opts());
+  });
+}
+
+export function addBackupCommands(program: Command, _on: On): void {
+  const backup = program.command('backup').description('back up a running cluster, and restore it');
+  offline(backup, 'list', 'list the times that can be restored', async (terminal, options) =>
+    (await load()).backupList(terminal, options),
+  );
+  offline(
+    backup,
+    'verify',
+    'read backups in full and check them; exits with 65 if one is damaged',
+    async (terminal, options) => (await load()).backupVerify(terminal, options),
+  ).option('--at <time>', 'only the backup with this time or id (default: all)');
+  const prune = offline(backup, 'prune', 'delete the backups that no --keep option keeps', async (terminal, options) =>
+    (await load()).backupPrune(terminal, options),
+  )
+    .option('--keep-last <count>', 'keep the newest N backups', wholeNumber('--keep-last', 1, 1_000_000))
+    .option('--keep-within <duration>', 'keep those taken within this time before the newest, such as 48h', keepWithin)
+    .option(
+      '--keep-daily <count>',
+      'keep the last backup of each of N days (UTC)',
+      wholeNumber('--keep-daily', 1, 1_000_000),
+    )
+    .option('--dry-run', 'only show what would be deleted');
+  examples(prune, ['backup prune --from /var/backups/flotilla --keep-within 48h --keep-daily 30']);
+}
