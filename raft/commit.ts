@@ -39,6 +39,7 @@ function quorumEnd(state: CoreState, leader: LeaderRole): Offset | null {
 
 /** Advances the high watermark as far as the policy allows. True when it moved. */
 export function advanceHighWatermark(state: CoreState, leader: LeaderRole): boolean {
+  if (state.commitsPaused) return false;
   const end = state.config.policy === 'quorum' ? quorumEnd(state, leader) : inSyncEnd(state, leader);
   if (end === null || end <= state.highWatermark) return false;
   assert(end <= state.log.end, () => `commit to ${end}, log ends at ${state.log.end}`);

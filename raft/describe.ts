@@ -155,6 +155,8 @@ export function describeInput(input: Input): string {
       return `transfer to ${input.to}`;
     case 'read':
       return `read ${input.id}`;
+    case 'pause-commits':
+      return input.paused ? 'pause-commits' : 'resume-commits';
     case 'assign': {
       const { term, version, leader, isr } = input.assignment;
       return `assign term=${term} version=${version} leader=${leader?.node ?? 'none'} isr=${isr.join(',')}`;

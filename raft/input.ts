@@ -91,6 +91,8 @@ export type Input =
    * 6.4).
    */
   | { readonly kind: 'read'; readonly id: number }
+  /** While paused, this replica commits nothing as a leader, in any term. It still appends and replicates. */
+  | { readonly kind: 'pause-commits'; readonly paused: boolean }
   /** quorum: give up leadership or candidacy now (clean shutdown). */
   | { readonly kind: 'resign' }
   /** isr: what the applied metadata says. */

@@ -169,6 +169,8 @@ export interface CoreState {
   /** The log start that is on disk; the one in memory may be higher. */
   durableStart: Offset;
   highWatermark: Offset;
+  /** See the input `pause-commits`. */
+  commitsPaused: boolean;
   role: RoleState;
   readonly peers: Map<NodeId, Peer>;
   readonly suspicions: Map<NodeId, Suspicion>;

@@ -91,6 +91,7 @@ export function createCore(config: GroupConfig, recovered: RecoveredLog, now: Mi
     durableEnd: log.end,
     durableStart: log.start,
     highWatermark,
+    commitsPaused: false,
     role: idle,
     peers: new Map(),
     suspicions: new Map(),
@@ -183,6 +184,9 @@ function dispatch(state: CoreState, input: Input): void {
       return onTransfer(state, leader, input.to);
     case 'read':
       return onRead(state, input.id);
+    case 'pause-commits':
+      state.commitsPaused = input.paused;
+      return;
     case 'resign':
       return onResign(state);
     case 'assign':

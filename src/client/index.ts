@@ -83,4 +83,5 @@ export type { Job } from './api/result-types.ts';
 export { HistoryAdmin } from './queue/history-admin.ts';
 export type { HistoryRange } from './queue/history-admin.ts';
 export { ScheduleAdmin } from './queue/schedule-admin.ts';
-export type { BackupSession, Cut, CutBatches, CutPartition, LogPrefix } from './backup/backup-types.ts';
+export type { BackupSession, Cut, CutBatches, CutPartition } from './backup/backup-types.ts';
+export { beginBackup, isTopicDeleted } from './backup/backup-session.ts';

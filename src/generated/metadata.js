@@ -5580,6 +5580,211 @@ export const flotilla = $root.flotilla = (() => {
             return Subscriptions;
         })();
 
+        metadata.BackupHold = (function() {
+            const BackupHold = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            BackupHold.prototype.id = "";
+            BackupHold.prototype.holdMs = 0;
+            BackupHold.prototype.renewals = 0;
+            BackupHold.prototype.liftedBecause = "";
+            BackupHold.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.id);
+                if (message.holdMs != null && $Object.hasOwnProperty.call(message, "holdMs") && message.holdMs !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.holdMs);
+                if (message.renewals != null && $Object.hasOwnProperty.call(message, "renewals") && (typeof message.renewals === "object" ? message.renewals.low || message.renewals.high : message.renewals !== 0))
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.renewals);
+                if (message.liftedBecause != null && $Object.hasOwnProperty.call(message, "liftedBecause") && message.liftedBecause !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.liftedBecause);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            BackupHold.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.BackupHold();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.id = value;
+                            else
+                                delete message.id;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.holdMs = value;
+                            else
+                                delete message.holdMs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.renewals = value;
+                            else
+                                delete message.renewals;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.liftedBecause = value;
+                            else
+                                delete message.liftedBecause;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return BackupHold;
+        })();
+
+        metadata.Backups = (function() {
+            const Backups = function (properties) {
+                this.holds = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Backups.prototype.holds = $util.emptyArray;
+            Backups.prototype.lastCompleted = 0;
+            Backups.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.holds != null && message.holds.length)
+                    for (let i = 0; i < message.holds.length; ++i)
+                        $root.flotilla.metadata.BackupHold.encode(message.holds[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.lastCompleted != null && $Object.hasOwnProperty.call(message, "lastCompleted") && (typeof message.lastCompleted === "object" ? message.lastCompleted.low || message.lastCompleted.high : message.lastCompleted !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.lastCompleted);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Backups.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.Backups();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.holds && message.holds.length))
+                                message.holds = [];
+                            message.holds.push($root.flotilla.metadata.BackupHold.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.lastCompleted = value;
+                            else
+                                delete message.lastCompleted;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return Backups;
+        })();
+
         metadata.MetadataRecord = (function() {
             const MetadataRecord = function (properties) {
                 if (properties)
@@ -5609,11 +5814,12 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.routing = null;
             MetadataRecord.prototype.subscriptionSet = null;
             MetadataRecord.prototype.importFinished = null;
+            MetadataRecord.prototype.backupsSet = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "importFinished"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "importFinished", "backupsSet"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -5667,6 +5873,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.SubscriptionSet.encode(message.subscriptionSet, writer.uint32(/* id 50, wireType 2 =*/402).fork(), _depth + 1).ldelim();
                 if (message.importFinished != null && $Object.hasOwnProperty.call(message, "importFinished"))
                     $root.flotilla.metadata.ImportFinished.encode(message.importFinished, writer.uint32(/* id 51, wireType 2 =*/410).fork(), _depth + 1).ldelim();
+                if (message.backupsSet != null && $Object.hasOwnProperty.call(message, "backupsSet"))
+                    $root.flotilla.metadata.Backups.encode(message.backupsSet, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5829,6 +6037,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.importFinished = $root.flotilla.metadata.ImportFinished.decode(reader, reader.size(), $undefined, _depth + 1, message.importFinished);
+                            continue;
+                        }
+                    case 70: {
+                            if (wireType !== 2)
+                                break;
+                            message.backupsSet = $root.flotilla.metadata.Backups.decode(reader, reader.size(), $undefined, _depth + 1, message.backupsSet);
                             continue;
                         }
                     }
@@ -6631,6 +6845,7 @@ export const flotilla = $root.flotilla = (() => {
             Image.prototype.assignedVoters = $util.emptyArray;
             Image.prototype.security = null;
             Image.prototype.routing = null;
+            Image.prototype.backups = null;
             Image.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -6676,6 +6891,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.SecurityState.encode(message.security, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 if (message.routing != null && $Object.hasOwnProperty.call(message, "routing"))
                     $root.flotilla.metadata.RoutingState.encode(message.routing, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
+                if (message.backups != null && $Object.hasOwnProperty.call(message, "backups"))
+                    $root.flotilla.metadata.Backups.encode(message.backups, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6843,6 +7060,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.routing = $root.flotilla.metadata.RoutingState.decode(reader, reader.size(), $undefined, _depth + 1, message.routing);
+                            continue;
+                        }
+                    case 70: {
+                            if (wireType !== 2)
+                                break;
+                            message.backups = $root.flotilla.metadata.Backups.decode(reader, reader.size(), $undefined, _depth + 1, message.backups);
                             continue;
                         }
                     }

@@ -17,6 +17,7 @@ import {
   messageTrace,
   queueRedrive,
 } from './schema/message-requests.ts';
+import { backupBegin, backupEnd, backupRead, backupRenew } from './schema/backup-requests.ts';
 import { messageGet } from './schema/job-requests.ts';
 import { queueDuplicates } from './schema/dedupe-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
@@ -185,6 +186,10 @@ export const API_TABLE = {
   queueReplay: whole(queueReplay),
   queueEraseHistory: whole(queueEraseHistory),
   queueDuplicates: whole(queueDuplicates),
+  backupBegin: whole(backupBegin),
+  backupRead: whole(backupRead),
+  backupRenew: whole(backupRenew),
+  backupEnd: whole(backupEnd),
 } as const satisfies { readonly [name: string]: ServedApi };
 
 export type ApiName = keyof typeof API_TABLE;

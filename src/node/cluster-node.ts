@@ -35,6 +35,7 @@ import {
   isLowOnSpace,
   LogMaintenance,
   LossAcceptance,
+  NodeBackups,
   partitionSettings,
   REQUEST_TIMEOUT,
   VoterReconciler,
@@ -84,6 +85,7 @@ export class ClusterNode implements NodeServices {
   readonly hosting: Hosting;
   readonly failed: FailedReplicas;
   readonly losses: LossAcceptance;
+  readonly backups: NodeBackups;
   readonly coordinators: Coordinators;
   readonly shares: SharePartitions;
   readonly security: Security;
@@ -144,6 +146,7 @@ export class ClusterNode implements NodeServices {
     this.#client = this.#makeControllerClient(life);
     this.#requests = new ControllerRequests(life, this.#client, ports.log);
     this.hosting = this.#makeHosting();
+    this.backups = this.#makeBackups();
     const image = (): MetadataImage => this.image();
     this.queueEngine = this.#makeQueueEngine();
     const { clock, log: sink } = ports;
@@ -331,6 +334,7 @@ export class ClusterNode implements NodeServices {
         onViolation: (partition, reason) => this.failed.onViolation(partition, reason),
         onQueuePartition: (partition) => this.queueEngine.host(partition),
         onPinned: (partition) => this.messages.onPinned(partition),
+        isHeld: (id) => this.backups.holds.covers(id),
         onQuorumLeader: (partition) => this.#requests.reportQuorumLeader(partition),
       },
       openLog: (group, directory, settings) => this.#found.open(group, directory, settings),
@@ -341,6 +345,22 @@ export class ClusterNode implements NodeServices {
       metadataTruncated: () => this.#metadata?.replica.hasQuarantined === true,
       stopReplica: (group) => this.replicas.remove(group),
       onUnusable: (partition) => this.failed.onUnusable(partition),
+    });
+  }
+
+  #makeBackups(): NodeBackups {
+    const { config, ports, store, incarnation } = this.options;
+    return new NodeBackups({
+      self: config.node,
+      incarnation,
+      ports,
+      rpc: this.rpc,
+      hosting: this.hosting,
+      replicas: this.replicas,
+      commands: this.commands(),
+      image: () => this.image(),
+      untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
+      isLowOnSpace: () => isLowOnSpace(store, config.limits.freeBytesMin, this.hosting.all()),
     });
   }
 
@@ -464,6 +484,7 @@ export class ClusterNode implements NodeServices {
     this.clients.stop();
     this.routing.close();
     this.queues.close();
+    this.backups.stop();
     await this.maintenance.stop();
     this.coordinators.close();
     this.hosting.close();
@@ -537,6 +558,7 @@ export class ClusterNode implements NodeServices {
     for (const { before, after } of changes)
       if (before !== undefined && after === undefined) this.coordinators.groups.topicDeleted(before.name, before.id);
     this.security.onImage(image);
+    this.backups.holds.onImage(image);
     this.hosting.apply(image);
     this.queueEngine.onImage(image);
     this.queues.onImage(image);

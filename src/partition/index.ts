@@ -35,3 +35,6 @@ export { replicationLimits } from './replication-limits.ts';
 export type { ImportRun } from './imported-batches.ts';
 export type { ImportEnd, ImportOutcome } from './partition-import.ts';
 export { importedProducerId, isImportedProducer } from './producer.ts';
+export { NodeBackups } from './backup/node-backups.ts';
+export type { BackupFailure } from './backup/node-backups.ts';
+export type { CutReadResult } from './backup/read-cut.ts';

@@ -66,6 +66,8 @@ export interface PartitionHooks {
   readonly onQueuePartition?: (partition: Partition) => void;
   /** A forwarded batch pins the log until `settleForward` is called for it. */
   readonly onPinned?: (partition: Partition) => void;
+  /** Whether a backup still has to copy this partition. */
+  readonly isHeld?: (id: PartitionId) => boolean;
 }
 
 /** How a reader sees the partition; null: it does not say. */
@@ -203,10 +205,20 @@ export class Partition {
     this.advanceLogStart(this.#wantedLogStart);
   }
 
-  /** At the leader: deletes the records below `to`. Stops at `forwardPin`, and continues when that is released. */
+  /** While a backup holds it, no record may be removed. */
+  get isHeld(): boolean {
+    return this.#hooks.isHeld?.(this.id) === true;
+  }
+
+  onHoldReleased(): void {
+    if (this.#leading !== null && this.#wantedLogStart > this.logStart) this.advanceLogStart(this.#wantedLogStart);
+  }
+
+  /** At the leader: deletes the records below `to`. Stops at `forwardPin` and for a backup, and continues when they release it. */
   advanceLogStart(to: number): void {
     if (this.#leading === null) return;
     this.#wantedLogStart = Math.max(this.#wantedLogStart, to);
+    if (this.isHeld) return;
     // The source of an import has settled every batch below its log start.
     const pin = this.#settings.importing === undefined ? this.forwardPin : null;
     const allowed = Math.min(this.#wantedLogStart, pin ?? Infinity);
@@ -401,7 +413,7 @@ export class Partition {
   }
 
   #compactableEnd(): Offset | null {
-    const stableEnd = this.lastStableOffset();
+    const stableEnd = this.isHeld ? null : this.lastStableOffset();
     return stableEnd === null ? null : toOffset(Math.min(stableEnd, this.forwardPin ?? Infinity));
   }
 

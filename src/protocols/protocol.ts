@@ -10,7 +10,7 @@ import type { MetadataGroup, MetadataHistory } from '../cluster/metadata-log/ind
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Coordinators } from '../coordinators/index.ts';
-import type { FailedReplicas, Hosting, LossAcceptance } from '../partition/index.ts';
+import type { FailedReplicas, Hosting, LossAcceptance, NodeBackups } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import type { QueueEngine } from '../queue/index.ts';
 import type { MessageService } from '../queue/message-service/index.ts';
@@ -37,6 +37,7 @@ export interface NodeServices {
   readonly hosting: Hosting;
   readonly failed: FailedReplicas;
   readonly losses: LossAcceptance;
+  readonly backups: NodeBackups;
   readonly coordinators: Coordinators;
   readonly shares: SharePartitions;
   readonly security: Security;

@@ -1,18 +1,14 @@
 /** What a backup reads from a cluster: a consistent cut, and the batches below it. See docs/internals/backup-cut.md. */
 
-/** A prefix of a partition's log. */
-export interface LogPrefix {
+/** The cut covers the offsets from `logStart` to `end`, which was the high watermark. */
+export interface CutPartition {
   readonly topicId: string;
+  readonly topic: string;
   readonly index: number;
+  readonly logStart: number;
   readonly end: number;
   /** The term of the record before `end`; 0 if there never was one. */
   readonly lastTerm: number;
-}
-
-/** The cut covers the offsets from `logStart` to `end`, which was the high watermark. */
-export interface CutPartition extends LogPrefix {
-  readonly topic: string;
-  readonly logStart: number;
   /** The leader's term. A restored partition must continue in a higher one. */
   readonly term: number;
   /** Compaction may have removed records, so a copy from an earlier cut is not a prefix of this one. */
@@ -47,10 +43,8 @@ export interface BackupSession {
   readonly cut: Cut;
   /** Reads about `bytesMax` bytes (at most 8 MiB), and at least one batch. `from` is in `logStart` to `end` - 1. */
   read(partition: CutPartition, from: number, bytesMax: number): Promise<CutBatches>;
-  /** Whether the log still continues an earlier cut's prefix. False if it was truncated, or if that can no longer be told. */
-  continues(partition: CutPartition, earlier: Pick<LogPrefix, 'end' | 'lastTerm'>): Promise<boolean>;
-  /** The records below this offset are no longer needed, so the cluster may remove them. Sent with the next renewal. */
-  release(partition: CutPartition, below: number): void;
+  /** The partition is no longer needed, so the cluster may remove its records. Sent with the next renewal. */
+  release(partition: CutPartition): void;
   /** Ends the hold. `completed` also records the cut's time as that of the last successful backup. */
   end(outcome: 'completed' | 'failed'): Promise<void>;
 }

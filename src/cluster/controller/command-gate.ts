@@ -27,6 +27,7 @@ import {
 } from '../metadata/index.ts';
 import { PARAMETER_COMPONENTS } from '../metadata/routing/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
+import type { BackupChange } from './decide-backup.ts';
 import type { AccountChange } from './security-command.ts';
 
 /** Commands that travel as JSON. */
@@ -177,6 +178,17 @@ const COMMAND = union<JsonCommand>({
     change: nullable(
       object({ start: oneOf(...SUBSCRIPTION_STARTS), configs: list(object({ key: text, value: nullable(text) })) }),
     ),
+  }),
+  'change-backup': object({
+    id: text,
+    change: union<BackupChange>({
+      hold: object({ holdMs: whole }),
+      renew: object({}),
+      read: object({}),
+      lift: object({ reason: name }),
+      expire: object({ renewals: natural }),
+      end: object({ completed: nullable(natural) }),
+    }),
   }),
   'create-acls': object({ acls: list(object(acl)) }),
   'delete-acls': object({ filters: list(aclFilter) }),

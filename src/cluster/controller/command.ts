@@ -17,6 +17,7 @@ import type { Acl, ImportOwner, ReportedVoters } from '../metadata/index.ts';
 import type { Refusal } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { FinishImport, TopicImport } from './decide-import.ts';
+import type { BackupAnswer, ChangeBackup } from './decide-backup.ts';
 import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
 import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 import type { ChangeAccounts, SecurityCommand } from './security-command.ts';
@@ -257,6 +258,7 @@ export type AdminCommand =
   | ChangeAccounts
   | ChangeRouting
   | ChangeSubscription
+  | ChangeBackup
   | ReassignPartitions
   | ChangeVoter
   | RaiseFeatureLevel
@@ -351,6 +353,7 @@ export interface Answers {
   readonly 'alter-quotas': readonly ItemResult[];
   readonly 'change-routing': RoutingAnswer;
   readonly 'change-subscription': SubscriptionAnswer;
+  readonly 'change-backup': BackupAnswer;
   readonly 'create-cluster': null;
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;

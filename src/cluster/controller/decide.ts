@@ -12,6 +12,7 @@ import {
   decideUnregisterBroker,
   livingBroker,
 } from './decide-broker.ts';
+import { decideBackup } from './decide-backup.ts';
 import { decideAlterConfigs } from './decide-config.ts';
 import {
   decideAlterPartition,
@@ -114,6 +115,8 @@ function decideAny(
       return decideRouting(image, command, context);
     case 'change-subscription':
       return decideSubscription(image, command);
+    case 'change-backup':
+      return decideBackup(image, command);
     case 'create-cluster':
       return decideCreateCluster(image, context);
     case 'fence-broker':

@@ -47,3 +47,4 @@ export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknown
 export { DELAY_TOPIC_PREFIX, delayTopicOf } from './decide-topic.ts';
 export { finishImportRecords, importingTopics } from './decide-import.ts';
 export type { FinishImport, TopicImport } from './decide-import.ts';
+export type { BackupChange } from './decide-backup.ts';

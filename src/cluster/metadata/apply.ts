@@ -42,6 +42,7 @@ interface Draft {
   uncleanElections: number;
   readonly security: SecurityRecord[];
   routing: MetadataImage['routing'];
+  backups: MetadataImage['backups'];
 }
 
 /** Applies records at consecutive offsets from `base`, all of `inTerm`. `base` ≥ image.end (control batches lie between). */
@@ -67,6 +68,7 @@ export function applyRecords(
     uncleanElections: image.uncleanElections,
     security: [],
     routing: image.routing,
+    backups: image.backups,
   };
   for (const [index, record] of records.entries()) applyToDraft(draft, record, offset(base + index));
   return finish(draft, offset(base + records.length), inTerm);
@@ -142,6 +144,9 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       return;
     case 'routing-changed':
       draft.routing = applyRouting(draft.routing, record.change);
+      return;
+    case 'backups-set':
+      draft.backups = record.backups;
       return;
     case 'subscription-set':
       return setSubscription(draft, record);
@@ -348,6 +353,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     uncleanElections: draft.uncleanElections,
     security: applySecurity(base.security, draft.security),
     routing: draft.routing,
+    backups: draft.backups,
   };
 }
 

@@ -11,6 +11,8 @@ import { offset, term } from '../../../raft/index.ts';
 import type { DirectoryId, Incarnation, LogPosition, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { NO_BACKUPS } from './backups.ts';
+import type { Backups } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { emptyRouting } from './routing/table.ts';
@@ -155,6 +157,7 @@ export interface MetadataImage {
   readonly uncleanElections: number;
   readonly security: SecurityImage;
   readonly routing: RoutingTable;
+  readonly backups: Backups;
 }
 
 /** The image before the first record. */
@@ -176,5 +179,6 @@ export function emptyImage(): MetadataImage {
     uncleanElections: 0,
     security: emptySecurity(),
     routing: emptyRouting(),
+    backups: NO_BACKUPS,
   };
 }

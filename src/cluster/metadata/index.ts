@@ -124,3 +124,4 @@ export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';
 export { IMPORT_KINDS, isSameOwner, readOnlyReason } from './topic-import.ts';
 export type { ImportOwner } from './topic-import.ts';
+export type { BackupHold } from './backups.ts';

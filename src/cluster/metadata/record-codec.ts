@@ -27,6 +27,7 @@ import {
 import type { LifeMessage, RecordMessage, ScopeMessage } from './wire-parts.ts';
 import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
+import { readBackups, writeBackups } from './backups.ts';
 import { readSubscription, writeSubscription } from './subscriptions.ts';
 import { readImportOwner } from './topic-import.ts';
 
@@ -132,6 +133,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { security: writeSecurityRecord(record) };
     case 'routing-changed':
       return { routing: writeRoutingChange(record.change) };
+    case 'backups-set':
+      return { backupsSet: writeBackups(record.backups) };
     case 'subscription-set': {
       const { topicId, group, subscription } = record;
       return { subscriptionSet: { topicId, group, subscription: subscription && writeSubscription(subscription) } };
@@ -226,6 +229,7 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
     const subscription = set ? readSubscription(set) : null;
     return { kind: 'subscription-set', topicId: topicId ?? '', group: group ?? '', subscription };
   }
+  if (message.backupsSet) return { kind: 'backups-set', backups: readBackups(message.backupsSet) };
   if (message.noOp) return { kind: 'no-op' };
   return readPartitionRecord(message) ?? readVotersRecord(message);
 }

@@ -28,6 +28,7 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
   if (kind === 'subscription-set' || kind === 'account-set' || kind === 'permission-set')
     return level >= FeatureLevel.V3;
   if (kind === 'import-finished' || 'importing' in record) return level >= FeatureLevel.V3;
+  if (kind === 'backups-set') return level >= FeatureLevel.V3;
   if (kind === 'routing-changed' && isLevel3Kind(record.change)) return level >= FeatureLevel.V3;
   if ('reassignment' in record) return level >= FeatureLevel.V2;
   return level >= FeatureLevel.V2 || kind === 'feature-level-set' || BASE_KINDS.has(kind);

@@ -12,6 +12,7 @@
 import type { DirectoryId, Incarnation, NodeId, Term } from '../../../raft/index.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LossyReplica, Replication, ReportedVoters, Reassignment } from './image.ts';
+import type { BackupsSet } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
 import type { RoutingChange } from './routing/types.ts';
 import type { SecurityRecord } from './security-image.ts';
@@ -136,6 +137,7 @@ export type MetadataRecord =
     }
   | SecurityRecord
   | SubscriptionSet
+  | BackupsSet
   | { readonly kind: 'routing-changed'; readonly change: RoutingChange }
   /** Takes an offset, changes nothing else. */
   | { readonly kind: 'no-op' };

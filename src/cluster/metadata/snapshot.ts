@@ -26,6 +26,7 @@ import {
   writeReassignment,
 } from './wire-parts.ts';
 import type { ConfigMessage, PartitionMessage } from './wire-parts.ts';
+import { NO_BACKUPS, readBackups, writeBackups } from './backups.ts';
 import { readRouting, writeRouting } from './routing/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
 import { readSubscriptions, writeSubscriptions } from './subscriptions.ts';
@@ -67,6 +68,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
     uncleanElections: image.uncleanElections,
     security: writeSecurity(image.security),
     routing: writeRouting(image.routing),
+    backups: image.backups === NO_BACKUPS ? null : writeBackups(image.backups),
   };
   return wire.Image.encode(message).finish();
 }
@@ -129,6 +131,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     uncleanElections: message.uncleanElections,
     security: readSecurity(message.security),
     routing: readRouting(message.routing),
+    backups: readBackups(message.backups),
   };
 }
 

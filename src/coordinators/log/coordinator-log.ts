@@ -122,8 +122,7 @@ export function coordinatorLog(partition: Partition, term: Term, termStart: Offs
     },
     readCommitted,
     advanceLogStart: (to) => {
-      if (leads() && to > partition.logStart)
-        partition.replica.input({ kind: 'advance-log-start', to: toOffset(Math.min(to, partition.highWatermark)) });
+      if (leads()) partition.advanceLogStart(Math.min(to, partition.highWatermark));
     },
   };
 }

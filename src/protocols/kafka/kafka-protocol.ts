@@ -19,6 +19,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
       partition: (topicId, index) => node.hosting.partition(topicId, index),
     },
     commands: node.commands(),
+    backups: node.backups,
     coordinators: node.coordinators,
     queues: node.queues,
     routing: node.routing,

@@ -8,6 +8,7 @@ import { setBrokerConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import type { Coordinators } from '../../coordinators/index.ts';
+import type { NodeBackups } from '../../partition/index.ts';
 import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { SharePartitions } from '../../queue/share/index.ts';
@@ -57,6 +58,7 @@ import {
   alterReplicaLogDirsHandler,
 } from './handlers/index.ts';
 import type { BrokerView, FetchSessions, LogDirectory, ProducerIds, QuorumSource } from './handlers/index.ts';
+import { backupHandlers } from './handlers/backups.ts';
 import { queueHandlers } from './handlers/queues/index.ts';
 import { servePeers } from './peer-handlers.ts';
 import type { ApiHandler } from './server/index.ts';
@@ -68,6 +70,7 @@ import { secureHandlers } from './access/secure-handlers.ts';
 export interface ServedBy {
   readonly broker: BrokerView;
   readonly commands: CommandPort;
+  readonly backups: NodeBackups;
   readonly coordinators: Coordinators;
   readonly queues: QueueService;
   readonly routing: RoutingService;
@@ -168,6 +171,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...scramCredentialHandlers(admin, by.security.crypto),
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
+    ...backupHandlers(by.backups),
     ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft, sessionMemory }, by.messages),
     ...groupHandlers(groups, transactions),
     ...shareHandlers(broker, groups, by.shares, fetchLimits, by.security),

@@ -83,9 +83,10 @@ export class Reclaimer {
     });
   }
 
-  /** Records from here on may be needed for a transaction, a forwarded batch or the verdict on an id. */
+  /** Records from here on may be needed for a transaction, a forwarded batch, the verdict on an id or a backup. */
   #limit(): number {
     const { partition, dedupe } = this.#leader;
+    if (partition.isHeld) return partition.logStart;
     const undecided = dedupe?.undecidedFrom() ?? Infinity;
     return Math.min(partition.lastStableOffset() ?? 0, partition.forwardPin ?? Infinity, undecided);
   }
@@ -200,6 +201,8 @@ export class Reclaimer {
     if (!(await leader.commit()) || leader.closed) return false;
     // A subscription that was created or reset meanwhile reads from the old log start.
     if (!leader.isServingAll || leader.subscriptions().some(({ id }) => !ids.includes(id))) return false;
+    // So does one that is created while the move waits for a backup.
+    if (partition.isHeld) return false;
     partition.advanceLogStart(end);
     // Segments are deleted in the background, so the size of the log is not up to date yet.
     this.onActivity();

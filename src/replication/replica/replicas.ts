@@ -27,6 +27,7 @@ export class Replicas {
   #timer: Timer | null = null;
   #timerDue = Number.POSITIVE_INFINITY;
   #tickedAt = Number.NEGATIVE_INFINITY;
+  #commitsPaused = false;
   #closed = false;
 
   /** @param isBacklogged whether so much waits for this node's disk that it accepts no more batches */
@@ -47,6 +48,7 @@ export class Replicas {
   /** Adds a replica and tells it which peers are connected. */
   add(replica: Replica): void {
     this.#byGroup.set(replica.group, replica);
+    if (this.#commitsPaused) this.#applyPause(replica);
     for (const peer of this.#connected.values()) replica.input(connectedInput(peer));
     const due = replica.nextDue();
     if (due !== null) this.noteDue(due, replica);
@@ -58,6 +60,18 @@ export class Replicas {
     replica.close();
     this.#timed.delete(replica);
     this.#byGroup.delete(group);
+  }
+
+  /** Stops or resumes the commits of all partitions on this node, including replicas that are added meanwhile. Metadata goes on. */
+  pauseCommits(paused: boolean): void {
+    this.#commitsPaused = paused;
+    this.#turns.together(() => {
+      for (const replica of [...this.#byGroup.values()]) this.#applyPause(replica);
+    });
+  }
+
+  #applyPause(replica: Replica): void {
+    if (replica.group !== METADATA_GROUP) replica.input({ kind: 'pause-commits', paused: this.#commitsPaused });
   }
 
   /** From other nodes, so far. */

@@ -36,6 +36,8 @@ export const AUDITED_CHANGES: {
   writeTxnMarkers: (_request, { markers }) => markers.flatMap(({ topics }) => partitionChanges(topics)),
   queueControl: ({ action, topic, group }, { errorCode }) =>
     /^(unsubscribe|kick-\w{1,7})$/.test(action) ? [[`${action} ${topic} ${group}`.trimEnd(), errorCode]] : [],
+  backupBegin: ({ backupId }, { errorCode }) => [[`backup ${backupId.slice(0, 64)}`, errorCode]],
+  backupEnd: ({ backupId }, { errorCode }) => [[`backup ${backupId.slice(0, 64)}`, errorCode]],
   alterConfigs: configChanges,
   incrementalAlterConfigs: configChanges,
   alterPartitionReassignments: (_request, { responses, errorCode }) =>

@@ -78,6 +78,11 @@ export const RULES: Rules = {
   addRaftVoter: onCluster('alter', (denial) => denial),
   removeRaftVoter: onCluster('alter', (denial) => denial),
 
+  backupBegin: onCluster('alter', (denial) => ({ ...denial, cut: null })),
+  backupRead: onCluster('alter', (denial) => denial),
+  backupRenew: onCluster('alter', (denial) => denial),
+  backupEnd: onCluster('alter', (denial) => denial),
+
   describeAcls: onCluster('describe', (denial) => ({ ...denial, resources: [] })),
   createAcls: onCluster('alter', (denial, { creations }) => ({ results: creations.map(() => denial) })),
   deleteAcls: onCluster('alter', (denial, { filters }) => ({

@@ -1,0 +1,88 @@
+/**
+ * Reads stored batches below a cut, from any replica.
+ *
+ * Two logs with the same term before an offset are equal below it. A replica that has the cut's last term before the cut's
+ * end therefore has the cut's records, whatever its role and its own high watermark.
+ */
+import { byteCount, offset, termBefore } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import type { BatchRun } from '../../../storage/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { Partition } from '../partition.ts';
+import { isCompacted } from './cut-participant.ts';
+
+export interface CutRead {
+  readonly backupId: string;
+  /** Of the cut's image. */
+  readonly metadataEnd: number;
+  readonly topicId: string;
+  readonly index: number;
+  /** The leader's term at the cut. */
+  readonly term: number;
+  readonly end: number;
+  readonly lastTerm: number;
+  readonly from: number;
+  readonly bytesMax: number;
+}
+
+export type CutReadRefusal =
+  /** Another replica may be able to serve it, or this one later. */
+  | { readonly kind: 'elsewhere'; readonly leader: NodeId | null }
+  | { readonly kind: 'deleted' }
+  /** The cut can no longer be copied. */
+  | { readonly kind: 'lost'; readonly reason: string };
+
+export type CutReadResult = { readonly kind: 'read'; readonly run: BatchRun; readonly next: number } | CutReadRefusal;
+
+export async function readCut(
+  request: CutRead,
+  image: () => MetadataImage,
+  hosted: () => Partition | null,
+): Promise<CutReadResult> {
+  const { from, end, bytesMax } = request;
+  const partition = hosted();
+  const refusal = refusalOf(request, image(), partition);
+  if (refusal !== null || partition === null) return refusal ?? elsewhere(request, image());
+  const limit = { end: offset(end), bytesMax: byteCount(bytesMax), atLeastOne: true };
+  const [read] = await Promise.allSettled([partition.replica.log.read(offset(from), limit)]);
+  // The log reports its own failure, which takes the replica offline.
+  if (read.status === 'rejected') return elsewhere(request, image());
+  const run = read.value;
+  // The log may have been truncated, trimmed or compacted during the read.
+  const later = hosted() === partition ? refusalOf(request, image(), partition) : elsewhere(request, image());
+  if (later === null) return { kind: 'read', run, next: run.positions.at(-1)?.end ?? end };
+  run.release();
+  return later;
+}
+
+function elsewhere({ topicId, index }: CutRead, image: MetadataImage): CutReadRefusal {
+  return { kind: 'elsewhere', leader: image.topicsById.get(topicId)?.partitions[index]?.leader ?? null };
+}
+
+function refusalOf(request: CutRead, image: MetadataImage, partition: Partition | null): CutReadRefusal | null {
+  if (image.end < request.metadataEnd) return elsewhere(request, image);
+  if (!image.topicsById.has(request.topicId)) return { kind: 'deleted' };
+  if (partition === null || partition.failed !== null) return elsewhere(request, image);
+  const reason = lossOf(request, image, partition);
+  if (reason === null) return null;
+  const isCurrentLeader = (partition.leading?.term ?? -1) >= request.term;
+  return isCurrentLeader ? { kind: 'lost', reason } : elsewhere(request, image);
+}
+
+/** Why this replica lacks some of the requested records; null if it has them all. */
+function lossOf(request: CutRead, image: MetadataImage, partition: Partition): string | null {
+  const { from, end, lastTerm, term } = request;
+  const { logStart, logEnd, replica } = partition;
+  const hold = image.backups.holds.find(({ id }) => id === request.backupId);
+  const unheld = hold === undefined ? 'the hold of the backup expired' : hold.liftedBecause;
+  const cause = unheld ?? 'a replica had not learned of the backup';
+  if (from < logStart)
+    return `offsets ${from} to ${logStart - 1} were removed before they were copied, because ${cause}`;
+  if (end > logEnd || termBefore(replica.core, offset(end)) !== lastTerm)
+    return `the log lost committed records below offset ${end} in an unclean election`;
+  // A replica that was rebuilt from a compacted leader does not know how far that was compacted.
+  const mayBeRebuilt = unheld !== null && replica.term !== term && isCompacted(partition);
+  if (replica.log.compactedEnd > end || mayBeRebuilt)
+    return `the log may have been compacted past the cut, because ${cause}`;
+  return null;
+}
