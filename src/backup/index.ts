@@ -10,6 +10,8 @@ export { Repository } from './repository.ts';
 export type { RepositoryOptions } from './repository.ts';
 export type { BackupStore, StoredObject } from './store.ts';
 export { OBJECT_BYTES_MAX, TEMPORARY_FOLDER } from './store.ts';
+export { createBackup } from './create.ts';
+export type { CreatedBackup, CreateOptions } from './create.ts';
 export { pruneBackups } from './prune.ts';
 export type { PruneOptions, PruneResult } from './prune.ts';
 export { verifyBackups } from './verify.ts';

@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import { durationOrNull } from '../platform/units/index.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import type { Terminal } from './open-context.ts';
-import { wholeNumber } from './option-values.ts';
+import { parseRate, wholeNumber } from './option-values.ts';
 import type { Format } from './output.ts';
-import { examples, withOutput } from './program-shared.ts';
+import { common, examples, withOutput } from './program-shared.ts';
 import type { On, Options } from './program-shared.ts';
 
 const load = () => import('./commands/backup.ts');
@@ -42,8 +42,23 @@ function offline(
   });
 }
 
-export function addBackupCommands(program: Command, _on: On): void {
+export function addBackupCommands(program: Command, on: On): void {
   const backup = program.command('backup').description('back up a running cluster, and restore it');
+  const create = repositoryOptions(
+    backup.command('create').description('back up the cluster; only new data is copied'),
+    '--to',
+  )
+    .option(
+      '--throttle <rate>',
+      'bytes per second to read from the cluster, such as 50MB (default: no limit)',
+      parseRate,
+    )
+    .option('--full', 'upload everything again, which also replaces damaged chunks');
+  examples(common(create), [
+    'backup create --to /var/backups/flotilla',
+    'backup create --to s3://backups/prod --s3-endpoint https://s3.eu-west-1.amazonaws.com --key-file backup.key',
+  ]);
+  on(create, async (context, _args, options) => (await load()).backupCreate(context, options));
   offline(backup, 'list', 'list the times that can be restored', async (terminal, options) =>
     (await load()).backupList(terminal, options),
   );

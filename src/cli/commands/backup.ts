@@ -3,19 +3,22 @@ import {
   BackupError,
   backupTime,
   blobsOf,
+  createBackup,
   forEachLimited,
   pruneBackups,
   totalBytes,
   verifyBackups,
 } from '../../backup/index.ts';
 import type { Manifest } from '../../backup/index.ts';
+import { beginBackup } from '../../client/index.ts';
 import { NodeClock, NodeCrypto } from '../../platform/runtime/index.ts';
-import { openRepository, selectBackup, timeText } from '../backup/open-repository.ts';
+import { openRepository, repositoryPorts, selectBackup, timeText } from '../backup/open-repository.ts';
 import type { RepositoryFlags } from '../backup/open-repository.ts';
 import { progressBar } from '../backup/progress.ts';
+import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import type { Terminal } from '../open-context.ts';
-import { bytesText, counted, listing, printable, render } from '../output.ts';
+import { bytesText, counted, facts, listing, printable, render } from '../output.ts';
 
 const PROBLEMS_SHOWN_MAX = 20;
 
@@ -59,6 +62,37 @@ function runControls(terminal: Terminal): {
       terminal.note(printable(text));
     },
   };
+}
+
+export async function backupCreate(
+  context: CliContext,
+  options: RepositoryFlags & { readonly throttle?: number; readonly full?: boolean },
+): Promise<void> {
+  const { kafka } = context.access;
+  const bar = progressBar(context);
+  const { manifest, readBytes, uploadedBytes } = await createBackup({
+    ...(await repositoryPorts(options)),
+    ...runControls(context),
+    clock: kafka.ports.clock,
+    begin: () => beginBackup(kafka),
+    full: options.full === true,
+    bytesPerSecond: options.throttle ?? 0,
+    onProgress: (now) =>
+      bar.update(now.readBytes, now.estimatedBytes, `${now.copiedPartitions}/${now.partitions} partitions`),
+  }).finally(() => bar.clear());
+  const value = { ...summaryOf(manifest), readBytes, uploadedBytes };
+  for (const topic of value.deletedTopics)
+    context.note(`${printable(topic)} was deleted during the backup and is not included`);
+  const table = (): string =>
+    facts([
+      ['backup', value.time],
+      [
+        'contents',
+        `${counted(value.topics, 'topic')}, ${counted(value.partitions, 'partition')}, ${bytesText(value.bytes)}`,
+      ],
+      ['uploaded', bytesText(uploadedBytes)],
+    ]);
+  context.write(await render({ value, table }, context.format));
 }
 
 export async function backupList(terminal: Terminal, options: RepositoryFlags): Promise<void> {
