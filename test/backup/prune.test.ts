@@ -1,0 +1,119 @@
+/** Retention rules, and prune beside running, killed and damaged backups. */
+import { expect, it } from 'vitest';
+import { blobsOf, verifyBackups } from '../../src/backup/index.ts';
+import { backupId, backupTime } from '../../src/backup/manifest.ts';
+import { retainedIds } from '../../src/backup/prune.ts';
+import { sleep } from '../../src/platform/ports/index.ts';
+import { bytesOf, Rig } from './rig.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** Two backups that share no records. */
+async function twoBackups() {
+  const rig = new Rig();
+  const log = rig.topic('orders', 45);
+  await rig.create();
+  log.trim(45);
+  log.fill(45);
+  return { rig, log, newest: (await rig.create()).manifest };
+}
+
+async function problems(rig: Rig): Promise<readonly string[]> {
+  return (await verifyBackups(await rig.open())).backups.flatMap((backup) => backup.problems);
+}
+
+it.each([
+  [{}, [75]],
+  [{ keepLast: 2 }, [74, 75]],
+  [{ keepWithinMs: 30 * HOUR_MS }, [50, 74, 75]],
+  [{ keepDaily: 3 }, [30, 50, 75]],
+  [{ keepLast: 2, keepDaily: 9 }, [23, 30, 50, 74, 75]],
+])('keeps by %o the backups of hours %o', (policy, hours) => {
+  const ids = [1, 23, 25, 30, 50, 74, 75].map((hour) => backupId(hour * HOUR_MS, '00000000'));
+  expect(retainedIds(ids, policy).map((id) => backupTime(id) / HOUR_MS)).toEqual(hours);
+});
+
+it('leaves exactly what the retained backups need, and foreign files', async () => {
+  const { rig, newest } = await twoBackups();
+  for (const key of ['tmp/notes.txt', 'chunks/README', `tmp/${'a'.repeat(32)}`, `locks/create-${'0'.repeat(16)}`])
+    await rig.store.put(key, Buffer.from('x'));
+  await rig.world.runFor(HOUR_MS);
+  const before = rig.store.objects.size;
+  const planned = await rig.prune({ keepLast: 1, dryRun: true });
+  expect(rig.store.objects.size).toBe(before);
+  expect(await rig.prune({ keepLast: 1 })).toEqual(planned);
+  expect(rig.keys('chunks')).toHaveLength(blobsOf(newest).length + 1);
+  expect([rig.keys('backups'), rig.keys('tmp'), rig.keys('locks')]).toEqual([
+    [`backups/${newest.id}`],
+    ['tmp/notes.txt'],
+    [],
+  ]);
+  expect(await problems(rig)).toEqual([]);
+});
+
+it.each([1, 2, 3])('leaves every listed backup whole when it fails at delete %i', async (failing) => {
+  const { rig } = await twoBackups();
+  let deletes = 0;
+  const run = rig.prune({ keepLast: 1 }, (call) => {
+    if (call === 'delete' && ++deletes === failing) throw new Error('unplugged');
+  });
+  await expect(run).rejects.toThrow('unplugged');
+  expect(await problems(rig)).toEqual([]);
+});
+
+it('deletes nothing when the newest backup is incomplete or a retained manifest is damaged', async () => {
+  const { rig, newest } = await twoBackups();
+  rig.store.objects.delete(rig.keys('chunks').at(-1) ?? '');
+  const before = rig.store.objects.size;
+  await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('is incomplete; nothing was deleted');
+  await rig.store.put(`backups/${newest.id}`, Buffer.from('{}'));
+  await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('fails its checksum; nothing was deleted');
+  expect(rig.store.objects.size).toBe(before);
+});
+
+it('waits for the lock of a killed backup to expire, and keeps its progress', async () => {
+  const { rig, log } = await twoBackups();
+  log.fill(100);
+  await rig.kill(30);
+  await rig.prune({ keepLast: 1 });
+  expect(rig.world.now()).toBeGreaterThan(120_000);
+  expect((await rig.create()).readBytes).toBeLessThan(5000);
+});
+
+it('gives way to a long backup', async () => {
+  const { rig, log } = await twoBackups();
+  log.fill(100);
+  const slow = rig.start({ bytesPerSecond: 20 });
+  await rig.world.runFor(60_000);
+  await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('a backup is being written');
+  expect(await rig.contents((await rig.run(slow)).manifest, 'orders')).toEqual(bytesOf(log));
+});
+
+it.each([-90, -30, -10, 0, 10, 30, 50, 70, 90, 110, 130])(
+  'never damages a backup that starts %i ms later',
+  async (delay) => {
+    const { rig, log, newest } = await twoBackups();
+    // The new backup needs chunks that only a pruned one refers to.
+    rig.logs.clear();
+    await rig.create();
+    rig.logs.set('orders', log);
+    const slowly = (call: string): Promise<void> => sleep(rig.clock, call === 'delete' ? 60 : 10);
+    const created = sleep(rig.clock, Math.max(0, delay)).then(() =>
+      rig.start({ store: rig.store.view(() => sleep(rig.clock, 10)) }),
+    );
+    const pruned = sleep(rig.clock, Math.max(0, -delay)).then(() => rig.startPrune({ keepLast: 1 }, slowly));
+    const [{ manifest }, { removed }] = await rig.run(Promise.all([created, pruned]));
+    expect(removed).toContain(newest.id);
+    expect(await rig.contents(manifest, 'orders')).toEqual(bytesOf(log));
+  },
+);
+
+it('fails a backup whose lock could not be renewed', async () => {
+  const rig = new Rig();
+  rig.topic('orders', 100);
+  const store = rig.store.view((call, key) => {
+    if (call === 'put' && key.startsWith('locks/') && rig.world.now() > 1000) throw new Error('unplugged');
+  });
+  await expect(rig.create({ store, bytesPerSecond: 20 })).rejects.toThrow('was not renewed for 75 s: unplugged');
+  expect(rig.keys('backups')).toEqual([]);
+});

@@ -1,0 +1,138 @@
+/** The directory store on the real file system, and the S3 store against a scripted server on loopback. */
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { DirectoryStore } from '../../src/cli/backup/directory-store.ts';
+import { S3Store } from '../../src/cli/backup/s3-store.ts';
+
+describe('the directory store', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'flotilla-backup-'));
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('creates private files and directories, and only when it writes', async () => {
+    const store = new DirectoryStore(join(folder, 'new/repository'));
+    await store.delete('backups/none');
+    expect([await store.get('chunks/aa/one'), await store.list('chunks'), readdirSync(folder)]).toEqual([null, [], []]);
+    await Promise.all(
+      ['chunks/aa/one', 'chunks/aa/two', 'chunks/bb/three'].map((key) => store.put(key, Buffer.from(key))),
+    );
+    await store.put('chunks/aa/one', Buffer.from('again'));
+    await store.delete('chunks/aa/two');
+    expect((await store.list('chunks')).map(({ key, bytes }) => `${key} ${bytes}`).sort()).toEqual([
+      'chunks/aa/one 5',
+      'chunks/bb/three 15',
+    ]);
+    expect(String(await store.get('chunks/aa/one'))).toBe('again');
+    const modes = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(
+      (name) => statSync(join(folder, name)).mode & 0o777,
+    );
+    expect(new Set(modes)).toEqual(new Set([0o700, 0o600]));
+  });
+
+  it('names the cause of a failed write, and leaves no temporary file', async () => {
+    const store = new DirectoryStore(join(folder, 'blocked'));
+    await store.put('backups/one', Buffer.from('x'));
+    await expect(store.put('backups', Buffer.from('x'))).rejects.toMatchObject({ kind: 'store' });
+    expect(await store.list('tmp')).toEqual([]);
+    writeFileSync(join(folder, 'file'), '');
+    await expect(new DirectoryStore(join(folder, 'file')).put('a/b', Buffer.from('x'))).rejects.toThrow('ENOTDIR');
+  });
+});
+
+describe('the S3 store', () => {
+  type Step = (response: ServerResponse) => void;
+  const reply =
+    (status: number, body = ''): Step =>
+    (response) =>
+      response.writeHead(status).end(body);
+  const failure = (status: number, code: string): Step => reply(status, `<Error><Code>${code}</Code></Error>`);
+  const entry = (key: string): string =>
+    `<Contents><Key>a&amp;b c/${key}</Key><Size>3</Size><LastModified>1970-01-01T00:00:01.000Z</LastModified></Contents>`;
+  const page = (contents: string): Step => reply(200, `<ListBucketResult xmlns="x">${contents}</ListBucketResult>`);
+  let server: Server;
+  afterEach(() => void server.close().closeAllConnections());
+
+  /** The last step repeats. */
+  async function scripted(...steps: readonly Step[]) {
+    const requests: IncomingMessage[] = [];
+    const pauses: number[] = [];
+    server = createServer((request, response) =>
+      request.resume().on('end', () => steps[Math.min(requests.push(request), steps.length) - 1]?.(response)),
+    );
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const store = new S3Store({
+      endpoint: new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
+      region: 'test-1',
+      bucket: 'bucket',
+      prefix: 'a&b c/',
+      credentials: { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'token' },
+      idleTimeoutMs: 20_000,
+      sleep: (ms) => Promise.resolve(void pauses.push(ms)),
+    });
+    return { store, requests, pauses };
+  }
+
+  it('sends a plain signed body, again after overload and a reset', async () => {
+    const { store, requests } = await scripted(failure(503, 'SlowDown'), (response) => response.destroy(), reply(200));
+    await store.put('chunks/one', Buffer.from('abc'));
+    expect(requests.map(({ url }) => url)).toEqual(Array(3).fill('/bucket/a%26b%20c/chunks/one'));
+    expect(requests[2]?.headers).toMatchObject({
+      'content-length': '3',
+      'x-amz-content-sha256': 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad',
+      'x-amz-security-token': 'token',
+      authorization: expect.stringMatching(/^AWS4-HMAC-SHA256 Credential=id\/\d{8}\/test-1\/s3\//),
+    });
+  });
+
+  it('reads again when a body is cut short', async () => {
+    const cut: Step = (response) =>
+      response.writeHead(200, { 'content-length': 9 }).write('part', () => response.destroy());
+    expect(String(await (await scripted(cut, reply(200, 'whole'))).store.get('one'))).toBe('whole');
+  });
+
+  it('backs off, and gives up with the cause', async () => {
+    const { store, pauses } = await scripted(failure(503, 'SlowDown'));
+    await expect(store.get('one')).rejects.toMatchObject({
+      kind: 'temporary',
+      message: expect.stringContaining('(SlowDown), after 8 attempts'),
+    });
+    expect(pauses.at(-1)).toBeGreaterThan(10 * (pauses[0] ?? 0));
+  });
+
+  it('tells a missing object from a missing bucket and from a denial', async () => {
+    const { store, pauses } = await scripted(
+      failure(404, 'NoSuchKey'),
+      failure(404, 'NoSuchBucket'),
+      failure(403, 'AccessDenied'),
+    );
+    expect(await store.get('one')).toBeNull();
+    await expect(store.get('one')).rejects.toMatchObject({ kind: 'store', next: 'create the bucket first' });
+    await expect(store.get('one')).rejects.toMatchObject({ kind: 'denied' });
+    expect(pauses).toEqual([]);
+  });
+
+  it('lists every page', async () => {
+    const more = '<IsTruncated>true</IsTruncated><NextContinuationToken>t+/&#61;</NextContinuationToken>';
+    const { store, requests } = await scripted(page(entry('backups/1') + more), page(entry('backups/2')));
+    expect(await store.list('backups')).toEqual(
+      ['backups/1', 'backups/2'].map((key) => ({ key, bytes: 3, modifiedMs: 1000 })),
+    );
+    expect(requests[1]?.url).toBe('/bucket?list-type=2&prefix=a%26b%20c%2Fbackups%2F&continuation-token=t%2B%2F%3D');
+  });
+
+  it.each([
+    ['a web page', reply(200, '<html></html>')],
+    ['a truncated listing without a token', page('<IsTruncated>true</IsTruncated>')],
+    [
+      'a listing that never ends',
+      page('<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>'),
+    ],
+    ['an entry without a size', page('<Contents><Key>a&amp;b c/backups/1</Key></Contents>')],
+  ])('refuses %s', async (_title, step) => {
+    await expect((await scripted(step)).store.list('backups')).rejects.toThrow('not a complete ListObjectsV2 result');
+  });
+});

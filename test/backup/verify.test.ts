@@ -1,0 +1,59 @@
+/** Every kind of damage to every object of a repository is found, with and without encryption. */
+import { describe, expect, it } from 'vitest';
+import { verifyBackups } from '../../src/backup/index.ts';
+import { AES_GCM } from '../../src/cli/backup/encryption.ts';
+import { Rig } from './rig.ts';
+
+const flipped = (contents: Buffer, at: number): Buffer =>
+  Buffer.from(contents.map((byte, index) => (index === at ? byte ^ 1 : byte)));
+
+describe.each([
+  ['plain', null],
+  ['encrypted', { key: Buffer.alloc(32, 7), cipher: AES_GCM }],
+])('a %s repository', (_title, encryption) => {
+  it('names each object that is altered, truncated, replaced by another or missing', async () => {
+    const rig = Object.assign(new Rig(), { encryption });
+    const log = rig.topic('orders', 40);
+    await rig.create();
+    log.fill(5);
+    await rig.create();
+    const repository = await rig.open();
+    const problems = async () =>
+      (await verifyBackups(repository)).backups.flatMap((backup) => backup.problems).join('\n');
+    expect(await problems()).toBe('');
+    for (const folder of ['chunks', 'backups']) {
+      const stored = [...rig.store.objects].filter(([key]) => key.startsWith(folder));
+      for (const [index, [key, { contents }]] of stored.entries()) {
+        const other = stored.at(index - 1)?.[1].contents ?? contents;
+        const flips = [0, contents.length >> 1, contents.length - 1].map((at) => flipped(contents, at));
+        for (const damaged of [...flips, contents.subarray(0, -1), Buffer.alloc(0), other]) {
+          await rig.store.put(key, damaged);
+          expect(await problems()).toContain(key);
+        }
+        await rig.store.delete(key);
+        if (folder === 'chunks') expect(await problems()).toContain(`${key} in memory is missing`);
+        await rig.store.put(key, contents);
+      }
+    }
+  });
+});
+
+it('blames only the backups that need a damaged chunk', async () => {
+  const rig = new Rig();
+  const log = rig.topic('orders', 5);
+  await rig.create();
+  log.fill(5);
+  await rig.create();
+  await rig.store.delete(rig.keys('chunks').at(-1) ?? '');
+  const { backups } = await verifyBackups(await rig.open());
+  expect(backups.map(({ problems }) => problems)).toEqual([[], [expect.stringMatching(/^orders-0, offsets 5 to 9: /)]]);
+});
+
+it('refuses a newer format, a damaged descriptor and a location without a repository', async () => {
+  const rig = new Rig();
+  await expect(rig.open()).rejects.toThrow('memory is not a backup repository');
+  await rig.store.put('repository.json', Buffer.from('{"format":2}'));
+  await expect(rig.open()).rejects.toThrow('has repository format 2; this version reads 1');
+  await rig.store.put('repository.json', Buffer.from('{"form'));
+  await expect(rig.open()).rejects.toThrow('repository.json in memory is damaged');
+});
