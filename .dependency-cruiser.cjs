@@ -22,7 +22,7 @@ const layers = [
   ['backup'],
   ['operations'],
   ['schema'],
-  ['server'],
+  ['server', 'mirror'],
   ['coordinators'],
   ['queue'],
   ['partition'],

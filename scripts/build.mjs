@@ -85,6 +85,9 @@ const apart = {
     bundler.onResolve({ filter: /\/http\/api\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './http-api.js', external: true } : undefined,
     );
+    bundler.onResolve({ filter: /\/mirror\/engine\/index\.ts$/ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { path: './mirror.js', external: true } : undefined,
+    );
     const files = {
       'index.ts': './node.js',
       'tools.ts': './tools.js',
@@ -143,7 +146,8 @@ async function buildBundles() {
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
   const plugins = [nativeAddons, apart, protocolsApart];
-  await build({ ...common, outdir: target, plugins: [...plugins, onlyUsedFiles], entryPoints: protocolEntries() });
+  const optional = { ...protocolEntries(), mirror: 'src/mirror/engine/index.ts' };
+  await build({ ...common, outdir: target, plugins: [...plugins, onlyUsedFiles], entryPoints: optional });
   await build({
     ...common,
     outdir: target,

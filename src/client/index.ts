@@ -85,3 +85,13 @@ export type { HistoryRange } from './queue/history-admin.ts';
 export { ScheduleAdmin } from './queue/schedule-admin.ts';
 export type { BackupSession, Cut, CutBatches, CutPartition } from './backup/backup-types.ts';
 export { beginBackup, isTopicDeleted } from './backup/backup-session.ts';
+export { MIRROR_ACTIONS, MirrorAdmin } from './mirror-admin.ts';
+export type {
+  MirrorAction,
+  MirrorPartitionStatus,
+  MirrorState,
+  MirrorStatus,
+  MirrorSummary,
+  NewMirror,
+} from './mirror-admin.ts';
+export type { MirrorTopicStatus } from './mirror-admin.ts';

@@ -3971,6 +3971,417 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of a MirrorSasl.
+         * @deprecated Use flotilla.metadata.MirrorSasl.$Properties instead.
+         */
+        interface IMirrorSasl extends flotilla.metadata.MirrorSasl.$Properties {
+        }
+
+        /** Represents a MirrorSasl. */
+        class MirrorSasl {
+
+            /**
+             * Constructs a new MirrorSasl.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.MirrorSasl.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MirrorSasl mechanism. */
+            mechanism: string;
+
+            /** MirrorSasl user. */
+            user: string;
+
+            /** MirrorSasl password. */
+            password: string;
+
+            /**
+             * Encodes the specified MirrorSasl message. Does not implicitly {@link flotilla.metadata.MirrorSasl.verify|verify} messages.
+             * @param message MirrorSasl message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.MirrorSasl.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MirrorSasl message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.MirrorSasl & flotilla.metadata.MirrorSasl.$Shape} MirrorSasl
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.MirrorSasl & flotilla.metadata.MirrorSasl.$Shape;
+        }
+
+        namespace MirrorSasl {
+
+            /** Properties of a MirrorSasl. */
+            interface $Properties {
+
+                /** MirrorSasl mechanism */
+                mechanism?: (string|null);
+
+                /** MirrorSasl user */
+                user?: (string|null);
+
+                /** MirrorSasl password */
+                password?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MirrorSasl. */
+            type $Shape = flotilla.metadata.MirrorSasl.$Properties;
+        }
+
+        /**
+         * Properties of a MirrorTls.
+         * @deprecated Use flotilla.metadata.MirrorTls.$Properties instead.
+         */
+        interface IMirrorTls extends flotilla.metadata.MirrorTls.$Properties {
+        }
+
+        /** Represents a MirrorTls. */
+        class MirrorTls {
+
+            /**
+             * Constructs a new MirrorTls.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.MirrorTls.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MirrorTls ca. */
+            ca: string;
+
+            /** MirrorTls cert. */
+            cert: string;
+
+            /** MirrorTls privateKey. */
+            privateKey: string;
+
+            /**
+             * Encodes the specified MirrorTls message. Does not implicitly {@link flotilla.metadata.MirrorTls.verify|verify} messages.
+             * @param message MirrorTls message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.MirrorTls.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MirrorTls message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.MirrorTls & flotilla.metadata.MirrorTls.$Shape} MirrorTls
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.MirrorTls & flotilla.metadata.MirrorTls.$Shape;
+        }
+
+        namespace MirrorTls {
+
+            /** Properties of a MirrorTls. */
+            interface $Properties {
+
+                /** MirrorTls ca */
+                ca?: (string|null);
+
+                /** MirrorTls cert */
+                cert?: (string|null);
+
+                /** MirrorTls privateKey */
+                privateKey?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MirrorTls. */
+            type $Shape = flotilla.metadata.MirrorTls.$Properties;
+        }
+
+        /**
+         * Properties of a MirrorHeader.
+         * @deprecated Use flotilla.metadata.MirrorHeader.$Properties instead.
+         */
+        interface IMirrorHeader extends flotilla.metadata.MirrorHeader.$Properties {
+        }
+
+        /** Represents a MirrorHeader. */
+        class MirrorHeader {
+
+            /**
+             * Constructs a new MirrorHeader.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.MirrorHeader.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MirrorHeader version. */
+            version: number;
+
+            /** MirrorHeader phase. */
+            phase: number;
+
+            /** MirrorHeader bootstrap. */
+            bootstrap: string[];
+
+            /** MirrorHeader sourceClusterId. */
+            sourceClusterId: string;
+
+            /** MirrorHeader topicPattern. */
+            topicPattern: string;
+
+            /** MirrorHeader excludePattern. */
+            excludePattern: string;
+
+            /** MirrorHeader groupPattern. */
+            groupPattern: string;
+
+            /** MirrorHeader ignoreConfigs. */
+            ignoreConfigs: string[];
+
+            /** MirrorHeader replicationFactor. */
+            replicationFactor: number;
+
+            /** MirrorHeader sasl. */
+            sasl?: (flotilla.metadata.MirrorSasl.$Properties|null);
+
+            /** MirrorHeader tls. */
+            tls?: (flotilla.metadata.MirrorTls.$Properties|null);
+
+            /**
+             * Encodes the specified MirrorHeader message. Does not implicitly {@link flotilla.metadata.MirrorHeader.verify|verify} messages.
+             * @param message MirrorHeader message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.MirrorHeader.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MirrorHeader message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.MirrorHeader & flotilla.metadata.MirrorHeader.$Shape} MirrorHeader
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.MirrorHeader & flotilla.metadata.MirrorHeader.$Shape;
+        }
+
+        namespace MirrorHeader {
+
+            /** Properties of a MirrorHeader. */
+            interface $Properties {
+
+                /** MirrorHeader version */
+                version?: (number|null);
+
+                /** MirrorHeader phase */
+                phase?: (number|null);
+
+                /** MirrorHeader bootstrap */
+                bootstrap?: (string[]|null);
+
+                /** MirrorHeader sourceClusterId */
+                sourceClusterId?: (string|null);
+
+                /** MirrorHeader topicPattern */
+                topicPattern?: (string|null);
+
+                /** MirrorHeader excludePattern */
+                excludePattern?: (string|null);
+
+                /** MirrorHeader groupPattern */
+                groupPattern?: (string|null);
+
+                /** MirrorHeader ignoreConfigs */
+                ignoreConfigs?: (string[]|null);
+
+                /** MirrorHeader replicationFactor */
+                replicationFactor?: (number|null);
+
+                /** MirrorHeader sasl */
+                sasl?: (flotilla.metadata.MirrorSasl.$Properties|null);
+
+                /** MirrorHeader tls */
+                tls?: (flotilla.metadata.MirrorTls.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MirrorHeader. */
+            type $Shape = flotilla.metadata.MirrorHeader.$Properties;
+        }
+
+        /**
+         * Properties of a MirroredTopic.
+         * @deprecated Use flotilla.metadata.MirroredTopic.$Properties instead.
+         */
+        interface IMirroredTopic extends flotilla.metadata.MirroredTopic.$Properties {
+        }
+
+        /** Represents a MirroredTopic. */
+        class MirroredTopic {
+
+            /**
+             * Constructs a new MirroredTopic.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.MirroredTopic.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MirroredTopic topicId. */
+            topicId: string;
+
+            /** MirroredTopic sourceTopicId. */
+            sourceTopicId: string;
+
+            /** MirroredTopic starts. */
+            starts: number[];
+
+            /** MirroredTopic problem. */
+            problem: string;
+
+            /** MirroredTopic failure. */
+            failure: string;
+
+            /**
+             * Encodes the specified MirroredTopic message. Does not implicitly {@link flotilla.metadata.MirroredTopic.verify|verify} messages.
+             * @param message MirroredTopic message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.MirroredTopic.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MirroredTopic message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.MirroredTopic & flotilla.metadata.MirroredTopic.$Shape} MirroredTopic
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.MirroredTopic & flotilla.metadata.MirroredTopic.$Shape;
+        }
+
+        namespace MirroredTopic {
+
+            /** Properties of a MirroredTopic. */
+            interface $Properties {
+
+                /** MirroredTopic topicId */
+                topicId?: (string|null);
+
+                /** MirroredTopic sourceTopicId */
+                sourceTopicId?: (string|null);
+
+                /** MirroredTopic starts */
+                starts?: (number[]|null);
+
+                /** MirroredTopic problem */
+                problem?: (string|null);
+
+                /** MirroredTopic failure */
+                failure?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MirroredTopic. */
+            type $Shape = flotilla.metadata.MirroredTopic.$Properties;
+        }
+
+        /**
+         * Properties of a MirrorRecord.
+         * @deprecated Use flotilla.metadata.MirrorRecord.$Properties instead.
+         */
+        interface IMirrorRecord extends flotilla.metadata.MirrorRecord.$Properties {
+        }
+
+        /** Represents a MirrorRecord. */
+        class MirrorRecord {
+
+            /**
+             * Constructs a new MirrorRecord.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.MirrorRecord.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** MirrorRecord name. */
+            name: string;
+
+            /** MirrorRecord header. */
+            header?: (flotilla.metadata.MirrorHeader.$Properties|null);
+
+            /** MirrorRecord topic. */
+            topic: string;
+
+            /** MirrorRecord entry. */
+            entry?: (flotilla.metadata.MirroredTopic.$Properties|null);
+
+            /**
+             * Encodes the specified MirrorRecord message. Does not implicitly {@link flotilla.metadata.MirrorRecord.verify|verify} messages.
+             * @param message MirrorRecord message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.MirrorRecord.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a MirrorRecord message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.MirrorRecord & flotilla.metadata.MirrorRecord.$Shape} MirrorRecord
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.MirrorRecord & flotilla.metadata.MirrorRecord.$Shape;
+        }
+
+        namespace MirrorRecord {
+
+            /** Properties of a MirrorRecord. */
+            interface $Properties {
+
+                /** MirrorRecord name */
+                name?: (string|null);
+
+                /** MirrorRecord header */
+                header?: (flotilla.metadata.MirrorHeader.$Properties|null);
+
+                /** MirrorRecord topic */
+                topic?: (string|null);
+
+                /** MirrorRecord entry */
+                entry?: (flotilla.metadata.MirroredTopic.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MirrorRecord. */
+            type $Shape = flotilla.metadata.MirrorRecord.$Properties;
+        }
+
+        /**
          * Properties of a MetadataRecord.
          * @deprecated Use flotilla.metadata.MetadataRecord.$Properties instead.
          */
@@ -4052,6 +4463,9 @@ export namespace flotilla {
             /** MetadataRecord subscriptionSet. */
             subscriptionSet?: (flotilla.metadata.SubscriptionSet.$Properties|null);
 
+            /** MetadataRecord mirror. */
+            mirror?: (flotilla.metadata.MirrorRecord.$Properties|null);
+
             /** MetadataRecord importFinished. */
             importFinished?: (flotilla.metadata.ImportFinished.$Properties|null);
 
@@ -4059,7 +4473,7 @@ export namespace flotilla {
             backupsSet?: (flotilla.metadata.Backups.$Properties|null);
 
             /** MetadataRecord record. */
-            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"importFinished"|"backupsSet");
+            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"backupsSet");
 
             /**
              * Encodes the specified MetadataRecord message. Does not implicitly {@link flotilla.metadata.MetadataRecord.verify|verify} messages.
@@ -4148,6 +4562,9 @@ export namespace flotilla {
                 /** MetadataRecord subscriptionSet */
                 subscriptionSet?: (flotilla.metadata.SubscriptionSet.$Properties|null);
 
+                /** MetadataRecord mirror */
+                mirror?: (flotilla.metadata.MirrorRecord.$Properties|null);
+
                 /** MetadataRecord importFinished */
                 importFinished?: (flotilla.metadata.ImportFinished.$Properties|null);
 
@@ -4155,7 +4572,7 @@ export namespace flotilla {
                 backupsSet?: (flotilla.metadata.Backups.$Properties|null);
 
                 /** MetadataRecord record */
-                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"importFinished"|"backupsSet");
+                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"backupsSet");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4184,11 +4601,12 @@ export namespace flotilla {
               security?: flotilla.metadata.SecurityRecord.$Shape|null;
               routing?: flotilla.metadata.RoutingChange.$Shape|null;
               subscriptionSet?: flotilla.metadata.SubscriptionSet.$Shape|null;
+              mirror?: flotilla.metadata.MirrorRecord.$Shape|null;
               importFinished?: flotilla.metadata.ImportFinished.$Shape|null;
               backupsSet?: flotilla.metadata.Backups.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; importFinished?: null; backupsSet?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; importFinished?: null; backupsSet?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; backupsSet?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; importFinished?: null; backupsSet: flotilla.metadata.Backups.$Shape })
+              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "mirror"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror: flotilla.metadata.MirrorRecord.$Shape; importFinished?: null; backupsSet?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; backupsSet?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet: flotilla.metadata.Backups.$Shape })
             );
         }
 
@@ -4739,6 +5157,9 @@ export namespace flotilla {
             /** Image routing. */
             routing?: (flotilla.metadata.RoutingState.$Properties|null);
 
+            /** Image mirrors. */
+            mirrors: flotilla.metadata.MirrorRecord.$Properties[];
+
             /** Image backups. */
             backups?: (flotilla.metadata.Backups.$Properties|null);
 
@@ -4814,6 +5235,9 @@ export namespace flotilla {
                 /** Image routing */
                 routing?: (flotilla.metadata.RoutingState.$Properties|null);
 
+                /** Image mirrors */
+                mirrors?: (flotilla.metadata.MirrorRecord.$Properties[]|null);
+
                 /** Image backups */
                 backups?: (flotilla.metadata.Backups.$Properties|null);
 
@@ -4839,6 +5263,7 @@ export namespace flotilla {
               assignedVoters?: number[]|null;
               security?: flotilla.metadata.SecurityState.$Shape|null;
               routing?: flotilla.metadata.RoutingState.$Shape|null;
+              mirrors?: flotilla.metadata.MirrorRecord.$Shape[]|null;
               backups?: flotilla.metadata.Backups.$Shape|null;
               $unknowns?: Uint8Array[];
             };

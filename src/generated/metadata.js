@@ -5785,6 +5785,644 @@ export const flotilla = $root.flotilla = (() => {
             return Backups;
         })();
 
+        metadata.MirrorSasl = (function() {
+            const MirrorSasl = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            MirrorSasl.prototype.mechanism = "";
+            MirrorSasl.prototype.user = "";
+            MirrorSasl.prototype.password = "";
+            MirrorSasl.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.mechanism != null && $Object.hasOwnProperty.call(message, "mechanism") && message.mechanism !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.mechanism);
+                if (message.user != null && $Object.hasOwnProperty.call(message, "user") && message.user !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.user);
+                if (message.password != null && $Object.hasOwnProperty.call(message, "password") && message.password !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.password);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            MirrorSasl.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.MirrorSasl();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.mechanism = value;
+                            else
+                                delete message.mechanism;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.user = value;
+                            else
+                                delete message.user;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.password = value;
+                            else
+                                delete message.password;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return MirrorSasl;
+        })();
+
+        metadata.MirrorTls = (function() {
+            const MirrorTls = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            MirrorTls.prototype.ca = "";
+            MirrorTls.prototype.cert = "";
+            MirrorTls.prototype.privateKey = "";
+            MirrorTls.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.ca != null && $Object.hasOwnProperty.call(message, "ca") && message.ca !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.ca);
+                if (message.cert != null && $Object.hasOwnProperty.call(message, "cert") && message.cert !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.cert);
+                if (message.privateKey != null && $Object.hasOwnProperty.call(message, "privateKey") && message.privateKey !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.privateKey);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            MirrorTls.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.MirrorTls();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.ca = value;
+                            else
+                                delete message.ca;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.cert = value;
+                            else
+                                delete message.cert;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.privateKey = value;
+                            else
+                                delete message.privateKey;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return MirrorTls;
+        })();
+
+        metadata.MirrorHeader = (function() {
+            const MirrorHeader = function (properties) {
+                this.bootstrap = [];
+                this.ignoreConfigs = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            MirrorHeader.prototype.version = 0;
+            MirrorHeader.prototype.phase = 0;
+            MirrorHeader.prototype.bootstrap = $util.emptyArray;
+            MirrorHeader.prototype.sourceClusterId = "";
+            MirrorHeader.prototype.topicPattern = "";
+            MirrorHeader.prototype.excludePattern = "";
+            MirrorHeader.prototype.groupPattern = "";
+            MirrorHeader.prototype.ignoreConfigs = $util.emptyArray;
+            MirrorHeader.prototype.replicationFactor = 0;
+            MirrorHeader.prototype.sasl = null;
+            MirrorHeader.prototype.tls = null;
+            MirrorHeader.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.version != null && $Object.hasOwnProperty.call(message, "version") && (typeof message.version === "object" ? message.version.low || message.version.high : message.version !== 0))
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.version);
+                if (message.phase != null && $Object.hasOwnProperty.call(message, "phase") && message.phase !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.phase);
+                if (message.bootstrap != null && message.bootstrap.length)
+                    for (let i = 0; i < message.bootstrap.length; ++i)
+                        writer.uint32(/* id 3, wireType 2 =*/26).string(message.bootstrap[i]);
+                if (message.sourceClusterId != null && $Object.hasOwnProperty.call(message, "sourceClusterId") && message.sourceClusterId !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.sourceClusterId);
+                if (message.topicPattern != null && $Object.hasOwnProperty.call(message, "topicPattern") && message.topicPattern !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.topicPattern);
+                if (message.excludePattern != null && $Object.hasOwnProperty.call(message, "excludePattern") && message.excludePattern !== "")
+                    writer.uint32(/* id 6, wireType 2 =*/50).string(message.excludePattern);
+                if (message.groupPattern != null && $Object.hasOwnProperty.call(message, "groupPattern") && message.groupPattern !== "")
+                    writer.uint32(/* id 7, wireType 2 =*/58).string(message.groupPattern);
+                if (message.ignoreConfigs != null && message.ignoreConfigs.length)
+                    for (let i = 0; i < message.ignoreConfigs.length; ++i)
+                        writer.uint32(/* id 8, wireType 2 =*/66).string(message.ignoreConfigs[i]);
+                if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor") && message.replicationFactor !== 0)
+                    writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.replicationFactor);
+                if (message.sasl != null && $Object.hasOwnProperty.call(message, "sasl"))
+                    $root.flotilla.metadata.MirrorSasl.encode(message.sasl, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+                if (message.tls != null && $Object.hasOwnProperty.call(message, "tls"))
+                    $root.flotilla.metadata.MirrorTls.encode(message.tls, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            MirrorHeader.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.MirrorHeader();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.version = value;
+                            else
+                                delete message.version;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.phase = value;
+                            else
+                                delete message.phase;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.bootstrap && message.bootstrap.length))
+                                message.bootstrap = [];
+                            message.bootstrap.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.sourceClusterId = value;
+                            else
+                                delete message.sourceClusterId;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topicPattern = value;
+                            else
+                                delete message.topicPattern;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.excludePattern = value;
+                            else
+                                delete message.excludePattern;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.groupPattern = value;
+                            else
+                                delete message.groupPattern;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.ignoreConfigs && message.ignoreConfigs.length))
+                                message.ignoreConfigs = [];
+                            message.ignoreConfigs.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.replicationFactor = value;
+                            else
+                                delete message.replicationFactor;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.sasl = $root.flotilla.metadata.MirrorSasl.decode(reader, reader.size(), $undefined, _depth + 1, message.sasl);
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.tls = $root.flotilla.metadata.MirrorTls.decode(reader, reader.size(), $undefined, _depth + 1, message.tls);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return MirrorHeader;
+        })();
+
+        metadata.MirroredTopic = (function() {
+            const MirroredTopic = function (properties) {
+                this.starts = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            MirroredTopic.prototype.topicId = "";
+            MirroredTopic.prototype.sourceTopicId = "";
+            MirroredTopic.prototype.starts = $util.emptyArray;
+            MirroredTopic.prototype.problem = "";
+            MirroredTopic.prototype.failure = "";
+            MirroredTopic.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.topicId);
+                if (message.sourceTopicId != null && $Object.hasOwnProperty.call(message, "sourceTopicId") && message.sourceTopicId !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.sourceTopicId);
+                if (message.starts != null && message.starts.length)
+                    writer.uint32(/* id 3, wireType 2 =*/26).doubles(message.starts);
+                if (message.problem != null && $Object.hasOwnProperty.call(message, "problem") && message.problem !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.problem);
+                if (message.failure != null && $Object.hasOwnProperty.call(message, "failure") && message.failure !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.failure);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            MirroredTopic.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.MirroredTopic();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topicId = value;
+                            else
+                                delete message.topicId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.sourceTopicId = value;
+                            else
+                                delete message.sourceTopicId;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType === 2) {
+                                if (!(message.starts && message.starts.length))
+                                    message.starts = [];
+                                reader.doubles(message.starts);
+                                continue;
+                            }
+                            if (wireType !== 1)
+                                break;
+                            if (!(message.starts && message.starts.length))
+                                message.starts = [];
+                            message.starts.push(reader.double());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.problem = value;
+                            else
+                                delete message.problem;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.failure = value;
+                            else
+                                delete message.failure;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return MirroredTopic;
+        })();
+
+        metadata.MirrorRecord = (function() {
+            const MirrorRecord = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            MirrorRecord.prototype.name = "";
+            MirrorRecord.prototype.header = null;
+            MirrorRecord.prototype.topic = "";
+            MirrorRecord.prototype.entry = null;
+            MirrorRecord.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+                if (message.header != null && $Object.hasOwnProperty.call(message, "header"))
+                    $root.flotilla.metadata.MirrorHeader.encode(message.header, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.topic);
+                if (message.entry != null && $Object.hasOwnProperty.call(message, "entry"))
+                    $root.flotilla.metadata.MirroredTopic.encode(message.entry, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            MirrorRecord.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.MirrorRecord();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.header = $root.flotilla.metadata.MirrorHeader.decode(reader, reader.size(), $undefined, _depth + 1, message.header);
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topic = value;
+                            else
+                                delete message.topic;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.entry = $root.flotilla.metadata.MirroredTopic.decode(reader, reader.size(), $undefined, _depth + 1, message.entry);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return MirrorRecord;
+        })();
+
         metadata.MetadataRecord = (function() {
             const MetadataRecord = function (properties) {
                 if (properties)
@@ -5813,13 +6451,14 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.security = null;
             MetadataRecord.prototype.routing = null;
             MetadataRecord.prototype.subscriptionSet = null;
+            MetadataRecord.prototype.mirror = null;
             MetadataRecord.prototype.importFinished = null;
             MetadataRecord.prototype.backupsSet = null;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "importFinished", "backupsSet"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "backupsSet"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -5875,6 +6514,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.ImportFinished.encode(message.importFinished, writer.uint32(/* id 51, wireType 2 =*/410).fork(), _depth + 1).ldelim();
                 if (message.backupsSet != null && $Object.hasOwnProperty.call(message, "backupsSet"))
                     $root.flotilla.metadata.Backups.encode(message.backupsSet, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
+                if (message.mirror != null && $Object.hasOwnProperty.call(message, "mirror"))
+                    $root.flotilla.metadata.MirrorRecord.encode(message.mirror, writer.uint32(/* id 80, wireType 2 =*/642).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6031,6 +6672,12 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.subscriptionSet = $root.flotilla.metadata.SubscriptionSet.decode(reader, reader.size(), $undefined, _depth + 1, message.subscriptionSet);
+                            continue;
+                        }
+                    case 80: {
+                            if (wireType !== 2)
+                                break;
+                            message.mirror = $root.flotilla.metadata.MirrorRecord.decode(reader, reader.size(), $undefined, _depth + 1, message.mirror);
                             continue;
                         }
                     case 51: {
@@ -6824,6 +7471,7 @@ export const flotilla = $root.flotilla = (() => {
                 this.groupConfigs = [];
                 this.voters = [];
                 this.assignedVoters = [];
+                this.mirrors = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -6845,6 +7493,7 @@ export const flotilla = $root.flotilla = (() => {
             Image.prototype.assignedVoters = $util.emptyArray;
             Image.prototype.security = null;
             Image.prototype.routing = null;
+            Image.prototype.mirrors = $util.emptyArray;
             Image.prototype.backups = null;
             Image.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -6893,6 +7542,9 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.RoutingState.encode(message.routing, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
                 if (message.backups != null && $Object.hasOwnProperty.call(message, "backups"))
                     $root.flotilla.metadata.Backups.encode(message.backups, writer.uint32(/* id 70, wireType 2 =*/562).fork(), _depth + 1).ldelim();
+                if (message.mirrors != null && message.mirrors.length)
+                    for (let i = 0; i < message.mirrors.length; ++i)
+                        $root.flotilla.metadata.MirrorRecord.encode(message.mirrors[i], writer.uint32(/* id 80, wireType 2 =*/642).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7060,6 +7712,14 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 2)
                                 break;
                             message.routing = $root.flotilla.metadata.RoutingState.decode(reader, reader.size(), $undefined, _depth + 1, message.routing);
+                            continue;
+                        }
+                    case 80: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.mirrors && message.mirrors.length))
+                                message.mirrors = [];
+                            message.mirrors.push($root.flotilla.metadata.MirrorRecord.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     case 70: {

@@ -20,6 +20,7 @@ import {
 import { backupBegin, backupEnd, backupRead, backupRenew } from './schema/backup-requests.ts';
 import { messageGet } from './schema/job-requests.ts';
 import { queueDuplicates } from './schema/dedupe-requests.ts';
+import { mirrorControl, mirrorDescribe, mirrorSet } from './schema/mirror-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
 import { scheduleDelete, scheduleList, scheduleSet } from './schema/schedule-requests.ts';
 import {
@@ -186,6 +187,9 @@ export const API_TABLE = {
   queueReplay: whole(queueReplay),
   queueEraseHistory: whole(queueEraseHistory),
   queueDuplicates: whole(queueDuplicates),
+  mirrorSet: whole(mirrorSet),
+  mirrorControl: whole(mirrorControl),
+  mirrorDescribe: whole(mirrorDescribe),
   backupBegin: whole(backupBegin),
   backupRead: whole(backupRead),
   backupRenew: whole(backupRenew),

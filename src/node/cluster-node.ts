@@ -59,6 +59,7 @@ import { Replica, Replicas, TurnQueue, SendThrottle } from '../replication/repli
 import type { ReplicaOptions } from '../replication/replica/index.ts';
 import { Rpc } from '../replication/rpc/index.ts';
 import { contactOf, controllerSettings, registration, suspectOf } from './controller-wiring.ts';
+import { LazyMirrors } from './lazy-mirrors.ts';
 import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
 import type { ClusterNodeOptions } from './node-options.ts';
@@ -93,6 +94,7 @@ export class ClusterNode implements NodeServices {
   readonly queues: NodeQueues;
   readonly routing: NodeRouting;
   readonly messages: NodeMessages;
+  readonly mirrors = new LazyMirrors(this);
   readonly ignoredOptions: IgnoredOptions;
   readonly lifecycle: BrokerLifecycle;
   readonly clients: ClientServer;
@@ -464,6 +466,7 @@ export class ClusterNode implements NodeServices {
         onLeadershipLost: () => this.controller.onLeadershipLost(),
         onLeader: (leader, term) => {
           this.#metadataLeader = { leader, term };
+          this.mirrors.reconcile();
           if (leader === null) return;
           this.transport.updateIdentity({ empty: false });
           this.#client.onControllerKnown();
@@ -482,6 +485,7 @@ export class ClusterNode implements NodeServices {
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
     this.clients.stop();
+    this.mirrors.close();
     this.routing.close();
     this.queues.close();
     this.backups.stop();
@@ -563,6 +567,7 @@ export class ClusterNode implements NodeServices {
     this.queueEngine.onImage(image);
     this.queues.onImage(image);
     this.routing.onImage(image);
+    this.mirrors.reconcile();
     this.failed.onImage();
     this.maintenance.onImage();
     this.#voters.onImage();

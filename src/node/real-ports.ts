@@ -5,6 +5,7 @@ import { LevelKeyValueOpener } from '../../storage/level-key-value.ts';
 import { NodeDisk } from '../../storage/node-disk.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import {
+  loadTls,
   NodeClock,
   NodeCron,
   NodeCrypto,
@@ -38,6 +39,7 @@ export function realPorts(log: NodeLogOptions): RealPorts {
       disk: new NodeDisk(clock),
       keyValues: new LevelKeyValueOpener(),
       network,
+      tlsClient: async (pems) => network.secured((await loadTls()).clientSecurity(pems)),
       host,
       log: sink,
       patterns: new NodePatterns(),

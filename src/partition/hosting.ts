@@ -140,7 +140,8 @@ export class Hosting {
     for (const topic of everything ? image.topicsById.values() : changes.flatMap(({ after }) => after ?? [])) {
       const before = previous?.topicsById.get(topic.id);
       const known = previous === null ? Infinity : (before?.partitions.length ?? 0);
-      const settled = everything || before?.configs !== topic.configs ? [] : before.partitions;
+      const hasSameSettings = before?.configs === topic.configs && before.importing === topic.importing;
+      const settled = !everything && hasSameSettings ? before.partitions : [];
       for (const record of topic.partitions)
         if (settled[record.index] !== record) this.#follow(topic, record, image, record.index >= known);
     }

@@ -10,6 +10,7 @@ import type { MetadataGroup, MetadataHistory } from '../cluster/metadata-log/ind
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Coordinators } from '../coordinators/index.ts';
+import type { MirrorService } from '../mirror/index.ts';
 import type { FailedReplicas, Hosting, LossAcceptance, NodeBackups } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
 import type { QueueEngine } from '../queue/index.ts';
@@ -45,6 +46,7 @@ export interface NodeServices {
   readonly queueEngine: QueueEngine;
   readonly queues: QueueService;
   readonly messages: MessageService;
+  readonly mirrors: MirrorService;
   readonly routing: RoutingService;
   readonly ignoredOptions: IgnoredOptions;
   /** Null until the metadata log is open. */

@@ -50,8 +50,15 @@ export function orNone(value: number): number | null {
   return value < 0 ? null : value;
 }
 
-/** Fields of the metadata from which a password could be guessed offline. */
-const SECRET_FIELDS: ReadonlySet<string> = new Set(['storedKey', 'serverKey', 'decoySeed', 'saltedHash']);
+/** Fields of the metadata that hold a secret, or from which a password could be guessed offline. */
+const SECRET_FIELDS: ReadonlySet<string> = new Set([
+  'storedKey',
+  'serverKey',
+  'decoySeed',
+  'saltedHash',
+  'password',
+  'privateKey',
+]);
 
 /** Any decoded message as a fact: bigints as numbers or text, bytes as {@link bytesFact}. */
 export function toFact(value: unknown): Fact {

@@ -28,6 +28,7 @@ import {
 import { PARAMETER_COMPONENTS } from '../metadata/routing/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
 import type { BackupChange } from './decide-backup.ts';
+import type { MirrorChange } from './mirror-command.ts';
 import type { AccountChange } from './security-command.ts';
 
 /** Commands that travel as JSON. */
@@ -170,7 +171,40 @@ const routingChange = union<RoutingChange>({
   unbind: object({ binding }),
 });
 
+const mirrorSettings = object({
+  settings: object({
+    bootstrap: list(name),
+    sourceClusterId: name,
+    topicPattern: name,
+    excludePattern: nullable(name),
+    groupPattern: text,
+    ignoreConfigs: list(text),
+    replicationFactor: nullable(natural),
+    sasl: nullable(object({ mechanism: name, user: name, password: name })),
+    tls: nullable(object({ ca: text, cert: text, privateKey: text })),
+  }),
+});
+const mirrorChange = union<MirrorChange>({
+  create: mirrorSettings,
+  update: mirrorSettings,
+  pause: table,
+  resume: table,
+  promote: table,
+  'force-promote': table,
+  delete: table,
+  'delete-with-topics': table,
+  advance: object({ version: natural, phase: oneOf('catching-up', 'confirming', 'promoted') }),
+  'sync-topic': object({
+    version: natural,
+    topic: name,
+    source: object({ id: name, starts: list(natural), configs: list(object({ key: text, value: text })) }),
+  }),
+  'topic-problem': object({ version: natural, topic: name, problem: nullable(name) }),
+  'topic-failure': object({ version: natural, topicId: name, failure: name }),
+});
+
 const COMMAND = union<JsonCommand>({
+  'change-mirror': object({ name: text, change: mirrorChange }),
   'change-routing': object({ change: nullable(routingChange) }),
   'change-subscription': object({
     topicId: name,

@@ -19,6 +19,7 @@ import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { FinishImport, TopicImport } from './decide-import.ts';
 import type { BackupAnswer, ChangeBackup } from './decide-backup.ts';
 import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
+import type { ChangeMirror } from './mirror-command.ts';
 import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 import type { ChangeAccounts, SecurityCommand } from './security-command.ts';
 
@@ -258,6 +259,7 @@ export type AdminCommand =
   | ChangeAccounts
   | ChangeRouting
   | ChangeSubscription
+  | ChangeMirror
   | ChangeBackup
   | ReassignPartitions
   | ChangeVoter
@@ -353,6 +355,8 @@ export interface Answers {
   readonly 'alter-quotas': readonly ItemResult[];
   readonly 'change-routing': RoutingAnswer;
   readonly 'change-subscription': SubscriptionAnswer;
+  /** The metadata shows the change once it has reached `end`. */
+  readonly 'change-mirror': ItemResult<{ readonly end: number }>;
   readonly 'change-backup': BackupAnswer;
   readonly 'create-cluster': null;
   readonly 'fence-broker': null;

@@ -12,6 +12,7 @@ import {
   invalidClusterConfig,
   invalidGroupConfig,
   invalidQueueConfigs,
+  isMirroredConfig,
   listOf,
   invalidTopicConfig,
   queueConfigsAboveLevel,
@@ -76,7 +77,24 @@ function alterResource(image: MetadataImage, change: ResourceChange): readonly M
   const conflict =
     (target.scope.kind === 'topic' ? invalidQueueConfigs(after) : null) ??
     queueConfigsAboveLevel(after, image.featureLevel);
-  return conflict === null ? differences(target, after) : refusal('invalid-config', conflict);
+  if (conflict !== null) return refusal('invalid-config', conflict);
+  const records = differences(target, after);
+  return refuseMirrored(image, target.scope, records) ?? records;
+}
+
+/** The mirror would undo such a change within seconds. */
+function refuseMirrored(image: MetadataImage, scope: ConfigScope, records: readonly MetadataRecord[]): Refusal | null {
+  const owner = scope.kind === 'topic' ? image.topicsById.get(scope.topicId)?.importing : undefined;
+  const mirror = owner?.kind === 'mirror' ? image.mirrors.get(owner.name) : undefined;
+  if (mirror === undefined) return null;
+  const [key] = records.flatMap((each) =>
+    'key' in each && isMirroredConfig(mirror.settings, each.key) ? [each.key] : [],
+  );
+  if (key === undefined) return null;
+  return refusal(
+    'invalid-config',
+    `mirror ${mirror.name} copies ${key}: change it at the source, or have the mirror ignore it`,
+  );
 }
 
 function findTarget(image: MetadataImage, resource: ConfigResource): Target | Refusal {

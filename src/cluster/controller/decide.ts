@@ -37,6 +37,7 @@ import {
 import { decideAlterUsers, decideCreateAcls, decideDeleteAcls } from './decide-access.ts';
 import { decideChangeAccounts } from './decide-accounts.ts';
 import { decideFinishImport } from './decide-import.ts';
+import { decideMirror } from './decide-mirror.ts';
 import { decideRouting } from './decide-routing.ts';
 import { decideSubscription } from './decide-subscription.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
@@ -117,6 +118,8 @@ function decideAny(
       return decideSubscription(image, command);
     case 'change-backup':
       return decideBackup(image, command);
+    case 'change-mirror':
+      return decideMirror(image, command, context);
     case 'create-cluster':
       return decideCreateCluster(image, context);
     case 'fence-broker':

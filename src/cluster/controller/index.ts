@@ -48,3 +48,5 @@ export { DELAY_TOPIC_PREFIX, delayTopicOf } from './decide-topic.ts';
 export { finishImportRecords, importingTopics } from './decide-import.ts';
 export type { FinishImport, TopicImport } from './decide-import.ts';
 export type { BackupChange } from './decide-backup.ts';
+export { refuseNewMirror } from './decide-mirror.ts';
+export type { MirrorChange } from './mirror-command.ts';

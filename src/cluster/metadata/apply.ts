@@ -12,6 +12,7 @@
 import { assert, offset, present, unreachable } from '../../../raft/index.ts';
 import type { Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
+import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
@@ -42,6 +43,7 @@ interface Draft {
   uncleanElections: number;
   readonly security: SecurityRecord[];
   routing: MetadataImage['routing'];
+  mirrors: MetadataImage['mirrors'];
   backups: MetadataImage['backups'];
 }
 
@@ -68,6 +70,7 @@ export function applyRecords(
     uncleanElections: image.uncleanElections,
     security: [],
     routing: image.routing,
+    mirrors: image.mirrors,
     backups: image.backups,
   };
   for (const [index, record] of records.entries()) applyToDraft(draft, record, offset(base + index));
@@ -150,6 +153,10 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       return;
     case 'subscription-set':
       return setSubscription(draft, record);
+    case 'mirror-set':
+    case 'mirror-topic-set':
+      draft.mirrors = applyMirrorRecord(draft.mirrors, record);
+      return;
     case 'no-op':
       return;
   }
@@ -353,6 +360,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     uncleanElections: draft.uncleanElections,
     security: applySecurity(base.security, draft.security),
     routing: draft.routing,
+    mirrors: draft.mirrors,
     backups: draft.backups,
   };
 }

@@ -14,6 +14,7 @@ import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { NO_BACKUPS } from './backups.ts';
 import type { Backups } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
+import type { Mirrors } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
@@ -157,6 +158,8 @@ export interface MetadataImage {
   readonly uncleanElections: number;
   readonly security: SecurityImage;
   readonly routing: RoutingTable;
+  /** Holds the credentials of their sources. */
+  readonly mirrors: Mirrors;
   readonly backups: Backups;
 }
 
@@ -179,6 +182,7 @@ export function emptyImage(): MetadataImage {
     uncleanElections: 0,
     security: emptySecurity(),
     routing: emptyRouting(),
+    mirrors: new Map(),
     backups: NO_BACKUPS,
   };
 }

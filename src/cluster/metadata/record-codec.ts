@@ -8,6 +8,7 @@ import { Buffer, isUtf8 } from 'node:buffer';
 import protobuf from 'protobufjs/minimal.js';
 import { AssertionError, incarnation, nodeId, term, unreachable } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
+import { readMirrorRecord, writeMirrorRecord } from './mirrors.ts';
 import type { ChangeCause, ConfigScope, MetadataRecord } from './record.ts';
 import { readReportedVoters, writeReportedVoters } from './voter-codec.ts';
 import {
@@ -139,6 +140,9 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       const { topicId, group, subscription } = record;
       return { subscriptionSet: { topicId, group, subscription: subscription && writeSubscription(subscription) } };
     }
+    case 'mirror-set':
+    case 'mirror-topic-set':
+      return { mirror: writeMirrorRecord(record) };
     case 'no-op':
       return { noOp: {} };
   }
@@ -230,6 +234,7 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
     return { kind: 'subscription-set', topicId: topicId ?? '', group: group ?? '', subscription };
   }
   if (message.backupsSet) return { kind: 'backups-set', backups: readBackups(message.backupsSet) };
+  if (message.mirror) return readMirrorRecord(message.mirror);
   if (message.noOp) return { kind: 'no-op' };
   return readPartitionRecord(message) ?? readVotersRecord(message);
 }

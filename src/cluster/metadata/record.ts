@@ -14,6 +14,7 @@ import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LossyReplica, Replication, ReportedVoters, Reassignment } from './image.ts';
 import type { BackupsSet } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
+import type { MirrorRecord } from './mirrors.ts';
 import type { RoutingChange } from './routing/types.ts';
 import type { SecurityRecord } from './security-image.ts';
 import type { SubscriptionSet } from './subscriptions.ts';
@@ -137,6 +138,7 @@ export type MetadataRecord =
     }
   | SecurityRecord
   | SubscriptionSet
+  | MirrorRecord
   | BackupsSet
   | { readonly kind: 'routing-changed'; readonly change: RoutingChange }
   /** Takes an offset, changes nothing else. */

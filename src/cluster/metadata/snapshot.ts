@@ -10,6 +10,7 @@ import type { NodeId, Term } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import type { Leadership } from './record.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
+import { readMirrors, writeMirrors } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { readReportedVoters, readVoters, writeReportedVoters } from './voter-codec.ts';
 import {
@@ -68,6 +69,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
     uncleanElections: image.uncleanElections,
     security: writeSecurity(image.security),
     routing: writeRouting(image.routing),
+    mirrors: writeMirrors(image.mirrors),
     backups: image.backups === NO_BACKUPS ? null : writeBackups(image.backups),
   };
   return wire.Image.encode(message).finish();
@@ -131,6 +133,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     uncleanElections: message.uncleanElections,
     security: readSecurity(message.security),
     routing: readRouting(message.routing),
+    mirrors: readMirrors(message.mirrors),
     backups: readBackups(message.backups),
   };
 }

@@ -48,6 +48,12 @@ export interface Ports {
   readonly network: Network;
   /** Absent when no port uses TLS. */
   readonly tls?: Tls;
+  /** A network that dials with TLS, from the contents of PEM files. Absent in the simulator. */
+  readonly tlsClient?: (pems: {
+    readonly ca?: string;
+    readonly cert?: string;
+    readonly key?: string;
+  }) => Promise<Network>;
   /** Absent when no protocol needs it. */
   readonly http2?: Http2;
   readonly host: Host;

@@ -103,6 +103,7 @@ export class NodeView implements AdminView {
       ...scheduleMetrics(this.#node),
       ...temporaryQueueMetrics(this.#node),
       ...protocolMetrics(this.#node),
+      ...this.#node.mirrors.metrics(),
     ];
   }
 

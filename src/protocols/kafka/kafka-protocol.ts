@@ -25,6 +25,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     routing: node.routing,
     fencedError: () => node.fencedError,
     messages: node.messages,
+    mirrors: node.mirrors,
     security: node.security,
     config,
     sessions: new FetchSessions(config.limits.fetchSessionsMax, ports.random.fork('fetch sessions')),

@@ -9,6 +9,7 @@ import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import type { Coordinators } from '../../coordinators/index.ts';
 import type { NodeBackups } from '../../partition/index.ts';
+import type { MirrorService } from '../../mirror/index.ts';
 import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { SharePartitions } from '../../queue/share/index.ts';
@@ -59,6 +60,7 @@ import {
 } from './handlers/index.ts';
 import type { BrokerView, FetchSessions, LogDirectory, ProducerIds, QuorumSource } from './handlers/index.ts';
 import { backupHandlers } from './handlers/backups.ts';
+import { mirrorHandlers } from './handlers/mirrors.ts';
 import { queueHandlers } from './handlers/queues/index.ts';
 import { servePeers } from './peer-handlers.ts';
 import type { ApiHandler } from './server/index.ts';
@@ -76,6 +78,7 @@ export interface ServedBy {
   readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
   readonly messages: MessageService;
+  readonly mirrors: MirrorService;
   readonly security: Security;
   readonly rpc: Rpc;
   readonly config: NodeConfig;
@@ -171,6 +174,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...scramCredentialHandlers(admin, by.security.crypto),
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
+    ...mirrorHandlers(by.mirrors),
     ...backupHandlers(by.backups),
     ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft, sessionMemory }, by.messages),
     ...groupHandlers(groups, transactions),

@@ -51,6 +51,12 @@ export const AUDITED_CHANGES: {
   unregisterBroker: ({ brokerId }, { errorCode }) => [[`node ${brokerId}`, errorCode]],
   addRaftVoter: ({ voterId }, { errorCode }) => [[`node ${voterId}`, errorCode]],
   removeRaftVoter: ({ voterId }, { errorCode }) => [[`node ${voterId}`, errorCode]],
+  mirrorSet: ({ name, replace }, { errorCode }) => [
+    [`${replace ? 'update' : 'create'} mirror ${name.slice(0, 249)}`, errorCode],
+  ],
+  mirrorControl: ({ name, action }, { errorCode }) => [
+    [`${action.slice(0, 20)} mirror ${name.slice(0, 249)}`, errorCode],
+  ],
   alterClientQuotas: (request, { entries }) =>
     request.entries.map(({ entity, ops }, at) => [
       [

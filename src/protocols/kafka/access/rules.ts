@@ -77,6 +77,9 @@ export const RULES: Rules = {
   unregisterBroker: onCluster('alter', (denial) => denial),
   addRaftVoter: onCluster('alter', (denial) => denial),
   removeRaftVoter: onCluster('alter', (denial) => denial),
+  mirrorSet: onCluster('alter', (denial) => denial),
+  mirrorControl: onCluster('alter', (denial) => denial),
+  mirrorDescribe: onCluster('describe', (denial) => denial),
 
   backupBegin: onCluster('alter', (denial) => ({ ...denial, cut: null })),
   backupRead: onCluster('alter', (denial) => denial),

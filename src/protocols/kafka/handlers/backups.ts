@@ -46,7 +46,8 @@ export function backupHandlers(backups: NodeBackups): readonly ApiHandler[] {
       const result = await backups.begin(backupId, holdMs);
       if (result.kind !== 'cut') return respond({ ...statusOf(result), cut: null });
       const { time, image, topics } = result;
-      const metadata = encodeImage(image);
+      // Mirrors hold the credentials of other clusters, and are not restored.
+      const metadata = encodeImage({ ...image, mirrors: new Map() });
       return respond({
         ...OK,
         cut: { clusterId: image.clusterId ?? '', time, metadataEnd: image.end, metadata, topics },

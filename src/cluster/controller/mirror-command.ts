@@ -1,0 +1,32 @@
+/** What administrators and the mirror engine ask of the controller about a mirror. */
+import type { MirrorSettings } from '../metadata/index.ts';
+
+/** A source topic as discovery found it. */
+export interface SourceTopic {
+  readonly id: string;
+  /** The log start of each partition. */
+  readonly starts: readonly number[];
+  readonly configs: readonly { readonly key: string; readonly value: string }[];
+}
+
+/** A change with a `version` is refused if the mirror has another. */
+export type MirrorChange =
+  | { readonly kind: 'create' | 'update'; readonly settings: MirrorSettings }
+  | { readonly kind: 'pause' | 'resume' | 'promote' | 'force-promote' | 'delete' | 'delete-with-topics' }
+  | { readonly kind: 'advance'; readonly version: number; readonly phase: 'catching-up' | 'confirming' | 'promoted' }
+  /** Creates the copy, or gives it the source's partitions and configs. */
+  | { readonly kind: 'sync-topic'; readonly version: number; readonly topic: string; readonly source: SourceTopic }
+  /** Null forgets a topic that has no copy. */
+  | {
+      readonly kind: 'topic-problem';
+      readonly version: number;
+      readonly topic: string;
+      readonly problem: string | null;
+    }
+  | { readonly kind: 'topic-failure'; readonly version: number; readonly topicId: string; readonly failure: string };
+
+export interface ChangeMirror {
+  readonly kind: 'change-mirror';
+  readonly name: string;
+  readonly change: MirrorChange;
+}

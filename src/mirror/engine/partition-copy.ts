@@ -1,0 +1,231 @@
+/**
+ * The copying of one partition during one term of its leader here: where to fetch, and what to do with the response.
+ *
+ * The only durable position is the log end. At the start, after an error and in each new epoch of the source, the next fetch
+ * overlaps the log by one batch, which must equal the copy's (docs/internals/mirroring.md).
+ */
+import { byteCount, offset } from '../../../raft/index.ts';
+import { BATCH_HEADER_SIZE, BATCH_MAGIC, nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
+import type { BatchHeader } from '../../../storage/batch/index.ts';
+import { LogFailed } from '../../../storage/index.ts';
+import type { Clock } from '../../../storage/index.ts';
+import { errorCode, errorName } from '../../kafka-wire/index.ts';
+import type { API_TABLE, Decoded, Encodable } from '../../kafka-wire/index.ts';
+import type { ImportOutcome, Partition } from '../../partition/index.ts';
+import { batchesDiffer } from './batch-comparison.ts';
+
+type Fetch = typeof API_TABLE.fetch.schema;
+export type FetchedPartition = Decoded<Fetch['response']>['responses'][number]['partitions'][number];
+type PartitionRequest = Encodable<Fetch['request']>['topics'][number]['partitions'][number];
+
+const FETCH_BYTES = 8 << 20;
+const UNCOMMITTED_BYTES_MAX = 16 << 20;
+const RETRY_MS = 200;
+const NO_RECORDS = Buffer.alloc(0);
+
+export interface CopyOwner {
+  readonly mirror: string;
+  readonly clock: Clock;
+  /** Called with a positive number when bytes are appended, and a negative one when they are committed or lost. */
+  onUncommitted(bytes: number): void;
+  /** The partition cannot take what the source sent. */
+  onRefused(copy: PartitionCopy, reason: string): void;
+}
+
+/** What a response asks of the fetcher. */
+export type CopyAction =
+  | { readonly kind: 'continue' | 'refresh-metadata' | 'check-range' }
+  | { readonly kind: 'fail'; readonly reason: string };
+
+const CONTINUE: CopyAction = { kind: 'continue' };
+
+export class PartitionCopy {
+  readonly partition: Partition;
+  readonly sourceTopicId: string;
+  /** A request for it is under way. */
+  isBusy = false;
+  error: string | null = null;
+  sourceEnd: number | null = null;
+  /** When the copy last held everything that the source had. Until it first does, when the copying began. */
+  caughtUpAt: number;
+  readonly #owner: CopyOwner;
+  readonly #leading: Partition['leading'];
+  readonly #start: number;
+  /** The log end, including the imports that are under way. */
+  #next = 0;
+  /** The source's epoch in which the logs were found equal. */
+  #verifiedEpoch: number | null = null;
+  /** The source's epoch of the last batch. -1: unknown. */
+  #lastEpoch = -1;
+  #lastBatch: Buffer | null = null;
+  /** The request under way. Null after a restart, so that its response is dropped. */
+  #asked: { readonly epoch: number; readonly offset: number } | null = null;
+  #uncommittedBytes = 0;
+  #retryAt = 0;
+
+  constructor(owner: CopyOwner, partition: Partition, sourceTopicId: string, start: number) {
+    this.#owner = owner;
+    this.partition = partition;
+    this.sourceTopicId = sourceTopicId;
+    this.#start = start;
+    this.#leading = partition.leading;
+    this.caughtUpAt = owner.clock.now();
+  }
+
+  get isLeading(): boolean {
+    return this.partition.leading === this.#leading;
+  }
+
+  get isVerified(): boolean {
+    return this.#verifiedEpoch !== null;
+  }
+
+  /** The first offset that the copy lacks. */
+  get position(): number {
+    return Math.max(this.#next, this.#start);
+  }
+
+  isReady(now: number): boolean {
+    return this.isLeading && !this.isBusy && now >= this.#retryAt && this.#uncommittedBytes < UNCOMMITTED_BYTES_MAX;
+  }
+
+  needsVerification(epoch: number): boolean {
+    return epoch !== this.#verifiedEpoch;
+  }
+
+  /** Resumes at the log end, and reads the batch that the next fetch must repeat. */
+  async prepareVerification(): Promise<void> {
+    const { logStart, logEnd, replica } = this.partition;
+    if (logEnd !== this.#next) this.#lastEpoch = -1;
+    [this.#next, this.#verifiedEpoch, this.#lastBatch] = [logEnd, null, null];
+    if (logEnd <= Math.max(logStart, this.#start)) return;
+    try {
+      const run = await replica.log.read(offset(logEnd - 1), { end: logEnd, bytesMax: byteCount(1), atLeastOne: true });
+      if (run.bytes > 0) this.#lastBatch = Buffer.concat(run.buffers);
+      run.release();
+    } catch (error) {
+      if (!(error instanceof LogFailed) && this.isLeading) throw error;
+      this.retry(`the log here cannot be read: ${String(error)}`);
+    }
+  }
+
+  /** Null if the copy must wait. */
+  request(epoch: number): PartitionRequest | null {
+    if (!this.isLeading || this.#owner.clock.now() < this.#retryAt) return null;
+    const fetchOffset = this.#lastBatch === null ? this.position : this.#next - 1;
+    this.#asked = { epoch, offset: fetchOffset };
+    const partition = this.partition.id.index;
+    return {
+      partition,
+      currentLeaderEpoch: epoch,
+      fetchOffset,
+      lastFetchedEpoch: this.#lastEpoch,
+      partitionMaxBytes: FETCH_BYTES,
+    };
+  }
+
+  /** Waits, and then verifies again. */
+  retry(error: string): void {
+    this.error = error;
+    this.#retryAt = this.#owner.clock.now() + RETRY_MS;
+    [this.#verifiedEpoch, this.#asked] = [null, null];
+  }
+
+  accept(response: FetchedPartition): CopyAction {
+    const asked = this.#asked;
+    if (asked === null || !this.isLeading) return CONTINUE;
+    if (response.errorCode === errorCode('OFFSET_OUT_OF_RANGE')) return { kind: 'check-range' };
+    if (response.errorCode !== 0) {
+      this.retry(`source: ${errorName(response.errorCode)}`);
+      return { kind: 'refresh-metadata' };
+    }
+    const { endOffset } = response.divergingEpoch;
+    if (endOffset >= 0)
+      return endOffset < this.#next ? this.#diverged(`from offset ${endOffset}`) : { kind: 'check-range' };
+    const records =
+      response.records === null
+        ? NO_RECORDS
+        : Buffer.from(response.records.buffer, response.records.byteOffset, response.records.length);
+    const first = nextBatch(records, 0);
+    if (this.#lastBatch !== null) {
+      if (first.kind === 'partial') return response.highWatermark < this.#next ? { kind: 'check-range' } : CONTINUE;
+      const isComparable = first.kind === 'batch' && first.magic === BATCH_MAGIC && first.size >= BATCH_HEADER_SIZE;
+      if (isComparable && batchesDiffer(this.#lastBatch, records.subarray(0, first.size)))
+        return this.#diverged(`at offset ${asked.offset}`);
+    }
+    [this.#verifiedEpoch, this.#lastBatch, this.sourceEnd] = [asked.epoch, null, response.highWatermark];
+    return this.#import(records, response);
+  }
+
+  /** Judges the source's range of offsets after a fetch found nothing at its position. */
+  acceptRange(earliest: number, latest: number): CopyAction {
+    const { position } = this;
+    if (earliest > position)
+      return {
+        kind: 'fail',
+        reason: `the source deleted offsets ${position} to ${earliest - 1} before they were copied`,
+      };
+    if (latest < position) return this.#diverged(`by ending at offset ${latest}, before the copy's ${position}`);
+    this.#lastEpoch = -1;
+    if (earliest === position && this.#lastBatch !== null && this.#asked !== null)
+      // The source no longer has the batch to compare.
+      [this.#verifiedEpoch, this.#lastBatch] = [this.#asked.epoch, null];
+    else this.retry(`source: offset ${position} is not available`);
+    return CONTINUE;
+  }
+
+  #diverged(where: string): CopyAction {
+    return {
+      kind: 'fail',
+      reason: `the source's log differs from the copy ${where}, as after an unclean leader election`,
+    };
+  }
+
+  #import(records: Buffer, { highWatermark, logStartOffset }: FetchedPartition): CopyAction {
+    const from = this.#next;
+    const last = lastHeader(records);
+    // A log start may lie inside a batch, so the gap below it is filled only together with that batch, or if there is none.
+    const emptyUpTo = last === null && highWatermark <= this.#start ? this.#start : 0;
+    const end = Math.max(from, emptyUpTo, last === null ? 0 : last.baseOffset + last.lastOffsetDelta + 1);
+    const logStart = Math.min(Math.max(logStartOffset, this.#start), end);
+    if (end >= highWatermark) this.caughtUpAt = this.#owner.clock.now();
+    if (records.length === 0 && end === from && logStart <= this.partition.logStart) {
+      if (this.#uncommittedBytes === 0) this.error = null;
+      return CONTINUE;
+    }
+    this.#next = end;
+    if (last !== null) this.#lastEpoch = last.term;
+    this.#count(records.length);
+    const run = {
+      owner: { kind: 'mirror', name: this.#owner.mirror },
+      from,
+      records,
+      logStart,
+      ...(emptyUpTo > 0 && { end }),
+    } as const;
+    this.partition.importBatches(run, (outcome) => this.#onImported(outcome, records.length));
+    return CONTINUE;
+  }
+
+  #count(bytes: number): void {
+    this.#uncommittedBytes += bytes;
+    this.#owner.onUncommitted(bytes);
+  }
+
+  #onImported(outcome: ImportOutcome, bytes: number): void {
+    if (outcome.kind === 'imported') this.error = null;
+    else if (outcome.kind === 'import-refused') this.#owner.onRefused(this, outcome.reason);
+    else this.retry(`this cluster cannot append: ${'reason' in outcome ? outcome.reason : outcome.kind}`);
+    this.#count(-bytes);
+  }
+}
+
+/** Of the last whole batch. It stops at a damaged one or an old format, which the import then refuses. */
+function lastHeader(records: Buffer): BatchHeader | null {
+  let [lastAt, at] = [-1, 0];
+  for (let next = nextBatch(records, 0); next.kind === 'batch'; next = nextBatch(records, at)) {
+    if (next.magic !== BATCH_MAGIC || next.size < BATCH_HEADER_SIZE) break;
+    [lastAt, at] = [at, at + next.size];
+  }
+  return lastAt < 0 ? null : readBatchHeader(records, lastAt);
+}

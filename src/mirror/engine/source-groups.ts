@@ -1,0 +1,86 @@
+/** Reads the commits of the source's groups, with one request for many groups where the source allows it. */
+import { ClientError, findCoordinator, GroupAdmin, refuseUnlessOk } from '../../client/index.ts';
+import type { CommittedOffset } from '../../client/index.ts';
+import { OFFSETS_TOPIC } from '../../coordinators/groups/index.ts';
+import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
+import type { Decoded } from '../../kafka-wire/index.ts';
+import { chunks, isMetadataCurrent } from './source.ts';
+import type { Source } from './source.ts';
+
+const GROUPS_PER_REQUEST = 100;
+const BATCHED_VERSION = 8;
+const UNSTABLE = errorCode('UNSTABLE_OFFSET_COMMIT');
+
+export interface SourceGroups {
+  readonly commits: ReadonlyMap<string, readonly CommittedOffset[]>;
+  readonly shareGroups: readonly string[];
+  /** The source user may not read their commits. */
+  readonly denied: readonly string[];
+}
+
+type FetchedGroup = Pick<Decoded<typeof API_TABLE.offsetFetch.schema.response>, 'errorCode' | 'topics'>;
+
+/**
+ * Rejects with `ClientError`.
+ *
+ * @param known groups that had commits before. A listing leaves out, without an error, those whose coordinator is moving.
+ * @param isFinal also rejects while a transaction may replace a commit, or while the listing may be incomplete
+ */
+export async function readGroups(source: Source, known: Iterable<string>, isFinal: boolean): Promise<SourceGroups> {
+  const { client } = source;
+  const listed = (await new GroupAdmin(client).list()).filter(({ group }) => source.selectsGroup(group));
+  if (isFinal) await checkCoordinators(source);
+  const shareGroups = listed.filter(({ protocolType }) => protocolType === 'share').map(({ group }) => group);
+  const coordinators = new Map(listed.map(({ group, coordinator }) => [group, coordinator]));
+  for (const group of known)
+    if (!coordinators.has(group)) coordinators.set(group, await findCoordinator(client, 'group', group));
+  for (const group of shareGroups) coordinators.delete(group);
+  const commits = new Map<string, readonly CommittedOffset[]>();
+  const denied: string[] = [];
+  for (const node of new Set(coordinators.values())) {
+    const groups = [...coordinators].filter(([, coordinator]) => coordinator === node).map(([group]) => group);
+    const isBatched = ((await client.link(node)).version(API_TABLE.offsetFetch.schema) ?? 0) >= BATCHED_VERSION;
+    for (const some of chunks(groups, isBatched ? GROUPS_PER_REQUEST : 1)) {
+      const request = {
+        groupId: some[0],
+        topics: null,
+        groups: some.map((groupId) => ({ groupId, topics: null })),
+        requireStable: isFinal,
+      };
+      const response = await client.on(node, API_TABLE.offsetFetch.schema, request);
+      for (const group of some) {
+        const fetched = isBatched ? response.groups.find(({ groupId }) => groupId === group) : response;
+        if (fetched === undefined) throw new ClientError('protocol', `the OffsetFetch response omits group ${group}`);
+        if (fetched.errorCode === errorCode('GROUP_AUTHORIZATION_FAILED')) denied.push(group);
+        else if (fetched.errorCode !== errorCode('GROUP_ID_NOT_FOUND'))
+          commits.set(group, commitsOf(source, group, fetched));
+      }
+    }
+  }
+  return { commits, shareGroups, denied };
+}
+
+/** Every partition of the offsets topic must have had the same leader since the metadata was read, before the listing. */
+async function checkCoordinators(source: Source): Promise<void> {
+  const partitions = source.client.metadata.topics.get(OFFSETS_TOPIC)?.partitions ?? [];
+  if (
+    partitions.some(({ leader }) => leader === null) ||
+    !(await isMetadataCurrent(source, ({ name }) => name === OFFSETS_TOPIC))
+  )
+    throw new ClientError('unreachable', 'a group coordinator is moving or unavailable');
+}
+
+function commitsOf(
+  source: Source,
+  group: string,
+  { errorCode: code, topics }: FetchedGroup,
+): readonly CommittedOffset[] {
+  refuseUnlessOk(code, `offsets of group ${group}`);
+  return topics.flatMap(({ name: topic, partitions }) =>
+    partitions.flatMap(({ partitionIndex: partition, committedOffset: offset, metadata, errorCode: own }) => {
+      if (own !== UNSTABLE || source.selectsTopic({ name: topic, internal: false }))
+        refuseUnlessOk(own, `offset of group ${group} in ${topic}-${partition}`);
+      return own === 0 && offset >= 0 ? [{ topic, partition, offset, metadata }] : [];
+    }),
+  );
+}

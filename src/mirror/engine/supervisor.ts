@@ -1,0 +1,187 @@
+/**
+ * The part of a mirror that runs on the controller: discovery, the copying of commits, and promotion.
+ *
+ * It keeps nothing that a new controller would need. Every change carries the mirror's version, so a late one is refused.
+ */
+import { millis } from '../../../raft/index.ts';
+import { partitionName } from '../../client/index.ts';
+import type { MirrorChange } from '../../cluster/controller/index.ts';
+import { mirrorCopyOf, mirrorErrorOf } from '../../cluster/metadata/index.ts';
+import type { Mirror } from '../../cluster/metadata/index.ts';
+import type { MirrorHost } from '../service.ts';
+import type { CommitCopier } from './commit-copier.ts';
+import { discover, isMirrored } from './discovery.ts';
+import { gatherProgress, sourceEnds } from './progress.ts';
+import type { Progress } from './progress.ts';
+import { chunks, isMetadataCurrent, refreshSource, sourceError } from './source.ts';
+import type { Source } from './source.ts';
+
+const INTERVAL_MS = 1000;
+const PROMOTION_INTERVAL_MS = 200;
+/** A large source is asked less often: the pause is at least this many times as long as the last round took. */
+const PAUSE_FACTOR = 4;
+const PAUSE_MAX_MS = 30_000;
+const COMMAND_TIMEOUT = millis(5000);
+const COMMANDS_AT_ONCE = 32;
+/** How long a forced promotion tries to copy the last commits. */
+const FORCE_PATIENCE_MS = 3000;
+
+/** What the supervisors of one mirror on one controller share. */
+export interface Supervision {
+  readonly commits: CommitCopier;
+  error: string | null;
+  waitingFor: string | null;
+}
+
+export class Supervisor {
+  readonly #host: MirrorHost;
+  readonly #source: Source;
+  readonly #state: Supervision;
+  readonly #started: Mirror;
+
+  constructor(host: MirrorHost, source: Source, mirror: Mirror, state: Supervision) {
+    this.#host = host;
+    this.#source = source;
+    this.#started = mirror;
+    this.#state = state;
+  }
+
+  /** Runs until the source's client is closed, which happens when the mirror's version or the controller changes. */
+  async run(): Promise<void> {
+    const { client } = this.#source;
+    const { clock } = this.#host.options.ports;
+    const { phase } = this.#started;
+    if (phase === 'forcing') return this.#force();
+    while (!client.closed) {
+      const startedAt = clock.now();
+      const obstacle = await this.#attempt(() => this.#round());
+      if (client.closed) return;
+      this.#state.waitingFor = phase === 'running' ? null : obstacle;
+      if (phase === 'confirming') await this.#advance(obstacle === null ? 'promoted' : 'catching-up');
+      else if (phase === 'catching-up' && obstacle === null) await this.#advance('confirming');
+      const rest = this.#state.error === null ? Math.min(PAUSE_MAX_MS, PAUSE_FACTOR * (clock.now() - startedAt)) : 0;
+      await client.sleep(phase === 'running' ? Math.max(INTERVAL_MS, rest) : PROMOTION_INTERVAL_MS);
+    }
+  }
+
+  get #mirror(): Mirror {
+    const latest = this.#host.image().mirrors.get(this.#started.name);
+    return latest?.version === this.#started.version ? latest : this.#started;
+  }
+
+  async #attempt(work: () => Promise<string | null>): Promise<string | null> {
+    const state = this.#state;
+    try {
+      const obstacle = await work();
+      state.error = null;
+      return obstacle;
+    } catch (error) {
+      const message = sourceError(error);
+      if (this.#source.client.closed) return message;
+      if (state.error === null)
+        this.#host.options.ports.log.log('warn', 'mirror cannot read its source', {
+          mirror: this.#started.name,
+          error: message,
+        });
+      state.error = message;
+      return message;
+    }
+  }
+
+  /** Resolves with what a promotion has to wait for, or null. */
+  async #round(): Promise<string | null> {
+    const { phase } = this.#started;
+    const { term } = this.#host.image();
+    const topics = await this.#syncTopics();
+    const progress = await gatherProgress(this.#host, this.#mirror);
+    const records =
+      phase === 'running' ? null : (topics ?? this.#failedTopic() ?? (await this.#missingRecords(progress)));
+    const isFinal = phase !== 'running' && records === null;
+    const commits = await this.#state.commits.copy(this.#source, this.#mirror, term, progress, isFinal);
+    if (!isFinal || commits !== null) return records ?? commits;
+    const isCurrent = await isMetadataCurrent(this.#source, (topic) =>
+      isMirrored(this.#source, this.#host.image(), this.#mirror, topic),
+    );
+    return isCurrent ? null : 'the brokers of the source to agree on its topics and leaders';
+  }
+
+  async #syncTopics(): Promise<string | null> {
+    const { changes, undecided } = await discover(this.#source, this.#host.image(), this.#mirror);
+    for (const some of chunks(changes, COMMANDS_AT_ONCE)) await Promise.all(some.map((change) => this.#submit(change)));
+    const topic = changes[0]?.topic ?? undecided[0];
+    return topic === undefined ? null : (this.#failedTopic() ?? `the metadata of topic ${topic}`);
+  }
+
+  #failedTopic(): string | null {
+    for (const [topic, entry] of this.#mirror.topics)
+      if (mirrorErrorOf(entry) !== null) return `failed topic ${topic}: ${mirrorErrorOf(entry)}`;
+    return null;
+  }
+
+  /** The source is asked after the copies, so equal ends mean that there was an instant without any lag. */
+  async #missingRecords({ copies }: Progress): Promise<string | null> {
+    const mirror = this.#mirror;
+    const partitions = [...mirror.topics.keys()].flatMap((topic) =>
+      (mirrorCopyOf(this.#host.image(), mirror, topic)?.partitions ?? []).map(({ index }) => ({
+        topic,
+        partition: index,
+      })),
+    );
+    const stable = await sourceEnds(this.#source, partitions, 'committed');
+    const ends = await sourceEnds(this.#source, partitions, 'uncommitted');
+    for (const name of partitions.map(partitionName)) {
+      const [copy, end = 'the source did not answer', stableEnd = end] = [
+        copies.get(name),
+        ends.get(name),
+        stable.get(name),
+      ];
+      if (copy === undefined) return `${name}: it has no leader in this cluster`;
+      if (typeof end === 'string' || typeof stableEnd === 'string')
+        return `${name}: ${typeof end === 'string' ? end : stableEnd}`;
+      if (copy.end !== end || copy.logEnd !== end)
+        return `${name}: ${copy.error ?? `the copy ends at ${copy.end}, the source at ${end}`}`;
+      if (mirror.phase === 'catching-up' && !copy.isVerified)
+        return `${name}: ${copy.error ?? 'its comparison with the source'}`;
+      // It may already be committed in other partitions, and a promotion would abort it in this one.
+      if (stableEnd < end) return `${name}: a transaction is open at the source, from offset ${stableEnd}`;
+    }
+    return null;
+  }
+
+  async #force(): Promise<void> {
+    const { client } = this.#source;
+    let isLate = false;
+    const copyCommits = async (): Promise<string | null> => {
+      const { term } = this.#host.image();
+      await refreshSource(this.#source, null);
+      return this.#state.commits.copy(
+        this.#source,
+        this.#mirror,
+        term,
+        await gatherProgress(this.#host, this.#mirror),
+        false,
+      );
+    };
+    const keepTrying = async (): Promise<void> => {
+      while (!isLate && !client.closed && (await this.#attempt(copyCommits)) !== null)
+        await client.sleep(PROMOTION_INTERVAL_MS);
+    };
+    this.#state.waitingFor = 'the last commits';
+    await Promise.race([keepTrying(), client.sleep(FORCE_PATIENCE_MS)]);
+    isLate = true;
+    while (!client.closed) {
+      await this.#advance('promoted');
+      await client.sleep(PROMOTION_INTERVAL_MS);
+    }
+  }
+
+  #advance(phase: 'catching-up' | 'confirming' | 'promoted'): Promise<void> {
+    return this.#submit({ kind: 'advance', version: this.#started.version, phase });
+  }
+
+  /** A change that is lost or refused is found again by the next round. */
+  async #submit(change: MirrorChange): Promise<void> {
+    if (!this.#source.client.closed)
+      await this.#host.commands().submit({ kind: 'change-mirror', name: this.#started.name, change }, COMMAND_TIMEOUT);
+  }
+}

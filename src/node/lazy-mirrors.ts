@@ -1,0 +1,63 @@
+/** Loads the mirror engine with the first mirror, or the first request about one. The build gives it a bundle of its own. */
+import { millis } from '../../raft/index.ts';
+import type { MirrorEngine, MirrorHost, MirrorRequests, MirrorService } from '../mirror/index.ts';
+import type { MetricSample } from '../platform/metrics/index.ts';
+
+interface EngineModule {
+  readonly createMirrorEngine: (host: MirrorHost) => MirrorEngine;
+}
+
+// oxlint-disable-next-line flotilla/no-dynamic-import -- the simulator preloads it
+const importEngine = (): Promise<EngineModule> => import('../mirror/engine/index.ts');
+
+/** Loading fails while the process has no file handle left. */
+const RETRY = millis(1000);
+
+let preloaded: EngineModule | null = null;
+
+/** For the simulator, in which a node cannot wait for an import. */
+export async function preloadMirrors(): Promise<void> {
+  preloaded = await importEngine();
+}
+
+export class LazyMirrors implements MirrorService {
+  readonly #host: MirrorHost;
+  #engine: MirrorEngine | null = null;
+  #isClosed = false;
+
+  constructor(host: MirrorHost) {
+    this.#host = host;
+  }
+
+  async requests(): Promise<MirrorRequests> {
+    return (await this.#load()).requests;
+  }
+
+  /** Called when the metadata or the controller has changed. */
+  reconcile(): void {
+    if (this.#engine !== null) return this.#engine.reconcile();
+    if (this.#isClosed || this.#host.image().mirrors.size === 0) return;
+    const { clock, log } = this.#host.options.ports;
+    this.#load().catch((error: unknown) => {
+      log.log('error', 'cannot load the mirror engine; retrying', { error: String(error) });
+      clock.setTimer(RETRY, () => this.reconcile());
+    });
+  }
+
+  metrics(): readonly MetricSample[] {
+    return this.#engine?.metrics() ?? [];
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#engine?.close();
+  }
+
+  async #load(): Promise<MirrorEngine> {
+    const { createMirrorEngine } = await (preloaded ?? importEngine());
+    this.#engine ??= createMirrorEngine(this.#host);
+    if (this.#isClosed) this.#engine.close();
+    else this.#engine.reconcile();
+    return this.#engine;
+  }
+}
