@@ -21,7 +21,7 @@ export interface ForwardId extends ForwardSequence {
   readonly topicId: string;
   readonly partition: number;
   readonly group: string;
-  /** Source and target existed at this metadata offset. A node that has applied it and lacks one knows that it was deleted. */
+  /** Source and target existed at this `metadataClock`. A node that has reached it and lacks one knows that it was deleted. */
   readonly metadataOffset: number;
 }
 

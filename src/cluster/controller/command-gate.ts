@@ -224,6 +224,7 @@ const COMMAND = union<JsonCommand>({
       end: object({ completed: nullable(natural) }),
     }),
   }),
+  'restore-metadata': object({ records: list(text), nextProducerId: natural, validateOnly: flag }),
   'create-acls': object({ acls: list(object(acl)) }),
   'delete-acls': object({ filters: list(aclFilter) }),
   'alter-users': object({

@@ -18,6 +18,7 @@ import type { Refusal } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { FinishImport, TopicImport } from './decide-import.ts';
 import type { BackupAnswer, ChangeBackup } from './decide-backup.ts';
+import type { RestoreAnswer, RestoreMetadata } from './restore-command.ts';
 import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
 import type { ChangeMirror } from './mirror-command.ts';
 import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
@@ -259,6 +260,7 @@ export type AdminCommand =
   | ChangeAccounts
   | ChangeRouting
   | ChangeSubscription
+  | RestoreMetadata
   | ChangeMirror
   | ChangeBackup
   | ReassignPartitions
@@ -358,6 +360,7 @@ export interface Answers {
   /** The metadata shows the change once it has reached `end`. */
   readonly 'change-mirror': ItemResult<{ readonly end: number }>;
   readonly 'change-backup': BackupAnswer;
+  readonly 'restore-metadata': RestoreAnswer;
   readonly 'create-cluster': null;
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;

@@ -38,6 +38,7 @@ import { decideAlterUsers, decideCreateAcls, decideDeleteAcls } from './decide-a
 import { decideChangeAccounts } from './decide-accounts.ts';
 import { decideFinishImport } from './decide-import.ts';
 import { decideMirror } from './decide-mirror.ts';
+import { decideRestore } from './decide-restore.ts';
 import { decideRouting } from './decide-routing.ts';
 import { decideSubscription } from './decide-subscription.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
@@ -112,6 +113,8 @@ function decideAny(
       return decideChangeAccounts(image, command);
     case 'alter-quotas':
       return decideAlterQuotas(image, command);
+    case 'restore-metadata':
+      return decideRestore(image, command, context);
     case 'change-routing':
       return decideRouting(image, command, context);
     case 'change-subscription':

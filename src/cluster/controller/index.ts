@@ -44,7 +44,7 @@ export { invalidAccountChange } from './decide-accounts.ts';
 export type { ChangeSubscription } from './decide-subscription.ts';
 export type { ChangeRouting } from './routing-command.ts';
 export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknownVhost } from './routing-rules.ts';
-export { DELAY_TOPIC_PREFIX, delayTopicOf } from './decide-topic.ts';
+export { DELAY_TOPIC_PREFIX, delayTopicOf, randomId } from './decide-topic.ts';
 export { finishImportRecords, importingTopics } from './decide-import.ts';
 export type { FinishImport, TopicImport } from './decide-import.ts';
 export type { BackupChange } from './decide-backup.ts';

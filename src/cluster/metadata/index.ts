@@ -43,7 +43,7 @@ export type { ReportedVoters } from './image.ts';
 export { hasVote, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
 export { controllerTolerance, countingReplicas, partitionTolerance, whyIrreplaceable } from './redundancy.ts';
 export type { Reassignment } from './image.ts';
-export { CORDONED, isCordoned, REASSIGNMENT_RATE } from './placement-config.ts';
+export { CORDONED, isCordoned, PLACEMENT_CONFIGS, REASSIGNMENT_RATE } from './placement-config.ts';
 export {
   addingReplicas,
   countReassignments,
@@ -128,3 +128,4 @@ export type { BackupHold } from './backups.ts';
 export { mirrorCopyOf } from './mirror-copies.ts';
 export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf } from './mirrors.ts';
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
+export { metadataClock } from './metadata-clock.ts';

@@ -36,7 +36,8 @@ export function withSubscription(topic: Topic, { group, subscription }: Subscrip
   const byGroup = new Map(before.byGroup);
   if (subscription === null) byGroup.delete(group);
   else byGroup.set(group, subscription);
-  return { ...topic, subscriptions: { version: before.version + 1, byGroup } };
+  // A restored subscription keeps its generation.
+  return { ...topic, subscriptions: { version: Math.max(before.version + 1, subscription?.generation ?? 0), byGroup } };
 }
 
 type SubscriptionMessage = flotilla.metadata.Subscription.$Properties;

@@ -1,4 +1,5 @@
 /** What forwarding needs from its node, and the messages that pass between a source and a target. */
+import { metadataClock } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
@@ -42,7 +43,7 @@ export interface SourceContext extends ForwardingContext {
 
 /** An image that merely lags behind `metadataOffset` proves nothing. */
 export function wasDeleted(image: MetadataImage, topicId: string, metadataOffset: number): boolean {
-  return image.end >= metadataOffset && !image.topicsById.has(topicId);
+  return metadataClock(image) >= metadataOffset && !image.topicsById.has(topicId);
 }
 
 export function mayPark(image: MetadataImage): boolean {

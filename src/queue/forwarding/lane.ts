@@ -8,6 +8,7 @@
  * ```
  * Until the target has appended or definitely refused a batch, the lane sends nothing else.
  */
+import { metadataClock } from '../../cluster/metadata/index.ts';
 import { buildForwardedBatch } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import { messageBytes } from '../index.ts';
@@ -121,7 +122,7 @@ export class Lane {
       const intent: Intent = {
         target: this.target,
         targetTerm: this.#targetTerm,
-        metadataOffset: context.image().end,
+        metadataOffset: metadataClock(context.image()),
         term,
         sequence: context.nextSequence(),
         offsets: messages.map(({ offset }) => offset),

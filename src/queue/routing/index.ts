@@ -9,3 +9,4 @@ export { NodeRouting } from './node-routing.ts';
 export { memoryOf } from './temporary-totals.ts';
 export type { RoutingError, RoutingErrorCode, RoutingResult } from './result.ts';
 export { sortedByVhost } from './vhost-order.ts';
+export { DELAYED_TOPIC } from './names.ts';

@@ -160,8 +160,18 @@ function readBinding(message: Part<'bind'>): Binding {
 
 /** Null if routing was never used, so that such a snapshot has no new field. */
 export function writeRouting(table: RoutingTable): StateMessage | null {
-  const { version, vhosts, parameters, exchanges, queues, bindings } = table;
-  if (version === 0) return null;
+  const { version } = table;
+  return version === 0 ? null : { version, changes: routingChanges(table).map(writeRoutingChange) };
+}
+
+/** The changes that make this table from an empty one. */
+export function routingChanges({
+  vhosts,
+  parameters,
+  exchanges,
+  queues,
+  bindings,
+}: RoutingTable): readonly RoutingChange[] {
   const changes: RoutingChange[] = [];
   for (const [vhost, policies] of vhosts) {
     changes.push({ kind: 'create-vhost', vhost });
@@ -173,7 +183,7 @@ export function writeRouting(table: RoutingTable): StateMessage | null {
   for (const exchange of exchanges.values()) changes.push({ kind: 'declare-exchange', exchange });
   for (const queue of queues.values()) changes.push({ kind: 'declare-queue', queue });
   for (const binding of bindings.values()) changes.push({ kind: 'bind', binding });
-  return { version, changes: changes.map(writeRoutingChange) };
+  return changes;
 }
 
 export function readRouting(message: StateMessage | null | undefined): RoutingTable {

@@ -1,4 +1,5 @@
 /** Public API of the routing table: its entries, what their arguments and policies mean, and which changes are valid. */
+export { routingChanges } from './codec.ts';
 export { hashedHeaders, invalidWeight, isHashType, routingTypeOf } from './hash-exchanges.ts';
 export * from './ignored.ts';
 export * from './parameters.ts';

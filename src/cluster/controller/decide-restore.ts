@@ -1,0 +1,227 @@
+/**
+ * Adds the metadata of a backup: configs, subscriptions, routing, users, ACLs and quotas.
+ *
+ * The command carries the records that would rebuild it. Each passes the checks of the command that usually writes it, and an entry
+ * that exists is never changed, so the command can be repeated.
+ */
+import { Buffer } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
+import { present } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import {
+  applyRecords,
+  decodeRecord,
+  describeAcl,
+  hasUser,
+  permissionKey,
+  quotaKey,
+  subscriptionsOf,
+} from '../metadata/index.ts';
+import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
+import { findParameter, policiesIn } from '../metadata/routing/index.ts';
+import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
+import { done } from './command.ts';
+import type { ConfigResource, ItemResult } from './command.ts';
+import { decideAlterUsers, decideCreateAcls } from './decide-access.ts';
+import { decideAlterConfigs } from './decide-config.ts';
+import { refused, SECURITY_ENTRIES_MAX } from './decide-items.ts';
+import { decideAlterQuotas } from './decide-quota.ts';
+import { decideRouting } from './decide-routing.ts';
+import { decideSubscription } from './decide-subscription.ts';
+import type { Decision, DecisionContext } from './decision.ts';
+import type { RestoreAnswer, RestoreMetadata } from './restore-command.ts';
+import { judgeRouting } from './routing-rules.ts';
+
+/** Leaves the allocator room below the ids of imported batches. */
+const PRODUCER_ID_MAX = 2 ** 51;
+const EXISTS = 'it exists with another value';
+
+type RecordOf<Kind extends MetadataRecord['kind']> = Extract<MetadataRecord, { readonly kind: Kind }>;
+/** The records to append, or the sentence that says what is skipped and why. */
+type Verdict = readonly MetadataRecord[] | string;
+
+export function decideRestore(
+  image: MetadataImage,
+  command: RestoreMetadata,
+  context: DecisionContext,
+): Decision<RestoreAnswer> {
+  const refuse = (answer: RestoreAnswer): Decision<RestoreAnswer> => ({ records: [], answer });
+  if (image.featureLevel < FeatureLevel.V3)
+    return refuse(
+      refused('unsupported-feature-level', 'a restore needs feature level 3: run `flotilla cluster upgrade`'),
+    );
+  if (command.nextProducerId > PRODUCER_ID_MAX)
+    return refuse(refused('invalid-request', `the producer id counter cannot exceed ${PRODUCER_ID_MAX}`));
+  const records = [...producerIdRecords(image, command.nextProducerId)];
+  const skipped: string[] = [];
+  let current = image;
+  for (const text of command.records) {
+    const decoded = decodeRecord(Buffer.from(text, 'base64'));
+    if (decoded.kind === 'invalid') return refuse(refused('invalid-request', decoded.reason));
+    const { record } = decoded;
+    const verdict = judge(current, record, context);
+    if (verdict === null)
+      return refuse(refused('invalid-request', `a restore cannot write this ${record.kind} record`));
+    if (typeof verdict === 'string') skipped.push(verdict);
+    else {
+      records.push(...verdict);
+      // Only these depend on their predecessors. Applying the others one by one would copy their whole map each time.
+      if (record.kind === 'routing-changed' || record.kind === 'subscription-set' || verdict.length > 1)
+        current = applyRecords(current, verdict, current.end, current.term);
+    }
+  }
+  return { records: command.validateOnly ? [] : records, answer: done({ skipped, metadataEnd: image.end }) };
+}
+
+function producerIdRecords(image: MetadataImage, next: number): readonly MetadataRecord[] {
+  if (next <= image.nextProducerId) return [];
+  const { node, incarnation } = present([...image.brokers.values()][0], 'a registered broker');
+  return [{ kind: 'producer-ids-allocated', node, incarnation, next }];
+}
+
+/** Null: no backup holds such a record. */
+function judge(image: MetadataImage, record: MetadataRecord, context: DecisionContext): Verdict | null {
+  switch (record.kind) {
+    case 'config-set':
+      return judgeConfig(image, record, context);
+    case 'subscription-set':
+      return judgeSubscription(image, record);
+    case 'routing-changed':
+      return judgeRoutingChange(image, record.change, context);
+    case 'user-set':
+    case 'account-set':
+      return judgeUser(image, record);
+    case 'user-bootstrapped':
+      return image.security.bootstrapped.includes(record.name) ? [] : [record];
+    case 'permission-set':
+      return judgePermission(image, record);
+    case 'acl-added':
+      return verdictOf(
+        `ACL ${describeAcl(record.acl)}`,
+        decideCreateAcls(image, { kind: 'create-acls', acls: [record.acl] }),
+      );
+    case 'quota-set':
+      return judgeQuota(image, record);
+    default:
+      return null;
+  }
+}
+
+function verdictOf(subject: string, { records, answer: [result] }: Decision<readonly ItemResult[]>): Verdict {
+  return result?.kind === 'refused' ? `${subject}: ${result.refusal.message}` : records;
+}
+
+function keep(subject: string, existing: unknown, wanted: unknown): Verdict {
+  return isDeepStrictEqual(existing, wanted) ? [] : `${subject}: ${EXISTS}`;
+}
+
+function judgeConfig(image: MetadataImage, record: RecordOf<'config-set'>, context: DecisionContext): Verdict | null {
+  const { scope, key, value } = record;
+  if (scope.kind !== 'cluster' && scope.kind !== 'group') return null;
+  const isGroup = scope.kind === 'group';
+  const subject = `config ${key} of ${isGroup ? `group ${scope.groupId}` : 'the cluster'}`;
+  const existing = (isGroup ? image.groupConfigs.get(scope.groupId) : image.clusterConfigs)?.get(key);
+  if (existing !== undefined) return keep(subject, existing, value);
+  const resource: ConfigResource = isGroup ? scope : { kind: 'broker', node: null };
+  const resources = [{ resource, replaceAll: false, changes: [{ key, operation: 'set', value } as const] }];
+  return verdictOf(
+    subject,
+    decideAlterConfigs(image, { kind: 'alter-configs', resources, validateOnly: false }, context),
+  );
+}
+
+/** The generation must stay, because the topic's log names it. The empty group only raises the version of the topic's list. */
+function judgeSubscription(image: MetadataImage, record: RecordOf<'subscription-set'>): Verdict | null {
+  const { topicId, group, subscription } = record;
+  const topic = image.topicsById.get(topicId);
+  if (subscription === null || topic?.importing?.kind !== 'restore') return null;
+  const { version, byGroup } = subscriptionsOf(topic);
+  if (group === '') return version >= subscription.generation ? [] : [record, { ...record, subscription: null }];
+  const subject = `subscription ${group} of topic ${topic.name}`;
+  if (byGroup.has(group)) return keep(subject, byGroup.get(group), subscription);
+  const change = {
+    start: subscription.start,
+    configs: [...subscription.configs].map(([key, value]) => ({ key, value })),
+  };
+  const { answer } = decideSubscription(image, { kind: 'change-subscription', topicId, group, change });
+  return answer.kind === 'error' ? `${subject}: ${answer.message}` : [record];
+}
+
+function judgeRoutingChange(image: MetadataImage, change: RoutingChange, context: DecisionContext): Verdict | null {
+  const add = (subject: string, existing?: unknown, wanted?: unknown): Verdict => {
+    if (existing !== undefined) return keep(subject, existing, wanted);
+    const { records, answer } = decideRouting(image, { kind: 'change-routing', change }, context);
+    return answer.kind === 'error' ? `${subject}: ${answer.message}` : records;
+  };
+  switch (change.kind) {
+    case 'create-vhost':
+      return add(`vhost ${change.vhost}`);
+    case 'set-policy': {
+      const { policy, vhost } = change;
+      return add(
+        `policy ${policy.name} in vhost ${vhost}`,
+        policiesIn(image.routing, change)?.byName.get(policy.name),
+        policy,
+      );
+    }
+    case 'set-parameter': {
+      const { component, owner, name } = change.parameter;
+      return add(
+        `${component} ${owner} ${name}`.trimEnd(),
+        findParameter(image.routing, change.parameter),
+        change.parameter,
+      );
+    }
+    case 'declare-exchange':
+      return add(`exchange ${change.exchange.name}`);
+    case 'bind':
+      return add(`binding from ${change.binding.source} to ${change.binding.destination}`);
+    case 'declare-queue':
+      return judgeQueue(image, change.queue);
+    default:
+      return null;
+  }
+}
+
+/** A declaration usually creates its topic. Here the topic comes first. */
+function judgeQueue(image: MetadataImage, queue: DeclaredQueue): Verdict | null {
+  if (queue.home !== null || image.topicsByName.get(queue.topic)?.importing?.kind !== 'restore') return null;
+  const subject = `declaration of queue ${queue.name} in vhost ${queue.vhost}`;
+  const existing = image.routing.queues.get(queue.topic);
+  if (existing !== undefined) return keep(subject, existing, queue);
+  const change = { kind: 'declare-queue', queue } as const;
+  const verdict = judgeRouting({ ...image, topicsByName: new Map() }, { kind: 'change-routing', change });
+  return typeof verdict === 'string' ? [{ kind: 'routing-changed', change }] : `${subject}: ${verdict.message}`;
+}
+
+/** An existing user gets neither part: the backup's would be a second password. */
+function judgeUser(image: MetadataImage, record: RecordOf<'user-set' | 'account-set'>): Verdict {
+  const { security } = image;
+  const { name } = record;
+  const subject = `user ${name}`;
+  if (record.kind === 'account-set') {
+    if (hasUser(security, name)) return keep(subject, security.accounts.get(name), record.account);
+    return security.accounts.size < SECURITY_ENTRIES_MAX
+      ? [record]
+      : `${subject}: the cluster has reached its limit of users`;
+  }
+  if (hasUser(security, name)) return keep(subject, security.users.get(name), record.credentials);
+  const users = [{ name, set: record.credentials, remove: [] }];
+  return verdictOf(subject, decideAlterUsers(image, { kind: 'alter-users', users, bootstrap: false }));
+}
+
+function judgePermission({ security }: MetadataImage, record: RecordOf<'permission-set'>): Verdict {
+  const { user, vhost, patterns } = record;
+  const subject = `permissions of user ${user} in vhost ${vhost}`;
+  const existing = security.permissions.get(permissionKey(record));
+  if (existing !== undefined) return keep(subject, existing, { user, vhost, ...patterns });
+  return security.permissions.size < SECURITY_ENTRIES_MAX ? [record] : `${subject}: the cluster has reached its limit`;
+}
+
+function judgeQuota(image: MetadataImage, { entity, values }: RecordOf<'quota-set'>): Verdict {
+  const subject = `quota of ${quotaKey(entity)}`;
+  const existing = image.security.quotas.get(quotaKey(entity));
+  if (existing !== undefined) return keep(subject, existing.values, values);
+  const entries = [{ entity, changes: Object.entries(values).map(([key, value]) => ({ key, value })) }];
+  return verdictOf(subject, decideAlterQuotas(image, { kind: 'alter-quotas', entries, validateOnly: false }));
+}
