@@ -95,3 +95,5 @@ export type {
   NewMirror,
 } from './mirror-admin.ts';
 export type { MirrorTopicStatus } from './mirror-admin.ts';
+export { ImportAdmin, importingTopics } from './import-admin.ts';
+export type { ImportedPartition, ImportedRun, ImportingTopic, NewImportedTopic } from './import-admin.ts';

@@ -8,6 +8,7 @@
  * A server shows and accepts those APIs of the table for which it has a handler.
  */
 import type { ApiSchema } from './schema/field.ts';
+import { importAppend, importCreate, importFinish, importList } from './schema/import-requests.ts';
 import { queueEraseHistory, queueHistory, queueReplay } from './schema/history-requests.ts';
 import {
   halfCheckBacks,
@@ -187,6 +188,10 @@ export const API_TABLE = {
   queueReplay: whole(queueReplay),
   queueEraseHistory: whole(queueEraseHistory),
   queueDuplicates: whole(queueDuplicates),
+  importCreate: whole(importCreate),
+  importAppend: whole(importAppend),
+  importFinish: whole(importFinish),
+  importList: whole(importList),
   mirrorSet: whole(mirrorSet),
   mirrorControl: whole(mirrorControl),
   mirrorDescribe: whole(mirrorDescribe),

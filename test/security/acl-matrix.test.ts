@@ -13,7 +13,7 @@ const SHARE_FETCH = { groupId: 'g', acknowledgementBatches: [], forgottenTopicsD
 
 /** APIs, what they need, and request fields. The first unmet need gives the error, by the type of its last alternative. */
 const CASES = [
-  ['apiVersions describeCluster listGroups listTransactions', ''],
+  ['apiVersions describeCluster listGroups listTransactions importList', ''],
   ['produce', 'write topic'],
   ['produce addPartitionsToTxn', 'write transactional-id, write topic', { transactionalId: 'x' }],
   ['fetch describeProducers', 'read topic'],
@@ -84,6 +84,9 @@ const CASES = [
     'electLeaders alterPartitionReassignments alterReplicaLogDirs updateFeatures unregisterBroker addRaftVoter removeRaftVoter',
     'alter cluster',
   ],
+  ['importCreate importAppend importFinish', 'alter cluster'],
+  ['backupBegin backupRead backupRenew backupEnd mirrorSet mirrorControl', 'alter cluster'],
+  ['mirrorDescribe', 'describe cluster'],
   ['createAcls deleteAcls alterUserScramCredentials', 'alter cluster'],
 ].flatMap(([apis, needs, fields = {}]) => apis.split(' ').map((api) => ({ api, needs, fields })));
 

@@ -89,6 +89,14 @@ function createTopic(
   context: DecisionContext,
 ): CreatedTopic | Refusal {
   const configs = topic.configs.map(tidied);
+  const existing = image.topicsByName.get(topic.name);
+  if (existing !== undefined && isRepeatedImport(existing, topic))
+    return {
+      topicId: existing.id,
+      partitions: existing.partitions.length,
+      replicationFactor: topicReplicationFactor(existing),
+      configs,
+    };
   const isQueue = configs.some(({ key, value }) => key === QUEUE_MODE && value === 'queue');
   // Other brokers allow queues whose names differ only in '.' and '_'.
   const similar = isQueue ? undefined : progress.totals.names.get(collisionKey(topic.name));
@@ -97,7 +105,7 @@ function createTopic(
     : 'isr';
   const { importing } = topic;
   const refused =
-    refuseName(topic.name, image.topicsByName.get(topic.name)?.name ?? similar) ??
+    refuseName(topic.name, existing?.name ?? similar) ??
     refuseConfigs(configs) ??
     refuseQueue(image, configs) ??
     (importing === undefined ? null : refuseImport(image, importing, replication, progress.topicIds));
@@ -121,6 +129,12 @@ function createTopic(
   for (const [index, replicas] of assignments.entries())
     progress.records.push(partitionCreated(image, topicId, index, replicas, replication, importing?.termAbove));
   return { topicId, partitions: assignments.length, replicationFactor: assignments[0]?.length ?? 0, configs };
+}
+
+/** An importer that got no answer asks again. */
+function isRepeatedImport(existing: Topic, { importing, partitions }: NewTopic): boolean {
+  if (importing === undefined || !isSameOwner(existing.importing, importing.owner)) return false;
+  return existing.partitions.length === partitions && existing.id === (importing.topicId ?? existing.id);
 }
 
 /** An id whose queue number is unused, unless nearly all numbers are taken. */

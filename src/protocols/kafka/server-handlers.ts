@@ -61,6 +61,7 @@ import {
 import type { BrokerView, FetchSessions, LogDirectory, ProducerIds, QuorumSource } from './handlers/index.ts';
 import { backupHandlers } from './handlers/backups.ts';
 import { mirrorHandlers } from './handlers/mirrors.ts';
+import { importHandlers } from './handlers/import.ts';
 import { queueHandlers } from './handlers/queues/index.ts';
 import { servePeers } from './peer-handlers.ts';
 import type { ApiHandler } from './server/index.ts';
@@ -169,6 +170,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     describeQuorumHandler(by.quorum),
     markers,
     ...reassignmentHandlers(admin),
+    ...importHandlers(broker, admin),
     ...saslHandlers(),
     ...aclHandlers(admin, by.security.authorizer.enabled),
     ...scramCredentialHandlers(admin, by.security.crypto),

@@ -38,6 +38,9 @@ export const AUDITED_CHANGES: {
     /^(unsubscribe|kick-\w{1,7})$/.test(action) ? [[`${action} ${topic} ${group}`.trimEnd(), errorCode]] : [],
   backupBegin: ({ backupId }, { errorCode }) => [[`backup ${backupId.slice(0, 64)}`, errorCode]],
   backupEnd: ({ backupId }, { errorCode }) => [[`backup ${backupId.slice(0, 64)}`, errorCode]],
+  importCreate: ({ restoreId }, { errorCode, topics }) =>
+    errorCode === 0 ? topics.map((topic) => [topic.name, topic.errorCode]) : [[`restore ${restoreId}`, errorCode]],
+  importFinish: ({ restoreId }, { errorCode }) => [[`restore ${restoreId}`, errorCode]],
   alterConfigs: configChanges,
   incrementalAlterConfigs: configChanges,
   alterPartitionReassignments: (_request, { responses, errorCode }) =>

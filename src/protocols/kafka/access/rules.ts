@@ -86,6 +86,14 @@ export const RULES: Rules = {
   backupRenew: onCluster('alter', (denial) => denial),
   backupEnd: onCluster('alter', (denial) => denial),
 
+  importCreate: onCluster('alter', (denial) => ({ ...denial, topics: [] })),
+  importAppend: onCluster('alter', (denial) => denial),
+  importFinish: onCluster('alter', (denial) => ({ ...denial, topics: [] })),
+  importList: async (_request, { access, next }) => {
+    const response = await next();
+    return { ...response, topics: response.topics.filter(({ name }) => access.allows('describe', 'topic', name)) };
+  },
+
   describeAcls: onCluster('describe', (denial) => ({ ...denial, resources: [] })),
   createAcls: onCluster('alter', (denial, { creations }) => ({ results: creations.map(() => denial) })),
   deleteAcls: onCluster('alter', (denial, { filters }) => ({

@@ -31,8 +31,9 @@ export function refusalCode(refusal: PartitionRefusal): number {
       return errorCode('MESSAGE_TOO_LARGE');
     case 'larger-than-segment':
       return errorCode('RECORD_LIST_TOO_LARGE');
-    case 'queue-full':
     case 'read-only':
+      return errorCode('INVALID_REQUEST');
+    case 'queue-full':
       return errorCode('POLICY_VIOLATION');
     case 'out-of-order-sequence':
       return errorCode('OUT_OF_ORDER_SEQUENCE_NUMBER');

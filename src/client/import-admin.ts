@@ -1,0 +1,194 @@
+/** Writes topics batch by batch at given offsets, for a restore (docs/internals/import.md). Every call retries, and may be repeated. */
+import { API_TABLE, errorCode, ZERO_UUID } from '../kafka-wire/index.ts';
+import type { Encodable } from '../kafka-wire/index.ts';
+import { ClientError, refusal, refuseUnlessOk } from './client-error.ts';
+import type { KafkaClient } from './kafka-client.ts';
+
+export interface NewImportedTopic {
+  readonly name: string;
+  readonly partitions: number;
+  /** Default: the cluster's. */
+  readonly replicationFactor?: number | undefined;
+  readonly configs?: Readonly<Record<string, string>> | undefined;
+  readonly internal?: boolean | undefined;
+  /** Default: a new id. */
+  readonly topicId?: string | undefined;
+  /** The first term of every partition is above this one. */
+  readonly termAbove?: number | undefined;
+}
+
+export interface ImportedPartition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+export interface ImportedRun extends ImportedPartition {
+  /** The source has nothing between this offset and the first batch. */
+  readonly from: number;
+  /** Whole batches in offset order. */
+  readonly records?: Uint8Array | readonly Uint8Array[] | undefined;
+  /** The source has nothing between the last batch and this offset. */
+  readonly end?: number | undefined;
+  readonly logStart?: number | undefined;
+}
+
+export interface ImportingTopic {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partitions: number;
+  readonly owner: { readonly kind: 'mirror' | 'restore'; readonly name: string };
+}
+
+type AppendRequest = Encodable<typeof API_TABLE.importAppend.schema.request>;
+
+/** Longer than the node waits for the controller or for a commit. */
+const TIMEOUT_MS = 35_000;
+/** One CreateTopics command is one batch of the metadata log. */
+const PARTITIONS_PER_REQUEST = 1000;
+
+/** The read-only topics that the user may describe. Empty if the broker knows no imports. */
+export async function importingTopics(client: KafkaClient): Promise<readonly ImportingTopic[]> {
+  const api = API_TABLE.importList.schema;
+  const response = await client.retry(async () => {
+    const nodes = [...(await client.refresh([])).brokers.keys()];
+    return client.firstOf(nodes, async (node) => {
+      const link = await client.link(node);
+      return link.version(api) === null ? null : link.request(api, {}, client.requestTimeoutMs);
+    });
+  });
+  if (response === null) return [];
+  refuseUnlessOk(response.errorCode, 'list read-only topics', response.errorMessage);
+  return response.topics.map(({ name, topicId, partitions, ownerKind, ownerName }) => ({
+    topic: name,
+    topicId,
+    partitions,
+    owner: { kind: ownerKind === 'mirror' ? 'mirror' : 'restore', name: ownerName },
+  }));
+}
+
+export class ImportAdmin {
+  readonly #client: KafkaClient;
+  readonly #restoreId: string;
+  /** The newest unanswered request of each partition. */
+  readonly #newest = new Map<string, Promise<number>>();
+
+  constructor(client: KafkaClient, restoreId: string) {
+    this.#client = client;
+    this.#restoreId = restoreId;
+  }
+
+  /** Resolves to the topics' ids, also of those that this restore has created before. */
+  async create(topics: readonly NewImportedTopic[]): Promise<readonly string[]> {
+    const ids: string[] = [];
+    while (ids.length < topics.length) {
+      let end = ids.length + 1;
+      let room = PARTITIONS_PER_REQUEST - (topics[ids.length]?.partitions ?? 0);
+      for (; (room -= topics[end]?.partitions ?? Infinity) >= 0;) end += 1;
+      ids.push(...(await this.#client.retry(() => this.#create(topics.slice(ids.length, end)))));
+    }
+    return ids;
+  }
+
+  /**
+   * Resolves to the log end once the run is committed; a run without records only asks for it. Runs of one partition may overlap in
+   * time if they are started in offset order. When one fails, so do those behind it.
+   */
+  append({ topic, topicId, partition, from, records, end = 0, logStart = 0 }: ImportedRun): Promise<number> {
+    return this.#send(topic, {
+      restoreId: this.#restoreId,
+      topicId,
+      partition,
+      from,
+      end,
+      logStart,
+      records: records ?? null,
+    });
+  }
+
+  /** After the last run is committed: commits the open transactions of these producers of the source, and aborts the others. */
+  endPartition(
+    end: ImportedPartition & { readonly commit: readonly number[]; readonly logStart: number },
+  ): Promise<number> {
+    const { topic, ...fields } = end;
+    return this.#send(topic, { ...fields, restoreId: this.#restoreId, records: null });
+  }
+
+  /** Makes all topics of the restore writable at once. Resolves to their names, unless an earlier attempt had succeeded. */
+  finish(): Promise<readonly string[]> {
+    return this.#client.retry(async () => {
+      const response = await this.#client.any(
+        API_TABLE.importFinish.schema,
+        { restoreId: this.#restoreId },
+        TIMEOUT_MS,
+      );
+      this.#check(response, `finish restore ${this.#restoreId}`);
+      return response.topics;
+    });
+  }
+
+  async #create(wanted: readonly NewImportedTopic[]): Promise<readonly string[]> {
+    const topics = wanted.map((topic) => ({
+      name: topic.name,
+      topicId: topic.topicId ?? ZERO_UUID,
+      partitions: topic.partitions,
+      replicationFactor: topic.replicationFactor ?? -1,
+      configs: Object.entries(topic.configs ?? {}).map(([key, value]) => ({ key, value })),
+      internal: topic.internal ?? false,
+      termAbove: topic.termAbove ?? 0,
+    }));
+    const response = await this.#client.any(
+      API_TABLE.importCreate.schema,
+      { restoreId: this.#restoreId, topics },
+      TIMEOUT_MS,
+    );
+    this.#check(response, 'create topics');
+    if (response.topics.length !== topics.length)
+      throw new ClientError('protocol', 'the ImportCreate response omits topics');
+    for (const topic of response.topics) this.#check(topic, `create topic ${topic.name}`);
+    return response.topics.map(({ topicId }) => topicId);
+  }
+
+  #check(status: { readonly errorCode: number; readonly errorMessage: string | null }, what: string): void {
+    if (status.errorCode === errorCode('NOT_CONTROLLER')) this.#client.askOthers();
+    refuseUnlessOk(status.errorCode, what, status.errorMessage);
+  }
+
+  #send(topic: string, request: AppendRequest): Promise<number> {
+    const key = `${request.topicId}:${request.partition}`;
+    const sent = this.#sendAfter(this.#newest.get(key), topic, request);
+    const forget = (): void => {
+      if (this.#newest.get(key) === sent) this.#newest.delete(key);
+    };
+    this.#newest.set(key, sent);
+    sent.then(forget, forget);
+    return sent;
+  }
+
+  /** The first attempt does not wait for `previous`. A retry does, because the leader refuses a run that would leave a hole. */
+  async #sendAfter(previous: Promise<number> | undefined, topic: string, request: AppendRequest): Promise<number> {
+    const client = this.#client;
+    if (client.leaderOf(topic, request.partition) !== null) {
+      try {
+        return await this.#attempt(topic, request);
+      } catch (error) {
+        if (!(error instanceof ClientError) || !(error.retriable || error.code === 'OUT_OF_ORDER_SEQUENCE_NUMBER'))
+          throw error;
+      }
+    }
+    await previous;
+    return client.retry(async () => {
+      await client.refresh([topic]);
+      return this.#attempt(topic, request);
+    });
+  }
+
+  async #attempt(topic: string, request: AppendRequest): Promise<number> {
+    const what = `import into ${topic}-${request.partition}`;
+    const known = this.#client.leaderOf(topic, request.partition);
+    if (known === null) throw refusal(errorCode('LEADER_NOT_AVAILABLE'), what);
+    const response = await this.#client.on(known.leader, API_TABLE.importAppend.schema, request, TIMEOUT_MS);
+    refuseUnlessOk(response.errorCode, what, response.errorMessage);
+    return response.logEnd;
+  }
+}

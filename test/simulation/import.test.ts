@@ -1,0 +1,121 @@
+/** Importing topics in a cluster, through the requests of a restore. */
+import { expect, it } from 'vitest';
+import { readLoggedRecords } from '../../chaos/checkers/replica-log.ts';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import { byteCount } from '../../raft/index.ts';
+import { AdminClient, ImportAdmin, importingTopics, Producer } from '../../src/client/index.ts';
+import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
+import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
+import { buildBatch } from '../../storage/batch/index.ts';
+import { QueueRig, texts } from './queue-rig.ts';
+import { tell } from './story.ts';
+
+const TOPIC_ID = Buffer.alloc(16, 7).toString('base64url');
+const START = 2 ** 33;
+
+async function start(nodes: number, settings: readonly string[] = []): Promise<SimCluster> {
+  const cluster = new SimCluster({ seed: 1, nodes, settings });
+  await cluster.startAll();
+  await cluster.untilReady();
+  return cluster;
+}
+
+const batchAt = (baseOffset: number): Uint8Array =>
+  buildBatch({ baseOffset, records: [{ key: null, value: Buffer.from(String(baseOffset)), timestamp: 1 }] });
+
+it('keeps pipelined runs with gaps through a failover and a restart of all nodes', async () => {
+  const cluster = await start(3);
+  const admin = new ImportAdmin(cluster.client('restore'), 'r');
+  await cluster.wait(
+    admin.create([{ name: 't', partitions: 1, topicId: TOPIC_ID, termAbove: 40, configs: { 'retention.ms': '1' } }]),
+  );
+  expect(cluster.record('t', 0)).toMatchObject({ topicId: TOPIC_ID, leaderTerm: 41 });
+  const partition = { topic: 't', topicId: TOPIC_ID, partition: 0 };
+  const offsets = Array.from({ length: 20 }, (_, at) => START + at * 10);
+  await cluster.wait(admin.append({ ...partition, from: 0, end: START, logStart: START }));
+  const runs = offsets.map((from) => admin.append({ ...partition, from, records: batchAt(from + 3), end: from + 10 }));
+  await cluster.run(1);
+  cluster.kill(cluster.leader('t', 0) ?? 0);
+  expect((await cluster.wait(Promise.all(runs))).at(-1)).toBe(START + 200);
+  await cluster.wait(admin.endPartition({ ...partition, commit: [], logStart: START }));
+  for (const node of cluster.numbers().filter((each) => !cluster.dead().includes(each))) cluster.kill(node);
+  cluster.startDead();
+  await cluster.until(
+    () => cluster.numbers().every((node) => cluster.replica(node, 't', 0)?.highWatermark === START + 200),
+    30_000,
+    'replicated',
+  );
+  for (const node of cluster.numbers()) {
+    const { replica, logStart } = cluster.replica(node, 't', 0)!;
+    const { records } = await cluster.wait(readLoggedRecords(replica));
+    expect([logStart, [...records.keys()]]).toEqual([START, offsets.map((from) => from + 3)]);
+  }
+});
+
+it('is read-only until it is finished, and refuses what cannot be imported', async () => {
+  const cluster = await start(1);
+  const client = cluster.client('restore');
+  const admin = new ImportAdmin(client, 'r');
+  const create = (topic: object, by = admin) => cluster.wait(by.create([{ name: 't', partitions: 1, ...topic }]));
+  const [topicId] = await create({});
+  expect(await create({})).toEqual([topicId]);
+  const owner = { kind: 'restore', name: 'r' };
+  expect(await cluster.wait(importingTopics(client))).toEqual([{ topic: 't', topicId, partitions: 1, owner }]);
+  expect(decodeImage(encodeImage(cluster.image()!)).image.topicsById.get(topicId).importing).toEqual(owner);
+  await expect(create({}, new ImportAdmin(client, 'other'))).rejects.toThrow('already exists');
+  await expect(create({ name: 'u', topicId })).rejects.toThrow('already exists');
+  await expect(create({ name: 'u', configs: { replication: 'quorum' } })).rejects.toThrow('replication=quorum');
+  await expect(create({ name: 'u', termAbove: 2 ** 30 })).rejects.toThrow('first term');
+  await expect(create({ name: '__consumer_offsets' })).rejects.toThrow('internal topic');
+  await expect(create({ name: 'u' }, new ImportAdmin(client, 'a\nb'))).rejects.toThrow('name of a restore');
+
+  const partition = { topic: 't', topicId, partition: 0 };
+  await expect(cluster.wait(admin.append({ ...partition, from: 1 }))).rejects.toThrow('the log ends at offset 0');
+  await cluster.wait(admin.append({ ...partition, from: 0, records: batchAt(5) }));
+  const send = () =>
+    cluster.wait(new Producer(client, { acks: 'all' }).send({ topic: 't', partition: 0, key: null, value: null }));
+  await expect(send()).rejects.toThrow('topic t is read-only until restore r has finished');
+  await expect(cluster.wait(new AdminClient(client).createPartitions('t', 2))).rejects.toThrow('read-only');
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 1 }] }];
+  const deleted = await cluster.wait(client.on(1, API_TABLE.deleteRecords.schema, { topics, timeoutMs: 1000 }));
+  expect(deleted.topics[0].partitions[0].errorCode).toBe(errorCode('OFFSET_NOT_AVAILABLE'));
+
+  expect([await cluster.wait(admin.finish()), await cluster.wait(admin.finish())]).toEqual([['t'], []]);
+  expect(await send()).toMatchObject({ offset: 6 });
+  await expect(cluster.wait(admin.append({ ...partition, from: 7, records: batchAt(7) }))).rejects.toThrow(
+    'not being imported',
+  );
+});
+
+it.each(['isr', 'quorum'])(
+  'starts the queue engine on the copy of a queue with replication=%s',
+  async (replication) => {
+    await tell({}, async (stage) => {
+      const { cluster } = stage;
+      const source = await QueueRig.create(stage, { replication });
+      await source.publish(['acked', 'ready']);
+      await source.settle(await source.take(1), 'ack');
+      await source.publish(['committed'], { producer: { id: 7, epoch: 0, baseSequence: 0 }, transactional: true });
+      await source.publish(['aborted'], { producer: { id: 8, epoch: 0, baseSequence: 0 }, transactional: true });
+      const { run } = await cluster.wait(
+        Promise.resolve(
+          source.leader.partition.read(0, byteCount(1 << 20), true, { term: null, lastFetchedTerm: null }),
+        ),
+      );
+      const admin = new ImportAdmin(cluster.client('restore'), 'r');
+      const [topicId] = await cluster.wait(
+        admin.create([{ name: 'copy', partitions: 1, configs: { 'queue.mode': 'queue' } }]),
+      );
+      const partition = { topic: 'copy', topicId, partition: 0 };
+      const end = await cluster.wait(admin.append({ ...partition, from: 0, records: run.buffers }));
+      const copy = new QueueRig(stage, 'copy');
+      await cluster.run(1000);
+      expect([copy.leader, cluster.replica(copy.leaderNode, 'copy', 0).logEnd]).toEqual([null, end]);
+      await cluster.wait(admin.endPartition({ ...partition, commit: [7], logStart: 0 }));
+      await cluster.wait(admin.finish());
+      await copy.untilLeader();
+      await copy.publish(['new']);
+      expect(texts(await copy.take(10))).toEqual(['ready', 'committed', 'new']);
+    });
+  },
+);
