@@ -4382,6 +4382,608 @@ export namespace flotilla {
         }
 
         /**
+         * Properties of a SchemaReference.
+         * @deprecated Use flotilla.metadata.SchemaReference.$Properties instead.
+         */
+        interface ISchemaReference extends flotilla.metadata.SchemaReference.$Properties {
+        }
+
+        /** Represents a SchemaReference. */
+        class SchemaReference {
+
+            /**
+             * Constructs a new SchemaReference.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SchemaReference.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SchemaReference name. */
+            name: string;
+
+            /** SchemaReference subject. */
+            subject: string;
+
+            /** SchemaReference version. */
+            version: number;
+
+            /**
+             * Encodes the specified SchemaReference message. Does not implicitly {@link flotilla.metadata.SchemaReference.verify|verify} messages.
+             * @param message SchemaReference message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SchemaReference.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SchemaReference message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SchemaReference & flotilla.metadata.SchemaReference.$Shape} SchemaReference
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SchemaReference & flotilla.metadata.SchemaReference.$Shape;
+        }
+
+        namespace SchemaReference {
+
+            /** Properties of a SchemaReference. */
+            interface $Properties {
+
+                /** SchemaReference name */
+                name?: (string|null);
+
+                /** SchemaReference subject */
+                subject?: (string|null);
+
+                /** SchemaReference version */
+                version?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SchemaReference. */
+            type $Shape = flotilla.metadata.SchemaReference.$Properties;
+        }
+
+        /**
+         * Properties of a Schema.
+         * @deprecated Use flotilla.metadata.Schema.$Properties instead.
+         */
+        interface ISchema extends flotilla.metadata.Schema.$Properties {
+        }
+
+        /** Represents a Schema. */
+        class Schema {
+
+            /**
+             * Constructs a new Schema.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.Schema.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Schema id. */
+            id: number;
+
+            /** Schema type. */
+            type: string;
+
+            /** Schema text. */
+            text: string;
+
+            /** Schema references. */
+            references: flotilla.metadata.SchemaReference.$Properties[];
+
+            /** Schema metadata. */
+            metadata: string;
+
+            /** Schema fingerprint. */
+            fingerprint: string;
+
+            /** Schema normalizedFingerprint. */
+            normalizedFingerprint: string;
+
+            /** Schema guid. */
+            guid: string;
+
+            /**
+             * Encodes the specified Schema message. Does not implicitly {@link flotilla.metadata.Schema.verify|verify} messages.
+             * @param message Schema message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.Schema.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Schema message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.Schema & flotilla.metadata.Schema.$Shape} Schema
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.Schema & flotilla.metadata.Schema.$Shape;
+        }
+
+        namespace Schema {
+
+            /** Properties of a Schema. */
+            interface $Properties {
+
+                /** Schema id */
+                id?: (number|null);
+
+                /** Schema type */
+                type?: (string|null);
+
+                /** Schema text */
+                text?: (string|null);
+
+                /** Schema references */
+                references?: (flotilla.metadata.SchemaReference.$Properties[]|null);
+
+                /** Schema metadata */
+                metadata?: (string|null);
+
+                /** Schema fingerprint */
+                fingerprint?: (string|null);
+
+                /** Schema normalizedFingerprint */
+                normalizedFingerprint?: (string|null);
+
+                /** Schema guid */
+                guid?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Schema. */
+            type $Shape = flotilla.metadata.Schema.$Properties;
+        }
+
+        /**
+         * Properties of a SchemaId.
+         * @deprecated Use flotilla.metadata.SchemaId.$Properties instead.
+         */
+        interface ISchemaId extends flotilla.metadata.SchemaId.$Properties {
+        }
+
+        /** Represents a SchemaId. */
+        class SchemaId {
+
+            /**
+             * Constructs a new SchemaId.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SchemaId.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SchemaId id. */
+            id: number;
+
+            /**
+             * Encodes the specified SchemaId message. Does not implicitly {@link flotilla.metadata.SchemaId.verify|verify} messages.
+             * @param message SchemaId message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SchemaId.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SchemaId message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SchemaId & flotilla.metadata.SchemaId.$Shape} SchemaId
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SchemaId & flotilla.metadata.SchemaId.$Shape;
+        }
+
+        namespace SchemaId {
+
+            /** Properties of a SchemaId. */
+            interface $Properties {
+
+                /** SchemaId id */
+                id?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SchemaId. */
+            type $Shape = flotilla.metadata.SchemaId.$Properties;
+        }
+
+        /**
+         * Properties of a SubjectVersion.
+         * @deprecated Use flotilla.metadata.SubjectVersion.$Properties instead.
+         */
+        interface ISubjectVersion extends flotilla.metadata.SubjectVersion.$Properties {
+        }
+
+        /** Represents a SubjectVersion. */
+        class SubjectVersion {
+
+            /**
+             * Constructs a new SubjectVersion.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SubjectVersion.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SubjectVersion version. */
+            version: number;
+
+            /** SubjectVersion id. */
+            id: number;
+
+            /** SubjectVersion deleted. */
+            deleted: boolean;
+
+            /**
+             * Encodes the specified SubjectVersion message. Does not implicitly {@link flotilla.metadata.SubjectVersion.verify|verify} messages.
+             * @param message SubjectVersion message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SubjectVersion.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SubjectVersion message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SubjectVersion & flotilla.metadata.SubjectVersion.$Shape} SubjectVersion
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SubjectVersion & flotilla.metadata.SubjectVersion.$Shape;
+        }
+
+        namespace SubjectVersion {
+
+            /** Properties of a SubjectVersion. */
+            interface $Properties {
+
+                /** SubjectVersion version */
+                version?: (number|null);
+
+                /** SubjectVersion id */
+                id?: (number|null);
+
+                /** SubjectVersion deleted */
+                deleted?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SubjectVersion. */
+            type $Shape = flotilla.metadata.SubjectVersion.$Properties;
+        }
+
+        /**
+         * Properties of a SubjectVersions.
+         * @deprecated Use flotilla.metadata.SubjectVersions.$Properties instead.
+         */
+        interface ISubjectVersions extends flotilla.metadata.SubjectVersions.$Properties {
+        }
+
+        /** Represents a SubjectVersions. */
+        class SubjectVersions {
+
+            /**
+             * Constructs a new SubjectVersions.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SubjectVersions.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SubjectVersions subject. */
+            subject: string;
+
+            /** SubjectVersions versions. */
+            versions: flotilla.metadata.SubjectVersion.$Properties[];
+
+            /**
+             * Encodes the specified SubjectVersions message. Does not implicitly {@link flotilla.metadata.SubjectVersions.verify|verify} messages.
+             * @param message SubjectVersions message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SubjectVersions.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SubjectVersions message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SubjectVersions & flotilla.metadata.SubjectVersions.$Shape} SubjectVersions
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SubjectVersions & flotilla.metadata.SubjectVersions.$Shape;
+        }
+
+        namespace SubjectVersions {
+
+            /** Properties of a SubjectVersions. */
+            interface $Properties {
+
+                /** SubjectVersions subject */
+                subject?: (string|null);
+
+                /** SubjectVersions versions */
+                versions?: (flotilla.metadata.SubjectVersion.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SubjectVersions. */
+            type $Shape = flotilla.metadata.SubjectVersions.$Properties;
+        }
+
+        /**
+         * Properties of a SubjectSettings.
+         * @deprecated Use flotilla.metadata.SubjectSettings.$Properties instead.
+         */
+        interface ISubjectSettings extends flotilla.metadata.SubjectSettings.$Properties {
+        }
+
+        /** Represents a SubjectSettings. */
+        class SubjectSettings {
+
+            /**
+             * Constructs a new SubjectSettings.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SubjectSettings.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SubjectSettings subject. */
+            subject: string;
+
+            /** SubjectSettings compatibility. */
+            compatibility: string;
+
+            /** SubjectSettings mode. */
+            mode: string;
+
+            /** SubjectSettings normalize. */
+            normalize: string;
+
+            /**
+             * Encodes the specified SubjectSettings message. Does not implicitly {@link flotilla.metadata.SubjectSettings.verify|verify} messages.
+             * @param message SubjectSettings message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SubjectSettings.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SubjectSettings message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SubjectSettings & flotilla.metadata.SubjectSettings.$Shape} SubjectSettings
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SubjectSettings & flotilla.metadata.SubjectSettings.$Shape;
+        }
+
+        namespace SubjectSettings {
+
+            /** Properties of a SubjectSettings. */
+            interface $Properties {
+
+                /** SubjectSettings subject */
+                subject?: (string|null);
+
+                /** SubjectSettings compatibility */
+                compatibility?: (string|null);
+
+                /** SubjectSettings mode */
+                mode?: (string|null);
+
+                /** SubjectSettings normalize */
+                normalize?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SubjectSettings. */
+            type $Shape = flotilla.metadata.SubjectSettings.$Properties;
+        }
+
+        /**
+         * Properties of a SchemaChange.
+         * @deprecated Use flotilla.metadata.SchemaChange.$Properties instead.
+         */
+        interface ISchemaChange extends flotilla.metadata.SchemaChange.$Properties {
+        }
+
+        /** Represents a SchemaChange. */
+        class SchemaChange {
+
+            /**
+             * Constructs a new SchemaChange.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SchemaChange.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SchemaChange addSchema. */
+            addSchema?: (flotilla.metadata.Schema.$Properties|null);
+
+            /** SchemaChange removeSchema. */
+            removeSchema?: (flotilla.metadata.SchemaId.$Properties|null);
+
+            /** SchemaChange setVersions. */
+            setVersions?: (flotilla.metadata.SubjectVersions.$Properties|null);
+
+            /** SchemaChange removeVersions. */
+            removeVersions?: (flotilla.metadata.SubjectVersions.$Properties|null);
+
+            /** SchemaChange setSettings. */
+            setSettings?: (flotilla.metadata.SubjectSettings.$Properties|null);
+
+            /** SchemaChange reserveIds. */
+            reserveIds?: (flotilla.metadata.SchemaId.$Properties|null);
+
+            /** SchemaChange change. */
+            change?: ("addSchema"|"removeSchema"|"setVersions"|"removeVersions"|"setSettings"|"reserveIds");
+
+            /**
+             * Encodes the specified SchemaChange message. Does not implicitly {@link flotilla.metadata.SchemaChange.verify|verify} messages.
+             * @param message SchemaChange message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SchemaChange.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SchemaChange message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SchemaChange & flotilla.metadata.SchemaChange.$Shape} SchemaChange
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SchemaChange & flotilla.metadata.SchemaChange.$Shape;
+        }
+
+        namespace SchemaChange {
+
+            /** Properties of a SchemaChange. */
+            interface $Properties {
+
+                /** SchemaChange addSchema */
+                addSchema?: (flotilla.metadata.Schema.$Properties|null);
+
+                /** SchemaChange removeSchema */
+                removeSchema?: (flotilla.metadata.SchemaId.$Properties|null);
+
+                /** SchemaChange setVersions */
+                setVersions?: (flotilla.metadata.SubjectVersions.$Properties|null);
+
+                /** SchemaChange removeVersions */
+                removeVersions?: (flotilla.metadata.SubjectVersions.$Properties|null);
+
+                /** SchemaChange setSettings */
+                setSettings?: (flotilla.metadata.SubjectSettings.$Properties|null);
+
+                /** SchemaChange reserveIds */
+                reserveIds?: (flotilla.metadata.SchemaId.$Properties|null);
+
+                /** SchemaChange change */
+                change?: ("addSchema"|"removeSchema"|"setVersions"|"removeVersions"|"setSettings"|"reserveIds");
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Narrowed shape of a SchemaChange. */
+            type $Shape = {
+              addSchema?: flotilla.metadata.Schema.$Shape|null;
+              removeSchema?: flotilla.metadata.SchemaId.$Shape|null;
+              setVersions?: flotilla.metadata.SubjectVersions.$Shape|null;
+              removeVersions?: flotilla.metadata.SubjectVersions.$Shape|null;
+              setSettings?: flotilla.metadata.SubjectSettings.$Shape|null;
+              reserveIds?: flotilla.metadata.SchemaId.$Shape|null;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ change?: undefined; addSchema?: null; removeSchema?: null; setVersions?: null; removeVersions?: null; setSettings?: null; reserveIds?: null }|{ change?: "addSchema"; addSchema: flotilla.metadata.Schema.$Shape; removeSchema?: null; setVersions?: null; removeVersions?: null; setSettings?: null; reserveIds?: null }|{ change?: "removeSchema"; addSchema?: null; removeSchema: flotilla.metadata.SchemaId.$Shape; setVersions?: null; removeVersions?: null; setSettings?: null; reserveIds?: null }|{ change?: "setVersions"; addSchema?: null; removeSchema?: null; setVersions: flotilla.metadata.SubjectVersions.$Shape; removeVersions?: null; setSettings?: null; reserveIds?: null }|{ change?: "removeVersions"; addSchema?: null; removeSchema?: null; setVersions?: null; removeVersions: flotilla.metadata.SubjectVersions.$Shape; setSettings?: null; reserveIds?: null }|{ change?: "setSettings"; addSchema?: null; removeSchema?: null; setVersions?: null; removeVersions?: null; setSettings: flotilla.metadata.SubjectSettings.$Shape; reserveIds?: null }|{ change?: "reserveIds"; addSchema?: null; removeSchema?: null; setVersions?: null; removeVersions?: null; setSettings?: null; reserveIds: flotilla.metadata.SchemaId.$Shape })
+            );
+        }
+
+        /**
+         * Properties of a SchemaState.
+         * @deprecated Use flotilla.metadata.SchemaState.$Properties instead.
+         */
+        interface ISchemaState extends flotilla.metadata.SchemaState.$Properties {
+        }
+
+        /** Represents a SchemaState. */
+        class SchemaState {
+
+            /**
+             * Constructs a new SchemaState.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: flotilla.metadata.SchemaState.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SchemaState revision. */
+            revision: number;
+
+            /** SchemaState changes. */
+            changes: flotilla.metadata.SchemaChange.$Properties[];
+
+            /**
+             * Encodes the specified SchemaState message. Does not implicitly {@link flotilla.metadata.SchemaState.verify|verify} messages.
+             * @param message SchemaState message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: flotilla.metadata.SchemaState.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SchemaState message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {flotilla.metadata.SchemaState & flotilla.metadata.SchemaState.$Shape} SchemaState
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): flotilla.metadata.SchemaState & flotilla.metadata.SchemaState.$Shape;
+        }
+
+        namespace SchemaState {
+
+            /** Properties of a SchemaState. */
+            interface $Properties {
+
+                /** SchemaState revision */
+                revision?: (number|null);
+
+                /** SchemaState changes */
+                changes?: (flotilla.metadata.SchemaChange.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SchemaState. */
+            type $Shape = {
+              revision?: number|null;
+              changes?: flotilla.metadata.SchemaChange.$Shape[]|null;
+              $unknowns?: Uint8Array[];
+            };
+        }
+
+        /**
          * Properties of a MetadataRecord.
          * @deprecated Use flotilla.metadata.MetadataRecord.$Properties instead.
          */
@@ -4472,8 +5074,11 @@ export namespace flotilla {
             /** MetadataRecord backupsSet. */
             backupsSet?: (flotilla.metadata.Backups.$Properties|null);
 
+            /** MetadataRecord schemaChanged. */
+            schemaChanged?: (flotilla.metadata.SchemaChange.$Properties|null);
+
             /** MetadataRecord record. */
-            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"backupsSet");
+            record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"backupsSet"|"schemaChanged");
 
             /**
              * Encodes the specified MetadataRecord message. Does not implicitly {@link flotilla.metadata.MetadataRecord.verify|verify} messages.
@@ -4571,8 +5176,11 @@ export namespace flotilla {
                 /** MetadataRecord backupsSet */
                 backupsSet?: (flotilla.metadata.Backups.$Properties|null);
 
+                /** MetadataRecord schemaChanged */
+                schemaChanged?: (flotilla.metadata.SchemaChange.$Properties|null);
+
                 /** MetadataRecord record */
-                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"backupsSet");
+                record?: ("clusterCreated"|"brokerRegistered"|"brokerFenced"|"brokerUnfenced"|"brokerLeaving"|"brokerUnregistered"|"topicCreated"|"topicRemoved"|"partitionCreated"|"partitionChanged"|"quorumLeaderReported"|"configSet"|"configRemoved"|"producerIdsAllocated"|"noOp"|"featureLevelSet"|"votersAssigned"|"quorumVotersReported"|"security"|"routing"|"subscriptionSet"|"mirror"|"importFinished"|"backupsSet"|"schemaChanged");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4604,9 +5212,10 @@ export namespace flotilla {
               mirror?: flotilla.metadata.MirrorRecord.$Shape|null;
               importFinished?: flotilla.metadata.ImportFinished.$Shape|null;
               backupsSet?: flotilla.metadata.Backups.$Shape|null;
+              schemaChanged?: flotilla.metadata.SchemaChange.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; mirror?: null; importFinished?: null; backupsSet?: null }|{ record?: "mirror"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror: flotilla.metadata.MirrorRecord.$Shape; importFinished?: null; backupsSet?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; backupsSet?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet: flotilla.metadata.Backups.$Shape })
+              ({ record?: undefined; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "clusterCreated"; clusterCreated: flotilla.metadata.ClusterCreated.$Shape; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerRegistered"; clusterCreated?: null; brokerRegistered: flotilla.metadata.BrokerRegistered.$Shape; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerFenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced: flotilla.metadata.Life.$Shape; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerUnfenced"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced: flotilla.metadata.Life.$Shape; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerLeaving"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving: flotilla.metadata.Life.$Shape; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "brokerUnregistered"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered: flotilla.metadata.Life.$Shape; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "topicCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated: flotilla.metadata.TopicCreated.$Shape; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "topicRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved: flotilla.metadata.TopicRemoved.$Shape; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "partitionCreated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated: flotilla.metadata.PartitionCreated.$Shape; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "partitionChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged: flotilla.metadata.PartitionChanged.$Shape; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "quorumLeaderReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported: flotilla.metadata.QuorumLeaderReported.$Shape; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "configSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet: flotilla.metadata.ConfigSet.$Shape; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "configRemoved"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved: flotilla.metadata.ConfigRemoved.$Shape; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "producerIdsAllocated"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated: flotilla.metadata.ProducerIdsAllocated.$Shape; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "noOp"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp: flotilla.metadata.NoOp.$Shape; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "featureLevelSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet: flotilla.metadata.FeatureLevelSet.$Shape; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "votersAssigned"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned: flotilla.metadata.Nodes.$Shape; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "quorumVotersReported"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported: flotilla.metadata.QuorumVotersReported.$Shape; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "security"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security: flotilla.metadata.SecurityRecord.$Shape; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "routing"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing: flotilla.metadata.RoutingChange.$Shape; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "subscriptionSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet: flotilla.metadata.SubscriptionSet.$Shape; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "mirror"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror: flotilla.metadata.MirrorRecord.$Shape; importFinished?: null; backupsSet?: null; schemaChanged?: null }|{ record?: "importFinished"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished: flotilla.metadata.ImportFinished.$Shape; backupsSet?: null; schemaChanged?: null }|{ record?: "backupsSet"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet: flotilla.metadata.Backups.$Shape; schemaChanged?: null }|{ record?: "schemaChanged"; clusterCreated?: null; brokerRegistered?: null; brokerFenced?: null; brokerUnfenced?: null; brokerLeaving?: null; brokerUnregistered?: null; topicCreated?: null; topicRemoved?: null; partitionCreated?: null; partitionChanged?: null; quorumLeaderReported?: null; configSet?: null; configRemoved?: null; producerIdsAllocated?: null; noOp?: null; featureLevelSet?: null; votersAssigned?: null; quorumVotersReported?: null; security?: null; routing?: null; subscriptionSet?: null; mirror?: null; importFinished?: null; backupsSet?: null; schemaChanged: flotilla.metadata.SchemaChange.$Shape })
             );
         }
 
@@ -5163,6 +5772,9 @@ export namespace flotilla {
             /** Image backups. */
             backups?: (flotilla.metadata.Backups.$Properties|null);
 
+            /** Image schemas. */
+            schemas?: (flotilla.metadata.SchemaState.$Properties|null);
+
             /**
              * Encodes the specified Image message. Does not implicitly {@link flotilla.metadata.Image.verify|verify} messages.
              * @param message Image message or plain object to encode
@@ -5241,6 +5853,9 @@ export namespace flotilla {
                 /** Image backups */
                 backups?: (flotilla.metadata.Backups.$Properties|null);
 
+                /** Image schemas */
+                schemas?: (flotilla.metadata.SchemaState.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -5265,6 +5880,7 @@ export namespace flotilla {
               routing?: flotilla.metadata.RoutingState.$Shape|null;
               mirrors?: flotilla.metadata.MirrorRecord.$Shape[]|null;
               backups?: flotilla.metadata.Backups.$Shape|null;
+              schemas?: flotilla.metadata.SchemaState.$Shape|null;
               $unknowns?: Uint8Array[];
             };
         }

@@ -16,6 +16,7 @@ import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import type { ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
 import { applyRouting, withoutTemporaryQueues, withoutTopic } from './routing/table.ts';
+import { applySchemaChange } from './schemas/state.ts';
 import { applySecurity } from './security-image.ts';
 import type { SecurityRecord } from './security-image.ts';
 import { withSubscription } from './subscriptions.ts';
@@ -43,6 +44,7 @@ interface Draft {
   uncleanElections: number;
   readonly security: SecurityRecord[];
   routing: MetadataImage['routing'];
+  schemas: MetadataImage['schemas'];
   mirrors: MetadataImage['mirrors'];
   backups: MetadataImage['backups'];
 }
@@ -70,6 +72,7 @@ export function applyRecords(
     uncleanElections: image.uncleanElections,
     security: [],
     routing: image.routing,
+    schemas: image.schemas,
     mirrors: image.mirrors,
     backups: image.backups,
   };
@@ -144,6 +147,9 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
     case 'acl-removed':
     case 'quota-set':
       draft.security.push(record);
+      return;
+    case 'schema-changed':
+      draft.schemas = applySchemaChange(draft.schemas, record.change);
       return;
     case 'routing-changed':
       draft.routing = applyRouting(draft.routing, record.change);
@@ -360,6 +366,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     uncleanElections: draft.uncleanElections,
     security: applySecurity(base.security, draft.security),
     routing: draft.routing,
+    schemas: draft.schemas,
     mirrors: draft.mirrors,
     backups: draft.backups,
   };

@@ -18,6 +18,8 @@ import type { Mirrors } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
+import { emptySchemas } from './schemas/state.ts';
+import type { SchemaState } from './schemas/state.ts';
 import { emptySecurity } from './security-image.ts';
 import type { SecurityImage } from './security-image.ts';
 import type { ImportOwner } from './topic-import.ts';
@@ -158,6 +160,7 @@ export interface MetadataImage {
   readonly uncleanElections: number;
   readonly security: SecurityImage;
   readonly routing: RoutingTable;
+  readonly schemas: SchemaState;
   /** Holds the credentials of their sources. */
   readonly mirrors: Mirrors;
   readonly backups: Backups;
@@ -182,6 +185,7 @@ export function emptyImage(): MetadataImage {
     uncleanElections: 0,
     security: emptySecurity(),
     routing: emptyRouting(),
+    schemas: emptySchemas(),
     mirrors: new Map(),
     backups: NO_BACKUPS,
   };

@@ -27,6 +27,7 @@ import {
 } from './wire-parts.ts';
 import type { LifeMessage, RecordMessage, ScopeMessage } from './wire-parts.ts';
 import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
+import { readSchemaChange, writeSchemaChange } from './schemas/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
 import { readBackups, writeBackups } from './backups.ts';
 import { readSubscription, writeSubscription } from './subscriptions.ts';
@@ -132,6 +133,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
     case 'acl-removed':
     case 'quota-set':
       return { security: writeSecurityRecord(record) };
+    case 'schema-changed':
+      return { schemaChanged: writeSchemaChange(record.change) };
     case 'routing-changed':
       return { routing: writeRoutingChange(record.change) };
     case 'backups-set':
@@ -235,6 +238,7 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   }
   if (message.backupsSet) return { kind: 'backups-set', backups: readBackups(message.backupsSet) };
   if (message.mirror) return readMirrorRecord(message.mirror);
+  if (message.schemaChanged) return { kind: 'schema-changed', change: readSchemaChange(message.schemaChanged) };
   if (message.noOp) return { kind: 'no-op' };
   return readPartitionRecord(message) ?? readVotersRecord(message);
 }

@@ -16,6 +16,7 @@ import type { BackupsSet } from './backups.ts';
 import type { ListenerEndpoint } from './broker-listeners.ts';
 import type { MirrorRecord } from './mirrors.ts';
 import type { RoutingChange } from './routing/types.ts';
+import type { SchemaRecord } from './schemas/state.ts';
 import type { SecurityRecord } from './security-image.ts';
 import type { SubscriptionSet } from './subscriptions.ts';
 import type { ImportOwner } from './topic-import.ts';
@@ -138,6 +139,7 @@ export type MetadataRecord =
     }
   | SecurityRecord
   | SubscriptionSet
+  | SchemaRecord
   | MirrorRecord
   | BackupsSet
   | { readonly kind: 'routing-changed'; readonly change: RoutingChange }

@@ -29,6 +29,7 @@ import {
 import type { ConfigMessage, PartitionMessage } from './wire-parts.ts';
 import { NO_BACKUPS, readBackups, writeBackups } from './backups.ts';
 import { readRouting, writeRouting } from './routing/codec.ts';
+import { readSchemas, writeSchemas } from './schemas/codec.ts';
 import { readSecurity, writeSecurity } from './security-codec.ts';
 import { readSubscriptions, writeSubscriptions } from './subscriptions.ts';
 import { readImportOwner } from './topic-import.ts';
@@ -69,6 +70,7 @@ export function encodeImage(image: MetadataImage): Uint8Array {
     uncleanElections: image.uncleanElections,
     security: writeSecurity(image.security),
     routing: writeRouting(image.routing),
+    schemas: writeSchemas(image.schemas),
     mirrors: writeMirrors(image.mirrors),
     backups: image.backups === NO_BACKUPS ? null : writeBackups(image.backups),
   };
@@ -133,6 +135,7 @@ function readImage(message: InstanceType<typeof wire.Image>): MetadataImage {
     uncleanElections: message.uncleanElections,
     security: readSecurity(message.security),
     routing: readRouting(message.routing),
+    schemas: readSchemas(message.schemas),
     mirrors: readMirrors(message.mirrors),
     backups: readBackups(message.backups),
   };
