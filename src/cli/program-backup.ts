@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { durationOrNull } from '../platform/units/index.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import type { Terminal } from './open-context.ts';
-import { parseRate, wholeNumber } from './option-values.ts';
+import { gather, parseRate, wholeNumber } from './option-values.ts';
 import type { Format } from './output.ts';
 import { common, examples, withOutput } from './program-shared.ts';
 import type { On, Options } from './program-shared.ts';
@@ -80,4 +80,31 @@ export function addBackupCommands(program: Command, on: On): void {
     )
     .option('--dry-run', 'only show what would be deleted');
   examples(prune, ['backup prune --from /var/backups/flotilla --keep-within 48h --keep-daily 30']);
+  addRestoreCommand(backup, on);
+}
+
+function addRestoreCommand(backup: Command, on: On): void {
+  const restore = repositoryOptions(backup.command('restore'), '--from')
+    .description('restore a backup into an empty cluster, or some of its topics into a running one')
+    .option('--at <time>', 'the time or id of the backup (default: the newest)')
+    .option(
+      '--topics <names>',
+      'comma-separated topics, in which * matches any text (default: the whole cluster)',
+      gather,
+    )
+    .option('--as <name>', 'restore the one topic under this name')
+    .option(
+      '-r, --replication-factor <count>',
+      'replicas of every topic (default: as in the backup, at most the number of nodes)',
+      wholeNumber('--replication-factor', 1, 32_767),
+    )
+    .option('-c, --config <key=value>', 'replace a config of the restored topics; repeatable', gather)
+    .option('--dry-run', 'check and report, but write nothing');
+  examples(common(restore), [
+    'backup restore --from /var/backups/flotilla',
+    'backup restore --from /var/backups/flotilla --at 2026-03-01T02:00:04Z --topics orders --as orders-old',
+  ]);
+  on(restore, async (context, _args, options) =>
+    (await import('./commands/backup-restore.ts')).restoreCommand(context, options),
+  );
 }

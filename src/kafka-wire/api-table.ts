@@ -23,6 +23,7 @@ import { messageGet } from './schema/job-requests.ts';
 import { queueDuplicates } from './schema/dedupe-requests.ts';
 import { mirrorControl, mirrorDescribe, mirrorSet } from './schema/mirror-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
+import { restoreGroup, restoreMetadata } from './schema/restore-requests.ts';
 import { scheduleDelete, scheduleList, scheduleSet } from './schema/schedule-requests.ts';
 import {
   addOffsetsToTxn,
@@ -195,6 +196,8 @@ export const API_TABLE = {
   mirrorSet: whole(mirrorSet),
   mirrorControl: whole(mirrorControl),
   mirrorDescribe: whole(mirrorDescribe),
+  restoreMetadata: whole(restoreMetadata),
+  restoreGroup: whole(restoreGroup),
   backupBegin: whole(backupBegin),
   backupRead: whole(backupRead),
   backupRenew: whole(backupRenew),

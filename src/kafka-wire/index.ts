@@ -23,6 +23,8 @@ export * from './schema/group-record.ts';
 export { MESSAGE_BATCH_MAX } from './schema/message-requests.ts';
 export { messageBytes, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from './schema/queue-requests.ts';
 export type { QueueReceiveResponse } from './schema/queue-requests.ts';
+export { RESTORE_LIMITS } from './schema/restore-requests.ts';
+export type { RestoreGroupRequest } from './schema/restore-requests.ts';
 export * from './schema/served.ts';
 export type { ShareFetchResponse } from './schema/share-fetch.ts';
 export * from './schema/share-record.ts';

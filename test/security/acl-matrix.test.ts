@@ -87,6 +87,7 @@ const CASES = [
   ['importCreate importAppend importFinish', 'alter cluster'],
   ['backupBegin backupRead backupRenew backupEnd mirrorSet mirrorControl', 'alter cluster'],
   ['mirrorDescribe', 'describe cluster'],
+  ['restoreMetadata restoreGroup', 'alter cluster'],
   ['createAcls deleteAcls alterUserScramCredentials', 'alter cluster'],
 ].flatMap(([apis, needs, fields = {}]) => apis.split(' ').map((api) => ({ api, needs, fields })));
 

@@ -21,3 +21,6 @@ export { SHARE_GROUPS_DISABLED } from './share/share-lookup.ts';
 export { shareGroupDescribe, shareGroupHeartbeat } from './share/share-membership.ts';
 export { alterShareGroupOffsets, deleteShareGroupOffsets, describeShareGroupOffsets } from './share/share-offsets.ts';
 export { updateShareState } from './share/share-state.ts';
+export { restoreGroup } from './restore-group.ts';
+export { CoordinatorImage } from './coordinator-image.ts';
+export { decodeShareRecord } from './share/share-record.ts';

@@ -8,3 +8,5 @@ export { RemoteVerifier } from './remote-verifier.ts';
 export { addOffsetsToTxn, addPartitionsForLeaders, addPartitionsToTxn, endTxn, initTransactions } from './requests.ts';
 export { DEFAULT_TRANSACTION_SETTINGS } from './settings.ts';
 export { TransactionCoordinator, TRANSACTIONS_TOPIC } from './transaction-coordinator.ts';
+export { decodeTransactionRecord } from './transaction-record.ts';
+export type { Transaction } from './transaction.ts';

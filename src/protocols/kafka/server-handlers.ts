@@ -63,6 +63,7 @@ import { backupHandlers } from './handlers/backups.ts';
 import { mirrorHandlers } from './handlers/mirrors.ts';
 import { importHandlers } from './handlers/import.ts';
 import { queueHandlers } from './handlers/queues/index.ts';
+import { restoreHandlers } from './handlers/restore.ts';
 import { servePeers } from './peer-handlers.ts';
 import type { ApiHandler } from './server/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
@@ -171,6 +172,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     markers,
     ...reassignmentHandlers(admin),
     ...importHandlers(broker, admin),
+    ...restoreHandlers(admin, groups, by.security),
     ...saslHandlers(),
     ...aclHandlers(admin, by.security.authorizer.enabled),
     ...scramCredentialHandlers(admin, by.security.crypto),

@@ -41,6 +41,9 @@ export const AUDITED_CHANGES: {
   importCreate: ({ restoreId }, { errorCode, topics }) =>
     errorCode === 0 ? topics.map((topic) => [topic.name, topic.errorCode]) : [[`restore ${restoreId}`, errorCode]],
   importFinish: ({ restoreId }, { errorCode }) => [[`restore ${restoreId}`, errorCode]],
+  restoreMetadata: ({ records, validateOnly }, { errorCode }) =>
+    validateOnly ? [] : [[`${records.length} metadata records`, errorCode]],
+  restoreGroup: ({ groupId }, { errorCode }) => [[`group ${groupId}`, errorCode]],
   alterConfigs: configChanges,
   incrementalAlterConfigs: configChanges,
   alterPartitionReassignments: (_request, { responses, errorCode }) =>

@@ -94,6 +94,9 @@ export const RULES: Rules = {
     return { ...response, topics: response.topics.filter(({ name }) => access.allows('describe', 'topic', name)) };
   },
 
+  restoreMetadata: onCluster('alter', (denial) => ({ ...denial, skipped: [] })),
+  restoreGroup: onCluster('alter', (denial) => denial),
+
   describeAcls: onCluster('describe', (denial) => ({ ...denial, resources: [] })),
   createAcls: onCluster('alter', (denial, { creations }) => ({ results: creations.map(() => denial) })),
   deleteAcls: onCluster('alter', (denial, { filters }) => ({

@@ -1,0 +1,140 @@
+/**
+ * Replays the coordinators' logs of a backup. They are not copied: the target may have groups of its own, and the members and
+ * producers that they name are gone.
+ */
+import { offset } from '../../../raft/index.ts';
+import { readControlBatch, readRecords } from '../../../storage/batch/index.ts';
+import { decompressedBytesMax, decompressStream } from '../../../storage/compression/index.ts';
+import { CoordinatorImage, decodeShareRecord, OFFSETS_TOPIC } from '../../coordinators/groups/index.ts';
+import type { KeyValueRecord } from '../../coordinators/log/index.ts';
+import { decodeTransactionRecord, TRANSACTIONS_TOPIC } from '../../coordinators/transactions/index.ts';
+import type { Transaction } from '../../coordinators/transactions/index.ts';
+import { WireCodec } from '../../kafka-wire/index.ts';
+import type { RestoreGroupRequest } from '../../kafka-wire/index.ts';
+import { BackupError } from '../backup-error.ts';
+import { batchesIn, readPartition } from '../batch-runs.ts';
+import type { PlacedBatch } from '../batch-runs.ts';
+import type { Manifest, PartitionBackup } from '../manifest.ts';
+import type { Repository } from '../repository.ts';
+import type { PlannedTopic } from './plan.ts';
+
+export interface CoordinatorState {
+  /** The producers whose open transaction in this partition was decided to commit. All others are aborted. */
+  committing(partition: PartitionBackup): readonly number[];
+  /** Only positions in the planned topics, under the ids that those get. */
+  readonly groups: readonly RestoreGroupRequest[];
+  /** Records that could not be decoded. The coordinator ignores them too. */
+  readonly unreadable: number;
+}
+
+type GroupPositions = { -readonly [Field in 'offsets' | 'shares']: RestoreGroupRequest[Field][number][] };
+
+export async function readCoordinators(
+  repository: Repository,
+  manifest: Manifest,
+  topics: readonly PlannedTopic[],
+): Promise<CoordinatorState> {
+  const replay = new Replay(repository);
+  const logsOf = (name: string): PartitionBackup[] => manifest.partitions.filter(({ topic }) => topic === name);
+  for (const partition of logsOf(TRANSACTIONS_TOPIC)) await replay.transactions(partition);
+  const planned = new Map(
+    topics.flatMap((topic) => [topic.source.name, `id ${topic.source.id}`].map((key) => [key, topic])),
+  );
+  const groups: RestoreGroupRequest[] = [];
+  for (const partition of logsOf(OFFSETS_TOPIC)) {
+    const image = await replay.groups(partition);
+    for (const [groupId, positions] of positionsIn(image, replay.codec, planned))
+      groups.push({ groupId, ...positions });
+  }
+  return { committing: (partition) => replay.committing(partition), groups, unreadable: replay.unreadable };
+}
+
+class Replay {
+  readonly codec = new WireCodec();
+  unreadable = 0;
+  readonly #repository: Repository;
+  /** By transactional id. A consistent cut has all markers of a transaction that is complete. */
+  readonly #prepared = new Map<string, Transaction>();
+
+  constructor(repository: Repository) {
+    this.#repository = repository;
+  }
+
+  committing({ topic, index }: PartitionBackup): readonly number[] {
+    return [...this.#prepared.values()].flatMap((each) =>
+      each.partitions.get(topic)?.has(index) ? each.producerId : [],
+    );
+  }
+
+  async transactions(partition: PartitionBackup): Promise<void> {
+    for await (const batch of this.#batches(partition)) {
+      for (const record of recordsOf(batch, partition)) {
+        const decoded = decodeTransactionRecord(this.codec, record);
+        if (decoded.kind === 'other') this.unreadable += Number(decoded.reason !== null);
+        else if (decoded.value?.status === 'PrepareCommit') this.#prepared.set(decoded.transactionalId, decoded.value);
+        else this.#prepared.delete(decoded.transactionalId);
+      }
+    }
+  }
+
+  /** Call after `transactions`. */
+  async groups(partition: PartitionBackup): Promise<CoordinatorImage> {
+    const image = new CoordinatorImage(this.codec);
+    for await (const batch of this.#batches(partition)) {
+      const { header } = batch;
+      const marker = header.control ? readControlBatch(batch.bytes)?.[0]?.type : undefined;
+      if (marker === 'commit' || marker === 'abort') image.endTransaction(header.producerId, marker === 'commit');
+      const place = { base: offset(header.baseOffset), transaction: header.transactional ? header : null };
+      for (const record of recordsOf(batch, partition)) this.unreadable += Number(image.apply(record, place) !== null);
+    }
+    for (const producerId of this.committing(partition)) image.endTransaction(producerId, true);
+    return image;
+  }
+
+  async *#batches(partition: PartitionBackup): AsyncGenerator<PlacedBatch> {
+    for await (const run of readPartition(this.#repository, partition))
+      yield* batchesIn(run.batches, `${partition.topic}-${partition.index}`);
+  }
+}
+
+function recordsOf({ header, bytes }: PlacedBatch, { topic, index }: PartitionBackup): readonly KeyValueRecord[] {
+  if (header.control) return [];
+  const read = readRecords(bytes, decompressStream, decompressedBytesMax(bytes.length));
+  if (read.kind === 'refused')
+    throw new BackupError(
+      'damaged',
+      `the batch at offset ${header.baseOffset} of ${topic}-${index} is unreadable: ${read.detail}`,
+    );
+  return read.records.flatMap(({ key, value }) => (key === null ? [] : [{ key, value }]));
+}
+
+function positionsIn(
+  image: CoordinatorImage,
+  codec: WireCodec,
+  planned: ReadonlyMap<string, PlannedTopic>,
+): ReadonlyMap<string, GroupPositions> {
+  const groups = new Map<string, GroupPositions>();
+  const positionsOf = (groupId: string): GroupPositions => {
+    const positions = groups.get(groupId) ?? { offsets: [], shares: [] };
+    groups.set(groupId, positions);
+    return positions;
+  };
+  for (const groupId of image.groupIds()) {
+    for (const { topic: name, topicId, partition, offset: committed, metadata } of image.offsets(groupId)) {
+      // An offset with another id is left over from a deleted topic of the same name.
+      const topic = planned.get(topicId === null ? name : `id ${topicId}`);
+      if (topic?.partitions[partition] !== undefined)
+        positionsOf(groupId).offsets.push({ topicId: topic.id, partition, offset: committed, metadata });
+    }
+  }
+  for (const stored of image.others()) {
+    const decoded = decodeShareRecord(codec, stored);
+    if (decoded.kind !== 'share' || decoded.record.kind !== 'state') continue;
+    const { topicId, partition, value } = decoded.record;
+    const topic = planned.get(`id ${topicId}`);
+    if (value === null || topic?.partitions[partition] === undefined) continue;
+    const { end, unfinished } = value.progress;
+    positionsOf(decoded.groupId).shares.push({ topicId: topic.id, partition, end, unfinished });
+  }
+  return groups;
+}

@@ -1,0 +1,71 @@
+/** Copies the logs of a backup into the importing topics. It continues at each partition's log end, so it can be repeated. */
+import type { ImportAdmin } from '../../client/index.ts';
+import { readPartition } from '../batch-runs.ts';
+import { totalBytes } from '../manifest.ts';
+import type { PartitionBackup } from '../manifest.ts';
+import type { Repository } from '../repository.ts';
+import { forEachLimited } from '../workers.ts';
+import type { CoordinatorState } from './coordinator-logs.ts';
+import type { PlannedTopic } from './plan.ts';
+
+export interface CopyContext {
+  readonly repository: Repository;
+  readonly admin: ImportAdmin;
+  readonly committing: CoordinatorState['committing'];
+  /** Throws if the restore is to stop. */
+  readonly checkpoint: () => void;
+  /** `written` is false for what an earlier run has copied. */
+  readonly onBytes: (bytes: number, written: boolean) => void;
+}
+
+/** A large partition holds up to four chunks in memory. A small one mostly waits for round trips. */
+const LARGE_BYTES = 1 << 20;
+const LARGE_AT_ONCE = 3;
+const SMALL_AT_ONCE = 32;
+const APPENDS_IN_FLIGHT = 2;
+
+export async function copyLogs(context: CopyContext, topics: readonly PlannedTopic[]): Promise<void> {
+  const logs = topics.flatMap((topic) => topic.partitions.map((log) => ({ topic, log })));
+  const isLarge = ({ log }: (typeof logs)[number]): boolean => totalBytes(log.chunks) > LARGE_BYTES;
+  const copy = ({ topic, log }: (typeof logs)[number], hasFailed: () => boolean): Promise<void> =>
+    copyLog(context, topic, log, hasFailed);
+  await forEachLimited(logs.filter(isLarge), LARGE_AT_ONCE, copy);
+  await forEachLimited(
+    logs.filter((each) => !isLarge(each)),
+    SMALL_AT_ONCE,
+    copy,
+  );
+}
+
+async function copyLog(
+  context: CopyContext,
+  topic: PlannedTopic,
+  log: PartitionBackup,
+  hasFailed: () => boolean,
+): Promise<void> {
+  const { admin, repository, onBytes } = context;
+  const place = { topic: topic.name, topicId: topic.id, partition: log.index };
+  const logStart = log.start;
+  context.checkpoint();
+  let from = topic.exists ? await admin.append({ ...place, from: 0 }) : 0;
+  const resumeAt = Math.max(from, logStart);
+  const chunks = log.chunks.filter(({ end }) => end > resumeAt);
+  onBytes(totalBytes(log.chunks) - totalBytes(chunks), false);
+  const inFlight: Promise<PromiseSettledResult<unknown>[]>[] = [];
+  const drainTo = async (count: number): Promise<void> => {
+    for (const [result] of await Promise.all(inFlight.splice(0, Math.max(0, inFlight.length - count))))
+      if (result?.status === 'rejected') throw result.reason;
+  };
+  for await (const { batches, end } of readPartition(repository, log, resumeAt)) {
+    if (hasFailed()) return;
+    context.checkpoint();
+    await drainTo(APPENDS_IN_FLIGHT - 1);
+    const bytes = chunks.shift()?.bytes ?? 0;
+    const appended = admin.append({ ...place, from, records: batches, logStart }).then(() => onBytes(bytes, true));
+    inFlight.push(Promise.allSettled([appended]));
+    from = end;
+  }
+  await drainTo(0);
+  if (from < log.end) await admin.append({ ...place, from, end: log.end, logStart });
+  if (log.end > 0) await admin.endPartition({ ...place, commit: context.committing(log), logStart });
+}

@@ -1,0 +1,217 @@
+/** Decides which topics a restore creates, and how they are fitted to the target cluster. It has no effects. */
+import { DELAY_TOPIC_PREFIX, delayTopicOf } from '../../cluster/controller/index.ts';
+import {
+  invalidQueueConfigs,
+  invalidTopicConfig,
+  invalidTopicName,
+  topicReplicationFactor,
+} from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { OFFSETS_TOPIC } from '../../coordinators/groups/index.ts';
+import { TRANSACTIONS_TOPIC } from '../../coordinators/transactions/index.ts';
+import { BackupError } from '../backup-error.ts';
+import type { Manifest, PartitionBackup } from '../manifest.ts';
+
+export interface RestoreSelection {
+  /** Names, in which `*` stands for any text. Absent: the whole cluster. */
+  readonly topics?: readonly string[] | undefined;
+  /** The new name of the one selected topic. */
+  readonly renameTo?: string | undefined;
+  /** Default: that of each topic, or the number of nodes if that is lower. */
+  readonly replicationFactor?: number | undefined;
+  /** Replace the configs of the restored topics, except internal ones. */
+  readonly configs?: ReadonlyMap<string, string> | undefined;
+}
+
+export interface TargetTopic {
+  readonly id: string;
+  /** The restore that is writing it, if any. */
+  readonly restoredBy: string | null;
+}
+
+export interface Target {
+  readonly clusterId: string | null;
+  /** Those that are available. */
+  readonly nodes: number;
+  readonly topics: ReadonlyMap<string, TargetTopic>;
+}
+
+export interface PlannedTopic {
+  readonly source: Topic;
+  readonly name: string;
+  readonly id: string;
+  readonly replicationFactor: number;
+  readonly configs: ReadonlyMap<string, string>;
+  /** By index. */
+  readonly partitions: readonly PartitionBackup[];
+  /** An interrupted run of the same restore has created it. */
+  readonly exists: boolean;
+}
+
+export interface RestorePlan {
+  /** Owns the topics until they are complete. It is the same for each run of one command on one backup. */
+  readonly name: string;
+  readonly image: MetadataImage;
+  readonly full: boolean;
+  readonly nodes: number;
+  readonly topics: readonly PlannedTopic[];
+}
+
+export interface PlanInput {
+  readonly manifest: Manifest;
+  readonly image: MetadataImage;
+  readonly selection: RestoreSelection;
+  readonly target: Target;
+  readonly newTopicId: () => string;
+  /** A short digest of the text. */
+  readonly digest: (text: string) => string;
+}
+
+/** Their contents are restored through the coordinators. */
+export const isCoordinatorTopic = (name: string): boolean => name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC;
+
+/** At most a few names, for messages. */
+export function someOf(names: readonly string[]): string {
+  const shown = names.slice(0, 5).join(', ');
+  return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown;
+}
+
+export function planRestore(input: PlanInput): RestorePlan {
+  const { manifest, image, selection, target } = input;
+  const { replicationFactor = 1, renameTo } = selection;
+  if (replicationFactor > target.nodes)
+    throw new BackupError(
+      'refused',
+      `replication factor ${replicationFactor} exceeds the ${target.nodes} available nodes`,
+    );
+  const full = selection.topics === undefined;
+  const chosen = chooseTopics(image, selection);
+  const key = JSON.stringify([...chosen].map(([name, { id }]) => [name, id]));
+  const name = full ? manifest.id : `${manifest.id}-${input.digest(key)}`;
+  // It has outlived its topic, and is in use.
+  for (const each of full || renameTo !== undefined ? [] : chosen.keys())
+    if (
+      each.startsWith(DELAY_TOPIC_PREFIX) &&
+      target.topics.get(each)?.restoredBy === null &&
+      !selection.topics?.includes(each)
+    )
+      chosen.delete(each);
+  refuseExisting(target, name, full ? [...target.topics.keys()] : [...chosen.keys()], full);
+  const logs = new Map(manifest.partitions.map((each) => [`${each.topicId} ${each.index}`, each]));
+  const topics = [...chosen].map(([newName, source]) => planTopic(input, logs, source, newName));
+  return { name, image, full, nodes: target.nodes, topics };
+}
+
+/** By their names in the target. A topic brings the internal queue with its delayed messages. */
+function chooseTopics(image: MetadataImage, { topics: patterns, renameTo }: RestoreSelection): Map<string, Topic> {
+  const all = [...image.topicsByName.values()]
+    .filter(({ name }) => !isCoordinatorTopic(name))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  const matched = new Set(patterns?.flatMap((pattern) => matching(all, pattern)) ?? all);
+  if (renameTo !== undefined) refuseRename(patterns === undefined ? [] : [...matched], renameTo);
+  const chosen = new Map<string, Topic>();
+  for (const topic of matched) {
+    const name = renameTo ?? topic.name;
+    const delays = delayTopicOf(image, topic.name);
+    chosen.set(name, topic);
+    if (delays !== null) chosen.set(DELAY_TOPIC_PREFIX + name, delays);
+  }
+  return chosen;
+}
+
+/** A pattern matches an internal topic only if it starts as the topic does. */
+function matching(topics: readonly Topic[], pattern: string): readonly Topic[] {
+  const found = topics.filter(
+    ({ name, internal }) => (!internal || pattern.startsWith('__')) && matchesGlob(name, pattern),
+  );
+  if (found.length > 0) return found;
+  const known = someOf(topics.flatMap(({ name, internal }) => (internal ? [] : name)));
+  throw new BackupError('missing', `the backup has no topic that matches ${pattern}`, `its topics: ${known || 'none'}`);
+}
+
+function matchesGlob(name: string, pattern: string): boolean {
+  const [first = '', ...rest] = pattern.split('*');
+  const last = rest.pop();
+  if (last === undefined || !name.startsWith(first)) return name === pattern;
+  let at = first.length;
+  for (const part of rest) {
+    const found = name.indexOf(part, at);
+    if (found < 0) return false;
+    at = found + part.length;
+  }
+  return name.length - last.length >= at && name.endsWith(last);
+}
+
+function refuseRename([topic, ...others]: readonly Topic[], name: string): void {
+  if (topic === undefined || others.length > 0)
+    throw new BackupError('refused', 'a new name needs exactly one topic', 'name it with --topics');
+  if (topic.internal) throw new BackupError('refused', `the internal topic ${topic.name} cannot be renamed`);
+  const invalid = isCoordinatorTopic(name) ? `${name} is reserved` : invalidTopicName(name);
+  if (invalid !== null) throw new BackupError('refused', invalid);
+}
+
+function refuseExisting(target: Target, restore: string, names: readonly string[], full: boolean): void {
+  const taken = names.filter((name) => {
+    const existing = target.topics.get(name);
+    return existing !== undefined && existing.restoredBy !== restore && !isCoordinatorTopic(name);
+  });
+  const [first] = taken;
+  if (first === undefined) return;
+  const other = target.topics.get(first)?.restoredBy ?? null;
+  if (other !== null)
+    throw new BackupError(
+      'refused',
+      `topic ${first} belongs to the unfinished restore ${other}`,
+      'repeat that restore with the same --at and --topics, or delete its topics',
+    );
+  throw full
+    ? new BackupError('refused', `the cluster is not empty: it has ${someOf(taken)}`, 'choose topics with --topics')
+    : new BackupError(
+        'refused',
+        `the cluster already has ${someOf(taken)}`,
+        'a restore never overwrites: use --as NEW-NAME',
+      );
+}
+
+function planTopic(
+  input: PlanInput,
+  logs: ReadonlyMap<string, PartitionBackup>,
+  source: Topic,
+  name: string,
+): PlannedTopic {
+  const { selection, target } = input;
+  const partitions = source.partitions.map(({ index }) => {
+    const log = logs.get(`${source.id} ${index}`);
+    if (log === undefined)
+      throw new BackupError('damaged', `the backup is incomplete: it lacks ${source.name}-${index}`);
+    return log;
+  });
+  const existing = target.topics.get(name);
+  // Forwarding, deduplication and half messages refer to the id. Under a new name the original may still exist.
+  const id = existing?.id ?? (name === source.name ? source.id : input.newTopicId());
+  const replicationFactor = selection.replicationFactor ?? Math.min(topicReplicationFactor(source), target.nodes);
+  const configs = fitConfigs(source, name, replicationFactor, selection);
+  return { source, name, id, replicationFactor, configs, partitions, exists: existing !== undefined };
+}
+
+function fitConfigs(
+  source: Topic,
+  name: string,
+  replicas: number,
+  selection: RestoreSelection,
+): ReadonlyMap<string, string> {
+  const configs = new Map([...source.configs].filter(([key]) => !key.endsWith('.throttled.replicas')));
+  if (configs.get('replication') === 'quorum') configs.set('replication', 'isr').set('flush', 'always');
+  if (Number(configs.get('min.insync.replicas')) > replicas) configs.set('min.insync.replicas', String(replicas));
+  if (source.internal && name !== source.name)
+    configs.set('queue.forward.topic', name.slice(DELAY_TOPIC_PREFIX.length));
+  for (const [key, value] of source.internal ? [] : (selection.configs ?? [])) {
+    configs.set(key, value);
+    const invalid =
+      key === 'queue.mode' || key === 'replication'
+        ? `a restore cannot change ${key}`
+        : (invalidTopicConfig(key, value) ?? invalidQueueConfigs(configs));
+    if (invalid !== null) throw new BackupError('refused', `topic ${name}: ${invalid}`);
+  }
+  return configs;
+}

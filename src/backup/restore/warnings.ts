@@ -1,0 +1,126 @@
+/** What the operator must know about a restore: where it differs from the backup, and what may be lost or repeated. */
+import {
+  defaultDeadLetterTopic,
+  isHalfTopic,
+  queueMode,
+  subscriptionsOf,
+  topicConfigList,
+  topicConfigNumber,
+  topicReplicationFactor,
+} from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { exchangeKey, queueSettings } from '../../cluster/metadata/routing/index.ts';
+import { DELAYED_TOPIC } from '../../queue/routing/index.ts';
+import { someOf } from './plan.ts';
+import type { PlannedTopic, RestorePlan } from './plan.ts';
+
+export interface Circumstances {
+  readonly backupAgeMs: number;
+  /** The target is the cluster that was backed up. */
+  readonly sameCluster: boolean;
+}
+
+/** One sentence for each kind of difference, with the topics that it concerns. */
+export function warningsOf(plan: RestorePlan, circumstances: Circumstances): readonly string[] {
+  const byText = new Map<string, string[]>();
+  for (const topic of plan.topics) {
+    for (const text of topicWarnings(plan, topic, circumstances)) {
+      const names = byText.get(text) ?? [];
+      byText.set(text, names);
+      names.push(topic.name);
+    }
+  }
+  return [
+    ...[...byText].map(([text, names]) => `${someOf(names)}: ${text}`),
+    ...(plan.full ? clusterWarnings(plan) : partialWarnings(plan, circumstances)),
+  ];
+}
+
+function* topicWarnings(
+  { image }: RestorePlan,
+  topic: PlannedTopic,
+  { backupAgeMs }: Circumstances,
+): Generator<string> {
+  const { source, configs, replicationFactor } = topic;
+  const replicas = topicReplicationFactor(source);
+  if (replicationFactor !== replicas) yield `the replication factor is ${replicationFactor} instead of ${replicas}`;
+  const [minimum, before] = [configs, source.configs].map((each) => each.get('min.insync.replicas'));
+  if (minimum !== before) yield `min.insync.replicas is ${minimum} instead of ${before ?? 'the default'}`;
+  if (source.configs.get('replication') === 'quorum')
+    yield 'replication=quorum becomes replication=isr with flush=always';
+  if (source.importing !== undefined)
+    yield `it was still being written by a ${source.importing.kind}, and comes back as an ordinary topic with what it had`;
+  if (topic.id !== source.id && queueMode(source) !== null && !source.internal)
+    yield 'under its new name it has no bindings, and does not recognize earlier deduplication ids';
+  const retentionMs = topicConfigNumber(image, topic, 'retention.ms');
+  const expires = queueMode(source) !== 'queue' && topicConfigList(image, topic, 'cleanup.policy').includes('delete');
+  if (
+    expires &&
+    retentionMs >= 0 &&
+    retentionMs < backupAgeMs &&
+    topic.partitions.some(({ start, end }) => end > start)
+  )
+    yield 'the backup is older than retention.ms, so the records will be deleted again; keep them with --config retention.ms=-1';
+}
+
+function* clusterWarnings({ image, nodes: available }: RestorePlan): Generator<string> {
+  const { brokerConfigs, clusterConfigs, routing } = image;
+  const replicas = Number(clusterConfigs.get('default.replication.factor'));
+  if (replicas > available) yield `default.replication.factor is ${available} instead of ${replicas}`;
+  const nodes = [...brokerConfigs.keys()].map(String);
+  if (nodes.length > 0) yield `the configs of single nodes are not restored: ${someOf(nodes)}`;
+  const temporary = [...routing.queues.values()].flatMap(({ name, home }) => (home === null ? [] : name));
+  if (temporary.length > 0) yield `temporary queues are not restored: ${someOf(temporary)}`;
+}
+
+/** Forwarding is exactly once only between topics that come back together under their own ids. */
+function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circumstances): Generator<string> {
+  const restored = new Map(topics.map((topic) => [topic.source.name, topic]));
+  const keepsId = (name: string): boolean => restored.get(name)?.name === name;
+  for (const topic of image.topicsByName.values()) {
+    const targets = [...forwardTargets(image, topic)].filter((name) => image.topicsByName.has(name));
+    const planned = restored.get(topic.name);
+    if (planned !== undefined) {
+      const outside = targets.filter((name) => !keepsId(name));
+      if (outside.length > 0)
+        yield `${planned.name} forwards to ${someOf(outside)}: messages that it forwarded around or after the backup may arrive twice`;
+    } else if (targets.some((name) => restored.has(name)) && !topic.name.startsWith('__delay.'))
+      yield `${topic.name} is not restored: its messages for ${someOf(targets.filter((name) => restored.has(name)))} stay in the backup`;
+  }
+  const holders = [...image.topicsByName.values()].filter(
+    (topic) => isHalfTopic(topic) || topic.name === DELAYED_TOPIC,
+  );
+  const [inside, outside] = [true, false].map((is) =>
+    holders.flatMap(({ name }) => (restored.has(name) === is ? name : [])),
+  );
+  if (inside?.length) yield `${someOf(inside)}: messages for topics that are not restored may arrive twice`;
+  if (outside?.length && !sameCluster)
+    yield `half messages and those of delayed exchanges stay in the backup unless --topics names ${someOf(outside)}`;
+}
+
+/** The topics to which a queue's configs or its dead-letter exchange send messages. */
+function forwardTargets(image: MetadataImage, topic: Topic): ReadonlySet<string> {
+  if (queueMode(topic) === null) return new Set();
+  const { routing } = image;
+  const groups = [...subscriptionsOf(topic).byGroup];
+  const targets = [
+    topic.configs.get('queue.forward.topic'),
+    topic.configs.get('queue.dead.letter.topic') || defaultDeadLetterTopic(topic.name, ''),
+    ...groups.flatMap(([group, { configs }]) => [
+      configs.get('queue.dead.letter.topic') ?? image.groupConfigs.get(group)?.get('queue.dead.letter.topic'),
+      defaultDeadLetterTopic(topic.name, group),
+    ]),
+  ];
+  const queue = routing.queues.get(topic.name);
+  const settings = queue === undefined ? null : queueSettings(routing, queue);
+  if (queue !== undefined && settings !== null && settings.deadLetterExchange !== null) {
+    const { deadLetterExchange: exchange, deadLetterRoutingKey: key } = settings;
+    if (exchange === '')
+      targets.push(
+        [...routing.queues.values()].find(({ vhost, name }) => vhost === queue.vhost && name === key)?.topic,
+      );
+    for (const binding of routing.bySource.get(exchangeKey(queue.vhost, exchange))?.values() ?? [])
+      targets.push(binding.topic ?? '');
+  }
+  return new Set(targets.flatMap((name) => name || []));
+}

@@ -1,0 +1,62 @@
+/** `flotilla backup restore`: restores a whole backup, or some of its topics. */
+import { restoreBackup } from '../../backup/restore/index.ts';
+import type { RestoreReport } from '../../backup/restore/index.ts';
+import { NodeCrypto } from '../../platform/runtime/index.ts';
+import { openRepository, selectBackup, timeText } from '../backup/open-repository.ts';
+import type { RepositoryFlags } from '../backup/open-repository.ts';
+import { progressBar } from '../backup/progress.ts';
+import { show } from '../context.ts';
+import type { CliContext } from '../context.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+import { keyValuePairs } from '../option-values.ts';
+import { bytesText, counted, printable, table } from '../output.ts';
+
+export interface RestoreFlags extends RepositoryFlags {
+  readonly at?: string;
+  readonly topics?: readonly string[];
+  readonly as?: string;
+  readonly replicationFactor?: number;
+  readonly config?: readonly string[];
+  readonly dryRun?: boolean;
+}
+
+export async function restoreCommand(context: CliContext, flags: RestoreFlags): Promise<void> {
+  const { replicationFactor, dryRun = false } = flags;
+  const topics = flags.topics?.flatMap((list) => list.split(',')).map((name) => name.trim());
+  if (topics?.includes('')) throw new CliError(EXIT.usage, '--topics has an empty name');
+  if (flags.as !== undefined && topics?.length !== 1)
+    throw new CliError(EXIT.usage, '--as needs --topics with one topic');
+  const configs = new Map(keyValuePairs(flags.config ?? [], '--config'));
+  const repository = await openRepository(flags);
+  const manifest = await repository.manifest(await selectBackup(repository, flags.at));
+  const bar = progressBar(context);
+  let isInterrupted = false;
+  context.onInterrupt(() => (isInterrupted = true));
+  const report = await restoreBackup({
+    client: context.access.kafka,
+    repository,
+    manifest,
+    crypto: new NodeCrypto(),
+    topics,
+    renameTo: flags.as,
+    replicationFactor,
+    configs,
+    dryRun,
+    isInterrupted: () => isInterrupted,
+    onProgress: bar.update,
+  }).finally(bar.clear);
+  const { timeMs, ...rest } = report;
+  await show(context, {
+    value: { ...rest, time: timeText(timeMs), dryRun },
+    items: report.topics,
+    table: () => describe(report, dryRun),
+  });
+  for (const warning of report.warnings) context.note(`warning: ${printable(warning)}`);
+}
+
+function describe({ topics, groups, timeMs }: RestoreReport, dryRun: boolean): string {
+  const rows = topics.map((each) => [each.name, each.partitions, each.replicationFactor, bytesText(each.bytes)]);
+  const what = `${counted(topics.length, 'topic')} and ${counted(groups, 'group')} as of ${timeText(timeMs)}`;
+  const summary = `${dryRun ? 'dry run: would restore' : 'restored'} ${what}`;
+  return rows.length === 0 ? summary : `${table(['topic', 'partitions', 'replicas', 'size'], rows)}\n${summary}`;
+}
