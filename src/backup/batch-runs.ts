@@ -2,8 +2,9 @@
 import { BATCH_HEADER_SIZE, nextBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import { BackupError } from './backup-error.ts';
-import type { Chunk, PartitionBackup } from './manifest.ts';
+import type { PartitionBackup } from './manifest.ts';
 import type { Repository } from './repository.ts';
+import { inBackground } from './workers.ts';
 
 export interface PlacedBatch {
   readonly header: BatchHeader;
@@ -38,18 +39,16 @@ export async function* readPartition(
   from = partition.start,
 ): AsyncGenerator<BatchRun> {
   const chunks = partition.chunks.filter(({ end }) => end > from);
-  const read = (chunk: Chunk | undefined): Promise<PromiseSettledResult<Buffer>[]> =>
-    Promise.allSettled(chunk === undefined ? [] : [repository.read(chunk)]);
-  let ahead = read(chunks[0]);
+  let ahead: Promise<Buffer> | undefined;
   for (const [at, chunk] of chunks.entries()) {
-    const [result] = await ahead;
-    if (result?.status !== 'fulfilled') throw result?.reason;
-    ahead = read(chunks[at + 1]);
+    const contents = await (ahead ?? repository.read(chunk));
+    const next = chunks[at + 1];
+    if (next !== undefined) ahead = inBackground(repository.read(next));
     let skipped = 0;
-    for (const { bytes, end } of batchesIn(result.value, `chunk ${chunk.digest}`)) {
+    for (const { bytes, end } of batchesIn(contents, `chunk ${chunk.digest}`)) {
       if (end > from) break;
       skipped += bytes.length;
     }
-    yield { batches: result.value.subarray(skipped), end: chunk.end };
+    yield { batches: contents.subarray(skipped), end: chunk.end };
   }
 }

@@ -6,6 +6,7 @@ import { BackupError } from './backup-error.ts';
 import { batchesIn } from './batch-runs.ts';
 import type { PlacedBatch } from './batch-runs.ts';
 import type { BatchMark, Blob, Chunk } from './manifest.ts';
+import { inBackground } from './workers.ts';
 
 export interface CopyPorts {
   readonly chunkBytes: number;
@@ -88,7 +89,7 @@ class ChunkWriter {
   #start: number;
   #batches: PlacedBatch[] = [];
   #bytes = 0;
-  #upload: Promise<PromiseSettledResult<unknown>[]> = Promise.resolve([]);
+  #upload: Promise<unknown> = Promise.resolve();
 
   constructor(chunks: Chunk[], start: number, ports: CopyPorts) {
     this.#chunks = chunks;
@@ -112,16 +113,13 @@ class ChunkWriter {
     if (last === undefined) return;
     const place = { start: this.#start, end: last.end, last: markOf(last) };
     const contents = Buffer.concat(this.#batches.map(({ bytes }) => bytes));
-    this.#upload = Promise.allSettled([
-      this.#ports.upload(contents).then((blob) => this.#chunks.push({ ...blob, ...place })),
-    ]);
+    this.#upload = inBackground(this.#ports.upload(contents).then((blob) => this.#chunks.push({ ...blob, ...place })));
     this.#start = last.end;
     this.#batches = [];
     this.#bytes = 0;
   }
 
   async drain(): Promise<void> {
-    const [result] = await this.#upload;
-    if (result?.status === 'rejected') throw result.reason;
+    await this.#upload;
   }
 }

@@ -15,3 +15,9 @@ export async function forEachLimited<Item>(
   await Promise.all(Array.from({ length: limit }, () => work().catch((error: unknown) => failures.push(error))));
   if (hasFailed()) throw failures[0];
 }
+
+/** For work that is awaited later. Until then, its failure must not count as an unhandled rejection. */
+export function inBackground<T>(work: Promise<T>): Promise<T> {
+  void Promise.allSettled([work]);
+  return work;
+}

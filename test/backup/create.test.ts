@@ -201,7 +201,7 @@ it.each([1, 2, 3, 4, 5, 6])('keeps every retained backup equal to its cut throug
     for (const key of rig.keys('backups'))
       if (!expected.has(key)) expected.set(key, view(bytesOf(plain), bytesOf(table)));
   };
-  const steps = [
+  const steps: (() => unknown)[] = [
     () => plain.fill(random.below(25), `${random.below(1000)}`),
     () =>
       Array.from({ length: random.below(25) }, (_, at) =>

@@ -27,10 +27,12 @@ export class DirectoryStore implements BackupStore {
       await this.#ensureDirectory(dirname(path));
       const file = await open(temporary, 'wx', 0o600);
       try {
-        await file
-          .writeFile(bytes)
-          .then(() => file.datasync())
-          .finally(() => file.close());
+        try {
+          await file.writeFile(bytes);
+          await file.datasync();
+        } finally {
+          await file.close();
+        }
         await rename(temporary, path);
       } catch (error) {
         await rm(temporary, { force: true });
@@ -106,5 +108,12 @@ async function syncDirectory(path: string): Promise<void> {
   // Windows cannot sync a directory.
   if (process.platform === 'win32') return;
   const directory = await open(path, 'r');
-  await directory.sync().finally(() => directory.close());
+  try {
+    await directory.sync();
+  } catch (error) {
+    // Neither can some network file systems.
+    if (!['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  } finally {
+    await directory.close();
+  }
 }

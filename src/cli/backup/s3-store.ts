@@ -2,7 +2,7 @@
 import { request as httpRequest } from 'node:http';
 import type { OutgoingHttpHeaders } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { createHash } from 'node:crypto';
+import { createHash, randomInt } from 'node:crypto';
 import aws4 from 'aws4';
 import { BackupError, OBJECT_BYTES_MAX } from '../../backup/index.ts';
 import type { BackupStore, StoredObject } from '../../backup/index.ts';
@@ -126,7 +126,7 @@ export class S3Store implements BackupStore {
           'check --s3-endpoint, then run the command again',
         );
       }
-      await this.#options.sleep(Math.ceil(pause * (0.5 + Math.random())));
+      await this.#options.sleep(pause / 2 + randomInt(pause));
     }
   }
 

@@ -1,0 +1,28 @@
+/** Locations, S3 options and key files that the backup commands accept and refuse. Nothing here sends a request. */
+import { expect, it } from 'vitest';
+import { repositoryPorts } from '../../src/cli/backup/open-repository.ts';
+
+const KEYS = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+const s3Endpoint = 'http://127.0.0.1:1';
+
+it.each([
+  [{ to: '' }, KEYS, 'must be a directory or s3://'],
+  [{ to: 'gs://bucket' }, KEYS, 'must be a directory or s3://'],
+  [{ to: 's3:/bucket' }, KEYS, 'must be a directory or s3://'],
+  [{ to: 'folder', s3Endpoint }, KEYS, 'need an s3:// location'],
+  [{ to: 's3://', s3Endpoint }, KEYS, 'must be s3://BUCKET/PREFIX'],
+  [{ to: 's3://bucket/a/../b', s3Endpoint }, KEYS, 'must be s3://BUCKET/PREFIX'],
+  [{ to: 's3://bucket' }, KEYS, 'needs --s3-endpoint'],
+  [{ to: 's3://bucket', s3Endpoint: `${s3Endpoint}/bucket` }, KEYS, 'without a path'],
+  [{ to: 's3://bucket', s3Endpoint, s3Region: 'a b' }, KEYS, 'is not an S3 region'],
+  [{ to: 's3://bucket', s3Endpoint }, {}, 'needs AWS_ACCESS_KEY_ID'],
+  [{ to: 'folder', keyFile: import.meta.filename }, {}, 'must hold 32 random bytes'],
+  [{ to: 'folder', keyFile: `${import.meta.filename}.missing` }, {}, 'cannot read the key file'],
+])('refuses %o', async (flags, environment, cause) => {
+  await expect(repositoryPorts(flags, environment)).rejects.toThrow(cause);
+});
+
+it('takes the endpoint from the environment, and ignores a final slash', async () => {
+  const { store } = await repositoryPorts({ from: 's3://bucket/a/b/' }, { ...KEYS, AWS_ENDPOINT_URL: s3Endpoint });
+  expect(store.location).toBe('s3://bucket/a/b');
+});

@@ -1,0 +1,152 @@
+/** `npm run task -- backup:s3`: the backup commands against SeaweedFS on loopback. Needs `weed` on the PATH, or its path in WEED. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import aws4 from 'aws4';
+import { forEachLimited } from '../../../src/backup/index.ts';
+import { repositoryPorts } from '../../../src/cli/backup/open-repository.ts';
+import { freePorts, nodeRandom } from '../../../src/platform/runtime/index.ts';
+import { runCommand, startCommand } from '../command.ts';
+import { until } from '../deadline.ts';
+import { readAll } from '../stock-client.ts';
+import { withCluster } from '../with-cluster.ts';
+
+const PATIENCE_MS = 120_000;
+const LOCATION = 's3://backups/eu west/a+b&ü';
+const folder = mkdtempSync(join(tmpdir(), 'flotilla-s3-'));
+const keyFile = join(folder, 'backup.key');
+const ports = await freePorts(8, '127.0.0.1', nodeRandom());
+const host = `127.0.0.1:${ports[0]}`;
+const credentials = { accessKeyId: 'flotilla', secretAccessKey: randomBytes(20).toString('hex') };
+const environment = {
+  AWS_ENDPOINT_URL_S3: `http://${host}`,
+  AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+  AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+  AWS_SESSION_TOKEN: '',
+};
+const [TO, FROM] = [
+  ['--to', LOCATION, '--key-file', keyFile] as const,
+  ['--from', LOCATION, '--key-file', keyFile] as const,
+];
+const { store } = await repositoryPorts({ to: LOCATION }, environment);
+
+function startSeaweed() {
+  const keys = [{ accessKey: credentials.accessKeyId, secretKey: credentials.secretAccessKey }];
+  writeFileSync(
+    join(folder, 's3.json'),
+    JSON.stringify({ identities: [{ name: 'test', credentials: keys, actions: ['Admin'] }] }),
+  );
+  const listeners = ['s3', 'master', 'volume', 'filer'].flatMap((name, at) => [
+    `-${name}.port=${ports[2 * at]}`,
+    `-${name}.port.grpc=${ports[2 * at + 1]}`,
+  ]);
+  const local = ['-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false', '-s3.port.iceberg=0'];
+  const files = [
+    '-dir=.',
+    '-s3.config=s3.json',
+    '-filer.localSocket=filer.sock',
+    '-s3.localSocket=s3.sock',
+    '-volume.minFreeSpace=100MiB',
+  ];
+  const args = ['server', '-s3', '-master.volumeSizeLimitMB=256', '-volume.max=32', ...local, ...files, ...listeners];
+  return spawn(process.env['WEED'] ?? 'weed', args, { cwd: folder, stdio: 'ignore' });
+}
+
+async function createBucket(): Promise<boolean> {
+  const { headers } = aws4.sign({ service: 's3', host, method: 'PUT', path: '/backups' }, credentials);
+  const { status } = await fetch(`http://${host}/backups`, {
+    method: 'PUT',
+    headers: headers as Record<string, string>,
+  });
+  await store.put('probe', Buffer.from('ready'));
+  return status === 200 || status === 409;
+}
+
+async function flotilla(args: readonly string[], input = ''): Promise<string> {
+  const { code, stdout, stderr } = await runCommand(args, { environment, input, milliseconds: PATIENCE_MS });
+  assert.equal(code, 0, `${args.join(' ')}: ${stderr}`);
+  return stdout;
+}
+
+const backup = async (...args: readonly string[]) => JSON.parse(await flotilla(['backup', ...args, '-o', 'json']));
+
+async function expectFailure(args: readonly string[], code: number, cause: RegExp, changes = {}): Promise<void> {
+  const result = await runCommand(['backup', ...args], {
+    environment: { ...environment, ...changes },
+    milliseconds: PATIENCE_MS,
+  });
+  assert.match(result.stderr, cause);
+  assert.equal(result.code, code);
+  assert.ok(!result.stderr.includes(credentials.secretAccessKey));
+}
+
+const lines = (count: number): string[] => Array.from({ length: count }, () => randomBytes(512).toString('hex'));
+
+/** Returns the records that the newest backup holds. */
+async function backUp(bootstrap: readonly string[]): Promise<readonly string[]> {
+  const cluster = ['--bootstrap', bootstrap.join(',')];
+  const [first, second] = [lines(40_000), lines(400)];
+  await flotilla(['topic', 'create', 'orders', '--partitions', '1', ...cluster]);
+  await flotilla(['produce', 'orders', ...cluster], `${first.join('\n')}\n`);
+  const killed = startCommand(['backup', 'create', ...TO, ...cluster, '--throttle', '2MB'], { environment });
+  await until('saved progress', PATIENCE_MS, async () => (await store.list('partial')).length > 0).finally(() =>
+    killed.kill('SIGKILL'),
+  );
+  assert.deepEqual(await backup('list', ...FROM), []);
+  const resumed = await backup('create', ...TO, ...cluster);
+  assert.ok(resumed.readBytes < 0.9 * resumed.bytes, JSON.stringify(resumed));
+  console.log(`ok: after a kill, the backup read ${resumed.readBytes} of ${resumed.bytes} bytes`);
+  await flotilla(['produce', 'orders', ...cluster], `${second.join('\n')}\n`);
+  const next = await backup('create', ...TO, ...cluster);
+  assert.ok(next.uploadedBytes < 0.03 * next.bytes, JSON.stringify(next));
+  console.log(`ok: after 1% more, it uploaded ${next.uploadedBytes} of ${next.bytes} bytes`);
+  return [...first, ...second];
+}
+
+async function prune(): Promise<void> {
+  const orphans = Array.from({ length: 1200 }, () => randomBytes(32).toString('hex'));
+  await forEachLimited(orphans, 8, (digest) => store.put(`chunks/${digest.slice(0, 2)}/${digest}`, Buffer.alloc(100)));
+  // Saves the two minutes in which the killed backup's lock would expire.
+  for (const { key } of await store.list('locks')) await store.delete(key);
+  const { removed, removedChunks } = await backup('prune', ...FROM, '--keep-last', '1');
+  assert.ok(removed.length === 1 && removedChunks >= orphans.length);
+  assert.equal((await backup('verify', ...FROM)).length, 1);
+  console.log(`ok: prune removed ${removedChunks} chunks from two pages, and the rest is intact`);
+}
+
+async function refusals(): Promise<void> {
+  await expectFailure(['list', ...FROM], 77, /SignatureDoesNotMatch/, { AWS_SECRET_ACCESS_KEY: 'wrong' });
+  await expectFailure(['list', '--from', LOCATION], 77, /is encrypted/);
+  await expectFailure(['list', '--from', 's3://backups/elsewhere'], 65, /not a backup repository/);
+  await expectFailure(['list', '--from', 's3://no-such-bucket'], 78, /NoSuchBucket/);
+  const [chunk] = await store.list('chunks');
+  await store.put(chunk?.key ?? '', Buffer.alloc(chunk?.bytes ?? 0));
+  await expectFailure(['verify', ...FROM], 65, /fails its checksum/);
+  console.log('ok: wrong credentials, a missing key, a wrong location and a damaged chunk stop with the cause');
+}
+
+writeFileSync(keyFile, randomBytes(32).toString('hex'));
+const seaweed = startSeaweed();
+try {
+  await once(seaweed, 'spawn');
+  await until('SeaweedFS', PATIENCE_MS, createBucket);
+  let records: readonly string[] = [];
+  await withCluster({ nodes: 3 }, async ({ bootstrap }) => void (records = await backUp(bootstrap)));
+  await prune();
+  await withCluster({ nodes: 1 }, async ({ bootstrap }) => {
+    await backup('restore', ...FROM, '--bootstrap', bootstrap.join(','));
+    assert.deepEqual(
+      (await readAll(bootstrap, 'orders', PATIENCE_MS)).map(({ value }) => value),
+      records,
+    );
+    console.log(`ok: restored ${records.length} records into a new cluster`);
+  });
+  await refusals();
+} finally {
+  if (seaweed.kill('SIGKILL')) await once(seaweed, 'exit');
+  rmSync(folder, { recursive: true, force: true });
+}
