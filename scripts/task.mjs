@@ -7,7 +7,9 @@ import { join } from 'node:path';
 
 /** What to build first (`all`, only the `bin` bundles, or `none`), the entry with its arguments, and a description. */
 const TASKS = {
-  'backup-restore': ['bin', 'test/e2e/operations/backup-restore.ts', 'test both backup procedures'],
+  'backup-restore': ['bin', 'test/e2e/operations/backup-restore.ts', 'restore copies of data directories'],
+  'backup:s3': ['bin', 'test/e2e/operations/backup-s3.ts', 'back up to SeaweedFS and restore from it'],
+  'backup:speed': ['bin', 'bench/backup.ts', 'back up 5 GB beside a producer, then 1% more'],
   bench: ['all', 'bench/main.ts', 'measure throughput, latency and scale'],
   'chaos:damage': ['bin', 'chaos/main.ts damage', "damage real nodes' data directories"],
   'connection-memory': ['bin', 'bench/connection-memory/main.ts', 'hold what the limits allow on 1,000 connections'],

@@ -99,6 +99,14 @@ groups:
         annotations:
           summary: 'Node {{ $labels.instance }} is at its connection limit'
           description: 'Look for clients that leak connections, or raise max.connections.'
+      # Suits the hourly timer. The metric is absent until the first backup.
+      - alert: FlotillaBackupTooOld
+        expr: time() - max by (job) (flotilla_backup_last_success_timestamp_seconds) > 3 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last successful backup is {{ $value | humanizeDuration }} old'
+          description: 'Look at `journalctl -u flotilla-backup`, or run `flotilla backup create` to see the cause.'
       - alert: FlotillaConsumerLag
         expr: max by (job, group, topic) (flotilla_consumer_lag_records{group!~"flotilla-copy[.].*"}) > 10000
         for: 15m

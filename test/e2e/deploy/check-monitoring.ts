@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { connect } from '../../../src/client/connect.ts';
+import { runCommand } from '../command.ts';
 import {
   client,
   directory,
@@ -108,6 +109,9 @@ console.log('ok: throughput and lag match the workload');
 const queues = await connect(`127.0.0.1:${nodes[0].kafka}`);
 const jobs = await queues.queue('jobs');
 await queues.queue('jobs.dlq', { maxLength: 1 });
+
+const backup = ['backup', 'create', '--to', join(directory, 'backups'), '--bootstrap', `127.0.0.1:${nodes[0].kafka}`];
+assert.equal((await runCommand(backup)).code, 0);
 
 for (const expr of panelQueries) await expectData(expr);
 // A rule with a misspelled metric or label is valid, but never fires.
