@@ -3,7 +3,7 @@
  * start). A process that has no file handle left cannot load it: who asks waits until it can.
  */
 import type { TopicPatterns } from '../ports/index.ts';
-import { compilePattern } from './compile-pattern.ts';
+import { compilePattern } from '../pattern/index.ts';
 import { loadModule } from './load-module.ts';
 
 type Engine = Parameters<typeof compilePattern>[0];

@@ -28,8 +28,7 @@ export function compactJson(text: string): string {
 
 /** `exact` has the shape of `value`, with the digits of each large integer as a string. */
 function withBigInts(value: unknown, exact: unknown): unknown {
-  if (typeof value === 'number')
-    return typeof exact === 'string' && !Number.isSafeInteger(value) ? BigInt(exact) : value;
+  if (typeof value === 'number') return typeof exact === 'string' ? BigInt(exact) : value;
   if (Array.isArray(value)) return value.map((item, at) => withBigInts(item, (exact as unknown[])[at]));
   if (!isObject(value)) return value;
   return Object.fromEntries(
@@ -37,9 +36,11 @@ function withBigInts(value: unknown, exact: unknown): unknown {
   );
 }
 
-/** The text with each integer that a double may not hold in quotes. */
+/** The text with each integer that a double cannot hold in quotes. */
 export function quoteLargeIntegers(compact: string): string {
-  return compact.replaceAll(TOKENS, (token) => (LARGE_INTEGER.test(token) ? `"${token}"` : token));
+  return compact.replaceAll(TOKENS, (token) =>
+    LARGE_INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token,
+  );
 }
 
 /** Integers beyond 2^53 of up to 20 digits become bigints. */

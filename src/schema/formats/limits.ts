@@ -8,6 +8,10 @@ export const FORMAT_LIMITS = {
   depth: 100,
   /** Types and fields of an Avro or Protobuf schema, or subschemas of a JSON Schema, with its references. */
   elements: 10_000,
+  /** Fields of one Protobuf message: protobufjs takes quadratic time to add them. */
+  messageFields: 1000,
+  /** Subschemas of a JSON Schema that values are validated with: ajv compiles each. */
+  validatedSubschemas: 2000,
   /** Of one comparison, encoding or decoding. */
   steps: 1_000_000,
   /** Characters of a decoded record. */

@@ -1,11 +1,15 @@
 /** Parses a schema of any format, and turns whatever a format or its library throws into a reason for the user. */
 import { Buffer } from 'node:buffer';
 import { AvroSchema } from './avro/index.ts';
+import { JsonSchema } from './json/index.ts';
 import { FORMAT_LIMITS } from './limits.ts';
+import { ProtobufSchema } from './protobuf/index.ts';
 import type { FormatSchema, Outcome, ParsedSchema, SchemaSource, SchemaType } from './schema.ts';
 
-const FORMATS: Readonly<Partial<Record<SchemaType, new (source: SchemaSource) => FormatSchema>>> = {
+const FORMATS: Readonly<Record<SchemaType, new (source: SchemaSource) => FormatSchema>> = {
   AVRO: AvroSchema,
+  JSON: JsonSchema,
+  PROTOBUF: ProtobufSchema,
 };
 
 function shortened(reason: string): string {
@@ -68,7 +72,5 @@ export function parseSchema(source: SchemaSource): Outcome<ParsedSchema> {
   const total = references.reduce((sum, reference) => sum + Buffer.byteLength(reference.schema), size);
   if (total > closureBytes)
     return { ok: false, reason: `the schema and its references have ${total} bytes, and the limit is ${closureBytes}` };
-  const Format = FORMATS[type];
-  if (Format === undefined) return { ok: false, reason: `the schema type ${type} is not supported` };
-  return attempt(() => new Schema(type, new Format(source)));
+  return attempt(() => new Schema(type, new FORMATS[type](source)));
 }

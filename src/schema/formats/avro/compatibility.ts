@@ -1,5 +1,6 @@
 /** Avro's schema resolution as a check: can the reader read all that the writer can write? Logical types play no part. */
-import { checkDepth, stepBudget } from '../limits.ts';
+import { stepBudget } from '../limits.ts';
+import { Verdicts } from '../verdicts.ts';
 import { shortName, typeName } from './types.ts';
 import type { AvroEnum, AvroNamed, AvroRecord, AvroType } from './types.ts';
 
@@ -18,10 +19,7 @@ function namesMatch(reader: AvroNamed, writer: AvroNamed): boolean {
 
 export class AvroComparison {
   readonly #budget = stepBudget('comparing the schemas');
-  /** Pairs of records that are taken to be compatible, either as proved or while they are being compared. */
-  readonly #assumed = new Set<string>();
-  readonly #failed = new Map<string, readonly string[]>();
-  #depth = 0;
+  readonly #verdicts = new Verdicts(this.#budget);
 
   reasons(reader: AvroType, writer: AvroType, path: string): readonly string[] {
     this.#budget.spend();
@@ -38,7 +36,8 @@ export class AvroComparison {
     if (reader.kind === 'fixed' && writer.kind === 'fixed' && reader.size !== writer.size)
       return [`${path}: the reader's ${reader.name} has ${reader.size} bytes and the writer's has ${writer.size}`];
     if (reader.kind === 'enum' && writer.kind === 'enum') return this.#symbols(reader, writer, path);
-    return reader.kind === 'record' && writer.kind === 'record' ? this.#records(reader, writer) : [];
+    if (reader.kind !== 'record' || writer.kind !== 'record') return [];
+    return this.#verdicts.of(`${reader.name} ${writer.name}`, () => this.#fields(reader, writer));
   }
 
   #anyBranch(branches: readonly AvroType[], writer: AvroType, path: string): readonly string[] {
@@ -63,24 +62,6 @@ export class AvroComparison {
       : [`${path}: the reader's enum ${reader.name} has no default and lacks ${missing.join(', ')}`];
   }
 
-  #records(reader: AvroRecord, writer: AvroRecord): readonly string[] {
-    const pair = `${reader.name} ${writer.name}`;
-    const known = this.#assumed.has(pair) ? [] : this.#failed.get(pair);
-    if (known !== undefined) return known;
-    const before = this.#assumed.size;
-    this.#assumed.add(pair);
-    checkDepth((this.#depth += 1));
-    const reasons = [...new Set(this.#fields(reader, writer))];
-    this.#depth -= 1;
-    this.#budget.spend(reasons.length);
-    if (reasons.length === 0) return reasons;
-    // What was proved since then may rest on this pair.
-    this.#budget.spend(this.#assumed.size);
-    for (const later of [...this.#assumed].slice(before)) this.#assumed.delete(later);
-    this.#failed.set(pair, reasons);
-    return reasons;
-  }
-
   *#fields(reader: AvroRecord, writer: AvroRecord): Iterable<string> {
     this.#budget.spend(writer.fields.length);
     const written = new Map(writer.fields.map((field) => [field.name, field]));
@@ -90,12 +71,8 @@ export class AvroComparison {
       const [match, other] = [...new Set([field.name, ...field.aliases])].flatMap((name) => written.get(name) ?? []);
       if (other !== undefined)
         yield `${path}: the reader's field matches both ${match?.name} and ${other.name} of the writer`;
-      else if (match !== undefined) {
-        const reasons = this.reasons(field.type, match.type, path);
-        this.#budget.spend(reasons.length);
-        yield* reasons;
-      } else if (field.default === undefined)
-        yield `${path}: the reader's field has no default, and the writer lacks it`;
+      else if (match !== undefined) yield* this.reasons(field.type, match.type, path);
+      else if (field.default === undefined) yield `${path}: the reader's field has no default, and the writer lacks it`;
     }
   }
 }

@@ -2,9 +2,9 @@
  * Avro's binary encoding to its JSON encoding. avsc's decoder is not used: it rounds large longs, and a few bytes that announce
  * 2^50 nulls keep it busy for ever.
  */
-import type { Buffer } from 'node:buffer';
 import { isUtf8 } from 'node:buffer';
 import { Budget, checkDepth, FORMAT_LIMITS, stepBudget } from '../limits.ts';
+import type { ByteInput } from '../varints.ts';
 import { typeName } from './types.ts';
 import type { AvroType } from './types.ts';
 
@@ -20,29 +20,12 @@ function shortestFloat(value: number): number {
 const floatJson = (value: number): string => (Number.isFinite(value) ? String(value) : `"${value}"`);
 
 export class AvroDecoder {
-  readonly #bytes: Buffer;
+  readonly #input: ByteInput;
   readonly #steps = stepBudget('decoding the record');
   readonly #length = new Budget(FORMAT_LIMITS.decodedLength, 'the decoded record has too many characters');
-  #at = 0;
 
-  constructor(bytes: Buffer) {
-    this.#bytes = bytes;
-  }
-
-  get rest(): Buffer {
-    return this.#bytes.subarray(this.#at);
-  }
-
-  /** A zigzag varint. */
-  long(): bigint {
-    let value = 0n;
-    for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = this.#bytes[this.#at++];
-      if (byte === undefined) throw new Error('the record ends too early');
-      value |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80 && value >> 64n === 0n) return (value >> 1n) ^ -(value & 1n);
-    }
-    throw new Error('an integer has more than 64 bits');
+  constructor(input: ByteInput) {
+    this.#input = input;
   }
 
   value(type: AvroType, depth = 0): string {
@@ -52,24 +35,26 @@ export class AvroDecoder {
       case 'null':
         return 'null';
       case 'boolean':
-        return this.#choose(['false', 'true'], this.#take(1).readUInt8(), 'boolean');
+        return this.#choose(['false', 'true'], this.#input.take(1).readUInt8(), 'boolean');
       case 'int':
       case 'long': {
-        const value = this.long();
+        const value = this.#input.long();
         if (type.kind === 'int' && BigInt.asIntN(32, value) !== value) throw new Error(`${value} is not an int`);
         return String(value);
       }
       case 'float':
-        return floatJson(shortestFloat(this.#take(4).readFloatLE()));
+        return floatJson(shortestFloat(this.#input.take(4).readFloatLE()));
       case 'double':
-        return floatJson(this.#take(8).readDoubleLE());
+        return floatJson(this.#input.take(8).readDoubleLE());
       case 'bytes':
       case 'fixed':
-        return this.#quote(this.#take('size' in type ? type.size : Number(this.long())).toString('latin1'));
+        return this.#quote(
+          this.#input.take('size' in type ? type.size : Number(this.#input.long())).toString('latin1'),
+        );
       case 'string':
         return this.#string();
       case 'enum':
-        return this.#quote(this.#choose(type.symbols, Number(this.long()), type.name));
+        return this.#quote(this.#choose(type.symbols, Number(this.#input.long()), type.name));
       case 'array':
         return `[${this.#blocks(() => this.value(type.element, depth + 1))}]`;
       case 'map':
@@ -77,7 +62,7 @@ export class AvroDecoder {
       case 'record':
         return `{${type.fields.map((field) => `${this.#quote(field.name)}:${this.value(field.type, depth + 1)}`).join(',')}}`;
       case 'union': {
-        const branch = this.#choose(type.branches, Number(this.long()), 'union');
+        const branch = this.#choose(type.branches, Number(this.#input.long()), 'union');
         return branch.kind === 'null' ? 'null' : `{${this.#quote(typeName(branch))}:${this.value(branch, depth + 1)}}`;
       }
     }
@@ -88,13 +73,8 @@ export class AvroDecoder {
     return JSON.stringify(text);
   }
 
-  #take(length: number): Buffer {
-    if (length < 0 || this.#at + length > this.#bytes.length) throw new Error('the record ends too early');
-    return this.#bytes.subarray(this.#at, (this.#at += length));
-  }
-
   #string(): string {
-    const bytes = this.#take(Number(this.long()));
+    const bytes = this.#input.take(Number(this.#input.long()));
     if (!isUtf8(bytes)) throw new Error('a string is not valid UTF-8');
     return this.#quote(bytes.toString());
   }
@@ -107,9 +87,9 @@ export class AvroDecoder {
 
   #blocks(item: () => string): string {
     const items: string[] = [];
-    for (let count = Number(this.long()); count !== 0; count = Number(this.long())) {
+    for (let count = Number(this.#input.long()); count !== 0; count = Number(this.#input.long())) {
       // A negative count is followed by the block's size.
-      if (count < 0) this.long();
+      if (count < 0) this.#input.long();
       for (let left = Math.abs(count); left > 0; left -= 1) items.push(item());
     }
     return items.join(',');

@@ -5,17 +5,11 @@
 import { Buffer } from 'node:buffer';
 import { isObject, member, stringifyJson } from '../json-text.ts';
 import { checkDepth, stepBudget } from '../limits.ts';
+import { zigzagVarint } from '../varints.ts';
 import { typeName } from './types.ts';
 import type { AvroRecord, AvroType, AvroUnion } from './types.ts';
 
 const NOT_FINITE: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
-
-export function zigzagVarint(value: number | bigint): Buffer {
-  const bytes: number[] = [];
-  let rest = BigInt.asUintN(64, (BigInt(value) << 1n) ^ (BigInt(value) >> 63n));
-  for (; rest > 0x7fn; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
-  return Buffer.from([...bytes, Number(rest)]);
-}
 
 const withLength = (bytes: Buffer): Buffer => Buffer.concat([zigzagVarint(bytes.length), bytes]);
 

@@ -2,6 +2,7 @@
 import type { Buffer } from 'node:buffer';
 import { parseJson, stringifyJson } from '../json-text.ts';
 import type { FormatSchema, SchemaSource } from '../schema.ts';
+import { ByteInput } from '../varints.ts';
 import { AvroComparison } from './compatibility.ts';
 import { AvroDecoder } from './decoder.ts';
 import { AvroEncoder } from './encoder.ts';
@@ -44,16 +45,15 @@ export class AvroSchema implements FormatSchema {
     if (typeof bytes === 'string') throw new Error(bytes);
     // Confluent's serializers write the value of the schema "bytes" without a length.
     if (this.#root.type.kind !== 'bytes') return bytes;
-    const decoder = new AvroDecoder(bytes);
-    decoder.long();
-    return decoder.rest;
+    const input = new ByteInput(bytes);
+    return input.take(Number(input.long()));
   }
 
   decode(payload: Buffer): string {
     if (this.#root.type.kind === 'bytes') return JSON.stringify(payload.toString('latin1'));
-    const decoder = new AvroDecoder(payload);
-    const json = decoder.value(this.#root.type);
-    if (decoder.rest.length > 0) throw new Error(`${decoder.rest.length} bytes follow the value`);
+    const input = new ByteInput(payload);
+    const json = new AvroDecoder(input).value(this.#root.type);
+    if (input.rest.length > 0) throw new Error(`${input.rest.length} bytes follow the value`);
     return json;
   }
 }

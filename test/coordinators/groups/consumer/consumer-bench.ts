@@ -3,7 +3,7 @@
  */
 import { RE2JS } from 're2js';
 import { millis } from '../../../../raft/index.ts';
-import { compilePattern } from '../../../../src/platform/runtime/compile-pattern.ts';
+import { compilePattern } from '../../../../src/platform/pattern/index.ts';
 import { applyConsumerRecord } from '../../../../src/coordinators/groups/consumer/consumer-apply.ts';
 import type { Orphans } from '../../../../src/coordinators/groups/consumer/consumer-apply.ts';
 import { beat, tickConsumerGroup } from '../../../../src/coordinators/groups/consumer/consumer-beat.ts';

@@ -1,6 +1,4 @@
-/**
- * An expression compiled by re2js, as `TopicPatterns` promises it. The engine is an argument: who calls says when it is loaded.
- */
+/** Compiles a user's regular expression with re2js, within limits. The engine is an argument, so the caller decides when to load it. */
 import type { RE2JS } from 're2js';
 
 /** Instructions of a compiled expression: a match costs at most so many steps a character. */
@@ -40,7 +38,7 @@ function estimate(pattern: string): number {
 }
 
 /** Null when `pattern` is no expression of RE2, or is too long, or compiles to more than {@link PROGRAM_MAX} instructions. */
-export function compilePattern(engine: typeof RE2JS, pattern: string): ((name: string) => boolean) | null {
+export function compileBounded(engine: typeof RE2JS, pattern: string): RE2JS | null {
   if (pattern.length > LENGTH_MAX || estimate(pattern) > ESTIMATE_MAX) return null;
   let compiled: RE2JS;
   try {
@@ -49,5 +47,11 @@ export function compilePattern(engine: typeof RE2JS, pattern: string): ((name: s
     // Whatever the engine says: it comes from a client, and there is no other answer than that it does not do.
     return null;
   }
-  return compiled.programSize() > PROGRAM_MAX ? null : (name) => compiled.matches(name);
+  return compiled.programSize() > PROGRAM_MAX ? null : compiled;
+}
+
+/** A test of whole names, as `TopicPatterns` promises it. */
+export function compilePattern(engine: typeof RE2JS, pattern: string): ((name: string) => boolean) | null {
+  const compiled = compileBounded(engine, pattern);
+  return compiled === null ? null : (name) => compiled.matches(name);
 }

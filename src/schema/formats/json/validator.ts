@@ -1,0 +1,111 @@
+/** Validates values with ajv. It gets the resolved nodes, in which extra keywords count the work and run the patterns with RE2. */
+import { Ajv2020 } from 'ajv/dist/2020.js';
+import type { ValidateFunction } from 'ajv/dist/2020.js';
+import { FORMAT_LIMITS, stepBudget } from '../limits.ts';
+import { children, NOTHING, valueKey } from './node.ts';
+import type { SchemaNode } from './node.ts';
+import { Patterns } from './patterns.ts';
+
+function sizeOf(value: unknown): number {
+  if (typeof value === 'string') return value.length >> 6;
+  return typeof value === 'object' && value !== null ? (Array.isArray(value) ? value : Object.keys(value)).length : 0;
+}
+
+export class Validator {
+  readonly #validate: ValidateFunction;
+  readonly #nodes = new Map<number, SchemaNode>();
+  #budget = stepBudget('validating the value');
+
+  constructor(root: SchemaNode) {
+    const patterns = new Patterns();
+    const engine = (pattern: string): { test(text: string): boolean; toString(): string } => ({
+      test: (text) => patterns.test(pattern, text, this.#budget),
+      toString: () => pattern,
+    });
+    const ajv = new Ajv2020({
+      strict: false,
+      logger: false,
+      meta: false,
+      validateSchema: false,
+      ownProperties: true,
+      inlineRefs: false,
+      loopRequired: 20,
+      multipleOfPrecision: 9,
+      code: { optimize: false, regExp: Object.assign(engine, { code: 're2' }) },
+    });
+    ajv.addKeyword({
+      keyword: 'counted',
+      before: '$ref',
+      validate: (steps: number, value: unknown) => this.#spend(steps + sizeOf(value)),
+    });
+    ajv.addKeyword({
+      keyword: 'listed',
+      validate: (id: number, value: unknown) => this.#nodes.get(id)?.values?.has(this.#key(value)) === true,
+    });
+    // ajv's own uniqueItems compares all pairs.
+    ajv.addKeyword({
+      keyword: 'distinct',
+      type: 'array',
+      validate: (_: true, items: unknown[]) => new Set(items.map((item) => this.#key(item))).size === items.length,
+    });
+    const targets = new Set([root]);
+    const $defs: Record<string, unknown> = {};
+    for (const node of targets) $defs[node.id] = this.#json(node, targets);
+    // ajv's tracking of evaluated parts throws on some valid values, so it is on only where it is needed.
+    ajv.opts.unevaluated = [...this.#nodes.values()].some(
+      ({ single }) => single.unevaluatedItems ?? single.unevaluatedProperties,
+    );
+    this.#validate = ajv.compile({ $ref: `#/$defs/${root.id}`, $defs });
+  }
+
+  /** Why the value is invalid, or null. */
+  check(value: unknown): string | null {
+    this.#budget = stepBudget('validating the value');
+    if (this.#validate(value)) return null;
+    const { instancePath = '', keyword = '', message, params = {} } = this.#validate.errors?.at(-1) ?? {};
+    const own = { listed: 'must be one of the values of its enum or const', distinct: 'must have unique items' }[
+      keyword
+    ];
+    return `#${instancePath} ${own ?? message}${'additionalProperty' in params ? `: ${params['additionalProperty']}` : ''}`;
+  }
+
+  #spend(steps: number): true {
+    this.#budget.spend(steps);
+    return true;
+  }
+
+  #key(value: unknown): string {
+    const key = valueKey(value);
+    this.#spend(key.length >> 2);
+    return key;
+  }
+
+  /** Adds to `targets` the nodes that it refers to. */
+  #json(node: SchemaNode, targets: Set<SchemaNode>): unknown {
+    if (node.id < 0) return node !== NOTHING;
+    if (this.#nodes.set(node.id, node).size > FORMAT_LIMITS.validatedSubschemas)
+      throw new Error(
+        `a schema with more than ${FORMAT_LIMITS.validatedSubschemas} subschemas is too large to validate values with`,
+      );
+    const { uniqueItems, ...assertions } = node.assertions;
+    const json = (child: SchemaNode): unknown =>
+      targets.has(child) ? { $ref: `#/$defs/${child.id}` } : this.#json(child, targets);
+    if (node.single.$ref !== undefined) targets.add(node.single.$ref);
+    const { $ref, ...single } = node.single;
+    return {
+      counted: 1 + (children(node).size >> 2) + (valueKey(assertions).length >> 6),
+      ...assertions,
+      ...(uniqueItems === true ? { distinct: true } : {}),
+      ...(node.values === null ? {} : { listed: node.id }),
+      ...($ref === undefined ? {} : { $ref: `#/$defs/${$ref.id}` }),
+      ...Object.fromEntries([
+        ...Object.entries(single).map(([keyword, child]) => [keyword, json(child)]),
+        ...Object.entries(node.lists).map(([keyword, list]) => [keyword, list.map(json)]),
+        ...Object.entries(node.maps).map(([keyword, map]) => [
+          keyword,
+          Object.fromEntries([...map].map(([name, child]) => [name, json(child)])),
+        ]),
+      ]),
+    };
+  }
+}
