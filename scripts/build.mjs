@@ -88,6 +88,9 @@ const apart = {
     bundler.onResolve({ filter: /\/mirror\/engine\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './mirror.js', external: true } : undefined,
     );
+    bundler.onResolve({ filter: /\/schema\/registry\/index\.ts$/ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { path: './schema-registry.js', external: true } : undefined,
+    );
     const files = {
       'index.ts': './node.js',
       'tools.ts': './tools.js',
@@ -156,6 +159,7 @@ async function buildBundles() {
       tools: 'src/cli/commands/tools.ts',
       issue: 'src/platform/runtime/issue.ts',
       'http-api': 'src/protocols/http/api/index.ts',
+      'schema-registry': 'src/schema/registry/index.ts',
       faults: 'chaos/live/controller/index.ts',
     },
   });

@@ -87,6 +87,8 @@ export interface RealNode {
   readonly amqp?: string;
   /** URL of RabbitMQ's management API, if it is served. */
   readonly management?: string;
+  /** URL of the schema registry, if it is served. */
+  readonly schemaRegistry?: string;
 }
 
 /** What `up -o json` printed when the cluster was ready. */

@@ -21,6 +21,7 @@ import { addConnectionCommands } from './program-connection.ts';
 import { addRoutingCommands } from './program-routing.ts';
 import { addScheduleCommands } from './program-schedules.ts';
 import { quotaCommands } from './program-quota.ts';
+import { schemaCommands } from './program-schemas.ts';
 
 function topicCommands(on: (command: Command, work: Work) => void): Command {
   const topic = new Command('topic').description('manage topics');
@@ -350,6 +351,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
   for (const command of commands) program.addCommand(command);
   membershipCommands(program, on);
   quotaCommands(program, on);
+  schemaCommands(program, on);
   placementCommands(program, on, common);
   addDataCommands(program, on);
   addQueueCommands(program, on);

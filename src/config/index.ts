@@ -10,7 +10,15 @@ export type { Setting } from './setting.ts';
 export { SETTINGS } from './settings.ts';
 export { memoryBudget } from './memory-budget.ts';
 export type { ProtocolConfig } from './listeners.ts';
-export { enabledProtocols, followedProtocol, MANAGEMENT, PROTOCOL_NAMES, PROTOCOLS } from './protocols.ts';
+export {
+  enabledProtocols,
+  followedProtocol,
+  isHttpProtocol,
+  MANAGEMENT,
+  PROTOCOL_NAMES,
+  PROTOCOLS,
+  SCHEMA_REGISTRY,
+} from './protocols.ts';
 export type { AdapterName, ProtocolName } from './protocols.ts';
 export { isLoopback, openListeners } from './open-listeners.ts';
 export { adminRequiresLogin } from './admin-access.ts';

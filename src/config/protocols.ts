@@ -27,8 +27,14 @@ const whenUnsigned: ProtocolDefinition['whenOpen'] = (setting, kafkaRequiresLogi
 const whenGuestIsRemote: ProtocolDefinition['whenOpen'] = (setting, kafkaRequiresLogin) =>
   kafkaRequiresLogin || setting('amqp.guest.loopback.only') !== 'false' ? null : REQUIRE_LOGIN;
 
-/** RabbitMQ's management API. It is served like the admin port, and the others by their adapters. */
+/** RabbitMQ's management API. */
 export const MANAGEMENT = 'rabbitmq-management';
+export const SCHEMA_REGISTRY = 'schema-registry';
+
+/** These are served like the admin port, and the others by their adapters. */
+export function isHttpProtocol(name: string): name is HttpProtocolName {
+  return name === MANAGEMENT || name === SCHEMA_REGISTRY;
+}
 
 export const PROTOCOLS = {
   amqp: {
@@ -110,6 +116,15 @@ export const PROTOCOLS = {
     whenOpen: whenUnsigned,
     settings: {},
   },
+  [SCHEMA_REGISTRY]: {
+    title: 'schema registry',
+    defaultPort: 18_081,
+    basePortDistance: 500,
+    login: 'password',
+    whenOpen: (_setting, kafkaRequiresLogin) => (kafkaRequiresLogin ? null : REQUIRE_LOGIN),
+    onlyByName: true,
+    settings: {},
+  },
   stomp: {
     title: 'STOMP',
     defaultPort: 61_613,
@@ -132,7 +147,8 @@ export const PROTOCOLS = {
 } as const satisfies Readonly<Record<string, ProtocolDefinition>>;
 
 export type ProtocolName = keyof typeof PROTOCOLS;
-export type AdapterName = Exclude<ProtocolName, typeof MANAGEMENT>;
+type HttpProtocolName = typeof MANAGEMENT | typeof SCHEMA_REGISTRY;
+export type AdapterName = Exclude<ProtocolName, HttpProtocolName>;
 export const PROTOCOL_NAMES = Object.keys(PROTOCOLS) as readonly ProtocolName[];
 
 export type ProtocolSettingKey = {
@@ -179,7 +195,7 @@ export const PROTOCOL_SETTINGS = {
   protocols: {
     kind: { kind: 'list', allowed: CHOICES },
     default: null,
-    doc: `Protocols to serve besides Kafka's. all leaves out ${MANAGEMENT}.`,
+    doc: `Protocols to serve besides Kafka's. all leaves out ${MANAGEMENT} and ${SCHEMA_REGISTRY}.`,
   },
   ...(Object.fromEntries(PROTOCOL_NAMES.flatMap(settingsOf)) as Readonly<Record<ProtocolSettingKey, Setting>>),
 } as const satisfies Readonly<Record<string, Setting>>;

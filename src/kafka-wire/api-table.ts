@@ -20,6 +20,7 @@ import {
 } from './schema/message-requests.ts';
 import { backupBegin, backupEnd, backupRead, backupRenew } from './schema/backup-requests.ts';
 import { messageGet } from './schema/job-requests.ts';
+import { schemaRegistry } from './schema/schema-registry-request.ts';
 import { queueDuplicates } from './schema/dedupe-requests.ts';
 import { mirrorControl, mirrorDescribe, mirrorSet } from './schema/mirror-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
@@ -202,6 +203,7 @@ export const API_TABLE = {
   backupRead: whole(backupRead),
   backupRenew: whole(backupRenew),
   backupEnd: whole(backupEnd),
+  schemaRegistry: whole(schemaRegistry),
 } as const satisfies { readonly [name: string]: ServedApi };
 
 export type ApiName = keyof typeof API_TABLE;

@@ -44,5 +44,6 @@ export function httpPorts(
   return {
     admin: trackConnections(node.clients, config.adminApi === 'off' ? status : api.admin),
     management: trackConnections(node.clients, api.management),
+    schemaRegistry: trackConnections(node.clients, api.schemaRegistry),
   };
 }

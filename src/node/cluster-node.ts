@@ -66,6 +66,7 @@ import type { ClusterNodeOptions } from './node-options.ts';
 import { joinCluster, peerAddresses, transportOptions } from './peer-wiring.ts';
 import type { QueueError } from '../queue/service/index.ts';
 import { FENCED, ProtocolGate } from './protocol-gate.ts';
+import { lazySchemas } from './lazy-schemas.ts';
 import { loadProtocol } from './protocol-servers.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { describeVoters, DISCOVER_VOTERS, VoterDiscovery } from './voter-discovery.ts';
@@ -94,6 +95,7 @@ export class ClusterNode implements NodeServices {
   readonly queues: NodeQueues;
   readonly routing: NodeRouting;
   readonly messages: NodeMessages;
+  readonly schemas: NodeServices['schemas'];
   readonly mirrors = new LazyMirrors(this);
   readonly ignoredOptions: IgnoredOptions;
   readonly lifecycle: BrokerLifecycle;
@@ -179,6 +181,7 @@ export class ClusterNode implements NodeServices {
     this.queues = this.#makeQueues(producerIds);
     this.routing = this.#makeRouting();
     this.messages = this.#makeMessages();
+    this.schemas = lazySchemas(this);
     this.clients = this.#makeClients();
     this.server = kafkaProtocol(this, producerIds);
     this.protocols = { kafka: this.server };

@@ -10,6 +10,7 @@
  */
 import type { NodeId } from '../../raft/index.ts';
 import {
+  isHttpProtocol,
   MANAGEMENT,
   memoryBudget,
   nodeConfig,
@@ -310,7 +311,11 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   hooks.onStarted?.(running);
   const saveRebalances = persistRebalances(running.node.coordinators.groups.rebalances, config.dataDirectory, ports);
   let ready = false;
-  const { admin: answer, management } = httpPorts(running.node, {
+  const {
+    admin: answer,
+    management,
+    schemaRegistry,
+  } = httpPorts(running.node, {
     isReady: () => ready,
     openFileLimit,
     faultController: hooks.faultController ?? null,
@@ -318,15 +323,18 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
     readConsoleFile: (name) => readPackageFile(`console/${name}`, ports.log),
   });
   const admin = await openHttp({ real, tls, running }, 'admin', config.admin, hooks.http?.(answer) ?? answer);
-  const managementPort = config.protocols.find(({ name }) => name === MANAGEMENT);
-  const managed = managementPort && (await openHttp({ real, tls, running }, MANAGEMENT, managementPort, management));
+  const listeners = [admin];
+  for (const port of config.protocols.filter(({ name }) => isHttpProtocol(name)))
+    listeners.push(
+      await openHttp({ real, tls, running }, port.name, port, port.name === MANAGEMENT ? management : schemaRegistry),
+    );
   shutdownOnSignals(
     real,
     given.stay,
     () => running.node.lifecycle.stop(),
     async () => {
       await Promise.all([saveRebalances(), running.stop()]);
-      await Promise.all([admin.close(), managed?.close()]);
+      await Promise.all(listeners.map((listener) => listener.close()));
     },
   );
   void running.ended.then((end) => {

@@ -1,7 +1,8 @@
 /** Loads the code of the protocols that a node has enabled. The build gives each of these imports a bundle of its own. */
-import { MANAGEMENT } from '../config/index.ts';
+import { isHttpProtocol, MANAGEMENT, SCHEMA_REGISTRY } from '../config/index.ts';
 import type { AdapterName, ProtocolConfig, ProtocolName } from '../config/index.ts';
 import type { AmqpMessages, NodeServices, ProtocolServer } from '../protocols/index.ts';
+import { loadSchemaRegistry } from './lazy-schemas.ts';
 
 interface ProtocolModule {
   readonly createServer: (node: NodeServices, config: ProtocolConfig) => ProtocolServer;
@@ -23,7 +24,8 @@ const preloaded = new Map<ProtocolName, ProtocolModule>();
 export async function preloadProtocols(protocols: readonly Pick<ProtocolConfig, 'name'>[]): Promise<void> {
   for (const { name } of protocols) {
     const adapter = name === MANAGEMENT ? 'amqp' : name;
-    preloaded.set(adapter, await MODULES[adapter]());
+    if (adapter === SCHEMA_REGISTRY) await loadSchemaRegistry();
+    else preloaded.set(adapter, await MODULES[adapter]());
   }
 }
 
@@ -31,8 +33,8 @@ export async function loadAmqpMessages(): Promise<AmqpMessages> {
   return preloaded.get('amqp')?.AMQP_MESSAGES ?? (await MODULES.amqp()).AMQP_MESSAGES;
 }
 
-/** Null for the management API, which is loaded with the HTTP API. */
+/** Null for the HTTP protocols, which are loaded with the HTTP API. */
 export async function loadProtocol(node: NodeServices, config: ProtocolConfig): Promise<ProtocolServer | null> {
-  if (config.name === MANAGEMENT) return null;
+  if (isHttpProtocol(config.name)) return null;
   return (preloaded.get(config.name) ?? (await MODULES[config.name]())).createServer(node, config);
 }

@@ -21,6 +21,7 @@ import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
+import type { SchemaService } from '../schema/client/index.ts';
 import type { Principal, Security } from '../security/index.ts';
 import type { ClientServer, ProtocolStats } from '../server/index.ts';
 import type { IgnoredOptions } from './ignored-options.ts';
@@ -48,6 +49,7 @@ export interface NodeServices {
   readonly messages: MessageService;
   readonly mirrors: MirrorService;
   readonly routing: RoutingService;
+  readonly schemas: SchemaService;
   readonly ignoredOptions: IgnoredOptions;
   /** Null until the metadata log is open. */
   readonly metadata: MetadataGroup | null;

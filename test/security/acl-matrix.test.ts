@@ -137,8 +137,9 @@ async function compare(acls, versionsOf = (each) => allVersions(each).slice(-1))
   expect(differences, JSON.stringify(acls)).toEqual([]);
 }
 
+// test/schema/registry/access.test.ts covers SchemaRegistry, whose denials are HTTP statuses.
 it('covers every API that is served', () => {
-  expect(new Set([...CASES.map(({ api }) => api), 'saslHandshake', 'saslAuthenticate'])).toEqual(
+  expect(new Set([...CASES.map(({ api }) => api), 'saslHandshake', 'saslAuthenticate', 'schemaRegistry'])).toEqual(
     new Set(Object.keys(API_TABLE)),
   );
 });

@@ -1,5 +1,5 @@
 /** The actions that add a rule for requests or deliveries. A rule that a protocol cannot express is refused here. */
-import { MANAGEMENT, nearest, PROTOCOL_NAMES } from '../../../src/config/index.ts';
+import { isHttpProtocol, nearest, PROTOCOL_NAMES } from '../../../src/config/index.ts';
 import { ERROR_CODES, SERVED_APIS } from '../../../src/kafka-wire/index.ts';
 import type { ErrorName } from '../../../src/kafka-wire/index.ts';
 import { QUEUE_ERRORS } from '../request-rules.ts';
@@ -12,7 +12,7 @@ import { FaultError, shown } from './parameters.ts';
 import type { Parameters } from './parameters.ts';
 
 /** `native` is `flotilla/client`, which uses the Kafka port. */
-const PROTOCOLS = ['kafka', 'native', 'http', ...PROTOCOL_NAMES.filter((name) => name !== MANAGEMENT)] as const;
+const PROTOCOLS = ['kafka', 'native', 'http', ...PROTOCOL_NAMES.filter((name) => !isHttpProtocol(name))] as const;
 export type FaultProtocol = (typeof PROTOCOLS)[number];
 
 /** What a rule applies to. */

@@ -7,7 +7,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
-import { MANAGEMENT, PROTOCOL_NAMES, readEnvironment } from '../../config/index.ts';
+import { isHttpProtocol, MANAGEMENT, PROTOCOL_NAMES, readEnvironment } from '../../config/index.ts';
 import type { ProtocolName } from '../../config/index.ts';
 import { expandHome, nodeRandom, reservePorts } from '../../platform/runtime/index.ts';
 import { VERSION } from '../../version.ts';
@@ -59,20 +59,20 @@ export interface UpLine {
 
 type FieldOf<Name extends string> = Name extends typeof MANAGEMENT
   ? 'management'
-  : Name extends `${infer Parent}.${infer Part}`
+  : Name extends `${infer Parent}.${infer Part}` | `${infer Parent}-${infer Part}`
     ? `${Parent}${Capitalize<Part>}`
     : Name;
 
-/** `rocketmq.grpc` is listed as `rocketmqGrpc`. */
+/** `rocketmq.grpc` is listed as `rocketmqGrpc`, and `schema-registry` as `schemaRegistry`. */
 function fieldOf<Name extends string>(protocol: Name): FieldOf<Name> {
   if (protocol === MANAGEMENT) return 'management' as FieldOf<Name>;
-  return protocol.replace(/\.(\w)/, (_, letter: string) => letter.toUpperCase()) as FieldOf<Name>;
+  return protocol.replace(/[.-](\w)/, (_, letter: string) => letter.toUpperCase()) as FieldOf<Name>;
 }
 
-/** `host:port`, or for the management API a URL. */
+/** `host:port`, or for an HTTP protocol a URL. */
 function protocolAddress(cluster: LocalCluster, name: string, port: number): string {
   const address = addressOf(cluster, port);
-  return name === MANAGEMENT ? `${plaintextPorts(cluster).includes(name) ? 'http' : 'https'}://${address}` : address;
+  return isHttpProtocol(name) ? `${plaintextPorts(cluster).includes(name) ? 'http' : 'https'}://${address}` : address;
 }
 
 export function upLine(

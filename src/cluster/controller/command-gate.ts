@@ -29,6 +29,8 @@ import { PARAMETER_COMPONENTS } from '../metadata/routing/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
 import type { BackupChange } from './decide-backup.ts';
 import type { MirrorChange } from './mirror-command.ts';
+import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES } from '../metadata/schemas/index.ts';
+import type { SchemaOperation } from './decide-schemas.ts';
 import type { AccountChange } from './security-command.ts';
 
 /** Commands that travel as JSON. */
@@ -203,7 +205,43 @@ const mirrorChange = union<MirrorChange>({
   'topic-failure': object({ version: natural, topicId: name, failure: name }),
 });
 
+const setting =
+  (shape: Shape): Shape =>
+  (value, path) =>
+    nullable(shape)(value ?? null, path);
+const schemaOperation = union<SchemaOperation>({
+  read: object({}),
+  register: object({
+    subject: name,
+    schema: object({
+      type: oneOf(...SCHEMA_TYPES),
+      text,
+      references: list(object({ name, subject: name, version: natural })),
+      metadata: text,
+      fingerprint: name,
+      normalizedFingerprint: name,
+      guid: name,
+    }),
+    basis: text,
+    id: nullable(natural),
+    version: nullable(natural),
+    deleted: flag,
+  }),
+  delete: object({ subject: name, version: nullable(natural), permanent: flag }),
+  configure: object({
+    subject: text,
+    settings: object({
+      compatibility: setting(oneOf(...COMPATIBILITY_LEVELS)),
+      normalize: setting(flag),
+      mode: setting(oneOf(...REGISTRY_MODES)),
+    }),
+    force: flag,
+    maxId: setting(natural),
+  }),
+});
+
 const COMMAND = union<JsonCommand>({
+  'change-schemas': object({ operation: schemaOperation }),
   'change-mirror': object({ name: text, change: mirrorChange }),
   'change-routing': object({ change: nullable(routingChange) }),
   'change-subscription': object({

@@ -19,6 +19,7 @@ import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { FinishImport, TopicImport } from './decide-import.ts';
 import type { BackupAnswer, ChangeBackup } from './decide-backup.ts';
 import type { RestoreAnswer, RestoreMetadata } from './restore-command.ts';
+import type { ChangeSchemas, SchemaAnswer } from './decide-schemas.ts';
 import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
 import type { ChangeMirror } from './mirror-command.ts';
 import type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
@@ -260,6 +261,7 @@ export type AdminCommand =
   | ChangeAccounts
   | ChangeRouting
   | ChangeSubscription
+  | ChangeSchemas
   | RestoreMetadata
   | ChangeMirror
   | ChangeBackup
@@ -357,6 +359,7 @@ export interface Answers {
   readonly 'alter-quotas': readonly ItemResult[];
   readonly 'change-routing': RoutingAnswer;
   readonly 'change-subscription': SubscriptionAnswer;
+  readonly 'change-schemas': SchemaAnswer;
   /** The metadata shows the change once it has reached `end`. */
   readonly 'change-mirror': ItemResult<{ readonly end: number }>;
   readonly 'change-backup': BackupAnswer;

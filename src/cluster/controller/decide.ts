@@ -4,7 +4,7 @@
 import { IMPORTED_PRODUCER_MIN } from '../../../storage/batch/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { done } from './command.ts';
-import type { AllocateProducerIds, AnswerOf, Answers, Command } from './command.ts';
+import type { AllocateProducerIds, AnswerOf, Answers, Command, InternalCommand } from './command.ts';
 import {
   decideFenceBroker,
   decideHeartbeat,
@@ -40,6 +40,7 @@ import { decideFinishImport } from './decide-import.ts';
 import { decideMirror } from './decide-mirror.ts';
 import { decideRestore } from './decide-restore.ts';
 import { decideRouting } from './decide-routing.ts';
+import { decideSchemas } from './decide-schemas.ts';
 import { decideSubscription } from './decide-subscription.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
 
@@ -101,8 +102,6 @@ function decideAny(
       return withQuorumCompletions(image, decideReportQuorumVoters(image, command));
     case 'reassign-partitions':
       return decideReassignPartitions(image, command, context);
-    case 'advance-reassignments':
-      return decideAdvanceReassignments(image, context);
     case 'create-acls':
       return decideCreateAcls(image, command);
     case 'delete-acls':
@@ -117,12 +116,27 @@ function decideAny(
       return decideRestore(image, command, context);
     case 'change-routing':
       return decideRouting(image, command, context);
+    case 'change-schemas':
+      return decideSchemas(image, command);
     case 'change-subscription':
       return decideSubscription(image, command);
     case 'change-backup':
       return decideBackup(image, command);
     case 'change-mirror':
       return decideMirror(image, command, context);
+    default:
+      return decideInternal(image, command, context);
+  }
+}
+
+function decideInternal(
+  image: MetadataImage,
+  command: InternalCommand,
+  context: DecisionContext,
+): Decision<Answers[InternalCommand['kind']]> {
+  switch (command.kind) {
+    case 'advance-reassignments':
+      return decideAdvanceReassignments(image, context);
     case 'create-cluster':
       return decideCreateCluster(image, context);
     case 'fence-broker':

@@ -41,6 +41,8 @@ export { tellLeaderless } from './tell-leaderless.ts';
 export type { ChangeVoter, ReportQuorumVoters } from './command.ts';
 export type { AccountChange, PutUser, QuotaChange, SecurityCommand, UserChange } from './security-command.ts';
 export { invalidAccountChange } from './decide-accounts.ts';
+export { SCHEMA_NUMBER_MAX, SCHEMAS_NEED_LEVEL } from './decide-schemas.ts';
+export type { SchemaAnswer, SchemaOperation } from './decide-schemas.ts';
 export type { ChangeSubscription } from './decide-subscription.ts';
 export type { ChangeRouting } from './routing-command.ts';
 export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknownVhost } from './routing-rules.ts';

@@ -10,6 +10,7 @@ const API_TARGET = /^\/(api\/|console\/|\?|$)/;
 export interface LoadedApi {
   readonly answer: HttpAnswerer;
   readonly management: HttpAnswerer;
+  readonly schemaRegistry: HttpAnswerer;
   readonly reports: NodeReports;
 }
 
@@ -17,6 +18,7 @@ export interface HttpPorts {
   readonly admin: HttpAnswerer;
   /** RabbitMQ's management API. */
   readonly management: HttpAnswerer;
+  readonly schemaRegistry: HttpAnswerer;
 }
 
 /** @param others serves all other paths of the admin port */
@@ -36,12 +38,13 @@ export function lazyApi(node: NodeServices, load: () => Promise<LoadedApi>, othe
       return api.reports[name](argument as never);
     });
   const lazy =
-    (part: 'answer' | 'management'): HttpAnswerer =>
+    (part: 'answer' | 'management' | 'schemaRegistry'): HttpAnswerer =>
     async (request) =>
       (await loaded())?.[part](request) ?? failure(503, unavailable);
   const api = lazy('answer');
   return {
     admin: (request) => (API_TARGET.test(request.target) ? api : others)(request),
     management: lazy('management'),
+    schemaRegistry: lazy('schemaRegistry'),
   };
 }

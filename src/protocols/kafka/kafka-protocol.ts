@@ -25,6 +25,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     routing: node.routing,
     fencedError: () => node.fencedError,
     messages: node.messages,
+    schemas: node.schemas,
     mirrors: node.mirrors,
     security: node.security,
     config,

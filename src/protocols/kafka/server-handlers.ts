@@ -64,9 +64,11 @@ import { mirrorHandlers } from './handlers/mirrors.ts';
 import { importHandlers } from './handlers/import.ts';
 import { queueHandlers } from './handlers/queues/index.ts';
 import { restoreHandlers } from './handlers/restore.ts';
+import { schemaRegistryHandler } from './handlers/schema-registry.ts';
 import { servePeers } from './peer-handlers.ts';
 import type { ApiHandler } from './server/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
+import type { SchemaService } from '../../schema/client/index.ts';
 import type { Security } from '../../security/index.ts';
 import type { ClientServer } from '../../server/index.ts';
 import { secureHandlers } from './access/secure-handlers.ts';
@@ -80,6 +82,7 @@ export interface ServedBy {
   readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
   readonly messages: MessageService;
+  readonly schemas: SchemaService;
   readonly mirrors: MirrorService;
   readonly security: Security;
   readonly rpc: Rpc;
@@ -178,6 +181,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...scramCredentialHandlers(admin, by.security.crypto),
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
+    schemaRegistryHandler(by.schemas),
     ...mirrorHandlers(by.mirrors),
     ...backupHandlers(by.backups),
     ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft, sessionMemory }, by.messages),

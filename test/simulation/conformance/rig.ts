@@ -1,16 +1,16 @@
 /** One secured node that serves every protocol, and clients whose connection a test can watch and cut. */
 import { expect } from 'vitest';
 import { ConnectionClosed, HTTP_PORT, HttpClient, serveHttp } from '../../../chaos/wire/index.ts';
-import { MANAGEMENT, PROTOCOLS } from '../../../src/config/index.ts';
+import { isHttpProtocol, PROTOCOLS } from '../../../src/config/index.ts';
 import type { Connection, Network } from '../../../src/platform/ports/index.ts';
 import { acl, passwordOf, SaslCluster } from '../../security/sasl-cluster.ts';
 import type { Client, Driver } from './driver.ts';
 
-/** Every protocol that a node can serve, but the management API, which has no consumers. */
+/** Every protocol that a node can serve, but the management API and the schema registry, which have no consumers. */
 export const DEFINITIONS = {
   kafka: { defaultPort: 9092, login: 'password' },
   http: { defaultPort: HTTP_PORT, login: 'password' },
-  ...Object.fromEntries(Object.entries(PROTOCOLS).filter(([name]) => name !== MANAGEMENT)),
+  ...Object.fromEntries(Object.entries(PROTOCOLS).filter(([name]) => !isHttpProtocol(name))),
 };
 export const MEMORY_BYTES = 1 << 20;
 export const IDLE_MS = 20_000;

@@ -8,6 +8,7 @@ import { serveRoutes } from '../admin-server.ts';
 import type { LoadedApi } from '../lazy-api.ts';
 import type { ManagementServices } from '../rabbitmq/route.ts';
 import { managementApi } from '../rabbitmq/server.ts';
+import { schemaRegistryPort } from '../schema-registry.ts';
 import { CallerClients } from './caller-clients.ts';
 import { consoleRoutes } from './console-routes.ts';
 import type { ReadConsoleFile } from './console-routes.ts';
@@ -94,6 +95,7 @@ export function httpApi({
     answer: async (request) =>
       'flotilla-console' in request.headers ? withoutChallenge(await answer(request)) : answer(request),
     management: managementApi({ ...services, loadAmqpMessages }),
+    schemaRegistry: schemaRegistryPort(node),
     reports: nodeReports(node, view, findings),
   };
 }

@@ -28,6 +28,7 @@ export const RULES: Rules = {
   ...SHARE_RULES,
   ...TRANSACTION_RULES,
   ...QUEUE_RULES,
+  schemaRegistry: 'in-handler',
 
   describeConfigs: async (request, { access, next }) => ({
     results: await perItem(request.resources, {

@@ -1,0 +1,64 @@
+/** Reaches the registry that `flotilla schema import` copies, over HTTP or HTTPS. It follows no redirect. */
+import { readTextFile } from '../../platform/runtime/index.ts';
+import { REGISTRY_CONTENT_TYPE } from '../../schema/client/index.ts';
+import type { RegistryTransport } from '../../schema/client/index.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+
+const RESPONSE_BYTES_MAX = 64 << 20;
+const FILE_BYTES_MAX = 1 << 20;
+
+export interface SourceOptions {
+  readonly from: string;
+  readonly fromUser?: string;
+  readonly fromPasswordFile?: string;
+  readonly fromCa?: string;
+}
+
+async function textOf(file: string, what: string): Promise<string> {
+  const read = await readTextFile(file, what, FILE_BYTES_MAX);
+  if ('problem' in read) throw new CliError(EXIT.config, read.problem);
+  return read.text;
+}
+
+function checkedUrl({ from, fromUser, fromPasswordFile, fromCa }: SourceOptions): URL {
+  const url = URL.canParse(from) ? new URL(from) : null;
+  if (url === null || !['http:', 'https:'].includes(url.protocol) || url.search !== '')
+    throw new CliError(EXIT.usage, '--from must be an http or https URL without a query, such as http://registry:8081');
+  if (url.username !== '' || url.password !== '')
+    throw new CliError(EXIT.usage, '--from must not contain credentials', 'use --from-user and --from-password-file');
+  if ((fromUser === undefined) !== (fromPasswordFile === undefined))
+    throw new CliError(EXIT.usage, '--from-user and --from-password-file go together');
+  if (fromCa !== undefined && url.protocol !== 'https:') throw new CliError(EXIT.usage, '--from-ca needs an https URL');
+  return url;
+}
+
+export async function sourceRegistry(options: SourceOptions, timeoutMs: number): Promise<RegistryTransport> {
+  const { fromUser, fromPasswordFile, fromCa } = options;
+  const url = checkedUrl(options);
+  const password =
+    fromPasswordFile === undefined ? null : (await textOf(fromPasswordFile, 'password file')).replace(/\r?\n$/, '');
+  const { request: open } = await (url.protocol === 'https:' ? import('node:https') : import('node:http'));
+  const common = {
+    headers: { accept: `${REGISTRY_CONTENT_TYPE}, application/json` },
+    ...(password !== null && { auth: `${fromUser}:${password}` }),
+    ...(fromCa !== undefined && { ca: await textOf(fromCa, 'CA file') }),
+  };
+  return ({ method, target }) =>
+    new Promise((resolve, reject) => {
+      const fail = (error: Error): void =>
+        reject(new CliError(EXIT.unreachable, `cannot read the registry at ${url.origin}: ${error.message}`));
+      const path = url.pathname.replace(/\/$/, '') + target;
+      const request = open(url, { ...common, method, path, signal: AbortSignal.timeout(timeoutMs) }, (response) => {
+        const chunks: Buffer[] = [];
+        let bytes = 0;
+        response.on('data', (chunk: Buffer) => {
+          bytes += chunk.length;
+          if (bytes > RESPONSE_BYTES_MAX) request.destroy(new Error(`a response exceeds ${RESPONSE_BYTES_MAX} bytes`));
+          else chunks.push(chunk);
+        });
+        response.on('error', fail);
+        response.on('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }));
+      });
+      request.on('error', fail).end();
+    });
+}

@@ -1,0 +1,31 @@
+/** Writes schemas and versions as the API returns them. */
+import { schemaOf } from '../../cluster/metadata/schemas/index.ts';
+import type { SchemaState, SchemaUse, StoredSchema } from '../../cluster/metadata/schemas/index.ts';
+import type { SchemaBody, VersionEntity } from '../client/index.ts';
+import { unsupported } from './errors.ts';
+import { quoted } from './input.ts';
+import type { RegistryCall } from './route.ts';
+
+export async function schemaEntity(
+  { query, parser }: RegistryCall,
+  state: SchemaState,
+  stored: StoredSchema,
+): Promise<SchemaBody & { readonly id: number }> {
+  const { id, guid, type, references, metadata } = stored;
+  const format = query.get('format') ?? '';
+  if (format !== '' && format !== 'serialized') throw unsupported(`the format ${quoted(format)}`);
+  const schema = format !== '' && type === 'PROTOBUF' ? (await parser.parse(state, stored)).serialized() : stored.text;
+  return {
+    id,
+    guid,
+    ...(type !== 'AVRO' && { schemaType: type }),
+    ...(references.length > 0 && { references }),
+    ...(metadata !== '' && { metadata: JSON.parse(metadata) as unknown }),
+    schema,
+  };
+}
+
+export async function versionEntity(call: RegistryCall, state: SchemaState, use: SchemaUse): Promise<VersionEntity> {
+  const { subject, version, id, deleted } = use;
+  return { subject, version, ...(await schemaEntity(call, state, schemaOf(state, id))), ...(deleted && { deleted }) };
+}

@@ -1,0 +1,106 @@
+/** The schema registry's API: finds the route, authorizes and reports errors. It is a bundle of its own, which a node loads on first use. */
+import { present } from '../../../raft/index.ts';
+import { GLOBAL } from '../../cluster/metadata/schemas/index.ts';
+import type { Ports } from '../../platform/ports/index.ts';
+import { RequestAccess } from '../../security/index.ts';
+import type { Caller, Security } from '../../security/index.ts';
+import { RegistryError } from '../client/index.ts';
+import type { RegistryRequest, RegistryResponse, SchemaService } from '../client/index.ts';
+import { authorize } from './access.ts';
+import { failure, unsupported } from './errors.ts';
+import { parseBody, readSubject } from './input.ts';
+import { SchemaParser } from './parser.ts';
+import { REGISTRATION_ROUTES } from './registration-routes.ts';
+import { route } from './route.ts';
+import type { RegistryRoute } from './route.ts';
+import { SCHEMA_ROUTES } from './schema-routes.ts';
+import { SETTINGS_ROUTES } from './settings-routes.ts';
+import { SchemaStore } from './store.ts';
+import type { StoreNode } from './store.ts';
+import { SUBJECT_ROUTES } from './subject-routes.ts';
+
+export interface RegistryNode extends StoreNode {
+  readonly ports: Pick<Ports, 'clock' | 'crypto' | 'log'>;
+  readonly security: Pick<Security, 'authorizer' | 'audit'>;
+}
+
+export const REGISTRY_ROUTES: readonly RegistryRoute[] = [
+  route('GET /', 'filtered', () => ({})),
+  route('GET /contexts', 'filtered', () => ['.']),
+  ...SCHEMA_ROUTES,
+  ...SUBJECT_ROUTES,
+  ...REGISTRATION_ROUTES,
+  ...SETTINGS_ROUTES,
+];
+
+const TARGET_LENGTH_MAX = 8192;
+const UNSUPPORTED_PARAMETERS = ['findTags', 'ruleType', 'referenceFormat', 'resourceType', 'recursive'];
+const TABLE = REGISTRY_ROUTES.map((each) => ({ route: each, pattern: segmentsOf(each.path) }));
+
+export function createRegistry(node: RegistryNode): SchemaService {
+  const { authorizer, audit } = node.security;
+  const services = { store: new SchemaStore(node), parser: new SchemaParser(node.ports) };
+  const serve = async (caller: Caller, request: RegistryRequest): Promise<RegistryResponse> => {
+    const { route: found, params, query } = findRoute(request);
+    const name = `schema registry ${found.method} ${found.path}`;
+    const access = new RequestAccess(authorizer, caller, name);
+    const subject = params.has('subject') ? readSubject(params.get('subject')) : GLOBAL;
+    if (found.requires === 'administrator') authorize(access, 'alter', GLOBAL);
+    else if (found.requires !== 'filtered') authorize(access, found.requires, subject);
+    const result = await found.handle({
+      ...services,
+      access,
+      subject,
+      query,
+      body: parseBody(request.body),
+      param: (key) => present(params.get(key), `the parameter ${key}`),
+      audit: () => audit.change(caller, name, { path: request.target }),
+    });
+    return { status: 200, body: typeof result === 'string' ? result : JSON.stringify(result) };
+  };
+  const report = (error: unknown): RegistryResponse => {
+    if (error instanceof RegistryError) return error.response;
+    node.ports.log.log('error', 'schema registry request failed', {
+      reason: (error instanceof Error && error.stack) || String(error),
+    });
+    return failure('internal', 'internal error; see the log of the node').response;
+  };
+  return { serve: (caller, request) => serve(caller, request).then(undefined, report) };
+}
+
+/** The path is split before it is decoded, because a subject may contain a slash. */
+function segmentsOf(path: string): readonly string[] {
+  try {
+    return path
+      .replace(/^\/+|\/$/g, '')
+      .split('/')
+      .map(decodeURIComponent);
+  } catch (error) {
+    throw error instanceof URIError ? failure('bad-request', 'the path is not percent-encoded UTF-8') : error;
+  }
+}
+
+function findRoute({ method, target }: RegistryRequest): {
+  readonly route: RegistryRoute;
+  readonly params: ReadonlyMap<string, string>;
+  readonly query: URLSearchParams;
+} {
+  if (target.length > TARGET_LENGTH_MAX)
+    throw failure('bad-request', `the path and query exceed ${TARGET_LENGTH_MAX} characters`);
+  const segments = segmentsOf(target.split('?', 1)[0] ?? '');
+  const atPath = TABLE.filter(
+    ({ pattern }) =>
+      pattern.length === segments.length && pattern.every((part, at) => part.startsWith(':') || part === segments[at]),
+  );
+  const found = atPath.find((each) => each.route.method === (method === 'HEAD' ? 'GET' : method));
+  if (atPath.length === 0) throw failure('no-route', 'HTTP 404 Not Found');
+  if (found === undefined)
+    throw failure('wrong-method', `only ${atPath.map((each) => each.route.method).join(', ')} is allowed`);
+  const query = new URLSearchParams(target.replace(/^[^?]*/, ''));
+  for (const name of UNSUPPORTED_PARAMETERS)
+    if (!['', 'false'].includes(query.get(name) ?? '')) throw unsupported(`the parameter ${name}`);
+  const params = found.pattern.flatMap((part, at) =>
+    part.startsWith(':') ? [[part.slice(1), segments[at] ?? ''] as const] : [],
+  );
+  return { route: found.route, params: new Map(params), query };
+}

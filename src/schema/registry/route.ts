@@ -1,0 +1,61 @@
+/** The form of a route of the registry. It cannot be written without stating who may call it. */
+import type { SchemaState, SubjectVersion } from '../../cluster/metadata/schemas/index.ts';
+import { versionsOf } from '../../cluster/metadata/schemas/index.ts';
+import type { Operation, RequestAccess } from '../../security/index.ts';
+import { failure } from './errors.ts';
+import type { JsonObject } from './input.ts';
+import type { SchemaParser } from './parser.ts';
+import type { SchemaStore } from './store.ts';
+
+export interface RegistryCall {
+  readonly store: SchemaStore;
+  readonly parser: SchemaParser;
+  readonly access: RequestAccess;
+  /** The path's `:subject`, or `GLOBAL`. */
+  readonly subject: string;
+  readonly query: URLSearchParams;
+  readonly body: JsonObject;
+  param(name: string): string;
+  /** Writes the audit line of a change. */
+  audit(): void;
+}
+
+export interface RegistryRoute {
+  readonly method: string;
+  /** `:name` matches any segment. */
+  readonly path: string;
+  /**
+   * An operation on the path's subject, or on the cluster if it has none. `administrator`: `alter` on the cluster.
+   * `filtered`: the handler shows only the subjects that the caller may describe.
+   */
+  readonly requires: Operation | 'administrator' | 'filtered';
+  /** The result is sent as JSON, but a string as it is. Throws `RegistryError` to fail. */
+  handle(call: RegistryCall): unknown;
+}
+
+export function route(
+  line: `${'GET' | 'PUT' | 'POST' | 'DELETE'} /${string}`,
+  requires: RegistryRoute['requires'],
+  handle: RegistryRoute['handle'],
+): RegistryRoute {
+  const [method = '', path = ''] = line.split(' ');
+  return { method, path, requires, handle };
+}
+
+export function requireVersions(state: SchemaState, subject: string, withDeleted: boolean): readonly SubjectVersion[] {
+  const versions = versionsOf(state, subject, withDeleted);
+  if (versions.length === 0) throw failure('subject-not-found', `Subject '${subject}' not found.`);
+  return versions;
+}
+
+export function requireVersion(
+  state: SchemaState,
+  subject: string,
+  version: number | 'latest',
+  withDeleted: boolean,
+): SubjectVersion {
+  const versions = requireVersions(state, subject, withDeleted);
+  const found = version === 'latest' ? versions.at(-1) : versions.find((each) => each.version === version);
+  if (found === undefined) throw failure('version-not-found', `Version ${version} not found.`);
+  return found;
+}

@@ -1,0 +1,111 @@
+/** The routes for compatibility levels and modes, of a subject or of the whole registry. */
+import {
+  COMPATIBILITY_LEVELS,
+  effectiveSettings,
+  GLOBAL,
+  REGISTRY_MODES,
+} from '../../cluster/metadata/schemas/index.ts';
+import type { SubjectSettings } from '../../cluster/metadata/schemas/index.ts';
+import { failure, unsupported } from './errors.ts';
+import { isUnset, quoted, readFlag, readOptionalNumber } from './input.ts';
+import { route } from './route.ts';
+import type { RegistryCall, RegistryRoute } from './route.ts';
+
+/** Some clients send back what GET returned, with `compatibilityLevel`. */
+const CONFIG_FIELDS = ['compatibility', 'compatibilityLevel', 'normalize'];
+
+function choice<Value extends string>(
+  values: readonly Value[],
+  given: unknown,
+  reason: 'invalid-level' | 'invalid-mode',
+): Value {
+  const value = values.find((each) => typeof given === 'string' && each === given.toUpperCase());
+  if (value !== undefined) return value;
+  const what = reason === 'invalid-level' ? 'compatibility level' : 'mode';
+  throw failure(reason, `Invalid ${what} ${quoted(given)}. Valid values are ${values.join(', ')}`);
+}
+
+/** The settings in effect. A subject that has none of `keys` itself is not found, unless `defaultToGlobal` is set. */
+async function settingsOf(
+  { store, subject, query }: RegistryCall,
+  keys: readonly (keyof SubjectSettings)[],
+): Promise<Required<SubjectSettings>> {
+  const state = await store.current();
+  const own = state.settings.get(subject) ?? {};
+  if (subject === GLOBAL || readFlag(query, 'defaultToGlobal') || keys.some((key) => key in own))
+    return effectiveSettings(state, subject);
+  const [reason, what] = keys.includes('mode')
+    ? (['no-mode', 'mode'] as const)
+    : (['no-config', 'compatibility'] as const);
+  throw failure(reason, `Subject '${subject}' does not have subject-level ${what} configured`);
+}
+
+async function getConfig(call: RegistryCall): Promise<object> {
+  const { compatibility, normalize } = await settingsOf(call, ['compatibility', 'normalize']);
+  return { compatibilityLevel: compatibility, ...(normalize && { normalize }) };
+}
+
+async function putConfig(call: RegistryCall): Promise<object> {
+  const { body, subject } = call;
+  for (const [field, value] of Object.entries(body))
+    if (!CONFIG_FIELDS.includes(field) && !isUnset(value)) throw unsupported(`the config ${quoted(field)}`);
+  const [level, normalize] = [body['compatibility'] ?? body['compatibilityLevel'] ?? null, body['normalize'] ?? null];
+  if (normalize !== null && typeof normalize !== 'boolean')
+    throw failure('unprocessable', 'normalize must be true or false');
+  const settings = {
+    ...((level !== null || normalize === null) && {
+      compatibility: choice(COMPATIBILITY_LEVELS, level, 'invalid-level'),
+    }),
+    ...(normalize !== null && { normalize }),
+  };
+  call.audit();
+  await call.store.change({ kind: 'configure', subject, settings, force: false });
+  return settings;
+}
+
+async function deleteConfig(call: RegistryCall): Promise<object> {
+  const before = await getConfig(call);
+  call.audit();
+  await call.store.change({
+    kind: 'configure',
+    subject: call.subject,
+    settings: { compatibility: null, normalize: null },
+    force: false,
+  });
+  return before;
+}
+
+async function getMode(call: RegistryCall): Promise<object> {
+  return { mode: (await settingsOf(call, ['mode'])).mode };
+}
+
+/** `maxId` is Flotilla's addition, for the ids that the source of an import has assigned and deleted. */
+async function putMode(call: RegistryCall): Promise<object> {
+  const settings = { mode: choice(REGISTRY_MODES, call.body['mode'], 'invalid-mode') };
+  const [force, maxId] = [readFlag(call.query, 'force'), readOptionalNumber(call.body, 'maxId') ?? 0];
+  call.audit();
+  await call.store.change({ kind: 'configure', subject: call.subject, settings, force, maxId });
+  return settings;
+}
+
+async function deleteMode(call: RegistryCall): Promise<object> {
+  const before = await getMode(call);
+  call.audit();
+  await call.store.change({ kind: 'configure', subject: call.subject, settings: { mode: null }, force: false });
+  return before;
+}
+
+export const SETTINGS_ROUTES: readonly RegistryRoute[] = [
+  route('GET /config', 'filtered', getConfig),
+  route('PUT /config', 'alter-configs', putConfig),
+  route('DELETE /config', 'alter-configs', deleteConfig),
+  route('GET /config/:subject', 'describe', getConfig),
+  route('PUT /config/:subject', 'alter-configs', putConfig),
+  route('DELETE /config/:subject', 'alter-configs', deleteConfig),
+  route('GET /mode', 'filtered', getMode),
+  route('PUT /mode', 'administrator', putMode),
+  route('DELETE /mode', 'administrator', deleteMode),
+  route('GET /mode/:subject', 'describe', getMode),
+  route('PUT /mode/:subject', 'administrator', putMode),
+  route('DELETE /mode/:subject', 'administrator', deleteMode),
+];
