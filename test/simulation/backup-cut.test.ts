@@ -154,7 +154,7 @@ describe('a backup that cannot be made', () => {
 
   it('notices records that an unclean election replaced', async () => {
     const configs = { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' };
-    const { cluster, write, begin, copy } = await open(
+    const { cluster, client, write, begin, copy } = await open(
       { nodes: 3, voters: 1 },
       { assignments: [[2, 3]], configs },
     );
