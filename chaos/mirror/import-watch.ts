@@ -1,0 +1,74 @@
+/**
+ * I6, inside the target's nodes: no offset is skipped, although retention has since removed it from both clusters.
+ * It notes the batches that replicas append, and the first of them that is committed.
+ */
+import type { Partition } from '../../src/partition/index.ts';
+import { readBatchHeader } from '../../storage/batch/index.ts';
+import type { SimCluster } from '../cluster/index.ts';
+import { violated } from '../workload/index.ts';
+
+interface Imported {
+  /** The end of each batch that has records, by its base offset. */
+  readonly batches: Map<number, number>;
+  firstCommitted: number | null;
+}
+
+export class ImportWatch {
+  /** By `topic-partition`. */
+  readonly #imported = new Map<string, Imported>();
+  /** The first batch with records that each replica has appended and still holds. */
+  readonly #firsts = new WeakMap<Partition, { base: number | null }>();
+  /** The topics in which a batch without records was appended. */
+  readonly withGaps = new Set<string>();
+
+  constructor(target: SimCluster) {
+    const { world } = target;
+    const before = world.afterEvent;
+    world.afterEvent = (machine) => {
+      before?.(machine);
+      for (const partition of target.node(target.numberOn(machine))?.node.hosting.all() ?? []) this.#look(partition);
+    };
+  }
+
+  /** For a partition whose source has no gaps. */
+  judge(name: string, end: number): void {
+    const { batches, firstCommitted } = this.#imported.get(name) ?? { firstCommitted: null };
+    if (firstCommitted === null || batches === undefined) return;
+    for (let offset: number | undefined = firstCommitted; offset !== undefined && offset < end; offset = batches.get(offset))
+      if (!batches.has(offset)) violated('I6', `${name} goes on to ${end}, but offset ${offset} was never copied`);
+  }
+
+  #look(partition: Partition): void {
+    const first = this.#firsts.get(partition) ?? this.#follow(partition);
+    if (first.base === null || partition.highWatermark <= first.base) return;
+    this.#of(partition).firstCommitted ??= first.base;
+    first.base = null;
+  }
+
+  #of({ id }: Partition): Imported {
+    const name = `${id.topic}-${id.index}`;
+    const imported = this.#imported.get(name) ?? { batches: new Map(), firstCommitted: null };
+    this.#imported.set(name, imported);
+    return imported;
+  }
+
+  #follow(partition: Partition): { base: number | null } {
+    const first: { base: number | null } = { base: null };
+    this.#firsts.set(partition, first);
+    const { log } = partition.replica;
+    const persist = log.persist.bind(log);
+    const { batches } = this.#of(partition);
+    log.persist = (change, done) => {
+      if (change.truncateTo !== null || change.reset !== null) first.base = null;
+      for (const { position, bytes } of change.append) {
+        if (readBatchHeader(bytes).recordCount === 0) this.withGaps.add(partition.id.topic);
+        else {
+          batches.set(position.base, Math.max(position.end, batches.get(position.base) ?? 0));
+          first.base ??= position.base;
+        }
+      }
+      persist(change, done);
+    };
+    return first;
+  }
+}
