@@ -11,7 +11,7 @@ import { seededRandom } from '../../raft/index.ts';
 import { MirrorAdmin } from '../../src/client/index.ts';
 import type { KafkaClient, MirrorStatus } from '../../src/client/index.ts';
 import { preloadMirrors } from '../../src/node/lazy-mirrors.ts';
-import { BOUNDS, describeCluster, recovered, sameReplicas } from '../checkers/index.ts';
+import { describeCluster, recovered, sameReplicas } from '../checkers/index.ts';
 import { Budget, failureOf, Nemesis } from '../nemesis/index.ts';
 import type { Failure, RunResult } from '../nemesis/index.ts';
 import { Recorder } from '../report/index.ts';
@@ -19,7 +19,7 @@ import type { NodeRecorder } from '../report/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
-import { acceptLosses, Stage, startWorkload, violated } from '../workload/index.ts';
+import { Stage, startWorkload, violated } from '../workload/index.ts';
 import { Audit, leaderOf, userPartitions } from './audit.ts';
 import { MIRROR_FAULTS } from './faults.ts';
 import { ImportWatch } from './import-watch.ts';
@@ -70,7 +70,7 @@ class MirrorRun {
     const shape = drawMirrorShape(seededRandom(seed).fork('shape'), fixed);
     const { segmentBytes, compacted } = shape.workload;
     // Records in memory are served as they were written, without the gaps of compaction.
-    const settings = compacted === null ? [] : ['tail.max.bytes=0', `log.cleaner.backoff.ms=${compacted.backoffMs}`];
+    const settings = compacted === null ? [] : ['tail.max.bytes=0'];
     const common = { seed, segmentBytes };
     this.shape = shape;
     this.source = new Stage({ ...common, nodes: shape.sourceNodes, settings: [...settings, 'flush=always'] });
@@ -95,7 +95,7 @@ class MirrorRun {
     await this.#start();
     const pausing = shape.pauses ? this.#pauseAWhile() : Promise.resolve();
     await this.#storm('mirroring', shape.milliseconds);
-    await this.#heal();
+    this.#heal();
     await target.cluster.wait(pausing, 2 * PROGRESS_MS);
     if (shape.promotion === 'lagging') await target.wait(this.#insist('pause', () => this.#mirrors.pause(NAME)));
     if (shape.promotion === 'lagging') await source.cluster.run(1000);
@@ -103,7 +103,7 @@ class MirrorRun {
     this.#clients.isPromoting = true;
     const promoted = this.#promote().catch((error: unknown) => target.cluster.world.fail(error));
     await this.#storm('promotion', shape.promotionMs);
-    await this.#heal();
+    this.#heal();
     this.healedAt = target.cluster.world.now();
     await target.cluster.wait(promoted, 4 * PROGRESS_MS);
     if (shape.promotion === 'forced') await this.#endSource();
@@ -115,6 +115,8 @@ class MirrorRun {
     await source.open();
     await target.open();
     await this.#clients.prepare();
+    const backoff = { key: 'log.cleaner.backoff.ms', value: '500' };
+    await target.wait(target.admin.alterConfigs({ kind: 'broker', node: null }, [backoff]));
     await startWorkload(source, shape.workload);
     const changes = new SourceChanges(source.cluster, shape.recreates);
     await source.wait(changes.prepare());
@@ -141,12 +143,11 @@ class MirrorRun {
     }
   }
 
-  async #heal(): Promise<void> {
+  #heal(): void {
     for (const { stage } of this.#sides) {
       stage.heal();
       stage.cluster.startDead();
     }
-    for (const { stage } of this.#sides) await acceptLosses(stage, BOUNDS.controller);
   }
 
   /** With all the checks of an ordinary campaign. */
