@@ -1,6 +1,13 @@
 /** Runs and shrinks one seed of any profile. Most profiles are mixes of faults on one cluster; some have a run of their own. */
 import type { Random } from '../raft/index.ts';
 import { drawLogShape, LOG_FAULT_NAMES, LOG_MARKERS, logCampaign, smallerLogShapes } from './machine/index.ts';
+import {
+  drawMirrorShape,
+  MIRROR_FAULT_NAMES,
+  MIRROR_MARKERS,
+  mirrorCampaign,
+  smallerMirrorShapes,
+} from './mirror/index.ts';
 import { campaign, shrinkRun, smallerShapes } from './nemesis/index.ts';
 import type { CampaignShape, FixedShape, RunResult, ShapeOptions, Shrinkable, ShrinkOptions } from './nemesis/index.ts';
 import { Recorder } from './report/index.ts';
@@ -29,6 +36,13 @@ export const OWN_PROFILES = {
     smallerShapes: smallerLogShapes,
     faults: LOG_FAULT_NAMES,
     markers: LOG_MARKERS as object,
+  },
+  mirror: {
+    run: mirrorCampaign,
+    draw: drawMirrorShape,
+    smallerShapes: smallerMirrorShapes,
+    faults: MIRROR_FAULT_NAMES,
+    markers: MIRROR_MARKERS,
   },
 };
 

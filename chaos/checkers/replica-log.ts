@@ -8,6 +8,7 @@ import { decompressStream } from '../../storage/compression/index.ts';
 import { byteCount } from '../../raft/index.ts';
 import type { BatchPosition } from '../../raft/index.ts';
 import { isForwardedBatch } from '../../src/message/index.ts';
+import { isImportedProducer } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
 
 /** Who wrote a batch, by its header. `epoch` is the wire's word for the life of a producer; it is no term. */
@@ -62,7 +63,9 @@ export async function readWholeLog(replica: Replica): Promise<WholeLog> {
   const batches: LoggedBatch[] = [];
   await eachBatch(replica, ({ base, end: next, term }, its) => {
     const header = readBatchHeader(its);
-    batches.push({ base, end: next, term, sum: crc32c(its), crc: header.crc, producer: producerOf(header, its) });
+    // A replica keeps no sequences of imported producers.
+    const producer = isImportedProducer(header.producerId) ? null : producerOf(header, its);
+    batches.push({ base, end: next, term, sum: crc32c(its), crc: header.crc, producer });
   });
   return { start, end, highWatermark: replica.highWatermark, batches };
 }

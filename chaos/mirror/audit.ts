@@ -29,11 +29,15 @@ const CONFIGS = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'message.t
 const TRANSACTIONAL_TOPICS = ['x', 'o'];
 
 function userTopics(cluster: SimCluster): readonly Topic[] {
-  return [...(cluster.image()?.topicsById.values() ?? [])].filter(({ internal, name }) => !internal && name !== OWN_TOPIC);
+  return [...(cluster.image()?.topicsById.values() ?? [])].filter(
+    ({ internal, name }) => !internal && name !== OWN_TOPIC,
+  );
 }
 
 export function userPartitions(cluster: SimCluster): readonly TopicPartition[] {
-  return userTopics(cluster).flatMap(({ name, partitions }) => partitions.map(({ index }) => ({ topic: name, partition: index })));
+  return userTopics(cluster).flatMap(({ name, partitions }) =>
+    partitions.map(({ index }) => ({ topic: name, partition: index })),
+  );
 }
 
 export function leaderOf(cluster: SimCluster, { topic, partition }: TopicPartition): Partition | null {
@@ -76,12 +80,16 @@ export class Audit {
       await clients.checkCommits(this.#targetClient, group);
       for (const place of userPartitions(target)) {
         const [original, copy] = [originals, copies].map(
-          (all) => all.find(({ topic, partition }) => topic === place.topic && partition === place.partition)?.offset ?? -1,
+          (all) =>
+            all.find(({ topic, partition }) => topic === place.topic && partition === place.partition)?.offset ?? -1,
         ) as [number, number];
         const isExact = isComplete && !failed.has(place.topic);
         const expected = Math.min(original, leaderOf(this.#parts.source, place)?.highWatermark ?? 0);
         if (copy > original || (isExact && copy < expected))
-          violated('I5', `group ${group} has offset ${original} of ${place.topic}-${place.partition} in the source and ${copy} in the target`);
+          violated(
+            'I5',
+            `group ${group} has offset ${original} of ${place.topic}-${place.partition} in the source and ${copy} in the target`,
+          );
       }
     }
   }
@@ -115,8 +123,10 @@ export class Audit {
     const originals = await compare('committed', withoutLocal(committed), isComplete ? Infinity : decidedEnd);
     if (name === 'x-0') await compare('committed', withoutLocal(clients.followed), 0);
     if (place.topic === 'r') watch.judge(name, end);
-    if ([...copied.keys()].some((offset) => originals.has(offset) && !committed.has(offset))) reach('transaction-cut-off');
-    if (watch.withGaps.has(place.topic) && ['k', 'r'].includes(place.topic)) reach(compacted ? 'compaction-gap' : 'late-start');
+    if ([...copied.keys()].some((offset) => originals.has(offset) && !committed.has(offset)))
+      reach('transaction-cut-off');
+    if (watch.withGaps.has(place.topic) && ['k', 'r'].includes(place.topic))
+      reach(compacted ? 'compaction-gap' : 'late-start');
     if (name === 'new-2' && end > 0) reach('new-partition');
   }
 

@@ -38,7 +38,13 @@ const LINK_FAULTS = {
   'cut-link': (context: FaultContext): void => {
     const { random, act } = context;
     for (const link of links(context))
-      act({ kind: 'cut', ...link, how: random.below(2) === 0 ? 'end' : 'reset', after: random.below(2000), which: null });
+      act({
+        kind: 'cut',
+        ...link,
+        how: random.below(2) === 0 ? 'end' : 'reset',
+        after: random.below(2000),
+        which: null,
+      });
   },
   'swallow-link': (context: FaultContext): void => {
     for (const link of links(context))

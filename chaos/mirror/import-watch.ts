@@ -34,7 +34,11 @@ export class ImportWatch {
   judge(name: string, end: number): void {
     const { batches, firstCommitted } = this.#imported.get(name) ?? { firstCommitted: null };
     if (firstCommitted === null || batches === undefined) return;
-    for (let offset: number | undefined = firstCommitted; offset !== undefined && offset < end; offset = batches.get(offset))
+    for (
+      let offset: number | undefined = firstCommitted;
+      offset !== undefined && offset < end;
+      offset = batches.get(offset)
+    )
       if (!batches.has(offset)) violated('I6', `${name} goes on to ${end}, but offset ${offset} was never copied`);
   }
 

@@ -24,7 +24,7 @@ import { Audit, leaderOf, userPartitions } from './audit.ts';
 import { MIRROR_FAULTS } from './faults.ts';
 import { ImportWatch } from './import-watch.ts';
 import { drawMirrorShape } from './shape.ts';
-import type { MirrorShape } from './shape.ts';
+import type { DrawnMirrorShape, MirrorShape } from './shape.ts';
 import { attempt, NEW_TOPIC, RECREATED_TOPIC, SourceChanges } from './source-changes.ts';
 import { TargetClients } from './target-clients.ts';
 
@@ -52,7 +52,7 @@ const PROGRESS_MS = 60_000;
 const POLL_MS = 200;
 
 class MirrorRun {
-  readonly shape: ReturnType<typeof drawMirrorShape>;
+  readonly shape: DrawnMirrorShape;
   readonly source: Stage;
   readonly target: Stage;
   readonly schedule: Schedule;
@@ -60,7 +60,11 @@ class MirrorRun {
   readonly faults: Record<string, number> = {};
   healedAt: number | null = null;
   readonly #decisions: readonly Decision[] | undefined;
-  readonly #sides: readonly { readonly stage: Stage; readonly budget: Budget; readonly schedule: Pick<Schedule, 'act'> }[];
+  readonly #sides: readonly {
+    readonly stage: Stage;
+    readonly budget: Budget;
+    readonly schedule: Pick<Schedule, 'act'>;
+  }[];
   readonly #operator: KafkaClient;
   readonly #mirrors: MirrorAdmin;
   readonly #clients: TargetClients;
@@ -80,7 +84,11 @@ class MirrorRun {
     this.#decisions = decisions;
     this.#sides = [this.source, this.target].map((stage) => {
       const isSource = stage === this.source;
-      const limits = { flush: isSource ? 'always' : shape.flush, voters: stage.nodes, fragile: new Set<string>() } as const;
+      const limits = {
+        flush: isSource ? 'always' : shape.flush,
+        voters: stage.nodes,
+        fragile: new Set<string>(),
+      } as const;
       const schedule = isSource ? this.schedule : this.schedule.include(stage.cluster);
       return { stage, budget: new Budget(stage.cluster, limits), schedule };
     });
@@ -182,7 +190,8 @@ class MirrorRun {
   /** I6: a topic stops only for a cause. */
   #checkFailures({ failedTopics }: MirrorStatus): void {
     for (const { topic, error } of failedTopics) {
-      const isTrimmed = topic === 'r' && [0, 1].some((partition) => this.source.history.highestStart(topic, partition) > 0);
+      const isTrimmed =
+        topic === 'r' && [0, 1].some((partition) => this.source.history.highestStart(topic, partition) > 0);
       if (!isTrimmed && topic !== RECREATED_TOPIC) violated('I6', `topic ${topic} stopped without a cause: ${error}`);
       this.markers.add(isTrimmed ? 'overtaken' : 'recreated');
       this.#failed.add(topic);
@@ -192,7 +201,10 @@ class MirrorRun {
   async #promote(): Promise<void> {
     const isPromoted = ({ state }: MirrorStatus): boolean => state === 'promoted';
     const request = (force: boolean): Promise<unknown> =>
-      this.#poll('promote', async (status) => isPromoted(status) || (await attempt(this.#mirrors.promote(NAME, { force }))) !== null);
+      this.#poll(
+        'promote',
+        async (status) => isPromoted(status) || (await attempt(this.#mirrors.promote(NAME, { force }))) !== null,
+      );
     if (this.shape.promotion === 'lagging') await this.#insist('resume', () => this.#mirrors.resume(NAME));
     await request(this.shape.promotion === 'forced');
     const status = await this.#poll('the promotion', (now) => isPromoted(now) || now.failedTopics.length > 0);
@@ -227,8 +239,11 @@ class MirrorRun {
     const places = userPartitions(target.cluster);
     await target.wait(clients.settle(places));
     const isDecided = (): boolean =>
-      places.map((place) => leaderOf(target.cluster, place)).every((leader) => leader?.lastStableOffset() === leader?.logEnd);
-    if (!(await target.until(isDecided, PROGRESS_MS))) violated('I2', 'a transaction is still open after the promotion');
+      places
+        .map((place) => leaderOf(target.cluster, place))
+        .every((leader) => leader?.lastStableOffset() === leader?.logEnd);
+    if (!(await target.until(isDecided, PROGRESS_MS)))
+      violated('I2', 'a transaction is still open after the promotion');
     for (const place of places) await target.wait(audit.records(place));
     await recovered(target.cluster);
     await sameReplicas(target.cluster, target.invariants.chains);

@@ -36,6 +36,10 @@ export interface MirrorShape {
   readonly promotionMs: number;
 }
 
+export interface DrawnMirrorShape extends MirrorShape {
+  readonly workload: WorkloadShape;
+}
+
 function oneOf<T>(random: Random, first: T, ...others: readonly T[]): T {
   return [first, ...others][random.below(others.length + 1)] ?? first;
 }
@@ -73,13 +77,13 @@ function drawSourceWorkload(random: Random, nodes: number, fixed: Partial<Worklo
   return { ...drawn, ...fixed };
 }
 
-export function drawMirrorShape(
-  random: Random,
-  fixed: Partial<MirrorShape> = {},
-): MirrorShape & { readonly workload: WorkloadShape } {
+export function drawMirrorShape(random: Random, fixed: Partial<MirrorShape> = {}): DrawnMirrorShape {
   const sourceNodes = oneOf(random, 3, 3, 3, 1);
   const swarm = MIRROR_FAULT_NAMES.filter(() => random.below(6) === 0);
-  const always = [oneOf<MirrorFaultName>(random, 'kill-leader', 'kill-controller'), oneOf(random, 'sever', ...LINK_FAULT_NAMES)];
+  const always = [
+    oneOf<MirrorFaultName>(random, 'kill-leader', 'kill-controller'),
+    oneOf(random, 'sever', ...LINK_FAULT_NAMES),
+  ];
   return {
     profile: 'mirror',
     nodes: oneOf(random, 3, 3, 3, 1),
@@ -99,10 +103,14 @@ export function drawMirrorShape(
 }
 
 /** For the shrinker. A shape that has run holds its whole workload. */
-export function smallerMirrorShapes({ workload }: MirrorShape): readonly ((shape: MirrorShape) => Partial<MirrorShape>)[] {
+export function smallerMirrorShapes({
+  workload,
+}: MirrorShape): readonly ((shape: MirrorShape) => Partial<MirrorShape>)[] {
   return [
     () => ({ recreates: false }),
     () => ({ pauses: false }),
-    ...lessWork(workload as WorkloadShape).map((less) => (shape: MirrorShape) => ({ workload: { ...shape.workload, ...less } })),
+    ...lessWork(workload as WorkloadShape).map((less) => (shape: MirrorShape) => ({
+      workload: { ...shape.workload, ...less },
+    })),
   ];
 }

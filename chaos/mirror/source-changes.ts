@@ -66,7 +66,9 @@ export class SourceChanges {
       await this.#create(NEW_TOPIC, { 'message.timestamp.type': 'LogAppendTime', 'compression.type': 'lz4' });
     if (step === STEPS.grow) await attempt(admin.createPartitions(NEW_TOPIC, 3));
     if (step === STEPS.alter)
-      await attempt(admin.alterConfigs({ kind: 'topic', name: NEW_TOPIC }, [{ key: 'retention.ms', value: '86400000' }]));
+      await attempt(
+        admin.alterConfigs({ kind: 'topic', name: NEW_TOPIC }, [{ key: 'retention.ms', value: '86400000' }]),
+      );
     if (step === STEPS.recreate && this.#recreates) {
       await attempt(admin.deleteTopic(RECREATED_TOPIC));
       await this.#create(RECREATED_TOPIC, {});

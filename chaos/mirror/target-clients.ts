@@ -88,12 +88,15 @@ export class TargetClients {
     const { groups } = await client.on(coordinator, API_TABLE.offsetFetch.schema, request);
     for (const { name, partitions } of groups.flatMap(({ topics }) => topics)) {
       const id = cluster.image()?.topicsByName.get(name)?.id;
-      for (const { partitionIndex, committedOffset, committedLeaderEpoch, errorCode } of id === undefined ? [] : partitions) {
+      for (const { partitionIndex, committedOffset, committedLeaderEpoch, errorCode } of id === undefined
+        ? []
+        : partitions) {
         if (errorCode !== 0) continue;
         const what = `group ${group} has offset ${committedOffset} in ${name}-${partitionIndex}`;
         const end = invariants.committedEnd(partitionGroup(id ?? '', partitionIndex));
         if (committedOffset > end) violated('I5', `${what}, which ends at ${end}`);
-        if (committedLeaderEpoch !== -1) violated('I5', `${what} with the source's leader epoch ${committedLeaderEpoch}`);
+        if (committedLeaderEpoch !== -1)
+          violated('I5', `${what} with the source's leader epoch ${committedLeaderEpoch}`);
       }
     }
   }
@@ -120,7 +123,10 @@ export class TargetClients {
       if (written.topic !== topic || written.partition !== partition) continue;
       const found = textOf(records.get(written.offset)?.value ?? null);
       if (found !== written.value && (written.offset >= logStart || written.offset < 0))
-        violated('I4', `${written.value} was acknowledged at ${topic}-${partition}@${written.offset}, which holds ${found?.slice(0, 40)}`);
+        violated(
+          'I4',
+          `${written.value} was acknowledged at ${topic}-${partition}@${written.offset}, which holds ${found?.slice(0, 40)}`,
+        );
     }
   }
 

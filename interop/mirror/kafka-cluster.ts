@@ -116,7 +116,16 @@ log.cleaner.dedupe.buffer.size=8388608
 `;
     writeFileSync(this.#configFile(id), config);
     const user = `SCRAM-SHA-512=[name=${LOGIN.user},password=${LOGIN.password}]`;
-    const format = ['kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', this.#configFile(id), '--add-scram', user];
+    const format = [
+      'kafka.tools.StorageTool',
+      'format',
+      '-t',
+      CLUSTER_ID,
+      '-c',
+      this.#configFile(id),
+      '--add-scram',
+      user,
+    ];
     succeed(`node ${id} of Kafka cannot be formatted`, 'java', ...JVM_OPTIONS, '-cp', this.#jars, ...format);
   }
 }

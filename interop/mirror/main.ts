@@ -16,16 +16,22 @@ import { JVM_OPTIONS, KafkaCluster, LOGIN } from './kafka-cluster.ts';
 const STEP_MS = 8000;
 const DRIVER_MS = 900_000;
 
-const { values } = parseArgs({ options: { 'kafka-nodes': { type: 'string', default: '3' }, keep: { type: 'boolean' } } });
+const { values } = parseArgs({
+  options: { 'kafka-nodes': { type: 'string', default: '3' }, keep: { type: 'boolean' } },
+});
 const folder = mkdtempSync(join(tmpdir(), 'flotilla-mirror-'));
 const jars = jarsOfPom(join(process.cwd(), 'interop', 'drivers', 'java', 'pom.xml'));
 const target = await startCluster({ faults: false });
 const kafka = await KafkaCluster.start(folder, jars, Number(values['kafka-nodes']));
 const program = join('interop', 'mirror', 'MigrationDriver.java');
-const driver = spawn('java', [...JVM_OPTIONS, '-cp', jars, program, kafka.bootstrap('plain'), target.bootstrap.join(',')], {
-  stdio: ['pipe', 'pipe', 'inherit'],
-  timeout: DRIVER_MS,
-});
+const driver = spawn(
+  'java',
+  [...JVM_OPTIONS, '-cp', jars, program, kafka.bootstrap('plain'), target.bootstrap.join(',')],
+  {
+    stdio: ['pipe', 'pipe', 'inherit'],
+    timeout: DRIVER_MS,
+  },
+);
 const answers = createInterface({ input: driver.stdout })[Symbol.asyncIterator]();
 let printed = '';
 
@@ -47,7 +53,14 @@ async function createMirrors(): Promise<void> {
   const passwordFile = join(folder, 'password');
   writeFileSync(passwordFile, LOGIN.password, { mode: 0o600 });
   await mirror('create', 'plain', '--from', kafka.bootstrap('plain'), '--topics', '.*', '--exclude', 'secure-.*');
-  const login = ['--from-sasl-user', LOGIN.user, '--from-sasl-password-file', passwordFile, '--from-tls-ca', kafka.caFile];
+  const login = [
+    '--from-sasl-user',
+    LOGIN.user,
+    '--from-sasl-password-file',
+    passwordFile,
+    '--from-tls-ca',
+    kafka.caFile,
+  ];
   await mirror('create', 'secure', '--from', kafka.bootstrap('secure'), '--topics', 'secure-.*', ...login);
 }
 
