@@ -69,7 +69,9 @@ export interface SeedOptions extends SeedShape {
 /** Null for the profiles of `nemesis/profiles.ts`. */
 export function ownProfile({ profile, shape }: SeedShape): OwnProfile<AnyShape> | null {
   const name = shape?.profile ?? profile ?? '';
-  return Object.hasOwn(OWN_PROFILES, name) ? OWN_PROFILES[name as keyof typeof OWN_PROFILES] : null;
+  return Object.hasOwn(OWN_PROFILES, name)
+    ? (OWN_PROFILES[name as keyof typeof OWN_PROFILES] as OwnProfile<AnyShape>)
+    : null;
 }
 
 export function playSeed({ seed, decisions, onRecorder, ...fixed }: SeedOptions): Promise<SeedResult> {

@@ -190,6 +190,8 @@ class MirrorRun {
   /** I6: a topic stops only for a cause. */
   #checkFailures({ failedTopics }: MirrorStatus): void {
     for (const { topic, error } of failedTopics) {
+      // The mirror lists this as a failure too, but creates the topic once the target's nodes are back.
+      if (error.includes('too few brokers')) continue;
       const isTrimmed =
         topic === 'r' && [0, 1].some((partition) => this.source.history.highestStart(topic, partition) > 0);
       if (!isTrimmed && topic !== RECREATED_TOPIC) violated('I6', `topic ${topic} stopped without a cause: ${error}`);
@@ -207,7 +209,10 @@ class MirrorRun {
       );
     if (this.shape.promotion === 'lagging') await this.#insist('resume', () => this.#mirrors.resume(NAME));
     await request(this.shape.promotion === 'forced');
-    const status = await this.#poll('the promotion', (now) => isPromoted(now) || now.failedTopics.length > 0);
+    const status = await this.#poll(
+      'the promotion',
+      (now) => isPromoted(now) || now.failedTopics.some(({ topic }) => this.#failed.has(topic)),
+    );
     if (status === null || isPromoted(status)) return;
     // A stopped topic needs force. The operator first waits until the others are complete, and their commits have been copied again.
     for (let rounds = this.shape.promotion === 'forced' ? 0 : 2; rounds > 0; rounds -= 1) {
