@@ -41,6 +41,7 @@ const TASKS = {
   'log:large-state': ['none', 'bench/large-state/main.ts', 'add a voter to an embedded log with 1 GB of state'],
   'management:bench': ['bin', 'bench/management.ts', "time RabbitMQ's management API with 10,000 queues"],
   'migrate:rabbitmq': ['bin', 'interop/amqp/migration.ts', 'import and drain a running RabbitMQ'],
+  'mirror:speed': ['bin', 'bench/mirror.ts', "compare a mirror's speed with a producer's"],
   'monitoring:check': ['bin', 'test/e2e/deploy/check-monitoring.ts', 'check the alert rules and the dashboard'],
   'replace-nodes': ['bin', 'test/e2e/operations/replace-nodes.ts', 'replace three real nodes under load'],
   saturation: ['bin', 'bench/saturation.ts', 'write beside busy processes and expect no leader change'],

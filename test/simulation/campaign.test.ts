@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { campaign, passingCampaign } from '../../chaos/nemesis/index.ts';
+import { playSeed } from '../../chaos/seed.ts';
 import { quietWorkload } from '../chaos/workload/quiet-workload.ts';
 
 const seeds = Number(process.env['FLOTILLA_CHAOS_SEEDS'] ?? 4);
@@ -47,5 +48,23 @@ describe('a random campaign', () => {
     expect(failure).toBeNull();
     expect(decisions).toEqual([]);
     expect(acked).toBeGreaterThan(0);
+  });
+});
+
+describe('the mirror profile', () => {
+  it.each(['planned', 'lagging', 'forced'] as const)('passes with a %s promotion', async (promotion) => {
+    const { failure, acked } = await playSeed({
+      seed: '1',
+      milliseconds: 3000,
+      shape: { profile: 'mirror', promotion },
+    });
+    expect(failure?.details).toBeUndefined();
+    expect(acked).toBeGreaterThan(0);
+  });
+
+  it('repeats a run from the decisions for both clusters', async () => {
+    const { shape, decisions, hash } = await playSeed({ seed: '2', profile: 'mirror', milliseconds: 2000 });
+    expect(new Set(decisions.map(({ cluster }) => cluster))).toEqual(new Set([undefined, 'target']));
+    expect(await playSeed({ seed: '2', shape, decisions })).toMatchObject({ hash, misfits: [] });
   });
 });
