@@ -37,14 +37,19 @@ it('copies records at their offsets, follows the log start, and finds new topics
       { key: 'retention.ms', value: '-1' },
     ]),
   );
-  await source.topic('new');
+  await source.topic('new', { configs: { replication: 'quorum' } });
   await source.write('t', ['d'], 1);
   await source.write('new', ['e']);
   await trim(rig, 't', 3);
   const status = await rig.caughtUp();
   await rig.run(700);
   expect(status.topics.map(({ topic: name }) => name)).toEqual(['empty', 'new', 't']);
-  expect([await target.read('t'), await target.read('t', 1), await target.read('new')]).toEqual([[], ['0:d'], ['0:e']]);
+  expect([await target.read('t'), await target.read('t', 1), await target.read('new')]).toEqual([
+    [],
+    ['0:d'],
+    await source.read('new'),
+  ]);
+  expect(await target.read('new')).toEqual([expect.stringMatching(/^[1-9]:e$/)]);
   expect(configs()).toEqual({ 'retention.ms': '-1', flush: 'always' });
 });
 

@@ -104,7 +104,9 @@ function changeActive(
         ? entryRecords(mirror, topic, { ...entry, failure: entry.failure ?? change.failure })
         : [];
     }
-    default:
+    case 'create':
+    case 'delete':
+    case 'delete-with-topics':
       return refusal('invalid-request', `${change.kind} does not apply to mirror ${mirror.name}`);
   }
 }

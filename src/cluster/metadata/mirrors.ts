@@ -70,12 +70,21 @@ export type MirrorRecord =
 export const mirrorErrorOf = ({ failure, problem }: MirroredTopic): string | null => failure ?? problem;
 
 /** These describe how one cluster stores a topic, or have no effect since Kafka 4. */
-const LOCAL_CONFIG =
-  /^(min\.insync\.replicas|unclean\.leader\.election\.enable|replication|flush|\w+\.replication\.throttled\.replicas|(remote|local)\..*|message\.(format\.version|downconversion\.enable))$/;
+const LOCAL_CONFIGS: ReadonlySet<string> = new Set([
+  'flush',
+  'follower.replication.throttled.replicas',
+  'leader.replication.throttled.replicas',
+  'message.downconversion.enable',
+  'message.format.version',
+  'min.insync.replicas',
+  'replication',
+  'unclean.leader.election.enable',
+]);
+const TIERED_STORAGE = /^(remote|local)\./;
 
 /** Whether a topic config follows the source. */
 export function isMirroredConfig({ ignoreConfigs }: MirrorSettings, key: string): boolean {
-  return !LOCAL_CONFIG.test(key) && !ignoreConfigs.includes(key);
+  return !LOCAL_CONFIGS.has(key) && !TIERED_STORAGE.test(key) && !ignoreConfigs.includes(key);
 }
 
 export function applyMirrorRecord(mirrors: Mirrors, record: MirrorRecord): Mirrors {

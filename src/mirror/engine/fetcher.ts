@@ -8,7 +8,7 @@ import { ClientError, listOffsets, partitionName, refuseUnlessOk } from '../../c
 import { mirrorCopyOf, mirrorErrorOf } from '../../cluster/metadata/index.ts';
 import type { Mirror } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
-import type { Encodable } from '../../kafka-wire/index.ts';
+import type { Decoded, Encodable } from '../../kafka-wire/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { MirrorHost } from '../service.ts';
@@ -19,9 +19,13 @@ import type { Source } from './source.ts';
 
 const SCAN_INTERVAL_MS = 200;
 const METADATA_AGE_MS = 5000;
+const UNREACHABLE_MS = 800;
 const LONG_POLL_MS = 500;
 /** While some of a broker's partitions are held back, a fetch of the others must not keep them waiting. */
 const SHORT_POLL_MS = 20;
+/** Each fetch names all of its partitions. With many, a small response is followed by a pause, so that a trickle costs little CPU. */
+const PARTITIONS_PER_PAUSE_MS = 25;
+const HELD_BACK_MS = 50;
 const FETCH_TIMEOUT_MS = 5000;
 const RESPONSE_BYTES = { min: 1 << 20, max: 16 << 20 };
 /** Bounds the responses that are under way, and again the records that wait for their commit. */
@@ -35,6 +39,7 @@ export class FetchBudget {
   readonly wakers = new Set<() => void>();
 }
 
+type FetchResponse = Decoded<typeof API_TABLE.fetch.schema.response>;
 type FetchTopic = Encodable<typeof API_TABLE.fetch.schema.request>['topics'][number];
 
 export class Fetcher {
@@ -118,6 +123,7 @@ export class Fetcher {
       this.#refreshError = null;
     } catch (error) {
       this.#refreshError = sourceError(error);
+      await this.#source.client.sleep(UNREACHABLE_MS);
     }
   }
 
@@ -143,7 +149,7 @@ export class Fetcher {
       if (assigned.length === 0) break;
       const now = this.#now();
       const ready = budget.uncommittedBytes < NODE_BYTES_MAX ? assigned.filter((copy) => copy.isReady(now)) : [];
-      if (ready.length === 0) await sleep(this.#owner.clock, SCAN_INTERVAL_MS, budget.wakers);
+      if (ready.length === 0) await sleep(this.#owner.clock, HELD_BACK_MS, budget.wakers);
       else await this.#fetch(broker, ready, ready.length < assigned.length ? SHORT_POLL_MS : LONG_POLL_MS);
     }
     budget.lanes -= 1;
@@ -158,34 +164,46 @@ export class Fetcher {
     const maxBytes = Math.floor(
       Math.max(RESPONSE_BYTES.min, Math.min(RESPONSE_BYTES.max, NODE_BYTES_MAX / this.#budget.lanes)),
     );
-    const actions: [PartitionCopy, CopyAction][] = [];
+    let actions: ReadonlyMap<PartitionCopy, CopyAction> = new Map();
+    let bytes = 0;
     try {
       const request = { maxWaitMs, minBytes: 1, maxBytes, topics: fetchTopics(epochs) };
       const response = await client.on(broker, API_TABLE.fetch.schema, request, FETCH_TIMEOUT_MS);
       refuseUnlessOk(response.errorCode, 'fetch');
-      // Depending on its version, a response has either the names or the ids of topics.
-      const byName = response.responses[0]?.topic !== '';
-      const asked = new Map(
-        copies.map((copy) => [
-          `${byName ? copy.partition.id.topic : copy.sourceTopicId} ${copy.partition.id.index}`,
-          copy,
-        ]),
-      );
-      for (const { topic, topicId, partitions } of client.closed ? [] : response.responses) {
-        for (const fetched of partitions) {
-          const copy = asked.get(`${byName ? topic : topicId} ${fetched.partitionIndex}`);
-          if (copy === undefined || this.copies.get(copy.partition) !== copy) continue;
-          if (fetched.records?.length && this.copies.delete(copy.partition)) this.copies.set(copy.partition, copy);
-          const action = copy.accept(fetched);
-          if (action.kind !== 'continue') actions.push([copy, action]);
-        }
-      }
+      if (!client.closed) actions = this.#accept(copies, response);
+      bytes = recordBytes(response);
     } catch (error) {
       for (const copy of copies) copy.retry(sourceError(error));
       this.#refreshAt = 0;
     }
     for (const copy of copies) copy.isBusy = false;
     for (const [copy, action] of actions) void this.#follow(copy, action, epochs.get(copy) ?? -1);
+    const pauseMs = Math.floor(copies.length / PARTITIONS_PER_PAUSE_MS);
+    if (pauseMs > 0 && bytes < RESPONSE_BYTES.min / 2) await client.sleep(pauseMs);
+  }
+
+  /** Returns the actions that need more than another fetch. */
+  #accept(copies: readonly PartitionCopy[], response: FetchResponse): ReadonlyMap<PartitionCopy, CopyAction> {
+    // Depending on its version, a response has either the names or the ids of topics.
+    const byName = response.responses[0]?.topic !== '';
+    const keyOf = ({ partition: { id }, sourceTopicId }: PartitionCopy): string =>
+      `${byName ? id.topic : sourceTopicId} ${id.index}`;
+    const asked = new Map(copies.map((copy) => [keyOf(copy), copy]));
+    const isExhaustive = response.throttleTimeMs === 0 && recordBytes(response) === 0;
+    const actions = new Map<PartitionCopy, CopyAction>();
+    for (const { topic, topicId, partitions } of response.responses) {
+      for (const fetched of partitions) {
+        const copy = asked.get(`${byName ? topic : topicId} ${fetched.partitionIndex}`);
+        if (copy === undefined || this.copies.get(copy.partition) !== copy) continue;
+        const { position, isVerified } = copy;
+        const action = copy.accept(fetched, isExhaustive);
+        if (action.kind !== 'continue') actions.set(copy, action);
+        if (copy.position === position && copy.isVerified === isVerified) continue;
+        this.copies.delete(copy.partition);
+        this.copies.set(copy.partition, copy);
+      }
+    }
+    return actions;
   }
 
   /** The copy fetches nothing meanwhile. */
@@ -235,6 +253,12 @@ export class Fetcher {
     } as const;
     await this.#host.commands().submit({ kind: 'change-mirror', name, change }, millis(FETCH_TIMEOUT_MS));
   }
+}
+
+function recordBytes({ responses }: FetchResponse): number {
+  let bytes = 0;
+  for (const { partitions } of responses) for (const { records } of partitions) bytes += records?.length ?? 0;
+  return bytes;
 }
 
 /** Keeps the order of the copies, in which the source fills the response, so a topic may appear more than once. */

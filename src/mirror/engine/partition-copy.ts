@@ -20,7 +20,7 @@ type PartitionRequest = Encodable<Fetch['request']>['topics'][number]['partition
 
 const FETCH_BYTES = 8 << 20;
 const UNCOMMITTED_BYTES_MAX = 16 << 20;
-const RETRY_MS = 200;
+const RETRY_MS = { first: 25, max: 1000 };
 const NO_RECORDS = Buffer.alloc(0);
 
 export interface CopyOwner {
@@ -62,6 +62,7 @@ export class PartitionCopy {
   #asked: { readonly epoch: number; readonly offset: number } | null = null;
   #uncommittedBytes = 0;
   #retryAt = 0;
+  #retryMs = RETRY_MS.first;
 
   constructor(owner: CopyOwner, partition: Partition, sourceTopicId: string, start: number) {
     this.#owner = owner;
@@ -127,11 +128,15 @@ export class PartitionCopy {
   /** Waits, and then verifies again. */
   retry(error: string): void {
     this.error = error;
-    this.#retryAt = this.#owner.clock.now() + RETRY_MS;
+    const now = this.#owner.clock.now();
+    // Several imports can fail at once. They count as one attempt.
+    if (now >= this.#retryAt)
+      [this.#retryAt, this.#retryMs] = [now + this.#retryMs, Math.min(RETRY_MS.max, 2 * this.#retryMs)];
     [this.#verifiedEpoch, this.#asked] = [null, null];
   }
 
-  accept(response: FetchedPartition): CopyAction {
+  /** @param isExhaustive no size limit or quota can have kept records out of the response */
+  accept(response: FetchedPartition, isExhaustive: boolean): CopyAction {
     const asked = this.#asked;
     if (asked === null || !this.isLeading) return CONTINUE;
     if (response.errorCode === errorCode('OFFSET_OUT_OF_RANGE')) return { kind: 'check-range' };
@@ -148,7 +153,8 @@ export class PartitionCopy {
         : Buffer.from(response.records.buffer, response.records.byteOffset, response.records.length);
     const first = nextBatch(records, 0);
     if (this.#lastBatch !== null) {
-      if (first.kind === 'partial') return response.highWatermark < this.#next ? { kind: 'check-range' } : CONTINUE;
+      if (first.kind === 'partial' && response.highWatermark < this.#next) return { kind: 'check-range' };
+      if (first.kind === 'partial' && !isExhaustive) return CONTINUE;
       const isComparable = first.kind === 'batch' && first.magic === BATCH_MAGIC && first.size >= BATCH_HEADER_SIZE;
       if (isComparable && batchesDiffer(this.#lastBatch, records.subarray(0, first.size)))
         return this.#diverged(`at offset ${asked.offset}`);
@@ -190,7 +196,7 @@ export class PartitionCopy {
     const logStart = Math.min(Math.max(logStartOffset, this.#start), end);
     if (end >= highWatermark) this.caughtUpAt = this.#owner.clock.now();
     if (records.length === 0 && end === from && logStart <= this.partition.logStart) {
-      if (this.#uncommittedBytes === 0) this.error = null;
+      if (this.#uncommittedBytes === 0) this.#succeed();
       return CONTINUE;
     }
     this.#next = end;
@@ -207,13 +213,17 @@ export class PartitionCopy {
     return CONTINUE;
   }
 
+  #succeed(): void {
+    [this.error, this.#retryMs] = [null, RETRY_MS.first];
+  }
+
   #count(bytes: number): void {
     this.#uncommittedBytes += bytes;
     this.#owner.onUncommitted(bytes);
   }
 
   #onImported(outcome: ImportOutcome, bytes: number): void {
-    if (outcome.kind === 'imported') this.error = null;
+    if (outcome.kind === 'imported') this.#succeed();
     else if (outcome.kind === 'import-refused') this.#owner.onRefused(this, outcome.reason);
     else this.retry(`this cluster cannot append: ${'reason' in outcome ? outcome.reason : outcome.kind}`);
     this.#count(-bytes);

@@ -1,0 +1,53 @@
+/** A mirror logs in to its source, shows its credentials nowhere, and needs feature level 3. */
+import { expect, it } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import { toFact } from '../../src/cli/log-dump/fact.ts';
+import { passwordLogin } from '../../src/client/index.ts';
+import { MirrorRig, Side } from './mirror-rig.ts';
+
+const PASSWORD = 'source-secret-1';
+
+function secured(password: string): readonly string[] {
+  return [
+    'security.protocol=SASL_PLAINTEXT',
+    'authorizer=true',
+    'super.users=User:admin',
+    'bootstrap.user=admin',
+    `bootstrap.password=${password}`,
+  ];
+}
+
+function loggedIn(cluster: SimCluster, password: string): Side {
+  const sasl = passwordLogin(cluster.clientPorts().crypto, 'PLAIN', 'admin', password);
+  return new Side(cluster, cluster.client('admin', { sasl }));
+}
+
+it('keeps the password out of answers, logs and dumps, and forgets it at promotion', async () => {
+  const source = new SimCluster({ seed: 1, nodes: 1, settings: secured(PASSWORD) });
+  const target = source.neighbor('target', { nodes: 1, settings: secured('target-admin-1') });
+  const shown: unknown[] = [];
+  target.machine(1).log.listener = (message, fields) => void shown.push(message, fields);
+  await source.startAll();
+  await target.startAll();
+  const rig = new MirrorRig(loggedIn(source, PASSWORD), loggedIn(target, 'target-admin-1'));
+  await rig.source.topic('t');
+  await rig.source.write('t', ['a']);
+  const sasl = { mechanism: 'PLAIN', user: 'admin', password: PASSWORD } as const;
+  const refused = await rig.create({ sasl: { ...sasl, password: `${PASSWORD}-wrong` } }).then(() => 'created', String);
+  expect(refused).toMatch('SASL_AUTHENTICATION_FAILED');
+  await rig.create({ sasl });
+  await rig.wait(rig.mirrors.update(rig.settings({ sasl: { ...sasl, mechanism: 'SCRAM-SHA-512' } })));
+  const stored = (): unknown => target.image()?.mirrors.get('m')?.settings;
+  expect(stored()).toMatchObject({ sasl: { mechanism: 'SCRAM-SHA-512', password: PASSWORD } });
+  shown.push(refused, await rig.caughtUp(), await rig.wait(rig.mirrors.list()), toFact(stored()));
+  await rig.promote();
+  expect(await rig.target.read('t')).toEqual(['0:a']);
+  const text = JSON.stringify([shown, stored()]);
+  expect(text).toMatch(/create mirror m.*SASL_PLAINTEXT/);
+  expect(text).not.toContain(PASSWORD);
+});
+
+it('is refused below feature level 3', async () => {
+  const rig = await MirrorRig.start({}, { settings: ['feature.level.initial=2'] });
+  await expect(rig.create()).rejects.toThrow('mirrors need feature level 3');
+});
