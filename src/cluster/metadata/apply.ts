@@ -87,14 +87,12 @@ export function withPosition(image: MetadataImage, end: Offset, inTerm: Term): M
   return { ...image, end, term: inTerm };
 }
 
-function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
+type BrokerRecord = Extract<MetadataRecord, { readonly kind: `broker-${string}` }>;
+
+const isBrokerRecord = (record: MetadataRecord): record is BrokerRecord => record.kind.startsWith('broker-');
+
+function applyBrokerRecord(draft: Draft, record: BrokerRecord, at: Offset): void {
   switch (record.kind) {
-    case 'cluster-created':
-      assert(draft.clusterId === null, () => `cluster ${draft.clusterId} exists, cannot become ${record.clusterId}`);
-      draft.clusterId = record.clusterId;
-      return;
-    case 'feature-level-set':
-      return setFeatureLevel(draft, record.level);
     case 'broker-registered': {
       const { kind: _kind, ...broker } = record;
       brokersOf(draft).set(record.node, { ...broker, fenced: true, leaving: false, registeredAt: at });
@@ -112,6 +110,18 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       brokersOf(draft).delete(record.node);
       draft.routing = withoutTemporaryQueues(draft.routing, record.node, null);
       return;
+  }
+}
+
+function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
+  if (isBrokerRecord(record)) return applyBrokerRecord(draft, record, at);
+  switch (record.kind) {
+    case 'cluster-created':
+      assert(draft.clusterId === null, () => `cluster ${draft.clusterId} exists, cannot become ${record.clusterId}`);
+      draft.clusterId = record.clusterId;
+      return;
+    case 'feature-level-set':
+      return setFeatureLevel(draft, record.level);
     case 'topic-created':
       return createTopic(draft, record);
     case 'import-finished':
