@@ -3,6 +3,7 @@ import { PLACEMENT_CONFIGS, subscriptionsOf, userNames } from '../../cluster/met
 import type { MetadataImage, MetadataRecord } from '../../cluster/metadata/index.ts';
 import { bindingKey, exchangeKey, queueSettings, routingChanges } from '../../cluster/metadata/routing/index.ts';
 import type { Binding, RoutingChange, RoutingTable } from '../../cluster/metadata/routing/index.ts';
+import { emptySchemas, mergeSchemas } from '../../cluster/metadata/schemas/index.ts';
 import type { PlannedTopic, RestorePlan } from './plan.ts';
 
 /** Records that must travel in one request. */
@@ -78,6 +79,10 @@ function neededRouting(
   }
   const vhosts = new Set([...queues, ...bindings].map(({ vhost }) => vhost));
   return { vhosts, exchanges, bindings: new Set(bindings.map(bindingKey)) };
+}
+
+export function schemaEntries({ schemas }: MetadataImage): readonly Entry[] {
+  return mergeSchemas(emptySchemas(), schemas).records.map(alone);
 }
 
 export function aclEntries({ security }: MetadataImage): readonly Entry[] {

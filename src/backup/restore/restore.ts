@@ -110,8 +110,8 @@ async function prepare(options: RestoreOptions): Promise<Prepared> {
     newTopicId: () => randomId(client.ports.random),
     digest: (text) => crypto.hash('sha256', Buffer.from(text)).toString('hex', 0, 4),
   });
-  const sample = plan.full ? definitions.aclEntries(image).slice(0, 1) : [];
-  const { metadataEnd } = await sendMetadata(client, sample, { validateOnly: true });
+  const checked = plan.full ? [...definitions.aclEntries(image).slice(0, 1), ...definitions.schemaEntries(image)] : [];
+  const { metadataEnd } = await sendMetadata(client, checked, { validateOnly: true });
   await repository.requireStored(plan.topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks)));
   const coordinators = await readCoordinators(repository, manifest, plan.topics);
   return { plan, coordinators, metadataEnd, sameCluster: target.clusterId === manifest.clusterId };
@@ -159,7 +159,7 @@ async function write(
     checkpoint();
     for (const text of (await sendMetadata(client, entries, { nextProducerId })).skipped) skipped.push(text);
   };
-  if (full) await send(definitions.clusterConfigEntries(plan));
+  if (full) await send([...definitions.clusterConfigEntries(plan), ...definitions.schemaEntries(image)]);
   await createTopics(admin, options.manifest, prepared);
   const readers = coordinators.groups.map(({ groupId }) => groupId);
   // The counter also moves the metadata clock past that of every forwarded batch in the backup, so all topics must exist by now.

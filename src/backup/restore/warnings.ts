@@ -64,11 +64,12 @@ function* topicWarnings(
 }
 
 function* clusterWarnings({ image, nodes: available }: RestorePlan): Generator<string> {
-  const { brokerConfigs, clusterConfigs, routing } = image;
+  const { brokerConfigs, clusterConfigs, routing, mirrors } = image;
   const replicas = Number(clusterConfigs.get('default.replication.factor'));
   if (replicas > available) yield `default.replication.factor is ${available} instead of ${replicas}`;
   const nodes = [...brokerConfigs.keys()].map(String);
   if (nodes.length > 0) yield `the configs of single nodes are not restored: ${someOf(nodes)}`;
+  if (mirrors.size > 0) yield `mirrors are not restored: ${someOf([...mirrors.keys()])}`;
   const temporary = [...routing.queues.values()].flatMap(({ name, home }) => (home === null ? [] : name));
   if (temporary.length > 0) yield `temporary queues are not restored: ${someOf(temporary)}`;
 }
@@ -87,6 +88,7 @@ function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circu
     } else if (targets.some((name) => restored.has(name)) && !topic.name.startsWith('__delay.'))
       yield `${topic.name} is not restored: its messages for ${someOf(targets.filter((name) => restored.has(name)))} stay in the backup`;
   }
+  if (image.schemas.byId.size > 0 && !sameCluster) yield 'the schemas are restored only with the whole backup';
   const holders = [...image.topicsByName.values()].filter(
     (topic) => isHalfTopic(topic) || topic.name === DELAYED_TOPIC,
   );

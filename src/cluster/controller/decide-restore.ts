@@ -1,5 +1,5 @@
 /**
- * Adds the metadata of a backup: configs, subscriptions, routing, users, ACLs and quotas.
+ * Adds the metadata of a backup: configs, subscriptions, routing, schemas, users, ACLs and quotas.
  *
  * The command carries the records that would rebuild it. Each passes the checks of the command that usually writes it, and an entry
  * that exists is never changed, so the command can be repeated.
@@ -20,6 +20,8 @@ import {
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { findParameter, policiesIn } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
+import { applySchemaChange, missingPart, REGISTRY_BYTES_MAX } from '../metadata/schemas/index.ts';
+import type { SchemaChange, SchemaState } from '../metadata/schemas/index.ts';
 import { done } from './command.ts';
 import type { ConfigResource, ItemResult } from './command.ts';
 import { decideAlterUsers, decideCreateAcls } from './decide-access.ts';
@@ -54,11 +56,16 @@ export function decideRestore(
     return refuse(refused('invalid-request', `the producer id counter cannot exceed ${PRODUCER_ID_MAX}`));
   const records = [...producerIdRecords(image, command.nextProducerId)];
   const skipped: string[] = [];
+  const schemaChanges: SchemaChange[] = [];
   let current = image;
   for (const text of command.records) {
     const decoded = decodeRecord(Buffer.from(text, 'base64'));
     if (decoded.kind === 'invalid') return refuse(refused('invalid-request', decoded.reason));
     const { record } = decoded;
+    if (record.kind === 'schema-changed') {
+      schemaChanges.push(record.change);
+      continue;
+    }
     const verdict = judge(current, record, context);
     if (verdict === null)
       return refuse(refused('invalid-request', `a restore cannot write this ${record.kind} record`));
@@ -70,13 +77,39 @@ export function decideRestore(
         current = applyRecords(current, verdict, current.end, current.term);
     }
   }
-  return { records: command.validateOnly ? [] : records, answer: done({ skipped, metadataEnd: image.end }) };
+  const schemas = schemaRecords(image.schemas, schemaChanges, command.validateOnly);
+  if (typeof schemas === 'string') return refuse(refused('invalid-request', `cannot restore the schemas: ${schemas}`));
+  return {
+    records: command.validateOnly ? [] : [...records, ...schemas],
+    answer: done({ skipped, metadataEnd: image.end }),
+  };
 }
 
 function producerIdRecords(image: MetadataImage, next: number): readonly MetadataRecord[] {
   if (next <= image.nextProducerId) return [];
   const { node, incarnation } = present([...image.brokers.values()][0], 'a registered broker');
   return [{ kind: 'producer-ids-allocated', node, incarnation, next }];
+}
+
+/** A conflict refuses the command: with another schema under its id, a restored record would be decoded wrongly. */
+function schemaRecords(schemas: SchemaState, changes: readonly SchemaChange[], validateOnly: boolean): Verdict {
+  const records: MetadataRecord[] = [];
+  const conflicts: string[] = [];
+  let current = schemas;
+  for (const wanted of changes) {
+    const change = missingPart(current, wanted, conflicts);
+    if (conflicts[0] !== undefined) return conflicts[0];
+    // The schemas of a version may have come in an earlier command, which was not applied either.
+    if (change === null || validateOnly) continue;
+    const unknown =
+      change.kind === 'set-versions' ? change.versions.find(({ id }) => !current.byId.has(`${id}`)) : undefined;
+    if (unknown !== undefined) return `schema ${unknown.id} does not exist`;
+    current = applySchemaChange(current, change);
+    records.push({ kind: 'schema-changed', change });
+  }
+  return current.bytes > REGISTRY_BYTES_MAX
+    ? `the registry would exceed its limit of ${REGISTRY_BYTES_MAX} bytes`
+    : records;
 }
 
 /** Null: no backup holds such a record. */

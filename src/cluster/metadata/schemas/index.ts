@@ -1,5 +1,5 @@
 /** Public API of the schema registry's state. */
-export { mergeSchemas } from './merge.ts';
+export { mergeSchemas, missingPart } from './merge.ts';
 export type { SchemaMerge } from './merge.ts';
 export {
   effectiveSettings,

@@ -21,7 +21,8 @@ export function mergeSchemas(current: SchemaState, wanted: SchemaState): SchemaM
   };
 }
 
-function missingPart(current: SchemaState, change: SchemaChange, conflicts: string[]): SchemaChange | null {
+/** What `current` lacks of `change`, if anything. A conflict is added to `conflicts`. */
+export function missingPart(current: SchemaState, change: SchemaChange, conflicts: string[]): SchemaChange | null {
   if (change.kind === 'add-schema') {
     const { id, fingerprint } = change.schema;
     const existing = current.byId.get(`${id}`);

@@ -1,0 +1,373 @@
+/** Restoring backups in simulated clusters: what comes back, what is refused, and a restore that is interrupted. */
+import { expect, it, vi } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import type { Stage } from '../../chaos/workload/index.ts';
+import { blobKey } from '../../src/backup/repository.ts';
+import { sendMetadata } from '../../src/backup/restore/requests.ts';
+import {
+  AdminClient,
+  deleteRecords,
+  GroupAdmin,
+  openClient,
+  passwordLogin,
+  Producer,
+  TransactionalProducer,
+} from '../../src/client/index.ts';
+import { subscriptionsOf } from '../../src/cluster/metadata/index.ts';
+import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
+import { Rig } from './forwarding-rig.ts';
+import { Backup, clientOf, committedRecords, crypto, offsetsOf } from './restore-rig.ts';
+import { routingStory } from './routing-rig.ts';
+import { RELEASE, ShareMember } from './share-member.ts';
+import { tell } from './story.ts';
+
+const ONE = { nodes: 1, settings: ['offsets.topic.num.partitions=2', 'transaction.state.log.num.partitions=2'] };
+const upTo = (count: number) => Array.from({ length: count }, (_, index) => index);
+const record = (topic: string, value: string) => ({ topic, partition: 0, key: null, value: Buffer.from(value) });
+const topicsOf = ({ cluster }: Stage) =>
+  [...cluster.image().topicsByName.keys()].filter((name) => !name.startsWith('__'));
+
+/** One batch for each value. */
+async function write(stage: Stage, topic: string, values: readonly unknown[]) {
+  const producer = new Producer(clientOf(stage), {});
+  for (const value of values) await stage.wait(producer.send(record(topic, String(value))));
+}
+
+const commit = (stage: Stage, group: string, topic: string, offset: number) =>
+  stage.wait(new GroupAdmin(clientOf(stage)).commit(group, [{ topic, partition: 0, offset }]));
+
+function shareMember(stage: Stage, id: string) {
+  const { cluster } = stage;
+  const view = {
+    client: () => clientOf(stage),
+    until: (work) => stage.wait(work),
+    pass: (ms) => cluster.run(ms),
+    leader: (...place) => cluster.leader(...place),
+  };
+  return new ShareMember(view, id);
+}
+
+function application(stage: Stage) {
+  const client = openClient(clientOf(stage), () => undefined);
+  const drain = async (receiver) => {
+    const messages = await stage.wait(receiver.receive({ max: 1000, wait: 500 }));
+    await stage.wait(Promise.all(messages.map((message) => message.ack())));
+    return messages.map((message) => message.text()).sort();
+  };
+  return { client, drain, run: (work) => stage.wait(work) };
+}
+
+it('restores records, offsets and share state into a smaller cluster, and decides open transactions', () =>
+  tell({ ...ONE, nodes: 3 }, async (stage) => {
+    await stage.topic('t', { partitions: 2, configs: { 'min.insync.replicas': '2', 'retention.ms': '-1' } });
+    await stage.topic('raft', { configs: { replication: 'quorum' } });
+    await stage.topic('emptied');
+    await write(stage, 'raft', ['r']);
+    await write(stage, 'emptied', upTo(3));
+    const producer = new Producer(clientOf(stage), { lingerMs: 5 });
+    await stage.wait(Promise.all(upTo(6).map((each) => producer.send(record('t', `v${each}`)))));
+    const starts = [
+      { topic: 't', partition: 0, offset: 2 },
+      { topic: 'emptied', partition: 0, offset: 3 },
+    ];
+    await stage.wait(deleteRecords(clientOf(stage), starts));
+    await commit(stage, 'plain', 't', 4);
+    const reset = [{ key: 'share.auto.offset.reset', value: 'earliest' }];
+    await stage.wait(stage.admin.alterConfigs({ kind: 'group', name: 'g' }, reset));
+    const member = await shareMember(stage, 'm').join();
+    const [unfinished, ...finished] = await member.take(4);
+    expect([await member.acknowledge(finished), await member.acknowledge([unfinished], RELEASE)]).toEqual(['ok', 'ok']);
+    const begin = async (id: string) => {
+      const transactional = new TransactionalProducer(clientOf(stage), { transactionalId: id });
+      await stage.wait(transactional.init());
+      transactional.begin();
+      await stage.wait(transactional.send(record('t', id)));
+      await stage.wait(transactional.sendOffsets({ group: id, offsets: [{ topic: 't', partition: 0, offset: 5 }] }));
+      return transactional;
+    };
+    await begin('open');
+    const prepared = await begin('prepared');
+    for (const { node } of stage.cluster.nodes())
+      vi.spyOn(node.coordinators.transactions.options.markers, 'send').mockImplementation(() => undefined);
+    await stage.wait(prepared.commit());
+    const raft = await committedRecords(stage, 'raft');
+    const backup = await Backup.of(stage);
+    const { nextProducerId } = stage.cluster.image();
+
+    const target = await backup.replacement(ONE);
+    const report = await backup.restore(target);
+    expect(report.warnings).toEqual([
+      'emptied, raft, t: the replication factor is 1 instead of 3',
+      'raft: replication=quorum becomes replication=isr with flush=always',
+      't: min.insync.replicas is 1 instead of 2',
+    ]);
+    expect(await committedRecords(target, 't')).toEqual(['2:v2', '3:v3', '4:v4', '5:v5', '7:prepared']);
+    expect(await committedRecords(target, 'raft')).toEqual(raft);
+    for (const [group, offsets] of Object.entries({ plain: ['t-0@4'], prepared: ['t-0@5'], open: [] }))
+      expect(await offsetsOf(target, group)).toEqual(offsets);
+    const successor = await shareMember(target, 'n').join();
+    expect(await successor.take(1)).toMatchObject([{ offset: 2, count: 2 }]);
+    expect((await successor.fetch()).map(({ offset }) => offset)).not.toContain(3);
+    await write(target, 'emptied', ['new']);
+    expect(await committedRecords(target, 'emptied')).toEqual(['3:new']);
+    expect(target.cluster.image().nextProducerId).toBeGreaterThan(nextProducerId);
+    expect(target.cluster.image().groupConfigs.get('g')).toEqual(new Map([['share.auto.offset.reset', 'earliest']]));
+  }));
+
+it('restores queues with their delays, dead letters, ids, schedules, subscriptions and half messages', () =>
+  tell(ONE, async (stage) => {
+    const { client, drain, run } = application(stage);
+    const rig = new Rig(stage);
+    const queue = await run(client.queue('q', { dedupeWindow: '1h' }));
+    await run(queue.send('done', { dedupeId: 'a' }));
+    await drain(queue);
+    for (const value of ['dead', 'held']) await run(queue.send(value));
+    const [dead] = await run(queue.receive({ max: 2, wait: 500 }));
+    await run(dead.reject());
+    await run(queue.send('late', { delay: '20s' }));
+    await run(queue.schedule('yearly', '@yearly', 'tick'));
+    const events = await run(client.fanout('events'));
+    await run(events.subscribe('gone'));
+    await rig.ok(rig.queues.unsubscribe({ topic: 'events', group: 'gone' }));
+    const audit = await run(events.subscribe('audit', { tags: ['kept'] }));
+    await run(events.send('seen', { tag: 'kept' }));
+    await drain(audit);
+    for (const tag of ['kept', 'other']) await run(events.send(tag, { tag }));
+    await rig.topic('orders');
+    const half = await rig.ok(rig.messages().prepare('shop', 'orders', { value: Buffer.from('half'), headers: [] }));
+    const subscriptions = subscriptionsOf(stage.cluster.image().topicsByName.get('events'));
+    const backup = await Backup.of(stage);
+
+    const target = await backup.replacement({ ...ONE, nodes: 3 });
+    expect((await backup.restore(target, { replicationFactor: 3 })).warnings).toHaveLength(1);
+    const [app, after] = [application(target), new Rig(target)];
+    const restored = await app.run(app.client.queue('q'));
+    expect(await app.run(restored.send('again', { dedupeId: 'a' }))).toMatchObject({ duplicate: true });
+    expect((await after.stats('q')).counts).toMatchObject({ delayed: 1 });
+    expect(await app.run(restored.schedules())).toMatchObject([{ name: 'yearly' }]);
+    expect(await after.values('q.dlq')).toEqual(['dead']);
+    expect(subscriptionsOf(target.cluster.image().topicsByName.get('events')).byGroup).toEqual(subscriptions.byGroup);
+    expect(await app.drain(await app.run((await app.run(app.client.fanout('events'))).subscribe('audit')))).toEqual([
+      'kept',
+    ]);
+    expect(await after.ok(after.messages().decide('shop', half, 'commit'))).toBe('commit');
+    await target.cluster.run(21_000);
+    expect(await app.drain(restored)).toEqual(['held', 'late']);
+    expect(await after.values('orders')).toEqual(['half']);
+  }));
+
+it('forwards exactly once what was in transit, and keeps it if its target is not restored', () =>
+  tell(ONE, async (stage) => {
+    const rig = new Rig(stage);
+    await rig.queue('full', { 'queue.max.length': '1' });
+    await rig.queue('source', { 'queue.forward.topic': 'full' });
+    // The old cluster's metadata log is the longer one.
+    for (const each of upTo(40))
+      await stage.wait(
+        stage.admin.alterConfigs({ kind: 'topic', name: 'full' }, [{ key: 'segment.ms', value: `${1e9 + each}` }]),
+      );
+    for (const value of ['a', 'b', 'c']) {
+      await rig.ok(rig.send('source', value));
+      await stage.cluster.run(100);
+    }
+    const backup = await Backup.of(stage);
+
+    const target = await backup.replacement(ONE);
+    const [app, after] = [application(target), new Rig(target)];
+    const { warnings } = await backup.restore(target, { topics: ['source'], renameTo: 'alone' });
+    expect(warnings).toContainEqual(expect.stringMatching(/^alone forwards to full: .* may arrive twice/));
+    await target.cluster.run(6000);
+    expect((await after.stats('alone')).counts).toMatchObject({ buried: 2, forwarding: 0 });
+    await target.wait(target.admin.deleteTopic('alone'));
+
+    await backup.restore(target);
+    const queue = await app.run(app.client.queue('full'));
+    const received = [];
+    for (const _ of upTo(5)) received.push(...(await app.drain(queue)));
+    expect(received).toEqual(['a', 'b', 'c']);
+  }));
+
+it('restores all routing, or the part that the chosen queues use', () =>
+  routingStory(ONE, async ({ rig, connect, table }) => {
+    const client = connect();
+    await client.exchange('orders', 'topic');
+    await client.exchange('unrelated', 'fanout');
+    await client.queue('eu', { 'x-max-length': 9 }, { durable: true });
+    await client.queue('mine', {}, { exclusive: true });
+    for (const queue of ['eu', 'mine']) await client.bind('orders', queue, 'eu.#');
+    await rig.ok(client.publish('orders', 'eu.1'));
+    const backup = await Backup.of(rig.stage);
+    const { exchanges, queues } = table();
+
+    const other = await backup.replacement(ONE, 'other');
+    expect((await backup.restore(other, { topics: ['e*'] })).warnings).toEqual([]);
+    const partial = other.cluster.image().routing;
+    expect([...partial.exchanges.values(), ...partial.queues.values()]).toMatchObject([
+      { name: 'orders' },
+      { name: 'eu' },
+    ]);
+    expect([...partial.bindings.values()]).toMatchObject([{ source: 'orders', destination: 'eu' }]);
+
+    const target = await backup.replacement(ONE);
+    expect((await backup.restore(target)).warnings).toEqual(['temporary queues are not restored: mine']);
+    const { routing } = target.cluster.image();
+    expect(new Map(routing.exchanges)).toEqual(new Map(exchanges));
+    expect([...routing.queues.values()]).toEqual([queues.get('eu')]);
+    expect([...routing.bindings.values()]).toMatchObject([{ source: 'orders', destination: 'eu' }]);
+  }));
+
+it('never overwrites, and restores one topic under a new name beside the original', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t', { configs: { 'retention.ms': '5000' } });
+    await stage.topic('other');
+    await write(stage, 't', ['a', 'b']);
+    await commit(stage, 'g', 't', 1);
+    const backup = await Backup.of(stage);
+    await commit(stage, 'g', 't', 2);
+    await stage.cluster.run(6000);
+    for (const [options, message] of [
+      [{}, 'the cluster is not empty: it has'],
+      [{ topics: ['t'] }, 'the cluster already has t'],
+      [{ topics: ['t'], renameTo: 'other' }, 'the cluster already has other'],
+      [{ topics: ['*'], renameTo: 'x' }, 'exactly one topic'],
+      [{ topics: ['t'], renameTo: 'a b' }, 'a b'],
+      [{ topics: ['t*t'] }, 'no topic that matches t*t'],
+      [{ topics: ['t'], renameTo: 'x', replicationFactor: 2 }, 'exceeds the 1 available'],
+      [{ topics: ['t'], renameTo: 'x', configs: new Map([['retention.ms', 'long']]) }, 'retention.ms'],
+    ] as const)
+      await expect(backup.restore(stage, options)).rejects.toThrow(message);
+    const copy = { topics: ['t'], renameTo: 'copy' };
+    expect((await backup.restore(stage, { ...copy, dryRun: true })).warnings).toEqual([
+      expect.stringContaining('older than retention.ms'),
+    ]);
+    expect(topicsOf(stage).sort()).toEqual(['other', 't']);
+    expect((await backup.restore(stage, { ...copy, configs: new Map([['retention.ms', '-1']]) })).warnings).toEqual([]);
+    expect(await committedRecords(stage, 'copy')).toEqual(['0:a', '1:b']);
+    expect(await offsetsOf(stage, 'g')).toEqual(['copy-0@1', 't-0@2']);
+  }));
+
+it('stops at a missing or damaged chunk, and continues where it stopped across a failover', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await write(stage, 't', upTo(40));
+    const expected = await committedRecords(stage, 't');
+    const backup = await Backup.of(stage);
+    const { objects } = backup.store;
+    const key = blobKey(backup.manifest.partitions.find(({ topic }) => topic === 't').chunks[4].digest);
+    const intact = objects.get(key);
+    const target = await backup.replacement({ ...ONE, nodes: 3 });
+    const options = { replicationFactor: 3 };
+
+    objects.delete(key);
+    await expect(backup.restore(target, options)).rejects.toMatchObject({ kind: 'damaged' });
+    expect(topicsOf(target)).toEqual([]);
+    objects.set(key, { ...intact, contents: Buffer.alloc(intact.contents.length) });
+    await expect(backup.restore(target, options)).rejects.toThrow(`${key} in memory fails its checksum`);
+    await expect(write(target, 't', ['early'])).rejects.toThrow('read-only');
+    await expect(backup.restore(target, { topics: ['t'] })).rejects.toThrow('belongs to the unfinished restore');
+    objects.set(key, intact);
+    await expect(backup.restore(target, { ...options, isInterrupted: () => true })).rejects.toMatchObject({
+      kind: 'interrupted',
+    });
+
+    const kill = vi.fn().mockImplementationOnce(() => target.cluster.kill(target.cluster.leader('t', 0)));
+    const report = await backup.restore(target, {
+      ...options,
+      onProgress: (done, total) => done > total * 0.6 && kill(),
+    });
+    expect(kill).toHaveBeenCalled();
+    expect(report.writtenBytes).toBeLessThan(report.topics[0].bytes);
+    expect(await committedRecords(target, 't')).toEqual(expected);
+  }));
+
+it('restores users, ACLs, quotas and cluster configs, but only for a super user, whose password stays', async () => {
+  const login = (cluster, user: string, password = passwordOf(user)) =>
+    cluster.client(`${user}-${password}`, { sasl: passwordLogin(crypto, 'PLAIN', user, password) });
+  const cluster = await SaslCluster.start();
+  await cluster.topic('t');
+  await cluster.setAcls([acl('read', 'topic', 't')]);
+  const entity = [{ entityType: 'user', entityName: 'alice' }];
+  await cluster.asAdmin('alterClientQuotas', {
+    entries: [{ entity, ops: [{ key: 'request_rate', value: 9, remove: false }] }],
+  });
+  const configs = [{ name: 'default.replication.factor', value: '3', configOperation: 0 }];
+  await cluster.asAdmin('incrementalAlterConfigs', { resources: [{ resourceType: 4, resourceName: '', configs }] });
+  const backup = await Backup.of({ cluster }, login(cluster, 'admin'));
+  const { security } = cluster.image();
+
+  const secured = [
+    'security.protocol=SASL_PLAINTEXT',
+    'authorizer=true',
+    'bootstrap.user=admin',
+    'bootstrap.password=new-s3cret',
+  ];
+  const open = await backup.replacement({ settings: [...secured, 'allow.everyone.if.no.acl.found=true'] }, 'open');
+  await expect(backup.restore(open, { client: login(open.cluster, 'admin', 'new-s3cret') })).rejects.toThrow(
+    'super.users',
+  );
+  expect(topicsOf(open)).toEqual([]);
+
+  const target = await backup.replacement({ settings: [...secured, 'super.users=User:admin'] });
+  const { warnings } = await backup.restore(target, { client: login(target.cluster, 'admin', 'new-s3cret') });
+  expect(warnings).toEqual([
+    'default.replication.factor is 1 instead of 3',
+    'not restored: user admin: it exists with another value',
+  ]);
+  const restored = target.cluster.image();
+  expect(restored.security).toMatchObject({ acls: security.acls, quotas: security.quotas });
+  expect(restored.clusterConfigs).toEqual(new Map([['default.replication.factor', '1']]));
+  expect([...(await target.wait(login(target.cluster, 'alice').refresh(null))).topics.keys()]).toEqual(['t']);
+});
+
+// Without a stage, whose checkers take a topic id for one log for ever.
+it('brings a deleted queue back under its id, as it was at the backup, also after a power loss', async () => {
+  const cluster = new SimCluster({ ...ONE, seed: 1, nodes: 3 });
+  await cluster.startAll();
+  const stage = { cluster, wait: (work) => cluster.wait(work) };
+  const { client, drain, run } = application(stage);
+  const queue = await run(client.queue('q', { partitions: 1 }));
+  await run(queue.send('kept'));
+  const backup = await Backup.of(stage);
+  await run(queue.send('later'));
+  await drain(queue);
+  await cluster.run(2000);
+  await run(new AdminClient(clientOf(stage)).deleteTopic('q'));
+  await backup.restore(stage, { topics: ['q'] });
+  await run(queue.send('new'));
+  for (const node of cluster.numbers()) cluster.powerLoss(node, 'lose-all');
+  cluster.startDead();
+  await cluster.untilReady();
+  expect(await drain(await run(application(stage).client.queue('q')))).toEqual(['kept', 'new']);
+});
+
+it('restores schemas under their ids, unless one of them means something else in the target', () =>
+  tell(ONE, async (stage) => {
+    const register = (into: Stage, id: number, text: string) => {
+      const schema = {
+        id,
+        type: 'AVRO',
+        text,
+        references: [],
+        metadata: '',
+        fingerprint: text,
+        normalizedFingerprint: text,
+        guid: `${id}`,
+      };
+      const versions = [{ version: 1, id, deleted: false }];
+      const changes = [
+        { kind: 'add-schema', schema },
+        { kind: 'set-versions', subject: text, versions },
+      ];
+      return into.wait(sendMetadata(clientOf(into), [changes.map((change) => ({ kind: 'schema-changed', change }))]));
+    };
+    await stage.topic('t');
+    await register(stage, 7, '"string"');
+    const backup = await Backup.of(stage);
+    const [used, empty] = [await backup.replacement(ONE, 'used'), await backup.replacement(ONE)];
+    await register(used, 7, '"int"');
+    await expect(backup.restore(used)).rejects.toThrow('schema id 7 belongs to a different schema');
+    expect(topicsOf(used)).toEqual([]);
+    await backup.restore(empty);
+    const { byId, subjects, nextId } = empty.cluster.image().schemas;
+    expect([byId.get('7').text, [...subjects.keys()], nextId]).toEqual(['"string"', ['"string"'], 8]);
+  }));
