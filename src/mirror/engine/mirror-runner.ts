@@ -18,6 +18,7 @@ import type { Supervision } from './supervisor.ts';
 
 const COPYING: readonly MirrorPhase[] = ['running', 'catching-up'];
 const REOPEN_MS = 5000;
+const TOPICS_REPORTED_MAX = 1000;
 
 /** Work with its own connections to the source, for one version of a mirror. */
 interface Task {
@@ -92,15 +93,21 @@ export class MirrorRunner {
       const behind = Math.max(0, (sourceEnd ?? 0) - partition.highWatermark);
       lags.set(partition.id.topic, { offsets: offsets + behind, ms: Math.max(ms, clock.now() - caughtUpAt) });
     }
-    const samples = [...lags].flatMap(([topic, { offsets, ms }]) => [
+    const slowest = [...lags].sort(([, left], [, right]) => right.ms - left.ms).slice(0, TOPICS_REPORTED_MAX);
+    const samples = slowest.flatMap(([topic, { offsets, ms }]) => [
       gauge('mirror_lag_offsets', 'Offsets not yet copied, over the partitions that this node leads.', offsets, {
         mirror,
         topic,
       }),
-      gauge('mirror_lag_seconds', 'Age of the oldest copy that this node leads.', Math.round(ms) / 1000, {
-        mirror,
-        topic,
-      }),
+      gauge(
+        'mirror_lag_seconds',
+        'Time since those partitions last held all that the source had.',
+        Math.round(ms) / 1000,
+        {
+          mirror,
+          topic,
+        },
+      ),
     ]);
     if (this.#supervision === null || phase === 'promoted') return samples;
     const failed = [...topics.values()].filter((entry) => mirrorErrorOf(entry) !== null).length;
