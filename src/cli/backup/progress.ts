@@ -20,8 +20,8 @@ export function progressBar(context: Pick<CliContext, 'progress' | 'note' | 'now
       shownAt = context.now();
       const share = total === 0 ? 1 : Math.min(1, done / total);
       const bar = '#'.repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, '-');
-      const line = `[${bar}] ${Math.floor(share * 100)}% ${bytesText(done)} of ${bytesText(total)}${detail === undefined ? '' : `, ${detail}`}`;
-      (context.progress ?? context.note)(line);
+      const sizes = `${bytesText(done)} of ${bytesText(total)}${detail === undefined ? '' : `, ${detail}`}`;
+      (context.progress ?? context.note)(`[${bar}] ${Math.floor(share * 100)}% ${sizes}`);
     },
     clear: () => context.progress?.(''),
   };
