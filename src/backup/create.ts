@@ -10,7 +10,7 @@ import { sleep } from '../platform/ports/index.ts';
 import { BackupError } from './backup-error.ts';
 import { NO_REUSE, reusableChunks } from './chunk-reuse.ts';
 import type { Reuse } from './chunk-reuse.ts';
-import { backupId, blobsOf, totalBytes } from './manifest.ts';
+import { backupId, backupTime, blobsOf, totalBytes } from './manifest.ts';
 import type { Blob, Chunk, Manifest, PartitionBackup } from './manifest.ts';
 import { copyPartition } from './partition-copy.ts';
 import { Repository } from './repository.ts';
@@ -43,6 +43,8 @@ export interface CreatedBackup {
   readonly readBytes: number;
   /** Chunks and manifests. */
   readonly uploadedBytes: number;
+  /** An earlier backup with a much later time, so a clock was wrong. Restore and prune take it for the newest. */
+  readonly futureId: string | null;
 }
 
 const CHUNK_BYTES = 8 * 1024 * 1024;
@@ -50,6 +52,9 @@ const CHUNK_BYTES = 8 * 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
 const PARALLEL_PARTITIONS = 4;
 const CHECKPOINT_MS = 10_000;
+/** A large manifest is saved less often: this many times as long as it took to write. */
+const CHECKPOINT_SPACING = 20;
+const CLOCK_SKEW_MS_MAX = 600_000;
 /** A throttled run notices an interrupt within this time. */
 const PAUSE_MS_MAX = 250;
 
@@ -73,10 +78,11 @@ export function createBackup(options: CreateOptions): Promise<CreatedBackup> {
 /** The newest manifest that can be read, finished or not. */
 async function newestManifest(
   repository: Repository,
+  ids: readonly string[],
   partialIds: readonly string[],
   { notice }: LockOptions,
 ): Promise<Manifest | null> {
-  const finished = new Set(await repository.ids());
+  const finished = new Set(ids);
   for (const id of [...new Set([...finished, ...partialIds])].sort().reverse()) {
     try {
       return await repository.manifest(id, finished.has(id) ? 'backups' : 'partial');
@@ -114,10 +120,10 @@ class BackupRun {
 
   async run(): Promise<CreatedBackup> {
     const [options, repository, { cut }] = [this.#options, this.#repository, this.#session];
-    const partialIds = await repository.ids('partial');
+    const [ids, partialIds] = [await repository.ids(), await repository.ids('partial')];
     if (options.full !== true) {
       this.#stored = await repository.inventory();
-      for (const copy of (await newestManifest(repository, partialIds, options))?.partitions ?? [])
+      for (const copy of (await newestManifest(repository, ids, partialIds, options))?.partitions ?? [])
         this.#copies.set(partitionKey(copy), copy);
     }
     const timeMs = Math.floor(cut.time);
@@ -145,11 +151,12 @@ class BackupRun {
     }
     for (const each of [...partialIds, id])
       await warnOnFailure(options, 'cannot clean up', options.store.delete(`partial/${each}`));
-    return { manifest: snapshot(), readBytes: this.#progress.readBytes, uploadedBytes: this.#uploadedBytes };
+    const futureId = ids.findLast((each) => backupTime(each) > timeMs + CLOCK_SKEW_MS_MAX) ?? null;
+    return { manifest: snapshot(), readBytes: this.#progress.readBytes, uploadedBytes: this.#uploadedBytes, futureId };
   }
 
   async #copyAll(checkpoint: () => Promise<void>): Promise<void> {
-    const { clock, checkpointMs = CHECKPOINT_MS } = this.#options;
+    const { clock, checkpointMs } = this.#options;
     const isStored = ({ digest, bytes }: Chunk): boolean => this.#stored.get(digest) === bytes;
     const plans = this.#session.cut.partitions.map((partition) => ({
       partition,
@@ -159,7 +166,7 @@ class BackupRun {
     for (const { partition, reuse } of plans) this.#progress.estimatedBytes += estimate(partition, reuse);
     // The hold on a partition ends with its copy, so the short copies go first.
     plans.sort((left, right) => estimate(left.partition, left.reuse) - estimate(right.partition, right.reuse));
-    this.#checkpointAt = clock.now() + checkpointMs;
+    this.#checkpointAt = clock.now() + (checkpointMs ?? CHECKPOINT_MS);
     await forEachLimited(plans, PARALLEL_PARTITIONS, async ({ partition, reuse }, hasFailed) => {
       const check = (): void => {
         this.#lock.check();
@@ -168,8 +175,10 @@ class BackupRun {
       await this.#copy(partition, reuse, async (from) => {
         if (clock.now() >= this.#checkpointAt) {
           this.#checkpointAt = Infinity;
+          const began = clock.now();
           await checkpoint();
-          this.#checkpointAt = clock.now() + checkpointMs;
+          this.#checkpointAt =
+            clock.now() + (checkpointMs ?? Math.max(CHECKPOINT_MS, CHECKPOINT_SPACING * (clock.now() - began)));
         }
         return this.#read(partition, from, check);
       });

@@ -158,6 +158,14 @@ it('leaves out a topic that is deleted while it is copied', async () => {
   expect([manifest.partitions.map(({ topic }) => topic), manifest.deletedTopics]).toEqual([['stays'], ['goes']]);
 });
 
+it('reports an earlier backup that a wrong clock dated in the future', async () => {
+  const rig = new Rig();
+  rig.skewMs = 86_400_000;
+  const future = await rig.create();
+  rig.skewMs = 0;
+  expect([future.futureId, (await rig.create()).futureId]).toEqual([null, future.manifest.id]);
+});
+
 it('keeps to the throttle over all partitions', async () => {
   const rig = new Rig();
   for (const name of 'abcdef') rig.topic(name, 30);

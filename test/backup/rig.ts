@@ -98,6 +98,8 @@ export class Rig {
   readonly outcomes: string[] = [];
   readonly released: string[] = [];
   clusterId = 'cluster-a';
+  /** Of the broker's clock. */
+  skewMs = 0;
   encryption: Encryption | null = null;
   /** Changes what the leader sends. */
   onRead = (records: Buffer): Buffer => records;
@@ -196,7 +198,7 @@ export class Rig {
     return {
       cut: {
         clusterId: this.clusterId,
-        time: this.clock.wallNow(),
+        time: this.clock.wallNow() + this.skewMs,
         metadata: Buffer.from('secret metadata'),
         partitions,
       },

@@ -70,7 +70,7 @@ export async function backupCreate(
 ): Promise<void> {
   const { kafka } = context.access;
   const bar = progressBar(context);
-  const { manifest, readBytes, uploadedBytes } = await createBackup({
+  const { manifest, readBytes, uploadedBytes, futureId } = await createBackup({
     ...(await repositoryPorts(options)),
     ...runControls(context),
     clock: kafka.ports.clock,
@@ -93,6 +93,12 @@ export async function backupCreate(
       ['uploaded', bytesText(uploadedBytes)],
     ]);
   context.write(await render({ value, table }, context.format));
+  if (futureId === null) return;
+  throw new CliError(
+    EXIT.data,
+    `the backup is complete, but an older one is dated ${named(futureId).time}; restore and prune take that for the newest`,
+    `correct the nodes' clocks, or delete backups/${futureId} from the repository`,
+  );
 }
 
 export async function backupList(terminal: Terminal, options: RepositoryFlags): Promise<void> {
