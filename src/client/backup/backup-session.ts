@@ -156,7 +156,7 @@ class Session implements BackupSession {
         return { records: response.records ?? new Uint8Array(), next: response.next };
       }
       if (!source.isFixed && node === source.node) source.node = this.#otherNode(node, response?.leader ?? -1);
-      if (result.status === 'rejected') throw result.reason;
+      if (result.status === 'rejected') throw result.reason as Error;
       const code = result.value.errorCode || errorCode('NOT_LEADER_OR_FOLLOWER');
       throw refusal(code, `read ${topic}-${index} from node ${node}`, result.value.errorMessage);
     });

@@ -83,7 +83,9 @@ export class NodeBackups {
 
   /** @param completed the time of the cut, if all of it was copied */
   async end(id: string, completed: number | null): Promise<BackupFailure | null> {
-    const ended = await this.#change(id, { kind: 'end', completed });
+    // A time in the future would silence the alert on the age of backups.
+    const time = completed === null ? null : Math.min(completed, Math.floor(this.#options.ports.clock.wallNow()));
+    const ended = await this.#change(id, { kind: 'end', completed: time });
     return ended.kind === 'applied' ? null : ended;
   }
 

@@ -37,6 +37,7 @@ export function nodeMetrics(
   isWritable: boolean,
 ): readonly MetricSample[] {
   const { ports, store } = node.options;
+  const { lastCompleted } = node.image().backups;
   const { throttled } = node.security.quotas;
   const { requests, responses } = node.clients;
   const storage = store.status();
@@ -75,6 +76,15 @@ export function nodeMetrics(
     gauge('under_min_isr_partitions', 'Partitions below min.insync.replicas.', status.underMinIsr.count),
     gauge('leaderless_partitions', 'Partitions without a leader.', status.leaderless.count),
     counter('unclean_elections_total', 'Elections that accepted possible loss.', status.uncleanElections),
+    ...(lastCompleted === null
+      ? []
+      : [
+          gauge(
+            'backup_last_success_timestamp_seconds',
+            'Time of the newest complete backup; absent before the first.',
+            lastCompleted / 1000,
+          ),
+        ]),
     counter('journal_rounds_total', 'Journal rounds, each one write and one sync.', storage.journalRounds),
     gauge('journal_bytes', 'Journal bytes written since the last checkpoint.', storage.journalBytes),
     counter('failed_replicas_total', 'Replicas whose logs failed, since the node started.', node.failed.total),

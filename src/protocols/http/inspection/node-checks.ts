@@ -21,6 +21,8 @@ const FSYNC_ERROR_MS = 500;
 /** The runtime, LevelDB, the journal and peer connections. */
 const OTHER_DESCRIPTORS = 200;
 const NAMES_SHOWN = 5;
+/** A daily backup has been missed. */
+const BACKUP_WARNING_HOURS = 48;
 
 function graded(isWarning: boolean, isError: boolean, message: string, fix: string): Result {
   return isError || isWarning ? { severity: isError ? 'error' : 'warning', message, fix } : passed(message);
@@ -208,6 +210,22 @@ function ignoredOptions(node: ObservedNode): readonly Result[] {
     );
 }
 
+function backups(node: ObservedNode): readonly Result[] {
+  const { holds, lastCompleted } = node.image().backups;
+  const running = holds.map(({ liftedBecause }) =>
+    liftedBecause === null
+      ? passed('a backup is running; retention and compaction wait for it')
+      : warning(`a running backup may fail, because ${liftedBecause}`, 'free disk space, then run the backup again'),
+  );
+  if (lastCompleted === null) return running;
+  const hours = (node.options.ports.clock.wallNow() - lastCompleted) / 3_600_000;
+  const message = `the last successful backup is of ${new Date(lastCompleted).toISOString()}`;
+  return [
+    ...running,
+    graded(hours > BACKUP_WARNING_HOURS, false, message, 'run `flotilla backup create`, and check its timer'),
+  ];
+}
+
 export function checkNode(
   node: ObservedNode,
   { disk, eventLoopLagMs, descriptorLimit }: Measurements,
@@ -225,5 +243,6 @@ export function checkNode(
     quarantine: orPassed(quarantine(node), 'no quarantined data'),
     queues: orPassed(stuckMessages(node.queueEngine), 'no stuck messages'),
     options: orPassed(ignoredOptions(node), 'no client has set an option that is ignored'),
+    backups: backups(node),
   }).flatMap(([check, results]) => results.map((result) => ({ check, node: node.options.config.node, ...result })));
 }
