@@ -1,5 +1,6 @@
 /** Runs and shrinks one seed of any profile. Most profiles are mixes of faults on one cluster; some have a run of their own. */
 import type { Random } from '../raft/index.ts';
+import { BACKUP_MARKERS, backupCampaign, drawBackupShape, smallerBackupShapes } from './backup/index.ts';
 import { drawLogShape, LOG_FAULT_NAMES, LOG_MARKERS, logCampaign, smallerLogShapes } from './machine/index.ts';
 import {
   drawMirrorShape,
@@ -8,7 +9,7 @@ import {
   mirrorCampaign,
   smallerMirrorShapes,
 } from './mirror/index.ts';
-import { campaign, shrinkRun, smallerShapes } from './nemesis/index.ts';
+import { campaign, FAULT_NAMES, shrinkRun, smallerShapes } from './nemesis/index.ts';
 import type { CampaignShape, FixedShape, RunResult, ShapeOptions, Shrinkable, ShrinkOptions } from './nemesis/index.ts';
 import { Recorder } from './report/index.ts';
 import type { NodeRecorder } from './report/index.ts';
@@ -36,6 +37,13 @@ export const OWN_PROFILES = {
     smallerShapes: smallerLogShapes,
     faults: LOG_FAULT_NAMES,
     markers: LOG_MARKERS as object,
+  },
+  backup: {
+    run: backupCampaign,
+    draw: drawBackupShape,
+    smallerShapes: smallerBackupShapes,
+    faults: FAULT_NAMES,
+    markers: BACKUP_MARKERS,
   },
   mirror: {
     run: mirrorCampaign,
