@@ -4,7 +4,7 @@ import { AvroSchema } from './avro/index.ts';
 import { JsonSchema } from './json/index.ts';
 import { FORMAT_LIMITS } from './limits.ts';
 import { ProtobufSchema } from './protobuf/index.ts';
-import type { FormatSchema, Outcome, ParsedSchema, SchemaSource, SchemaType } from './schema.ts';
+import type { Encoded, FormatSchema, Outcome, ParsedSchema, SchemaSource, SchemaType } from './schema.ts';
 
 const FORMATS: Readonly<Record<SchemaType, new (source: SchemaSource) => FormatSchema>> = {
   AVRO: AvroSchema,
@@ -53,10 +53,13 @@ class Schema implements ParsedSchema {
       : [`cannot be judged: ${outcome.reason}`];
   }
 
-  encode(json: string, message?: string): Outcome<Buffer> {
+  encode(json: string, message?: string): Outcome<Encoded> {
     if (message !== undefined && this.type !== 'PROTOBUF')
       return { ok: false, reason: `only a Protobuf schema has messages to choose from, and this one is ${this.type}` };
-    return attempt(() => this.#format.encode(json, message));
+    return attempt(() => {
+      const encoded = this.#format.encode(json, message);
+      return Buffer.isBuffer(encoded) ? { indexes: Buffer.alloc(0), payload: encoded } : encoded;
+    });
   }
 
   decode(payload: Buffer): Outcome<string> {

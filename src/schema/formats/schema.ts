@@ -15,6 +15,12 @@ export interface SchemaSource {
   readonly references?: readonly { readonly name: string; readonly schema: string }[];
 }
 
+export interface Encoded {
+  /** Says which Protobuf message this is; empty in the other formats. */
+  readonly indexes: Buffer;
+  readonly payload: Buffer;
+}
+
 export interface ParsedSchema {
   readonly type: SchemaType;
   /** The text to store and to compare. Layout and Protobuf comments are lost; documentation, defaults and field order stay. */
@@ -25,12 +31,9 @@ export interface ParsedSchema {
   serialized(fileName?: string): string;
   /** Why this schema cannot read all that `writer` can write; empty if it can. BACKWARD is `next.incompatibilities(previous)`. */
   incompatibilities(writer: ParsedSchema): readonly string[];
-  /**
-   * The bytes that follow the schema id, which for Protobuf begin with the message indexes.
-   * @param message a Protobuf message's name; the default is the first in the file
-   */
-  encode(json: string, message?: string): Outcome<Buffer>;
-  /** Returns JSON text, in which 64-bit integers are exact. */
+  /** @param message a Protobuf message's name; the default is the first in the file */
+  encode(json: string, message?: string): Outcome<Encoded>;
+  /** Takes the message indexes and the payload in one piece. Returns JSON text, in which 64-bit integers are exact. */
   decode(payload: Buffer): Outcome<string>;
 }
 
@@ -53,6 +56,6 @@ export interface FormatSchema {
   normalized(): string;
   serialized?(fileName: string): string;
   incompatibilities(writer: this): Iterable<string>;
-  encode(json: string, message: string | undefined): Buffer;
+  encode(json: string, message: string | undefined): Buffer | Encoded;
   decode(payload: Buffer): string;
 }

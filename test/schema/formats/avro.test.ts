@@ -1,7 +1,7 @@
 /** Avro schemas. `npm run interop -- avro` compares many more with Apache Avro. */
 import avsc from 'avsc';
 import { describe, expect, it } from 'vitest';
-import { attempt, parsed, reasonOf, valueOf } from './parsed.ts';
+import { attempt, bytesOf, parsed, reasonOf, valueOf } from './parsed.ts';
 
 const record = (fields: readonly object[], more: object = {}): object => ({
   type: 'record',
@@ -36,7 +36,7 @@ describe('Avro text', () => {
       [{ name: 'any', schema: JSON.stringify(symbols('XY', { namespace: 'n' })) }],
     );
     expect(schema.canonical).toBe('["null","n.E"]');
-    expect(valueOf(schema.decode(valueOf(schema.encode('"Y"'))))).toBe('{"n.E":"Y"}');
+    expect(valueOf(schema.decode(bytesOf(schema.encode('"Y"'))))).toBe('{"n.E":"Y"}');
   });
 
   it.each([
@@ -97,7 +97,7 @@ describe('Avro records', () => {
     const text = `{"a":{"k":${items},{"R":{"a":{}}}]}}`;
     const library = avsc.Type.forSchema(json as avsc.Schema, { wrapUnions: true });
     const bytes = library.toBuffer(library.fromString(text));
-    expect(valueOf(parsed('AVRO', json).encode(text))).toEqual(bytes);
+    expect(bytesOf(parsed('AVRO', json).encode(text))).toEqual(bytes);
     expect(valueOf(parsed('AVRO', json).decode(bytes))).toBe(text);
   });
 
@@ -109,7 +109,7 @@ describe('Avro records', () => {
     [field(['null', 'string']), '{"a":"plain"}', '{"a":{"string":"plain"}}'],
     [field('int', { default: 7 }), '{}', '{"a":7}'],
   ])('%j turns %s into %s', (schema, json, back) => {
-    expect(valueOf(parsed('AVRO', schema).decode(valueOf(parsed('AVRO', schema).encode(json))))).toBe(back);
+    expect(valueOf(parsed('AVRO', schema).decode(bytesOf(parsed('AVRO', schema).encode(json))))).toBe(back);
   });
 
   it.each([

@@ -1,6 +1,6 @@
 /** JSON Schemas: drafts, references, the usual changes, and limits. `json.property.test.ts` checks soundness. */
 import { describe, expect, it } from 'vitest';
-import { attempt, parsed, reasonOf, valueOf } from './parsed.ts';
+import { attempt, bytesOf, parsed, reasonOf, valueOf } from './parsed.ts';
 
 const [STRING, INTEGER] = [{ type: 'string' }, { type: 'integer' }];
 const MODERN = { $schema: 'https://json-schema.org/draft/2020-12/schema' };
@@ -55,7 +55,7 @@ describe('JSON Schema records', () => {
     [tree({ enum: [1] }), '{"children":[{"value":1}]}', '{"children":[{"other":1}]}', 'additional properties: other'],
   ])('%j accepts %s and refuses %s', (json, valid, invalid, reason) => {
     const schema = parsed('JSON', json, references);
-    expect(valueOf(schema.decode(valueOf(schema.encode(` ${valid}`))))).toBe(valid);
+    expect(valueOf(schema.decode(bytesOf(schema.encode(` ${valid}`))))).toBe(valid);
     expect(reasonOf(schema.encode(invalid))).toContain(reason);
   });
 

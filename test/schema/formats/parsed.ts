@@ -7,6 +7,11 @@ export function valueOf<Value>(outcome: Outcome<Value>): Value {
   return outcome.value;
 }
 
+export function bytesOf(outcome: ReturnType<ParsedSchema['encode']>): Buffer {
+  const { indexes, payload } = valueOf(outcome);
+  return Buffer.concat([indexes, payload]);
+}
+
 export function reasonOf(outcome: Outcome<unknown>): string {
   if (outcome.ok) throw new Error('it was accepted');
   return outcome.reason;

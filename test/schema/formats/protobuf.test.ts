@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import descriptor from 'protobufjs/ext/descriptor.js';
 import { describe, expect, it } from 'vitest';
-import { attempt, parsed, reasonOf, valueOf } from './parsed.ts';
+import { attempt, bytesOf, parsed, reasonOf, valueOf } from './parsed.ts';
 
 const fixture = (name: string): string => readFileSync(join(import.meta.dirname, 'fixtures', name), 'utf8');
 const proto3 = (body: string): string => `syntax = "proto3"; ${body}`;
@@ -58,7 +58,7 @@ describe('Protobuf text and descriptors', () => {
       proto3(`${imports} message M { google.type.DateTime a = 1; google.protobuf.Struct b = 2; }`),
     );
     const json = '{"a":{"year":2026,"utcOffset":"3600s"},"b":{"x":[1,null]}}';
-    expect(valueOf(schema.decode(valueOf(schema.encode(json))))).toBe(json);
+    expect(valueOf(schema.decode(bytesOf(schema.encode(json))))).toBe(json);
   });
 
   it.each([
@@ -137,16 +137,16 @@ describe('Protobuf records', () => {
   const schema = parsed('PROTOBUF', fixture('order.proto'));
 
   it('begin with the message indexes, which count map entries', () => {
-    expect(valueOf(schema.encode('{"id":1}')).toString('hex')).toBe('000801');
-    expect(valueOf(schema.encode('{}', 'shop.v1.Refund')).toString('hex')).toBe('0202');
-    expect(valueOf(schema.encode('{"text":"a"}', 'Order.Note')).toString('hex')).toBe('0400040a0161');
+    expect(bytesOf(schema.encode('{"id":1}')).toString('hex')).toBe('000801');
+    expect(bytesOf(schema.encode('{}', 'shop.v1.Refund')).toString('hex')).toBe('0202');
+    expect(bytesOf(schema.encode('{"text":"a"}', 'Order.Note')).toString('hex')).toBe('0400040a0161');
     expect(valueOf(schema.decode(Buffer.from('0400040a0161', 'hex')))).toBe('{"text":"a"}');
     expect(reasonOf(schema.decode(Buffer.from('0208', 'hex')))).toContain('no message at the indexes 4');
     expect(reasonOf(schema.encode('{}', 'Other'))).toContain('it has Order, Order.Line, Order.Note, Refund');
   });
 
   it('keep 64-bit integers, and refuse what does not fit', () => {
-    const bytes = valueOf(
+    const bytes = bytesOf(
       schema.encode('{"order_id":9223372036854775807,"at":"2026-01-31T12:00:00Z","lines":{"x":{"count":-1}}}'),
     );
     expect(JSON.parse(valueOf(schema.decode(bytes)))).toEqual({

@@ -5,7 +5,7 @@ import protojson from 'protobufjs/ext/protojson.js';
 import { compactJson, member, quoteLargeIntegers } from '../json-text.ts';
 import type { JsonObject } from '../json-text.ts';
 import { checkDepth, elementBudget, stepBudget } from '../limits.ts';
-import type { FormatSchema, SchemaSource } from '../schema.ts';
+import type { Encoded, FormatSchema, SchemaSource } from '../schema.ts';
 import { ByteInput, zigzagVarint } from '../varints.ts';
 import { ProtobufComparison } from './compatibility.ts';
 import type { FileDescriptor } from './descriptor.ts';
@@ -75,7 +75,7 @@ export class ProtobufSchema implements FormatSchema {
     ).reasons();
   }
 
-  encode(json: string, message: string | undefined): Buffer {
+  encode(json: string, message: string | undefined): Encoded {
     const indexes = message === undefined ? [0] : this.#indexesOf(message);
     const type = this.#linker.root.lookupType(this.#nameAt(indexes));
     const text = quoteLargeIntegers(compactJson(json));
@@ -88,7 +88,7 @@ export class ProtobufSchema implements FormatSchema {
     checkRequired(type, value);
     const bytes = type.encode(value).finish();
     const prefix = indexes.join() === '0' ? [0] : [indexes.length, ...indexes];
-    return Buffer.concat([...prefix.map(zigzagVarint), bytes]);
+    return { indexes: Buffer.concat(prefix.map(zigzagVarint)), payload: Buffer.from(bytes) };
   }
 
   decode(payload: Buffer): string {
