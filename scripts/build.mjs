@@ -91,6 +91,10 @@ const apart = {
     bundler.onResolve({ filter: /\/schema\/registry\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './schema-registry.js', external: true } : undefined,
     );
+    // The registry, the HTTP API and the CLI share one copy of the parsers.
+    bundler.onResolve({ filter: /\/formats\/index\.ts$/ }, ({ kind }) =>
+      kind === 'entry-point' ? undefined : { path: './schema-formats.js', external: true },
+    );
     const files = {
       'index.ts': './node.js',
       'tools.ts': './tools.js',
@@ -160,6 +164,7 @@ async function buildBundles() {
       issue: 'src/platform/runtime/issue.ts',
       'http-api': 'src/protocols/http/api/index.ts',
       'schema-registry': 'src/schema/registry/index.ts',
+      'schema-formats': 'src/schema/formats/index.ts',
       faults: 'chaos/live/controller/index.ts',
     },
   });

@@ -107,8 +107,18 @@ function produceCommand(on: (command: Command, work: Work) => void): Command {
       'required acknowledgements: all (in-sync replicas), 1 (leader) or 0 (none)',
       choice('--acks', ['all', '1', '0']),
       'all',
-    );
-  examples(produce, ['produce orders --key k < lines.txt', 'produce orders --key-separator : -o jsonl < pairs.txt']);
+    )
+    .option(
+      '--value-schema <schema>',
+      'encode JSON values with a registered schema: ID or SUBJECT[@VERSION], then [#MESSAGE] for Protobuf',
+    )
+    .option('--key-schema <schema>', 'encode JSON keys with a registered schema')
+    .option('--schema-header', "put the schema's GUID into a header instead of its id before the data");
+  examples(produce, [
+    'produce orders --key k < lines.txt',
+    'produce orders --value-schema orders-value < orders.jsonl',
+    'produce orders --key-separator : -o jsonl < pairs.txt',
+  ]);
   on(produce, async (context, [topic = ''], options) => {
     const { produceInput } = await import('./commands/produce.ts');
     return produceInput(context, topic, options, process.stdin);
@@ -139,6 +149,7 @@ function consumeCommand(on: (command: Command, work: Work) => void): Command {
       (text) => choice('--isolation', ['committed', 'uncommitted'])(text.replace(/^read_/, '')),
       'uncommitted',
     )
+    .option('--decode', 'print Avro, Protobuf and JSON Schema records as JSON, using the schema registry')
     .option('-F, --follow', 'keep waiting for new records')
     .option('-p, --partition <number>', 'partition to read (repeatable; default: all)', gather)
     .option('-n, --max <count>', 'exit after this many records', wholeNumber('--max', 1, Number.MAX_SAFE_INTEGER));

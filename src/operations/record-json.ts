@@ -18,7 +18,7 @@ export type RecordJson = {
   readonly headers: readonly { readonly key: string; readonly value: BytesJson }[];
 };
 
-const RECORD_FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers'];
+const RECORD_FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers', 'decoded'];
 const NO_TIMESTAMP = -1;
 
 export function bytesJson(bytes: Uint8Array | null): BytesJson {
@@ -73,7 +73,7 @@ function integerOf(name: string, json: unknown): number {
   return json;
 }
 
-/** `value` is required, so that a mistake cannot become a tombstone. `topic` and `offset` are ignored. */
+/** `value` is required, so that a mistake cannot become a tombstone. `topic`, `offset` and `decoded` are ignored. */
 export function recordFromJson(record: unknown): Omit<OutgoingRecord, 'topic'> {
   const {
     partition = null,

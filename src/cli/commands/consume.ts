@@ -1,4 +1,5 @@
 /** `flotilla consume`: prints a range of a topic, follows it, or reads it as a member of a group. */
+import type { LogRecord } from '../../../storage/batch/index.ts';
 import { GroupMembership } from '../../client/index.ts';
 import type { PartitionOffset } from '../../client/index.ts';
 import type { CliContext } from '../context.ts';
@@ -8,6 +9,7 @@ import { fromCommits, parseRange, rangesOf, selectPartitions } from './positions
 import type { Bounds, Isolation } from './positions.ts';
 import { lastRecords, RangeReader } from './range-reader.ts';
 import { recordJson } from './record-json.ts';
+import type { CliDecoder } from './record-schemas.ts';
 
 export interface ConsumeOptions {
   readonly from?: string;
@@ -18,6 +20,7 @@ export interface ConsumeOptions {
   readonly max?: number;
   readonly group?: string;
   readonly isolation?: Isolation;
+  readonly decode?: boolean;
 }
 
 const LINE_END = Buffer.from('\n');
@@ -28,10 +31,12 @@ class RecordPrinter {
   readonly collected: unknown[] = [];
   interrupted = false;
   readonly #context: CliContext;
+  readonly #decoder: CliDecoder | null;
   #remaining: number;
 
-  constructor(context: CliContext, max: number) {
+  constructor(context: CliContext, max: number, decoder: CliDecoder | null) {
     this.#context = context;
+    this.#decoder = decoder;
     this.#remaining = max;
   }
 
@@ -48,7 +53,8 @@ class RecordPrinter {
       this.#remaining -= wanted.length;
       const next = records[wanted.length];
       if (next !== undefined && !unprinted.has(partition)) unprinted.set(partition, next.offset);
-      if (context.format === 'table')
+      if (this.#decoder !== null) await this.#printDecoded(this.#decoder, topic, partition, wanted);
+      else if (context.format === 'table')
         context.write(Buffer.concat(wanted.flatMap(({ value }) => [value ?? Buffer.alloc(0), LINE_END])));
       else if (context.format === 'jsonl')
         context.write(wanted.map((record) => `${JSON.stringify(recordJson(topic, partition, record))}\n`).join(''));
@@ -56,6 +62,24 @@ class RecordPrinter {
     }
     await context.flush();
     return unprinted;
+  }
+
+  async #printDecoded(
+    decoder: CliDecoder,
+    topic: string,
+    partition: number,
+    records: readonly LogRecord[],
+  ): Promise<void> {
+    const context = this.#context;
+    for (const record of records) {
+      if (context.format === 'table') {
+        context.write(Buffer.concat([(await decoder.value(partition, record)) ?? Buffer.alloc(0), LINE_END]));
+        continue;
+      }
+      const json = { ...recordJson(topic, partition, record), decoded: await decoder.parts(partition, record) };
+      if (context.format === 'jsonl') context.write(`${JSON.stringify(json)}\n`);
+      else this.collected.push(json);
+    }
   }
 }
 
@@ -140,7 +164,8 @@ export async function consume(context: CliContext, topic: string, options: Consu
   const defaultFrom = follow && options.last === undefined ? 'end' : 'beginning';
   const { from, until } = parseRange(options.from ?? defaultFrom, options.until ?? 'end', context.now());
   const bounds = { from, until: follow ? null : until, isolation };
-  const printer = new RecordPrinter(context, options.max ?? Infinity);
+  const decoder = options.decode === true ? new (await import('./record-schemas.ts')).CliDecoder(context) : null;
+  const printer = new RecordPrinter(context, options.max ?? Infinity, decoder);
   context.onInterrupt(() => {
     printer.interrupted = true;
     // A group member needs its connections to commit and leave.
@@ -153,6 +178,7 @@ export async function consume(context: CliContext, topic: string, options: Consu
   } catch (error) {
     if (!context.access.kafka.closed) throw error;
   }
+  decoder?.finish();
   if (isDocument) await show(context, { value: printer.collected, table: () => '' });
   if (printer.interrupted && !follow) return EXIT.interrupted;
 }

@@ -5,6 +5,7 @@
 import { ClientError, Producer } from '../../client/index.ts';
 import type { Delivery } from '../../client/index.ts';
 import { invalidHeaders } from '../../message/index.ts';
+import type { EncodingOptions } from '../../schema/records/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, cliErrorOf, EXIT } from '../exit-code.ts';
@@ -19,7 +20,7 @@ const TAB = 9;
 const BATCH_BYTES = 256 * 1024;
 const CONSUME_OUTPUT = /^\{("id":"[^"]+",)?"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":/;
 
-export interface ProduceOptions extends RecordOptions {
+export interface ProduceOptions extends RecordOptions, EncodingOptions {
   readonly encoding?: InputEncoding;
   readonly acks?: 'all' | '1' | '0';
 }
@@ -109,13 +110,24 @@ function inputChecker(
   };
 }
 
+async function lineParser(
+  context: CliContext,
+  topic: string,
+  options: ProduceOptions,
+): Promise<ReturnType<typeof recordParser>> {
+  const parse = recordParser(topic, options);
+  if ((options.keySchema ?? options.valueSchema ?? options.schemaHeader) === undefined) return parse;
+  const encode = await (await import('./record-schemas.ts')).cliEncoder(context, options);
+  return (line) => encode(parse(line));
+}
+
 export async function produce(
   context: CliContext,
   topic: string,
   options: ProduceOptions,
   lines: AsyncIterable<Buffer>,
 ): Promise<void> {
-  const parse = recordParser(topic, options);
+  const parse = await lineParser(context, topic, options);
   await context.access.requireTopic(topic);
   const { partitions } = await context.access.kafka.topic(topic);
   const rules = await topicRules(context, topic);

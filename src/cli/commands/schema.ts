@@ -26,7 +26,7 @@ interface FileOptions {
   readonly normalize?: boolean;
 }
 
-function asCliError(error: unknown): never {
+export function asCliError(error: unknown): never {
   if (!(error instanceof RegistryError)) throw error;
   const { status } = error;
   const exitCode =

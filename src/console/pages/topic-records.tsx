@@ -1,7 +1,7 @@
 /** The record browser: by offset, time or content, or as a live tail. */
 import type { VNode } from 'preact';
-import { Card, Choice, Loaded, Notice } from '../parts/basics.tsx';
-import { Preview, RecordDetail } from '../parts/payload.tsx';
+import { Badge, Card, Choice, Loaded, Notice } from '../parts/basics.tsx';
+import { Preview, readable, RecordDetail } from '../parts/payload.tsx';
 import { CursorPager, Table, Toggle, useOpened } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
@@ -47,6 +47,15 @@ function NoRecords({ scanned, hasMore, retained }: { scanned: number; hasMore: b
       <button type="button" onClick={() => setQuery({ order: isForwards ? 'newest' : 'oldest', cursor: null })}>
         Show {isForwards ? 'earlier' : 'later'} records
       </button>
+    </>
+  );
+}
+
+function ValuePreview({ record }: { record: Api<'Records'>['records'][number] }): VNode {
+  return (
+    <>
+      {'error' in (record.decoded?.value ?? {}) && <Badge tone="warn">not decoded</Badge>}{' '}
+      <Preview value={readable(record, 'value')} />
     </>
   );
 }
@@ -132,6 +141,7 @@ export function TopicRecords({
     partition,
     contains,
     key,
+    decode: 'true',
     ...(!isTail && { order: orderOf(query), from: cursor ?? from }),
   });
   const live = useLive<Api<'Records'>>(url, isTail ? TAIL_MS : null, { paused: opened.key !== null });
@@ -157,8 +167,8 @@ export function TopicRecords({
                 },
                 { title: 'Partition', kind: 'number', cell: (record) => record.partition },
                 { title: 'Time', cell: ({ timestamp }) => time(timestamp, true) },
-                { title: 'Key', cell: (record) => <Preview value={record.key} length={28} /> },
-                { title: 'Value', kind: 'wide', cell: ({ value }) => <Preview value={value} /> },
+                { title: 'Key', cell: (record) => <Preview value={readable(record, 'key')} length={28} /> },
+                { title: 'Value', kind: 'wide', cell: (record) => <ValuePreview record={record} /> },
               ]}
               detail={(record) =>
                 opened.key === recordKey(record) && (

@@ -3,9 +3,11 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Api } from '../state/api.ts';
 import { bytes, clipped, visible } from '../state/format.ts';
-import { Choice } from './basics.tsx';
+import { Choice, Notice } from './basics.tsx';
 
 type Bytes = Api<'Bytes'>;
+type ShownRecord = Pick<Api<'Records'>['records'][number], 'key' | 'value' | 'headers' | 'decoded'>;
+type Decoded = NonNullable<ShownRecord['decoded']>['value'];
 type View = 'JSON' | 'text' | 'hex';
 
 const SHOWN_MAX = { JSON: 100_000, text: 200_000, hex: 16_384 };
@@ -43,6 +45,7 @@ function isJson(value: Bytes): value is string {
 
 /** Indents the tokens as they were written: parsing would round large integers and drop repeated keys. */
 function highlighted(json: string): ComponentChildren {
+  if (json.length > SHOWN_MAX.JSON) return clipped(json, SHOWN_MAX.JSON);
   let depth = 0;
   const newLine = (change: number): string => `\n${'  '.repeat(Math.min(INDENT_MAX, (depth += change)))}`;
   return [...json.matchAll(JSON_TOKEN)].map(([token]) => {
@@ -52,6 +55,12 @@ function highlighted(json: string): ComponentChildren {
     if (token.endsWith(':')) return <span class="key">{visible(token)} </span>;
     return <span class={token.startsWith('"') ? 'string' : 'literal'}>{visible(token)}</span>;
   });
+}
+
+/** The JSON of a key or value that was decoded with a schema, or else its bytes. */
+export function readable(record: ShownRecord, part: 'key' | 'value'): Bytes {
+  const decoded = record.decoded?.[part];
+  return decoded !== undefined && 'json' in decoded ? decoded.json : record[part];
 }
 
 export function Preview({ value, length = 160 }: { value: Bytes; length?: number }): VNode {
@@ -71,12 +80,11 @@ export function download(name: string, content: BlobPart): void {
   URL.revokeObjectURL(href);
 }
 
-export function Payload({ label, value }: { label: string; value: Bytes }): VNode | null {
-  const views: readonly View[] = isJson(value)
-    ? ['JSON', 'text', 'hex']
-    : typeof value === 'string'
-      ? ['text', 'hex']
-      : ['hex', 'text'];
+export function Payload({ label, value, decoded }: { label: string; value: Bytes; decoded?: Decoded }): VNode | null {
+  const schema = decoded !== undefined && 'json' in decoded ? decoded : null;
+  const json = schema?.json ?? (isJson(value) ? value : null);
+  const views: readonly View[] =
+    json !== null ? ['JSON', 'text', 'hex'] : typeof value === 'string' ? ['text', 'hex'] : ['hex', 'text'];
   const [view, setView] = useState(views[0] ?? 'text');
   if (value === null) return null;
   const data = bytesOf(value);
@@ -88,6 +96,7 @@ export function Payload({ label, value }: { label: string; value: Bytes }): VNod
         <h3>{label}</h3>
         <span class="muted">
           {bytes(data.length)}
+          {schema && `, ${schema.type} schema ${schema.schemaId}`}
           {!isWhole && `; the first ${bytes(shown.length)} are shown`}
         </span>
         <Choice label="Format" values={views} value={view} onChange={setView} />
@@ -95,9 +104,12 @@ export function Payload({ label, value }: { label: string; value: Bytes }): VNod
           Download
         </button>
       </header>
+      {decoded !== undefined && 'error' in decoded && (
+        <Notice tone="warn">Not decoded: {visible(decoded.error)}</Notice>
+      )}
       <pre tabIndex={0}>
         {view === 'JSON'
-          ? highlighted(value as string)
+          ? highlighted(json ?? '')
           : view === 'hex'
             ? hexDump(shown)
             : visible(new TextDecoder().decode(shown))}
@@ -106,18 +118,12 @@ export function Payload({ label, value }: { label: string; value: Bytes }): VNod
   );
 }
 
-export function RecordDetail({
-  record,
-  children,
-}: {
-  record: Pick<Api<'StoredRecord'>, 'key' | 'value' | 'headers'>;
-  children?: ComponentChildren;
-}): VNode {
+export function RecordDetail({ record, children }: { record: ShownRecord; children?: ComponentChildren }): VNode {
   return (
     <div class="record">
-      <Payload label="Value" value={record.value} />
+      <Payload label="Value" value={record.value} decoded={record.decoded?.value} />
       <div>
-        <Payload label="Key" value={record.key} />
+        <Payload label="Key" value={record.key} decoded={record.decoded?.key} />
         {record.headers.length > 0 && <h3>Headers</h3>}
         <dl>
           {record.headers.slice(0, 200).map(({ key, value }, at) => (

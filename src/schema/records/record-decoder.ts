@@ -40,10 +40,13 @@ export class RecordDecoder {
     if (framed === null) return null;
     const name = `schema ${'id' in framed.selector ? framed.selector.id : framed.selector.guid}`;
     const schema = this.#schemas.get(name) ?? (await loadSchema(this.#lookUp, framed.selector));
-    if (this.#schemas.set(name, schema).size > CACHED_SCHEMAS_MAX) this.#schemas.delete(this.#schemas.keys().next().value ?? '');
+    if (this.#schemas.set(name, schema).size > CACHED_SCHEMAS_MAX)
+      this.#schemas.delete(this.#schemas.keys().next().value ?? '');
     if (!schema.ok) return { error: `cannot get ${name}: ${schema.reason}` };
     const { id, parsed } = schema.value;
     const json = parsed.decode(framed.payload);
-    return json.ok ? { schemaId: id, type: parsed.type, json: json.value } : { error: `does not match ${name}: ${json.reason}` };
+    return json.ok
+      ? { schemaId: id, type: parsed.type, json: json.value }
+      : { error: `does not match ${name}: ${json.reason}` };
   }
 }

@@ -29,10 +29,16 @@ interface PartEncoding {
 function parseChoice(text: string): { readonly selector: SchemaSelector; readonly message: string | undefined } {
   const [, subject = '', version, message] = /^(.*?)(?:@(\d{1,10}|latest))?(?:#([\w.]{1,1000}))?$/s.exec(text) ?? [];
   if (version === undefined && /^\d{1,10}$/.test(subject)) return { selector: { id: Number(subject) }, message };
-  return { selector: { subject, version: version === undefined || version === 'latest' ? 'latest' : Number(version) }, message };
+  return {
+    selector: { subject, version: version === undefined || version === 'latest' ? 'latest' : Number(version) },
+    message,
+  };
 }
 
-function encodePart<Given extends RecordParts>(record: Given, { part, schema, message, header }: PartEncoding): Outcome<Given> {
+function encodePart<Given extends RecordParts>(
+  record: Given,
+  { part, schema, message, header }: PartEncoding,
+): Outcome<Given> {
   const bytes = record[part];
   if (bytes === null) return { ok: true, value: record };
   const encoded: ReturnType<LoadedSchema['parsed']['encode']> = isUtf8(bytes)
@@ -42,7 +48,8 @@ function encodePart<Given extends RecordParts>(record: Given, { part, schema, me
   const { indexes, payload } = encoded.value;
   // A header from an earlier encoding would win over the prefix.
   const headers = (record.headers ?? []).filter(({ key }) => key !== schemaHeader(part));
-  if (header === null) return { ok: true, value: { ...record, headers, [part]: Buffer.concat([idPrefix(schema.id), indexes, payload]) } };
+  if (header === null)
+    return { ok: true, value: { ...record, headers, [part]: Buffer.concat([idPrefix(schema.id), indexes, payload]) } };
   headers.push({ key: schemaHeader(part), value: Buffer.concat([header, indexes]) });
   return { ok: true, value: { ...record, headers, [part]: payload } };
 }
@@ -58,12 +65,21 @@ export async function recordEncoder(lookUp: SchemaLookup, options: EncodingOptio
     const schema = await loadSchema(lookUp, selector);
     if (!schema.ok) return { ok: false, reason: `cannot get the ${part} schema ${choice}: ${schema.reason}` };
     const { guid, id } = schema.value;
-    if (options.schemaHeader === true && guid === undefined) return { ok: false, reason: `schema ${id} has no GUID for a header` };
-    encodings.push({ part, schema: schema.value, message, header: options.schemaHeader === true ? guidPrefix(guid ?? '') : null });
+    if (options.schemaHeader === true && guid === undefined)
+      return { ok: false, reason: `schema ${id} has no GUID for a header` };
+    encodings.push({
+      part,
+      schema: schema.value,
+      message,
+      header: options.schemaHeader === true ? guidPrefix(guid ?? '') : null,
+    });
   }
   if (encodings.length === 0 && options.schemaHeader === true)
     return { ok: false, reason: 'a schema header needs a key schema or a value schema' };
   const encode: RecordEncoder = (record) =>
-    encodings.reduce<Outcome<typeof record>>((last, each) => (last.ok ? encodePart(last.value, each) : last), { ok: true, value: record });
+    encodings.reduce<Outcome<typeof record>>((last, each) => (last.ok ? encodePart(last.value, each) : last), {
+      ok: true,
+      value: record,
+    });
   return { ok: true, value: encode };
 }

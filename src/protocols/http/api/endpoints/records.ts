@@ -13,6 +13,7 @@ import { ApiError, apiErrorOf, orClientError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { READ_LIMITS, readPage } from '../record-pages.ts';
+import { decodeAll, encodeAll } from '../record-schemas.ts';
 import { Count, input, NewRecords, oneOf, Page, Produced, Records, StoredRecord } from '../schemas/index.ts';
 import { hasEnded } from '../sessions.ts';
 import { topicOf } from './topics.ts';
@@ -104,6 +105,7 @@ const read = endpoint({
     contains: Type.String({ default: '', description: 'Text that the key, the value or a header value must contain.' }),
     key: Type.Optional(Type.String({ description: 'Only records with exactly this key.' })),
     limit: Page.limit,
+    decode: Type.Boolean({ default: false, description: 'Add `decoded` to records that name a registered schema.' }),
   }),
   returns: Records,
   async handle(call) {
@@ -134,8 +136,17 @@ const read = endpoint({
         ...[...(cursor ?? [])].filter(([index]) => !located.has(index)),
       ]),
     );
+    const decoded = call.query.decode
+      ? await decodeAll(
+          call,
+          records.map(({ record }) => record),
+        )
+      : [];
     return {
-      records: records.map((each) => recordJson(topic.name, each.partition, each.record)),
+      records: records.map((each, at) => ({
+        ...recordJson(topic.name, each.partition, each.record),
+        ...(decoded[at] && { decoded: decoded[at] }),
+      })),
       next: next === '' || next.length > CURSOR_LENGTH_MAX.page ? null : next,
       scanned,
       missingPartitions: [
@@ -285,15 +296,25 @@ const produce = endpoint({
   query: input({
     key: Type.Optional(Type.String({ description: 'For records without one.' })),
     partition: Type.Optional(Count),
+    valueSchema: Type.Optional(
+      Type.String({
+        description:
+          'Encode JSON values with a registered schema: ID or SUBJECT[@VERSION], then [#MESSAGE] for Protobuf.',
+      }),
+    ),
+    keySchema: Type.Optional(Type.String({ description: 'The same for keys.' })),
+    schemaHeader: Type.Optional(
+      Type.Boolean({ description: "Put the schema's GUID into a header instead of its id before the data." }),
+    ),
   }),
   body: NewRecords,
   rawBody: rawRecord,
   returns: Produced,
-  handle: (call) =>
-    produceAll(
-      call,
-      parseEach('records', call.body.records, (record) => recordFromJson({ ...call.query, ...record })),
-    ),
+  async handle(call) {
+    const { keySchema, valueSchema, schemaHeader, ...defaults } = call.query;
+    const records = parseEach('records', call.body.records, (record) => recordFromJson({ ...defaults, ...record }));
+    return produceAll(call, await encodeAll(call, records, { keySchema, valueSchema, schemaHeader }));
+  },
 });
 
 export const RECORD_ENDPOINTS = [produce, read, stream];

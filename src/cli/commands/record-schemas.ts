@@ -1,0 +1,72 @@
+/** The schema options of `produce` and `consume`. They reach the registry through the Kafka port. */
+import { Buffer } from 'node:buffer';
+import type { LogRecord } from '../../../storage/batch/index.ts';
+import type { OutgoingRecord } from '../../client/index.ts';
+import { overKafka, schemaLookup } from '../../schema/client/index.ts';
+import type { SchemaLookup } from '../../schema/formats/index.ts';
+import { RecordDecoder, recordEncoder } from '../../schema/records/index.ts';
+import type { DecodedRecord, EncodingOptions } from '../../schema/records/index.ts';
+import type { CliContext } from '../context.ts';
+import { CliError, EXIT } from '../exit-code.ts';
+import { counted, printable } from '../output.ts';
+import { asCliError } from './schema.ts';
+
+const NOTES_MAX = 10;
+
+function lookupOf({ access }: CliContext): SchemaLookup {
+  const lookUp = schemaLookup(overKafka(access.kafka));
+  return (selector) => lookUp(selector).catch(asCliError);
+}
+
+export async function cliEncoder(
+  context: CliContext,
+  options: EncodingOptions,
+): Promise<(record: OutgoingRecord) => OutgoingRecord> {
+  const encoder = await recordEncoder(lookupOf(context), options);
+  if (!encoder.ok) throw new CliError(EXIT.data, printable(encoder.reason), 'flotilla schema list shows the subjects');
+  return (record) => {
+    const encoded = encoder.value(record);
+    if (encoded.ok) return encoded.value;
+    throw new CliError(EXIT.data, printable(encoded.reason), 'all earlier lines were sent');
+  };
+}
+
+/** Says on standard error which records do not decode. */
+export class CliDecoder {
+  readonly #context: CliContext;
+  readonly #decoder: RecordDecoder;
+  #failures = 0;
+
+  constructor(context: CliContext) {
+    this.#context = context;
+    this.#decoder = new RecordDecoder(lookupOf(context));
+  }
+
+  /** The value as JSON text, or as it is if it does not decode. */
+  async value(partition: number, record: LogRecord): Promise<Uint8Array | null> {
+    const decoded = await this.#decoder.decodePart(record, 'value');
+    if (decoded !== null && 'json' in decoded) return Buffer.from(decoded.json);
+    if (record.value !== null) this.#note(partition, record, decoded?.error ?? 'it names no schema');
+    return record.value;
+  }
+
+  async parts(partition: number, record: LogRecord): Promise<DecodedRecord> {
+    const decoded = (await this.#decoder.decode(record)) ?? {};
+    const { value = { error: 'it names no schema' } } = decoded;
+    if (record.value !== null && 'error' in value) this.#note(partition, record, value.error);
+    return decoded;
+  }
+
+  finish(): void {
+    if (this.#failures > NOTES_MAX)
+      this.#context.note(`flotilla: in all, ${counted(this.#failures, 'value')} could not be decoded`);
+  }
+
+  #note(partition: number, { offset }: LogRecord, reason: string): void {
+    if ((this.#failures += 1) > NOTES_MAX) return;
+    const more = this.#failures === NOTES_MAX ? '; further such values are only counted' : '';
+    this.#context.note(
+      `flotilla: the value at partition ${partition}, offset ${offset} is not decoded: ${printable(reason)}${more}`,
+    );
+  }
+}

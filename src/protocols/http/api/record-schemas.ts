@@ -1,0 +1,89 @@
+/** Decodes and encodes records with the schemas that the caller may read, in slices of the node's work budget. */
+import { WorkBudget } from '../../../../storage/index.ts';
+import type { OutgoingRecord } from '../../../client/index.ts';
+import { RegistryError, schemaLookup } from '../../../schema/client/index.ts';
+import type { SchemaLookup } from '../../../schema/formats/index.ts';
+import { RecordDecoder, recordEncoder, unframe } from '../../../schema/records/index.ts';
+import type { DecodedRecord, EncodingOptions } from '../../../schema/records/index.ts';
+import { ApiError } from './api-error.ts';
+import type { ApiCall } from './endpoint.ts';
+
+type NewRecord = Omit<OutgoingRecord, 'topic'>;
+
+/** For the records of one request. */
+const DECODING_MS_MAX = 5000;
+const DECODED_LENGTH_MAX = 16 * 1024 * 1024;
+const ENCODING_MS_MAX = 20_000;
+
+/** @param unavailable what becomes of the registry's own failure */
+function lookupOf(
+  { node, caller }: ApiCall,
+  unavailable: (message: string) => Awaited<ReturnType<SchemaLookup>>,
+): SchemaLookup {
+  const lookUp = schemaLookup((request) => node.schemas.serve(caller, request));
+  return (selector) =>
+    lookUp(selector).then(undefined, (error: unknown) => {
+      if (error instanceof RegistryError) return unavailable(error.message);
+      throw error;
+    });
+}
+
+async function takeTurn({ node }: ApiCall): Promise<void> {
+  const budget = WorkBudget.of(node.options.ports.clock);
+  if (budget.exhausted()) await budget.nextSlice();
+}
+
+/** One result for each record. A page is still shown when the registry is unavailable. */
+export async function decodeAll(
+  call: ApiCall,
+  records: readonly NewRecord[],
+): Promise<readonly (DecodedRecord | null)[]> {
+  const { clock } = call.node.options.ports;
+  const decoder = new RecordDecoder(lookupOf(call, (reason) => ({ ok: false, reason })));
+  const deadline = clock.now() + DECODING_MS_MAX;
+  const results: (DecodedRecord | null)[] = [];
+  let length = 0;
+  for (const record of records) {
+    await takeTurn(call);
+    const decoded =
+      clock.now() > deadline || length > DECODED_LENGTH_MAX ? skipped(record) : await decoder.decode(record);
+    for (const part of Object.values(decoded ?? {})) length += 'json' in part ? part.json.length : 0;
+    results.push(decoded);
+  }
+  return results;
+}
+
+function skipped(record: NewRecord): DecodedRecord | null {
+  const error = 'the earlier records of this page used up its limits for decoding; read fewer records';
+  const parts = (['key', 'value'] as const).filter(
+    (part) => record[part] && unframe(part, record[part], record.headers ?? []),
+  );
+  return parts.length === 0 ? null : Object.fromEntries(parts.map((part) => [part, { error }]));
+}
+
+/** Throws unless all of them fit, so that none is sent. */
+export async function encodeAll(
+  call: ApiCall,
+  records: readonly NewRecord[],
+  options: EncodingOptions,
+): Promise<readonly NewRecord[]> {
+  if (options.keySchema === undefined && options.valueSchema === undefined && options.schemaHeader !== true)
+    return records;
+  const { clock } = call.node.options.ports;
+  const lookUp = lookupOf(call, (message) => {
+    throw new ApiError(503, message);
+  });
+  const encoder = await recordEncoder(lookUp, options);
+  if (!encoder.ok) throw new ApiError(400, encoder.reason);
+  const deadline = clock.now() + ENCODING_MS_MAX;
+  const results: NewRecord[] = [];
+  for (const [at, record] of records.entries()) {
+    await takeTurn(call);
+    if (clock.now() > deadline)
+      throw new ApiError(413, `encoding took more than ${ENCODING_MS_MAX} ms; send fewer records at once`);
+    const encoded = encoder.value(record);
+    if (!encoded.ok) throw new ApiError(400, `records.${at}: ${encoded.reason}`);
+    results.push(encoded.value);
+  }
+  return results;
+}
