@@ -115,3 +115,26 @@ describe('produce and consume', () => {
     ]);
   });
 });
+
+describe('the HTTP API', () => {
+  it('encodes all records or none, and decodes on request', async () => {
+    const topic = await newTopic();
+    const post = (query, ...values) =>
+      api.send(`POST /topics/${topic}/records?${query}`, { records: values.map((value) => ({ value })) });
+    expect(await post('valueSchema=inner', '{"x":1}', '{}')).toMatchObject({
+      status: 400,
+      error: expect.stringContaining('records.1: the value'),
+    });
+    expect(await post('valueSchema=none', '{}')).toMatchObject({ status: 400 });
+    await post('valueSchema=inner@1', '{"x":1}');
+    await post('', 'plain', '\0\0\0\0\x63');
+    const records = await stored(topic, '&decode=true');
+    expect(records.map(({ decoded }) => decoded)).toEqual([
+      { value: { schemaId: 1, type: 'AVRO', json: '{"x":1}' } },
+      undefined,
+      { value: { error: expect.stringContaining('cannot get schema 99') } },
+    ]);
+    expect((await stored(topic))[0]).not.toHaveProperty('decoded');
+    await api.ok(`POST /topics/${topic}/records`, { records });
+  });
+});

@@ -32,7 +32,8 @@ function Produce({ of }: { of: Named }): VNode {
       partition: numberOf(fields('partition')),
       headers: headersOf(fields),
     };
-    const { results } = await request<Api<'Produced'>>(apiUrl(['topics', of.topic, 'records']), {
+    const schemas = { valueSchema: fields('valueSchema') || undefined, keySchema: fields('keySchema') || undefined };
+    const { results } = await request<Api<'Produced'>>(apiUrl(['topics', of.topic, 'records'], schemas), {
       method: 'POST',
       body: { records: [record] },
     });
@@ -44,6 +45,10 @@ function Produce({ of }: { of: Named }): VNode {
       <div class="row">
         <Field label="Key" name="key" hint="none" />
         <Field label="Partition" name="partition" type="number" hint="by key" />
+      </div>
+      <div class="row">
+        <Field label="Value schema" name="valueSchema" hint="none, or a subject or id" />
+        <Field label="Key schema" name="keySchema" hint="none" />
       </div>
       <Field label="Headers, one key=value per line" name="headers" type="lines" />
       <label class="toggle">

@@ -92,8 +92,21 @@ export const StoredRecord = Type.Object({
   headers: Headers,
 });
 
+const Decoded = Type.Optional(
+  Type.Union([
+    Type.Object({
+      schemaId: Count,
+      type: Type.String({ description: 'AVRO, PROTOBUF or JSON.' }),
+      json: Type.String(),
+    }),
+    Type.Object({ error: Type.String() }),
+  ]),
+);
+
 export const Records = Type.Object({
-  records: Type.Array(StoredRecord),
+  records: Type.Array(
+    Type.Object({ ...StoredRecord.properties, decoded: Type.Optional(Type.Object({ key: Decoded, value: Decoded })) }),
+  ),
   next: nullable(Type.String(), 'Pass it as `from`, with the same `order`, to continue. Null at the end.'),
   scanned: Type.Integer({ description: 'Records that were read, whether they matched or not.' }),
   missingPartitions: Type.Array(Type.Integer(), {
@@ -111,6 +124,7 @@ export const NewRecords = input({
       timestamp: Type.Optional(nullable(Count)),
       topic: Type.Optional(Type.String({ description: 'Ignored, so that records that were read can be sent again.' })),
       offset: Type.Optional(Type.Integer({ description: 'Ignored.' })),
+      decoded: Type.Optional(Type.Unknown({ description: 'Ignored.' })),
     }),
     { minItems: 1, maxItems: 10_000 },
   ),
