@@ -8,6 +8,8 @@ import type { BackupSession, CutPartition, NewTopic } from '../../src/client/ind
 import { decodeImage } from '../../src/cluster/metadata/index.ts';
 import { API_TABLE, errorName } from '../../src/kafka-wire/index.ts';
 import { PAUSE, RESUME } from '../../src/partition/backup/cut-participant.ts';
+import { NodeView } from '../../src/protocols/http/index.ts';
+import { checkNode } from '../../src/protocols/http/inspection/node-checks.ts';
 import { readRecords, refuseCompressed } from '../../storage/batch/index.ts';
 
 const COMPACTED = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.01', 'segment.ms': '100' };
@@ -30,8 +32,7 @@ async function open(options: Partial<SimClusterOptions>, topic: Partial<NewTopic
   const leader = (): number => present(cluster.leader('t', 0), 'a leader');
   const replica = () => present(cluster.replica(leader(), 't', 0), 'a replica');
   const backupClient = cluster.client('backup', { callTimeoutMs: 8000 });
-  const begin = (holdMs = 2000) =>
-    cluster.wait(beginBackup(backupClient, { holdMs }));
+  const begin = (holdMs = 2000) => cluster.wait(beginBackup(backupClient, { holdMs }));
   const trim = (offset: number) => Promise.allSettled([deleteRecords(client, [{ topic: 't', partition: 0, offset }])]);
   const copy = (session: BackupSession, from?: number) => cluster.wait(valuesOf(session, from));
   return { cluster, client, admin, send, write, leader, replica, begin, trim, copy };
@@ -141,6 +142,31 @@ describe('the hold of a backup', () => {
     );
     expect(await copy(session, 1)).toEqual(['b']);
   });
+});
+
+it('shows the last successful backup in a metric and in doctor', async () => {
+  const { cluster, client, begin } = await open({ nodes: 1 });
+  const { node } = present(cluster.node(1), 'the node');
+  const measured = {
+    disk: { fsyncMs: 1, freeBytes: 2 ** 40, totalBytes: 2 ** 40 },
+    eventLoopLagMs: 0,
+    descriptorLimit: 65_536,
+  };
+  const shown = () => [
+    ...new NodeView(node, () => true).metrics().flatMap(({ name, value }) => (name.includes('backup') ? value : [])),
+    ...checkNode(node, measured).flatMap(({ check, severity, message }) =>
+      check === 'backups' ? `${severity}: ${message}` : [],
+    ),
+  ];
+  expect(shown()).toEqual([]);
+  await cluster.wait(client.any(API_TABLE.backupEnd.schema, { backupId: 'old', completed: 1000 }));
+  expect(shown()).toEqual([1, 'warning: the last successful backup is of 1970-01-01T00:00:01.000Z']);
+  const session = await begin();
+  expect(shown()).toContain('ok: a backup is running; retention and compaction wait for it');
+  await cluster.wait(session.end('completed'));
+  expect(shown()).toEqual([session.cut.time / 1000, expect.stringMatching(/^ok: the last successful/)]);
+  await cluster.wait(client.any(API_TABLE.backupEnd.schema, { backupId: 'future', completed: 2 ** 52 }));
+  expect(cluster.image()?.backups.lastCompleted).toBeLessThanOrEqual(node.options.ports.clock.wallNow());
 });
 
 describe('a backup that cannot be made', () => {
