@@ -68,3 +68,13 @@ describe('the mirror profile', () => {
     expect(await playSeed({ seed: '2', shape, decisions })).toMatchObject({ hash, misfits: [] });
   });
 });
+
+describe('the backup profile', () => {
+  it('restores queues and transactions, and repeats the run from its decisions', async () => {
+    const first = await playSeed({ seed: '2', profile: 'backup', milliseconds: 1500 });
+    expect(first.failure?.details).toBeUndefined();
+    expect(first.markers).toEqual(expect.arrayContaining(['incremental', 'restored-under-faults']));
+    const { shape, decisions, hash } = first;
+    expect(await playSeed({ seed: '2', shape, decisions })).toMatchObject({ hash, misfits: [] });
+  });
+});
