@@ -27,7 +27,7 @@ import {
 } from '../metadata/index.ts';
 import { PARAMETER_COMPONENTS } from '../metadata/routing/index.ts';
 import type { RoutingChange } from '../metadata/routing/index.ts';
-import type { BackupChange } from './decide-backup.ts';
+import type { BackupChange } from './backup-command.ts';
 import type { MirrorChange } from './mirror-command.ts';
 import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES } from '../metadata/schemas/index.ts';
 import type { SchemaOperation } from './decide-schemas.ts';

@@ -17,7 +17,7 @@ import type { Acl, ImportOwner, ReportedVoters } from '../metadata/index.ts';
 import type { Refusal } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { FinishImport, TopicImport } from './decide-import.ts';
-import type { BackupAnswer, ChangeBackup } from './decide-backup.ts';
+import type { ChangeBackup } from './backup-command.ts';
 import type { RestoreAnswer, RestoreMetadata } from './restore-command.ts';
 import type { ChangeSchemas, SchemaAnswer } from './decide-schemas.ts';
 import type { ChangeSubscription, SubscriptionAnswer } from './decide-subscription.ts';
@@ -362,7 +362,8 @@ export interface Answers {
   readonly 'change-schemas': SchemaAnswer;
   /** The metadata shows the change once it has reached `end`. */
   readonly 'change-mirror': ItemResult<{ readonly end: number }>;
-  readonly 'change-backup': BackupAnswer;
+  /** An image that reaches `end` has this change and all that were committed before it. */
+  readonly 'change-backup': ItemResult<{ readonly end: number }>;
   readonly 'restore-metadata': RestoreAnswer;
   readonly 'create-cluster': null;
   readonly 'fence-broker': null;

@@ -1,8 +1,9 @@
 /** Places, renews and removes the holds of backups. Every change may be repeated. */
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { BackupHold, MetadataImage } from '../metadata/index.ts';
+import type { BackupChange, ChangeBackup } from './backup-command.ts';
 import { done } from './command.ts';
-import type { ItemResult } from './command.ts';
+import type { Answers } from './command.ts';
 import { refused } from './decide-items.ts';
 import type { Decision } from './decision.ts';
 
@@ -10,24 +11,7 @@ const HOLDS_MAX = 8;
 const HOLD_MS = { min: 1000, max: 600_000 };
 const ID = /^[\w-]{1,64}$/;
 
-export type BackupChange =
-  | { readonly kind: 'hold'; readonly holdMs: number }
-  | { readonly kind: 'renew' }
-  /** Changes nothing: the answer is a read index. */
-  | { readonly kind: 'read' }
-  | { readonly kind: 'lift'; readonly reason: string }
-  /** Ignored if the hold has been renewed since. */
-  | { readonly kind: 'expire'; readonly renewals: number }
-  | { readonly kind: 'end'; readonly completed: number | null };
-
-export interface ChangeBackup {
-  readonly kind: 'change-backup';
-  readonly id: string;
-  readonly change: BackupChange;
-}
-
-/** An image that reaches `end` has this change and all that were committed before it. */
-export type BackupAnswer = ItemResult<{ readonly end: number }>;
+type BackupAnswer = Answers['change-backup'];
 
 export function decideBackup(image: MetadataImage, { id, change }: ChangeBackup): Decision<BackupAnswer> {
   const refusal = refusalOf(image, id, change);

@@ -49,6 +49,6 @@ export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknown
 export { DELAY_TOPIC_PREFIX, delayTopicOf, randomId } from './decide-topic.ts';
 export { finishImportRecords, importingTopics } from './decide-import.ts';
 export type { FinishImport, TopicImport } from './decide-import.ts';
-export type { BackupChange } from './decide-backup.ts';
+export type { BackupChange } from './backup-command.ts';
 export { refuseNewMirror } from './decide-mirror.ts';
 export type { MirrorChange } from './mirror-command.ts';
