@@ -22,6 +22,7 @@ import type { Answers } from './command.ts';
 import { finishImportRecords } from './decide-import.ts';
 import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics } from './decide-topic.ts';
 import type { Decision, DecisionContext } from './decision.ts';
+import { isLive } from './election.ts';
 import type { ChangeMirror, MirrorChange, SourceTopic } from './mirror-command.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
@@ -173,6 +174,8 @@ function syncTopic(
   source: SourceTopic,
   context: DecisionContext,
 ): Records {
+  // While the cluster starts, nothing can be placed. That is no fault of the topic, and discovery asks again.
+  if (![...image.brokers.values()].some((broker) => isLive(broker))) return [];
   const copy = mirrorCopyOf(image, mirror, topic);
   const records =
     copy === null
