@@ -141,3 +141,33 @@ groups:
         annotations:
           summary: '{{ $value }} messages of {{ $labels.topic }}{{ with $labels.group }} for group {{ . }}{{ end }} cannot reach their target'
           description: 'The dead-letter or target topic is full or unavailable. Run `flotilla doctor`.'
+      - alert: FlotillaMirrorLag
+        expr: max by (job, mirror, topic) (flotilla_mirror_lag_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}'
+          description: 'A failover would lose these records. Run `flotilla mirror status`.'
+      - alert: FlotillaMirrorFailed
+        expr: max by (job, mirror) (flotilla_mirror_failed_topics) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Mirror {{ $labels.mirror }} has stopped copying {{ $value }} topics'
+          description: '`flotilla mirror status` gives the causes.'
+      - alert: FlotillaMirrorCommitsStale
+        expr: >-
+          max by (job, mirror) (flotilla_mirror_commits_age_seconds) > 300
+          unless max by (job, mirror) (flotilla_mirror_paused) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Mirror {{ $labels.mirror }} has not copied committed offsets for {{ $value | humanizeDuration }}'
+          description: 'After a failover, groups would process records again. Run `flotilla mirror status`.'
+      - alert: FlotillaMirrorPaused
+        expr: max by (job, mirror) (flotilla_mirror_paused) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'Mirror {{ $labels.mirror }} is paused'
+          description: 'Run `flotilla mirror resume` before retention at the source removes records that are not copied.'

@@ -19,6 +19,7 @@ import { addShellCommands } from './program-shell.ts';
 import { addQueueCommands } from './program-queues.ts';
 import { addConnectionCommands } from './program-connection.ts';
 import { addRoutingCommands } from './program-routing.ts';
+import { addMirrorCommands } from './program-mirror.ts';
 import { addScheduleCommands } from './program-schedules.ts';
 import { quotaCommands } from './program-quota.ts';
 import { schemaCommands } from './program-schemas.ts';
@@ -368,6 +369,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
   addQueueCommands(program, on);
   addScheduleCommands(program, on);
   addRoutingCommands(program, on);
+  addMirrorCommands(program, on);
   addConnectionCommands(program, on);
   addAccessCommands(program, on);
   addBackupCommands(program, on);

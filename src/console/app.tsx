@@ -10,6 +10,7 @@ import { DoctorPage } from './pages/doctor.tsx';
 import { ExchangesPage } from './pages/exchanges.tsx';
 import { GroupPage } from './pages/group.tsx';
 import { GroupsPage } from './pages/groups.tsx';
+import { MirrorPage, MirrorsPage } from './pages/mirrors.tsx';
 import { QueuePage } from './pages/queue.tsx';
 import { QueuesPage } from './pages/queues.tsx';
 import { QuotasPage } from './pages/quotas.tsx';
@@ -43,6 +44,7 @@ const PAGES: Readonly<Record<string, string>> = {
   Groups: 'M7 4a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5M2 16c0-5 10-5 10 0M13 4c3 0 3 5 0 5M15 12c2 1 3 2 3 4',
   Queues: 'M3 11h4l1 3h4l1-3h4M3 11l2-7h10l2 7v6H3z',
   Exchanges: 'M2 10h6M8 10l5-6h5M8 10h10M8 10l5 6h5',
+  Mirrors: 'M3 7h13l-3-3M17 13H4l3 3',
   Connections: 'M7 2v4M13 2v4M4 6h12v3a6 6 0 0 1-12 0zM10 15v3',
   Users: 'M10 3a3 3 0 1 0 0 6 3 3 0 0 0 0-6M4 17c0-7 12-7 12 0',
   Quotas: 'M4 16a8 8 0 1 1 12 0M10 11l3-4',
@@ -61,6 +63,7 @@ function Page({ me, cluster }: Shared): VNode {
   if (section === 'groups') return name === undefined ? <GroupsPage /> : <GroupPage name={name} tab={tab} />;
   if (section === 'queues') return name === undefined ? <QueuesPage /> : <QueuePage name={name} tab={tab} />;
   if (section === 'exchanges') return <ExchangesPage name={name} />;
+  if (section === 'mirrors') return name === undefined ? <MirrorsPage /> : <MirrorPage name={name} />;
   if (section === 'connections') return <ConnectionsPage />;
   if (section === 'users') return name === undefined ? <UsersPage /> : <UserPage name={name} tab={tab} />;
   if (section === 'quotas') return <QuotasPage />;

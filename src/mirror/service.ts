@@ -48,5 +48,7 @@ export interface MirrorEngine {
 export interface MirrorService {
   /** Loads the engine. */
   requests(): Promise<MirrorRequests>;
+  /** Loads it only if there is a mirror: `doctor` asks every cluster. */
+  list(): Promise<readonly MirrorSummary[]>;
   metrics(): readonly MetricSample[];
 }

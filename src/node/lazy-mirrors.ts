@@ -1,5 +1,6 @@
 /** Loads the mirror engine with the first mirror, or the first request about one. The build gives it a bundle of its own. */
 import { millis } from '../../raft/index.ts';
+import type { MirrorSummary } from '../client/index.ts';
 import type { MirrorEngine, MirrorHost, MirrorRequests, MirrorService } from '../mirror/index.ts';
 import type { MetricSample } from '../platform/metrics/index.ts';
 
@@ -13,11 +14,11 @@ const importEngine = (): Promise<EngineModule> => import('../mirror/engine/index
 /** Loading fails while the process has no file handle left. */
 const RETRY = millis(1000);
 
-let preloaded: EngineModule | null = null;
+const preloaded = new Map<'engine', EngineModule>();
 
 /** For the simulator, in which a node cannot wait for an import. */
 export async function preloadMirrors(): Promise<void> {
-  preloaded = await importEngine();
+  preloaded.set('engine', await importEngine());
 }
 
 export class LazyMirrors implements MirrorService {
@@ -31,6 +32,10 @@ export class LazyMirrors implements MirrorService {
 
   async requests(): Promise<MirrorRequests> {
     return (await this.#load()).requests;
+  }
+
+  async list(): Promise<readonly MirrorSummary[]> {
+    return this.#host.image().mirrors.size === 0 ? [] : (await this.requests()).list();
   }
 
   /** Called when the metadata or the controller has changed. */
@@ -54,7 +59,7 @@ export class LazyMirrors implements MirrorService {
   }
 
   async #load(): Promise<MirrorEngine> {
-    const { createMirrorEngine } = await (preloaded ?? importEngine());
+    const { createMirrorEngine } = await (preloaded.get('engine') ?? importEngine());
     this.#engine ??= createMirrorEngine(this.#host);
     if (this.#isClosed) this.#engine.close();
     else this.#engine.reconcile();

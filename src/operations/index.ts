@@ -24,3 +24,4 @@ export { configValue, timeOrNull } from './typed-values.ts';
 export { FAILURE_SAMPLE, FAILURE_STATES, groupFailures } from './failures.ts';
 export type { SampledMessage } from './failures.ts';
 export { reportJson } from './report-json.ts';
+export { checkImports, topicLag } from './mirror-checks.ts';

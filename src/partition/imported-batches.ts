@@ -6,7 +6,7 @@
 import { buildBatch, intactHeader, nextBatch, readControlBatch, stampProducerId } from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
 import type { ImportOwner } from '../cluster/metadata/index.ts';
-import { FORWARDER, isForwardedBatch } from '../message/index.ts';
+import { isForwardedBatch } from '../message/index.ts';
 import type { ProposedBatch } from '../replication/replica/index.ts';
 import { BATCH_BYTES_LIMIT } from './admission.ts';
 import { importedProducerId } from './producer.ts';
@@ -85,7 +85,7 @@ function isElectionBatch(bytes: Buffer, header: BatchHeader): boolean {
 function rewriteProducer(bytes: Buffer, header: BatchHeader, owner: ImportOwner): void {
   // A restored source may send the batch again, and the mark identifies the repeat. A mirror has no such source.
   if (header.producerId < 0 || (owner.kind === 'restore' && isForwardedBatch(header))) return;
-  const id = Math.min(importedProducerId(header.producerId), FORWARDER.id - 1);
+  const id = importedProducerId(header.producerId);
   if (id !== header.producerId) stampProducerId(bytes, id);
 }
 

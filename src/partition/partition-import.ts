@@ -4,6 +4,7 @@
  */
 import { offset as toOffset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { readBatchHeader } from '../../storage/batch/index.ts';
 import { isSameOwner } from '../cluster/metadata/index.ts';
 import type { ImportOwner } from '../cluster/metadata/index.ts';
 import type { ProposedBatch } from '../replication/replica/index.ts';
@@ -115,6 +116,13 @@ export class PartitionImport {
     });
   }
 
+  #count(batch: Buffer): void {
+    const { control, recordCount } = readBatchHeader(batch);
+    if (control || recordCount === 0) return;
+    this.#partition.traffic.producedRecords += recordCount;
+    this.#partition.traffic.producedBytes += batch.length;
+  }
+
   /** Without batches it waits for the log end: a repeated run may not be committed yet. */
   #commit(batches: readonly ProposedBatch[], logStart: number, done: Done): void {
     const partition = this.#partition;
@@ -126,7 +134,7 @@ export class PartitionImport {
       if (proposed.kind === 'refused') return done(partition.notServing());
       if (proposed.kind === 'unwritable') return done({ kind: 'storage', reason: proposed.reason });
       end = proposed.end;
-      for (const { bytes } of batches) partition.traffic.producedBytes += bytes.length;
+      for (const { bytes } of batches) this.#count(bytes);
     }
     this.#writes.whenReplicated(end, (refusal) => {
       if (refusal !== null) return done(refusal);

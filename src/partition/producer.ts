@@ -3,9 +3,13 @@ import type { Offset } from '../../raft/index.ts';
 import { IMPORTED_PRODUCER_MIN } from '../../storage/batch/index.ts';
 import type { ForwardMark } from './forward-marks.ts';
 
-/** The id that a producer of another cluster has in imported batches. An id that was imported before stays as it is. */
+/**
+ * The id that a producer of another cluster has in imported batches. An id that was imported before stays as it is.
+ * Both ends of the range are left out: the queue engine uses the lowest id, and forwarding the highest.
+ */
 export function importedProducerId(sourceId: number): number {
-  return IMPORTED_PRODUCER_MIN + (sourceId % IMPORTED_PRODUCER_MIN);
+  const id = sourceId > IMPORTED_PRODUCER_MIN ? sourceId : IMPORTED_PRODUCER_MIN + 1 + sourceId;
+  return Math.min(id, Number.MAX_SAFE_INTEGER - 1);
 }
 
 export function isImportedProducer(producerId: number): boolean {

@@ -6,6 +6,8 @@ import { byteCount } from '../../raft/index.ts';
 import { AdminClient, ImportAdmin, importingTopics, Producer } from '../../src/client/index.ts';
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
 import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
+import { importedProducerId } from '../../src/partition/index.ts';
+import { UNDECIDED_OWNER } from '../../src/queue/machine/run.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
 import { QueueRig, texts } from './queue-rig.ts';
 import { tell } from './story.ts';
@@ -96,7 +98,8 @@ it.each(['isr', 'quorum'])(
       await source.publish(['acked', 'ready']);
       await source.settle(await source.take(1), 'ack');
       await source.publish(['committed'], { producer: { id: 7, epoch: 0, baseSequence: 0 }, transactional: true });
-      await source.publish(['aborted'], { producer: { id: 8, epoch: 0, baseSequence: 0 }, transactional: true });
+      // The queue engine reserves one producer id for its own use. Producer 0 must not be mapped to it.
+      await source.publish(['aborted'], { producer: { id: 0, epoch: 0, baseSequence: 0 }, transactional: true });
       const { run } = await cluster.wait(
         Promise.resolve(
           source.leader.partition.read(0, byteCount(1 << 20), true, { term: null, lastFetchedTerm: null }),
@@ -114,6 +117,7 @@ it.each(['isr', 'quorum'])(
       await cluster.wait(admin.endPartition({ ...partition, commit: [7], logStart: 0 }));
       await cluster.wait(admin.finish());
       await copy.untilLeader();
+      expect(importedProducerId(0)).not.toBe(UNDECIDED_OWNER);
       await copy.publish(['new']);
       expect(texts(await copy.take(10))).toEqual(['ready', 'committed', 'new']);
     });

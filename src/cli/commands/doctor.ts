@@ -6,6 +6,7 @@ import {
   checkConsumers,
   checkFeatureLevel,
   checkHealth,
+  checkImports,
   checkQueues,
   finding,
 } from '../../operations/index.ts';
@@ -123,7 +124,9 @@ export async function doctor(context: CliContext, options: DoctorOptions): Promi
   const findings = bySeverity([
     ...(await checkKafkaAddresses(context)),
     ...(await checkCluster(context)),
-    ...(await Promise.all([checkConsumers(checking, options), checkQueues(checking, options)])).flat(),
+    ...(
+      await Promise.all([checkConsumers(checking, options), checkQueues(checking, options), checkImports(checking)])
+    ).flat(),
   ]);
   const result = findings.at(-1)?.severity ?? 'ok';
   await show(context, { value: { result, findings }, items: findings, table: () => findingsTable(findings) });

@@ -1,6 +1,6 @@
 /** `flotilla topic create | list | describe | delete | alter`. */
 import type { HostedReplica } from '../../protocols/http/index.ts';
-import { ClientError } from '../../client/index.ts';
+import { ClientError, importingTopics } from '../../client/index.ts';
 import type { TopicDescription } from '../../client/index.ts';
 import { queueLabel } from '../../operations/index.ts';
 import { unknownName } from '../cluster-access.ts';
@@ -168,7 +168,10 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     .filter(({ partition, leader }) => !replicas.has(partition) && !(leader !== null && silent.has(leader)))
     .map(({ partition }) => partition);
   const { admin } = context.access;
-  const latest = indexes.length === 0 ? [] : await admin.listOffsets(name, indexes, 'latest');
+  const importing = (await importingTopics(context.access.kafka)).find(({ topic }) => topic === name)?.owner ?? null;
+  // A restore's partitions answer no ListOffsets.
+  const latest =
+    indexes.length === 0 || importing?.kind === 'restore' ? [] : await admin.listOffsets(name, indexes, 'latest');
   const marks = new Map(latest.map(({ partition, offset }) => [partition, offset]));
   const set = await admin.describeConfigs({ kind: 'topic', name });
   const configs = Object.fromEntries(
@@ -194,6 +197,7 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     ...names,
     topicId: described.topicId,
     internal: described.internal,
+    importing,
     replication,
     configs,
     partitions,
@@ -216,6 +220,7 @@ export async function describeTopic(context: CliContext, name: string): Promise<
     ['topic', name],
     ...(queueLabel(names) === name ? [] : [['known as', queueLabel(names)] as const]),
     ['id', described.topicId],
+    ...(importing === null ? [] : [['read-only', `written by ${importing.kind} ${importing.name}`] as const]),
     ['replication', replication],
     ['size', bytesText(bytes)],
     ['configs', configText.length === 0 ? null : configText.join(' ')],

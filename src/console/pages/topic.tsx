@@ -15,7 +15,7 @@ import { go, link } from '../state/router.ts';
 import { TopicConfigs } from './topic-configs.tsx';
 import { TopicPartitions } from './topic-partitions.tsx';
 import { TopicRecords } from './topic-records.tsx';
-import { Health, skewText } from './topics.tsx';
+import { Health, ReadOnly, skewText } from './topics.tsx';
 
 const TABS = ['partitions', 'records', 'configs', 'history'];
 
@@ -105,6 +105,7 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
     <>
       <NameBadges of={data} />
       <Health topic={data} />
+      <ReadOnly topic={data} />
       {data.queueMode !== 'none' && (
         <a href={link(['queues', name])}>
           <Badge tone="info">{data.queueMode}</Badge>
@@ -118,8 +119,8 @@ export function TopicPage({ name, tab = 'partitions' }: { name: string; tab: str
         {data?.internal === false && (
           <>
             <DeleteTopic of={data} list="topics" />
-            <AddPartitions topic={data} />
-            <Produce of={data} />
+            {data.importing === null && <AddPartitions topic={data} />}
+            {data.importing === null && <Produce of={data} />}
           </>
         )}
       </Heading>

@@ -11,7 +11,7 @@ import { apiUrl, request } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
 import { byteRate, bytes, count, short } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
-import { go, usePlace } from '../state/router.ts';
+import { go, link, usePlace } from '../state/router.ts';
 
 type Topic = Api<'TopicSummary'>;
 
@@ -22,6 +22,16 @@ export function Health({ topic: { leaderless, underReplicated } }: { topic: Topi
   ) : (
     <Badge tone="ok">healthy</Badge>
   );
+}
+
+export function ReadOnly({ topic: { importing } }: { topic: Topic }): VNode | null {
+  if (importing === null) return null;
+  const badge = (
+    <Badge tone="warn">
+      read-only: {importing.kind} {importing.name}
+    </Badge>
+  );
+  return importing.kind === 'mirror' ? <a href={link(['mirrors', importing.name])}>{badge}</a> : badge;
 }
 
 export function skewText({ skew }: Topic): string {
@@ -36,7 +46,7 @@ const COLUMNS: readonly Column<Topic>[] = [
     cell: (row) => (
       <>
         <QueueLink to="topics" of={row} /> {row.internal && <Badge>internal</Badge>}{' '}
-        {row.queueMode !== 'none' && <Badge tone="info">{row.queueMode}</Badge>}
+        {row.queueMode !== 'none' && <Badge tone="info">{row.queueMode}</Badge>} <ReadOnly topic={row} />
       </>
     ),
   },

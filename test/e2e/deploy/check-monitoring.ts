@@ -19,7 +19,7 @@ import {
 } from './processes.ts';
 
 const GROUP = 'bill"ing\\\nü';
-const [web, ...free] = await ports(10);
+const [web, sourceKafka, sourcePeer, sourceAdmin, ...free] = await ports(13);
 const nodes = [1, 2, 3].map((id) => ({ id, kafka: free.pop(), peer: free.pop(), admin: free.pop() }));
 const targets = nodes.map(({ admin }) => `127.0.0.1:${admin}`);
 const alerts = parse(read('monitoring/alerts.yaml'));
@@ -113,12 +113,35 @@ await queues.queue('jobs.dlq', { maxLength: 1 });
 const backup = ['backup', 'create', '--to', join(directory, 'backups'), '--bootstrap', `127.0.0.1:${nodes[0].kafka}`];
 assert.equal((await runCommand(backup)).code, 0);
 
+const stopSource = startFlotilla(['node'], {
+  FLOTILLA_NODE_ID: 1,
+  FLOTILLA_DATA_DIR: join(directory, 'source'),
+  FLOTILLA_KAFKA_PORT: sourceKafka,
+  FLOTILLA_PEER_PORT: sourcePeer,
+  FLOTILLA_ADMIN_PORT: sourceAdmin,
+  FLOTILLA_VOTERS: `1@127.0.0.1:${sourcePeer}`,
+});
+await untilReady(`127.0.0.1:${sourceAdmin}`);
+async function flotilla(port: number, line: string): Promise<void> {
+  const result = await runCommand([...line.split(' '), '--bootstrap', `127.0.0.1:${port}`]);
+  assert.equal(result.code, 0, JSON.stringify(result));
+}
+for (const topic of ['kept', 'deleted']) await flotilla(sourceKafka, `topic create ${topic}`);
+await flotilla(nodes[0].kafka, `mirror create standby --from 127.0.0.1:${sourceKafka} --topics .*`);
+
 for (const expr of panelQueries) await expectData(expr);
 // A rule with a misspelled metric or label is valid, but never fires.
 for (const { expr } of rules)
   for (const selector of expr.match(/\b(flotilla_\w+|up)(\{.*?\})?/g)) await expectData(selector);
 console.log(`ok: ${panelQueries.length} dashboard queries and the selectors of ${rules.length} rules return data`);
 
+await expectAlerts();
+await flotilla(sourceKafka, 'topic delete deleted');
+await expectAlerts('MirrorFailed');
+await flotilla(nodes[0].kafka, 'mirror pause standby');
+await expectAlerts('MirrorFailed', 'MirrorPaused');
+await flotilla(nodes[0].kafka, 'mirror delete standby --delete-topics');
+await stopSource();
 await expectAlerts();
 // The dead-letter queue is full, so nothing is forwarded to it.
 await (await queues.queue('jobs.dlq')).send('fills it');

@@ -17,7 +17,7 @@ export class ApiError extends Error {
 const STATUS_BY_CODE: readonly (readonly [RegExp, number])[] = [
   [/_AUTHORIZATION_FAILED$/, 403],
   [/^UNKNOWN_TOPIC|_NOT_FOUND$/, 404],
-  [/_ALREADY_EXISTS$|^NON_EMPTY_GROUP$|_IN_PROGRESS$/, 409],
+  [/_ALREADY_EXISTS$|^DUPLICATE_RESOURCE$|^NON_EMPTY_GROUP$|_IN_PROGRESS$/, 409],
   [/_TOO_LARGE$/, 413],
   // A full queue.
   [/^POLICY_VIOLATION$/, 429],

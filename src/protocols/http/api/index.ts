@@ -27,6 +27,7 @@ import { HISTORY_ENDPOINTS } from './endpoints/history.ts';
 import { MESSAGE_ENDPOINTS } from './endpoints/messages.ts';
 import { FLOW_ENDPOINTS } from './endpoints/queue-flow.ts';
 import { QUEUE_ENDPOINTS } from './endpoints/queues.ts';
+import { MIRROR_ENDPOINTS } from './endpoints/mirrors.ts';
 import { QUOTA_ENDPOINTS } from './endpoints/quotas.ts';
 import { RECORD_ENDPOINTS } from './endpoints/records.ts';
 import { ROUTING_ENDPOINTS } from './endpoints/routing.ts';
@@ -63,6 +64,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...ACL_ENDPOINTS,
   ...USER_ENDPOINTS,
   ...QUOTA_ENDPOINTS,
+  ...MIRROR_ENDPOINTS,
   ...SESSION_ENDPOINTS,
   endpoint({
     method: 'GET',

@@ -17,9 +17,8 @@ export function mirrorHandlers(mirrors: MirrorService): readonly ApiHandler[] {
       });
     }),
     apiHandler(API_TABLE.mirrorDescribe, async ({ name }) => {
-      const requests = await mirrors.requests();
       const { value, ...status } =
-        name === null ? { errorCode: 0, value: requests.list() } : await requests.status(name);
+        name === null ? { errorCode: 0, value: await mirrors.list() } : await (await mirrors.requests()).status(name);
       return respond({ ...status, json: value === undefined ? null : Buffer.from(JSON.stringify(value)) });
     }),
   ];

@@ -10,6 +10,7 @@ import {
   checkConsumers,
   checkFeatureLevel,
   checkHealth,
+  checkImports,
   checkQueues,
   finding,
   PARTITION_REASONS,
@@ -149,10 +150,11 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
     high: time - sent,
   }));
   const checking = { access, attempt: orClientError, note: () => undefined };
-  const [{ reports, missingNodes }, consumers, queues] = await Promise.all([
+  const [{ reports, missingNodes }, consumers, queues, imports] = await Promise.all([
     gather(node, REPORTS.findings, null),
     checkConsumers(checking, STUCK),
     checkQueues(checking, STUCK),
+    checkImports(checking),
   ]);
   const silent = missingNodes.map((id) => ({
     ...finding('addresses', 'error', 'node checks skipped: no response', 'start the node, or check its network'),
@@ -160,7 +162,7 @@ async function diagnose(call: ApiCall): Promise<Static<typeof Findings>> {
   }));
   const status = view.status();
   const all = [checkHealth(status), checkFeatureLevel(status), ...checkClocks(offsets), ...silent, ...consumers];
-  const sorted = bySeverity([...all, ...queues, ...[...reports.values()].flat()]);
+  const sorted = bySeverity([...all, ...queues, ...imports, ...[...reports.values()].flat()]);
   return {
     findings: ['error', 'warning', 'ok'].flatMap((wanted) => sorted.filter(({ severity }) => severity === wanted)),
     missingNodes: [...missingNodes],

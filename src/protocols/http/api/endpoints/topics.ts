@@ -80,6 +80,7 @@ function summarize(image: MetadataImage, topic: Topic, usage: readonly TopicUsag
     topic: name,
     ...queueNames(name, image.routing),
     internal,
+    importing: topic.importing ?? null,
     queueMode: queueMode(topic) ?? 'none',
     partitions: partitions.length,
     replicationFactor: topicReplicationFactor(topic),

@@ -6,6 +6,7 @@ export * from './definitions.ts';
 export * from './groups.ts';
 export * from './history.ts';
 export * from './jobs.ts';
+export * from './mirrors.ts';
 export * from './parts.ts';
 export * from './queues.ts';
 export * from './topics.ts';

@@ -11,6 +11,10 @@ export const QueueName = Type.Object({
 export const TopicSummary = Type.Object({
   ...QueueName.properties,
   internal: Type.Boolean(),
+  importing: nullable(
+    Type.Object({ kind: Type.String(), name: Type.String() }),
+    'The mirror or restore that keeps the topic read-only.',
+  ),
   queueMode: Type.String({ description: 'The config queue.mode.' }),
   partitions: Count,
   replicationFactor: Count,

@@ -1,0 +1,221 @@
+/** The list of mirrors, and one mirror with its lag and actions. */
+import type { VNode } from 'preact';
+import { Badge, Card, Heading, Loaded, NameLink, Notice, Stat } from '../parts/basics.tsx';
+import type { Tone } from '../parts/basics.tsx';
+import { Action, Field, Select } from '../parts/dialog.tsx';
+import type { Fields } from '../parts/dialog.tsx';
+import { PagedTable, Table } from '../parts/table.tsx';
+import type { Column } from '../parts/table.tsx';
+import { apiUrl, request } from '../state/api.ts';
+import type { Api } from '../state/api.ts';
+import { clipped, count, time, visible } from '../state/format.ts';
+import { useLive } from '../state/live.ts';
+import { go } from '../state/router.ts';
+
+type Mirror = Api<'Mirror'>;
+type Status = Api<'MirrorStatus'>;
+type Row = Partial<Status['topics'][number]['partitions'][number]> & { readonly topic: string };
+
+const TONES: Readonly<Record<Mirror['state'], Tone>> = {
+  running: 'ok',
+  paused: 'warn',
+  promoting: 'info',
+  promoted: 'plain',
+};
+/** Each status request asks the source. */
+const STATUS_INTERVAL_MS = 3000;
+
+function State({ state, failedTopics }: Mirror): VNode {
+  return (
+    <>
+      <Badge tone={TONES[state]}>{state}</Badge>{' '}
+      {failedTopics.length > 0 && <Badge tone="bad">{count(failedTopics.length)} failed</Badge>}
+    </>
+  );
+}
+
+async function create(fields: Fields): Promise<string> {
+  const [name, user, password, ca] = [fields('name'), fields('user'), fields('password'), fields('ca').trim()];
+  const body = {
+    name,
+    bootstrap: fields('from')
+      .split(',')
+      .map((address) => address.trim()),
+    topics: fields('topics'),
+    exclude: fields('exclude') || undefined,
+    groups: fields('groups') || undefined,
+    sasl: user === '' && password === '' ? undefined : { mechanism: fields('mechanism'), user, password },
+    tls: fields('tls') === '' && ca === '' ? undefined : { ca: ca || undefined },
+  };
+  await request(apiUrl(['mirrors']), { method: 'POST', body });
+  go(['mirrors', name]);
+  return `Created mirror ${name}`;
+}
+
+const COLUMNS: readonly Column<Mirror>[] = [
+  { title: 'Mirror', kind: 'wide', cell: ({ name }) => <NameLink to="mirrors" name={name} /> },
+  { title: 'State', cell: (mirror) => <State {...mirror} /> },
+  { title: 'Source', cell: ({ bootstrap }) => <bdi class="mono">{clipped(bootstrap.join(', '), 80)}</bdi> },
+  { title: 'Pattern', cell: ({ topicPattern }) => <bdi class="mono">{clipped(topicPattern, 80)}</bdi> },
+  { title: 'Topics', kind: 'number', cell: ({ topicCount }) => count(topicCount) },
+];
+
+export function MirrorsPage(): VNode {
+  const live = useLive<Api<'Mirrors'>>(apiUrl(['mirrors']), STATUS_INTERVAL_MS);
+  return (
+    <>
+      <Heading title="Mirrors" badges={live.data && <Badge>{count(live.data.mirrors.length)}</Badge>}>
+        <Action label="Create mirror" primary submit="Create" onSubmit={create}>
+          <div class="row">
+            <Field label="Name" name="name" required />
+            <Field label="Source brokers" name="from" hint="host:port, host:port" required />
+          </div>
+          <div class="row">
+            <Field label="Topics" name="topics" hint="a regular expression" required />
+            <Field label="Except" name="exclude" hint="none" />
+            <Field label="Groups" name="groups" hint="all" />
+          </div>
+          <div class="row">
+            <Field label="SASL user" name="user" hint="none" />
+            <Field label="Password" name="password" type="new-password" />
+            <Select label="Mechanism" name="mechanism" values={['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']} />
+          </div>
+          <label class="toggle">
+            <input type="checkbox" name="tls" />
+            Use TLS
+          </label>
+          <Field label="CA certificates" name="ca" type="lines" hint="PEM; implies TLS" />
+        </Action>
+      </Heading>
+      <p class="muted">
+        A mirror copies topics from Kafka or Flotilla with their offsets. They are read-only until it is promoted.
+      </p>
+      <Card>
+        <Loaded live={live}>
+          {({ mirrors }) => <Table rows={mirrors} columns={COLUMNS} keyOf={({ name }) => name} empty="No mirrors." />}
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+function Actions({ name, state, failedTopics }: Mirror): VNode {
+  const post = async (action: string, done: string, body = {}): Promise<string> => {
+    await request(apiUrl(['mirrors', name, action]), { method: 'POST', body });
+    return `${done} mirror ${name}`;
+  };
+  const remove = async (fields: Fields): Promise<string> => {
+    if (fields('name') !== name) throw new Error(`Type ${name} to confirm.`);
+    await request(apiUrl(['mirrors', name], { deleteTopics: String(state !== 'promoted') }), { method: 'DELETE' });
+    go(['mirrors']);
+    return `Deleted mirror ${name}`;
+  };
+  return (
+    <>
+      {(state === 'running' || state === 'promoting') && (
+        <Action label="Pause" submit="Pause it" onSubmit={() => post('pause', 'Paused')}>
+          <p>
+            Copying stops, and a promotion is cancelled. Resume it before the source's retention removes what is
+            missing.
+          </p>
+        </Action>
+      )}
+      {state !== 'promoted' && (state !== 'running' || failedTopics.length > 0) && (
+        <Action label="Resume" submit="Resume it" onSubmit={() => post('resume', 'Resumed')}>
+          <p>Copying continues, failed topics are retried, and a promotion is cancelled.</p>
+        </Action>
+      )}
+      {state !== 'promoted' && (
+        <Action
+          label="Promote"
+          primary
+          submit="Promote it"
+          onSubmit={(fields) => post('promote', 'Promoting', { force: fields('force') !== '' })}
+        >
+          <p>
+            At lag 0, copying ends for good and the topics become writable. Stop the source's clients first: it is not
+            fenced.
+          </p>
+          <label class="toggle">
+            <input type="checkbox" name="force" />
+            Do not wait: leave behind what was not copied
+          </label>
+        </Action>
+      )}
+      <Action label="Delete" title={`Delete mirror ${name}`} danger submit="Delete for good" onSubmit={remove}>
+        <p>
+          {state === 'promoted'
+            ? 'Its topics stay.'
+            : 'This also deletes its read-only topics here. To keep them, promote it first.'}
+        </p>
+        <Field label="Type its name to confirm" name="name" required />
+      </Action>
+    </>
+  );
+}
+
+const PARTITION_COLUMNS: readonly Column<Row>[] = [
+  { title: 'Topic', cell: ({ topic }) => <NameLink to="topics" name={topic} /> },
+  { title: 'Partition', kind: 'number', cell: ({ partition }) => count(partition) },
+  { title: 'End', kind: 'number', cell: ({ end }) => count(end) },
+  { title: 'Source end', kind: 'number', cell: ({ sourceEnd }) => count(sourceEnd) },
+  { title: 'Lag', kind: 'number', cell: ({ lag }) => count(lag) },
+  { title: 'Error', kind: 'wide', cell: ({ error }) => <bdi>{clipped(error ?? '', 500)}</bdi> },
+];
+
+const GROUP_COLUMNS: readonly Column<Status['skippedGroups'][number]>[] = [
+  { title: 'Group', cell: ({ group }) => <NameLink to="groups" name={group} /> },
+  { title: 'Reason', kind: 'wide', cell: ({ reason }) => <bdi>{clipped(reason, 500)}</bdi> },
+];
+
+/** Those with an error first. A topic that could not be created has no partitions. */
+function rowsOf({ topics }: Status): readonly Row[] {
+  const rows = topics.flatMap(({ topic, error, partitions }): Row[] =>
+    partitions.length === 0
+      ? [{ topic, error }]
+      : partitions.map((each) => ({ ...each, topic, error: error ?? each.error })),
+  );
+  return rows.sort((left, right) => Number(left.error === null) - Number(right.error === null));
+}
+
+export function MirrorPage({ name }: { name: string }): VNode {
+  const live = useLive<Status>(apiUrl(['mirrors', name]), STATUS_INTERVAL_MS);
+  return (
+    <>
+      <Heading title={name} parent="Mirrors" badges={live.data && <State {...live.data} />}>
+        {live.data && <Actions {...live.data} />}
+      </Heading>
+      <Loaded live={live}>
+        {(status) => (
+          <>
+            {status.error !== null && <Notice tone="warn">Retrying: {visible(status.error)}</Notice>}
+            {status.waitingFor !== null && <Notice tone="info">Waiting for {visible(status.waitingFor)}</Notice>}
+            <div class="stats">
+              <Stat label="Lag" value={count(status.lag)} note="offsets" />
+              <Stat label="Topics" value={count(status.topicCount)} note={clipped(status.topicPattern, 60)} />
+              <Stat label="Source" value={status.protocol} note={clipped(status.bootstrap.join(', '), 60)} />
+              <Stat
+                label="Commits copied"
+                value={time(status.commitsCopiedAt)}
+                note={`groups ${clipped(status.groupPattern, 60)}`}
+              />
+            </div>
+            <Card title="Partitions">
+              <PagedTable
+                rows={rowsOf(status)}
+                columns={PARTITION_COLUMNS}
+                keyOf={({ topic, partition }) => `${topic}-${partition}`}
+                empty="No topic matches yet."
+              />
+            </Card>
+            {status.skippedGroups.length > 0 && (
+              <Card title="Groups whose commits are not copied">
+                <Table rows={status.skippedGroups} columns={GROUP_COLUMNS} keyOf={({ group }) => group} />
+              </Card>
+            )}
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
