@@ -35,6 +35,7 @@ it('keeps the password out of answers, logs and dumps, and forgets it at promoti
   const sasl = { mechanism: 'PLAIN', user: 'admin', password: PASSWORD } as const;
   const refused = await rig.create({ sasl: { ...sasl, password: `${PASSWORD}-wrong` } }).then(() => 'created', String);
   expect(refused).toMatch('SASL_AUTHENTICATION_FAILED');
+  await expect(rig.create()).rejects.toThrow('check whether its listener requires TLS or SASL');
   await rig.create({ sasl });
   await rig.wait(rig.mirrors.update(rig.settings({ sasl: { ...sasl, mechanism: 'SCRAM-SHA-512' } })));
   const stored = (): unknown => target.image()?.mirrors.get('m')?.settings;

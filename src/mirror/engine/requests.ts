@@ -72,7 +72,11 @@ async function setMirror(host: MirrorHost, request: SetRequest): Promise<MirrorR
       { name, settings, version: 0, phase: 'running', topics: new Map() },
     );
   } catch (error) {
-    return invalid(sourceError(error));
+    const message = sourceError(error);
+    // A listener that requires TLS or SASL hangs up without a reason.
+    const mayLackSecurity =
+      (request.tls === null || request.sasl === null) && /closed by the broker|connection reset/.test(message);
+    return invalid(mayLackSecurity ? `${message}; check whether its listener requires TLS or SASL` : message);
   } finally {
     source?.client.close();
   }
