@@ -21,7 +21,7 @@ export class Backup {
   readonly store: MemoryStore;
   readonly manifest: Manifest;
 
-  private constructor(source: Pick<Stage, 'cluster'>, store: MemoryStore, manifest: Manifest) {
+  constructor(source: Pick<Stage, 'cluster'>, store: MemoryStore, manifest: Manifest) {
     this.source = source;
     this.store = store;
     this.manifest = manifest;

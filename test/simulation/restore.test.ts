@@ -1,9 +1,13 @@
 /** Restoring backups in simulated clusters: what comes back, what is refused, and a restore that is interrupted. */
+import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
+import { MemoryStore } from '../../chaos/backup/memory-store.ts';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
+import { blobsOf } from '../../src/backup/index.ts';
 import { blobKey } from '../../src/backup/repository.ts';
-import { sendMetadata } from '../../src/backup/restore/requests.ts';
+import { sendGroup, sendMetadata } from '../../src/backup/restore/requests.ts';
+import { openRepository, selectBackup } from '../../src/cli/backup/open-repository.ts';
 import {
   AdminClient,
   deleteRecords,
@@ -118,7 +122,7 @@ it('restores queues with their delays, dead letters, ids, schedules, subscriptio
   tell(ONE, async (stage) => {
     const { client, drain, run } = application(stage);
     const rig = new Rig(stage);
-    const queue = await run(client.queue('q', { dedupeWindow: '1h' }));
+    const queue = await run(client.queue('q', { dedupeWindow: '1h', history: '1h' }));
     await run(queue.send('done', { dedupeId: 'a' }));
     await drain(queue);
     for (const value of ['dead', 'held']) await run(queue.send(value));
@@ -134,17 +138,24 @@ it('restores queues with their delays, dead letters, ids, schedules, subscriptio
     await drain(audit);
     for (const tag of ['kept', 'other']) await run(events.send(tag, { tag }));
     await rig.topic('orders');
+    await rig.topic('q.x_y');
+    for (const name of ['q_x.y', 'q.x.y']) await rig.queue(name);
     const half = await rig.ok(rig.messages().prepare('shop', 'orders', { value: Buffer.from('half'), headers: [] }));
     const subscriptions = subscriptionsOf(stage.cluster.image().topicsByName.get('events'));
     const backup = await Backup.of(stage);
 
     const target = await backup.replacement({ ...ONE, nodes: 3 });
+    // The second run finds the subscriptions of the first.
+    let isOver = false;
+    const first = { replicationFactor: 3, onProgress: () => (isOver = true), isInterrupted: () => isOver };
+    await expect(backup.restore(target, first)).rejects.toMatchObject({ kind: 'interrupted' });
     expect((await backup.restore(target, { replicationFactor: 3 })).warnings).toHaveLength(1);
     const [app, after] = [application(target), new Rig(target)];
     const restored = await app.run(app.client.queue('q'));
     expect(await app.run(restored.send('again', { dedupeId: 'a' }))).toMatchObject({ duplicate: true });
     expect((await after.stats('q')).counts).toMatchObject({ delayed: 1 });
     expect(await app.run(restored.schedules())).toMatchObject([{ name: 'yearly' }]);
+    expect((await app.run(restored.history())).map((each) => each.text())).toContain('done');
     expect(await after.values('q.dlq')).toEqual(['dead']);
     expect(subscriptionsOf(target.cluster.image().topicsByName.get('events')).byGroup).toEqual(subscriptions.byGroup);
     expect(await app.drain(await app.run((await app.run(app.client.fanout('events'))).subscribe('audit')))).toEqual([
@@ -236,6 +247,14 @@ it('never overwrites, and restores one topic under a new name beside the origina
       [{ topics: ['t'], renameTo: 'x', configs: new Map([['retention.ms', 'long']]) }, 'retention.ms'],
     ] as const)
       await expect(backup.restore(stage, options)).rejects.toThrow(message);
+    const position = { topicId: stage.cluster.image().topicsByName.get('t').id, partition: 0, offset: 0, metadata: '' };
+    await expect(
+      stage.wait(sendGroup(clientOf(stage), { groupId: 'g', offsets: [position], shares: [] })),
+    ).rejects.toThrow('topic t is not being restored');
+    const removal = { kind: 'topic-removed', topicId: position.topicId } as const;
+    await expect(stage.wait(sendMetadata(clientOf(stage), [[removal]]))).rejects.toThrow(
+      'cannot write this topic-removed record',
+    );
     const copy = { topics: ['t'], renameTo: 'copy' };
     expect((await backup.restore(stage, { ...copy, dryRun: true })).warnings).toEqual([
       expect.stringContaining('older than retention.ms'),
@@ -265,6 +284,7 @@ it('stops at a missing or damaged chunk, and continues where it stopped across a
     await expect(backup.restore(target, options)).rejects.toThrow(`${key} in memory fails its checksum`);
     await expect(write(target, 't', ['early'])).rejects.toThrow('read-only');
     await expect(backup.restore(target, { topics: ['t'] })).rejects.toThrow('belongs to the unfinished restore');
+    await expect(backup.restore(target, { replicationFactor: 2 })).rejects.toThrow('belongs to the unfinished restore');
     objects.set(key, intact);
     await expect(backup.restore(target, { ...options, isInterrupted: () => true })).rejects.toMatchObject({
       kind: 'interrupted',
@@ -364,6 +384,9 @@ it('restores schemas under their ids, unless one of them means something else in
     await register(stage, 7, '"string"');
     const backup = await Backup.of(stage);
     const [used, empty] = [await backup.replacement(ONE, 'used'), await backup.replacement(ONE)];
+    await expect(
+      backup.restore(await backup.replacement({ settings: ['feature.level.initial=2'] }, 'old')),
+    ).rejects.toThrow('feature level 3');
     await register(used, 7, '"int"');
     await expect(backup.restore(used)).rejects.toThrow('schema id 7 belongs to a different schema');
     expect(topicsOf(used)).toEqual([]);
@@ -371,3 +394,18 @@ it('restores schemas under their ids, unless one of them means something else in
     const { byId, subjects, nextId } = empty.cluster.image().schemas;
     expect([byId.get('7').text, [...subjects.keys()], nextId]).toEqual(['"string"', ['"string"'], 8]);
   }));
+
+it('restores the repository that the first format wrote', async () => {
+  const repository = await openRepository({ from: join(import.meta.dirname, '../fixtures/backups/format-1') });
+  const manifest = await repository.manifest(await selectBackup(repository, undefined));
+  const objects = new Map();
+  for (const key of ['repository.json', ...blobsOf(manifest).map(({ digest }) => blobKey(digest))])
+    objects.set(key, { contents: await repository.store.get(key), modifiedMs: 0 });
+  await tell(ONE, async (stage) => {
+    const store = new MemoryStore({ wallNow: () => 0 }, undefined, objects);
+    await new Backup(stage, store, manifest).restore(stage);
+    expect((await new Rig(stage).values('orders')).sort().join('')).toBe('12345678');
+    expect(await offsetsOf(stage, 'billing')).toEqual(['orders-0@3']);
+    expect((await new Rig(stage).stats('jobs')).counts).toMatchObject({ ready: 1 });
+  });
+});

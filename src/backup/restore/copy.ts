@@ -51,21 +51,19 @@ async function copyLog(
   const resumeAt = Math.max(from, logStart);
   const chunks = log.chunks.filter(({ end }) => end > resumeAt);
   onBytes(totalBytes(log.chunks) - totalBytes(chunks), false);
-  const inFlight: Promise<PromiseSettledResult<unknown>[]>[] = [];
-  const drainTo = async (count: number): Promise<void> => {
-    for (const [result] of await Promise.all(inFlight.splice(0, Math.max(0, inFlight.length - count))))
-      if (result?.status === 'rejected') throw result.reason;
-  };
+  const inFlight: Promise<void>[] = [];
   for await (const { batches, end } of readPartition(repository, log, resumeAt)) {
     if (hasFailed()) return;
     context.checkpoint();
-    await drainTo(APPENDS_IN_FLIGHT - 1);
+    if (inFlight.length === APPENDS_IN_FLIGHT) await inFlight.shift();
     const bytes = chunks.shift()?.bytes ?? 0;
     const appended = admin.append({ ...place, from, records: batches, logStart }).then(() => onBytes(bytes, true));
-    inFlight.push(Promise.allSettled([appended]));
+    // It may fail before its turn to be awaited, which must not count as an unhandled rejection.
+    void Promise.allSettled([appended]);
+    inFlight.push(appended);
     from = end;
   }
-  await drainTo(0);
+  await Promise.all(inFlight);
   if (from < log.end) await admin.append({ ...place, from, end: log.end, logStart });
   if (log.end > 0) await admin.endPartition({ ...place, commit: context.committing(log), logStart });
 }

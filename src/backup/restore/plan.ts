@@ -86,8 +86,8 @@ export function planRestore(input: PlanInput): RestorePlan {
     );
   const full = selection.topics === undefined;
   const chosen = chooseTopics(image, selection);
-  const key = JSON.stringify([...chosen].map(([name, { id }]) => [name, id]));
-  const name = full ? manifest.id : `${manifest.id}-${input.digest(key)}`;
+  const names = [...chosen].map(([name, { id }]) => `${name} ${id}`).sort();
+  const name = `${manifest.id}.${input.digest(JSON.stringify([full, names, selection.replicationFactor, [...(selection.configs ?? [])]]))}`;
   // It has outlived its topic, and is in use.
   for (const each of full || renameTo !== undefined ? [] : chosen.keys())
     if (
@@ -162,7 +162,7 @@ function refuseExisting(target: Target, restore: string, names: readonly string[
     throw new BackupError(
       'refused',
       `topic ${first} belongs to the unfinished restore ${other}`,
-      'repeat that restore with the same --at and --topics, or delete its topics',
+      `repeat that restore with its options and --at ${other.replace(/\..*/, '')}, or delete its topics`,
     );
   throw full
     ? new BackupError('refused', `the cluster is not empty: it has ${someOf(taken)}`, 'choose topics with --topics')

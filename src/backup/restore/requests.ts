@@ -1,8 +1,8 @@
 /** Sends a restore's metadata and group positions. Both requests can be repeated. */
-import { ClientError, findCoordinator, refuseUnlessOk } from '../../client/index.ts';
+import { findCoordinator, refuseUnlessOk } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { encodeRecord } from '../../cluster/metadata/index.ts';
-import { API_TABLE, RESTORE_LIMITS } from '../../kafka-wire/index.ts';
+import { API_TABLE, errorCode, RESTORE_LIMITS } from '../../kafka-wire/index.ts';
 import type { RestoreGroupRequest } from '../../kafka-wire/index.ts';
 import type { Entry } from './definitions.ts';
 
@@ -63,21 +63,19 @@ export async function sendGroup(
   { groupId, offsets, shares }: RestoreGroupRequest,
 ): Promise<string | null> {
   const { items } = RESTORE_LIMITS;
-  try {
-    for (let at = 0; at < Math.max(offsets.length, shares.length); at += items) {
-      const body = { groupId, offsets: offsets.slice(at, at + items), shares: shares.slice(at, at + items) };
-      await client.retry(async () => {
-        const answer = await client.on(
-          await findCoordinator(client, 'group', groupId),
-          API_TABLE.restoreGroup.schema,
-          body,
-        );
-        refuseUnlessOk(answer.errorCode, `group ${groupId}`, answer.errorMessage);
-      });
-    }
-    return null;
-  } catch (error) {
-    if (!(error instanceof ClientError) || error.code !== 'GROUP_ID_NOT_FOUND') throw error;
-    return `position of group ${groupId}: the cluster has a group of another type with that id`;
+  for (let at = 0; at < Math.max(offsets.length, shares.length); at += items) {
+    const body = { groupId, offsets: offsets.slice(at, at + items), shares: shares.slice(at, at + items) };
+    const isOtherType = await client.retry(async () => {
+      const answer = await client.on(
+        await findCoordinator(client, 'group', groupId),
+        API_TABLE.restoreGroup.schema,
+        body,
+      );
+      if (answer.errorCode === errorCode('GROUP_ID_NOT_FOUND')) return true;
+      refuseUnlessOk(answer.errorCode, `group ${groupId}`, answer.errorMessage);
+      return false;
+    });
+    if (isOtherType) return `position of group ${groupId}: the cluster has a group of another type with that id`;
   }
+  return null;
 }

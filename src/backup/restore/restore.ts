@@ -10,7 +10,7 @@ import { Buffer } from 'node:buffer';
 import { ImportAdmin, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
-import { applyRecords, decodeImage, metadataClock } from '../../cluster/metadata/index.ts';
+import { applyRecords, collisionKey, decodeImage, metadataClock, queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupCrypto } from '../envelope.ts';
@@ -192,16 +192,29 @@ async function write(
  */
 async function createTopics(admin: ImportAdmin, manifest: Manifest, { plan, metadataEnd }: Prepared): Promise<void> {
   const lastTerm = manifest.partitions.reduce((highest, { term }) => Math.max(highest, term), 0);
-  const topics = plan.topics.filter(({ exists }) => !exists);
-  await admin.create(
-    topics.map(({ name, id, source, replicationFactor, configs }) => ({
-      name,
-      partitions: source.partitions.length,
-      replicationFactor,
-      configs: Object.fromEntries(configs),
-      internal: source.internal,
-      topicId: id,
-      termAbove: lastTerm + metadataEnd,
-    })),
-  );
+  for (const topics of inRounds(plan.topics.filter(({ exists }) => !exists)))
+    await admin.create(
+      topics.map(({ name, id, source, replicationFactor, configs }) => ({
+        name,
+        partitions: source.partitions.length,
+        replicationFactor,
+        configs: Object.fromEntries(configs),
+        internal: source.internal,
+        topicId: id,
+        termAbove: lastTerm + metadataEnd,
+      })),
+    );
+}
+
+/** A queue's name may differ from an existing one only in `.` and `_`. The two must be created one by one, the queue last. */
+function inRounds(topics: readonly PlannedTopic[]): readonly (readonly PlannedTopic[])[] {
+  const isQueue = (topic: PlannedTopic): number => Number(queueMode(topic) === 'queue');
+  const counts = new Map<string, number>();
+  const rounds: PlannedTopic[][] = [];
+  for (const topic of topics.toSorted((a, b) => isQueue(a) - isQueue(b))) {
+    const round = counts.get(collisionKey(topic.name)) ?? 0;
+    counts.set(collisionKey(topic.name), round + 1);
+    (rounds[round] ??= []).push(topic);
+  }
+  return rounds;
 }

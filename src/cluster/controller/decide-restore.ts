@@ -5,7 +5,6 @@
  * that exists is never changed, so the command can be repeated.
  */
 import { Buffer } from 'node:buffer';
-import { isDeepStrictEqual } from 'node:util';
 import { present } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import {
@@ -18,8 +17,8 @@ import {
   subscriptionsOf,
 } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
-import { findParameter, policiesIn } from '../metadata/routing/index.ts';
-import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
+import { canonical, findParameter, policiesIn } from '../metadata/routing/index.ts';
+import type { ArgumentValue, DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
 import { applySchemaChange, missingPart, REGISTRY_BYTES_MAX } from '../metadata/schemas/index.ts';
 import type { SchemaChange, SchemaState } from '../metadata/schemas/index.ts';
 import { done } from './command.ts';
@@ -114,38 +113,32 @@ function schemaRecords(schemas: SchemaState, changes: readonly SchemaChange[], v
 
 /** Null: no backup holds such a record. */
 function judge(image: MetadataImage, record: MetadataRecord, context: DecisionContext): Verdict | null {
-  switch (record.kind) {
-    case 'config-set':
-      return judgeConfig(image, record, context);
-    case 'subscription-set':
-      return judgeSubscription(image, record);
-    case 'routing-changed':
-      return judgeRoutingChange(image, record.change, context);
-    case 'user-set':
-    case 'account-set':
-      return judgeUser(image, record);
-    case 'user-bootstrapped':
-      return image.security.bootstrapped.includes(record.name) ? [] : [record];
-    case 'permission-set':
-      return judgePermission(image, record);
-    case 'acl-added':
-      return verdictOf(
-        `ACL ${describeAcl(record.acl)}`,
-        decideCreateAcls(image, { kind: 'create-acls', acls: [record.acl] }),
-      );
-    case 'quota-set':
-      return judgeQuota(image, record);
-    default:
-      return null;
-  }
+  if (record.kind === 'config-set') return judgeConfig(image, record, context);
+  if (record.kind === 'subscription-set') return judgeSubscription(image, record);
+  if (record.kind === 'routing-changed') return judgeRoutingChange(image, record.change, context);
+  if (record.kind === 'user-set' || record.kind === 'account-set') return judgeUser(image, record);
+  if (record.kind === 'user-bootstrapped') return image.security.bootstrapped.includes(record.name) ? [] : [record];
+  if (record.kind === 'permission-set') return judgePermission(image, record);
+  if (record.kind === 'quota-set') return judgeQuota(image, record);
+  if (record.kind !== 'acl-added') return null;
+  const { acl } = record;
+  return verdictOf(`ACL ${describeAcl(acl)}`, decideCreateAcls(image, { kind: 'create-acls', acls: [acl] }));
 }
 
 function verdictOf(subject: string, { records, answer: [result] }: Decision<readonly ItemResult[]>): Verdict {
   return result?.kind === 'refused' ? `${subject}: ${result.refusal.message}` : records;
 }
 
+/** Equal for equal entries, whatever the order of their fields. */
+function textOf(entry: unknown): string {
+  const json = JSON.stringify(entry ?? null, (_key, value: unknown): unknown =>
+    value instanceof Map ? Object.fromEntries(value) : value,
+  );
+  return canonical(JSON.parse(json) as ArgumentValue);
+}
+
 function keep(subject: string, existing: unknown, wanted: unknown): Verdict {
-  return isDeepStrictEqual(existing, wanted) ? [] : `${subject}: ${EXISTS}`;
+  return textOf(existing) === textOf(wanted) ? [] : `${subject}: ${EXISTS}`;
 }
 
 function judgeConfig(image: MetadataImage, record: RecordOf<'config-set'>, context: DecisionContext): Verdict | null {
@@ -211,7 +204,12 @@ function judgeRoutingChange(image: MetadataImage, change: RoutingChange, context
       return add(`binding from ${change.binding.source} to ${change.binding.destination}`);
     case 'declare-queue':
       return judgeQueue(image, change.queue);
-    default:
+    case 'delete-vhost':
+    case 'delete-policy':
+    case 'delete-parameter':
+    case 'delete-exchange':
+    case 'delete-queue':
+    case 'unbind':
       return null;
   }
 }
