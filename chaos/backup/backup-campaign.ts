@@ -9,6 +9,8 @@
 import { present, seededRandom } from '../../raft/index.ts';
 import type { Manifest } from '../../src/backup/index.ts';
 import { restoreBackup } from '../../src/backup/restore/index.ts';
+import { decodeTransactionRecord, TRANSACTIONS_TOPIC } from '../../src/coordinators/transactions/index.ts';
+import { WireCodec } from '../../src/kafka-wire/index.ts';
 import { describeCluster, recovered } from '../checkers/index.ts';
 import { campaign, failureOf } from '../nemesis/index.ts';
 import type { RunResult } from '../nemesis/index.ts';
@@ -17,13 +19,12 @@ import type { NodeRecorder } from '../report/index.ts';
 import type { Decision } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
 import { Stage, violated } from '../workload/index.ts';
-import { recordId } from '../workload/record-content.ts';
 import { BackupOperator, expectedFailure } from './backup-operator.ts';
 import type { TakenBackup } from './check-backup.ts';
 import { checkQueues, checkSchedules, hasUnsettledCopy } from './check-queues.ts';
 import { checkTopics } from './check-topics.ts';
 import { CommittedHistory } from './committed-history.ts';
-import { viewOf } from './log-view.ts';
+import { newestValues, viewOf } from './log-view.ts';
 import type { Reach } from './markers.ts';
 import { asCampaign, drawBackupShape } from './shape.ts';
 import type { BackupPlan, BackupShape, FixedBackupShape } from './shape.ts';
@@ -119,13 +120,15 @@ async function restoreAndAudit(run: RestoreRun): Promise<void> {
   await target.cluster.wait(checkSchedules(restored), AUDIT_MS);
 }
 
-/** Whether the cut falls inside a forwarding or a transaction that went on to commit. */
+/** Whether the cut falls inside a forwarding, or between a transaction's decision and its completion. */
 function hasWorkInProgress(source: Stage, before: CommittedHistory, manifest: Manifest): boolean {
-  const undecided = manifest.partitions
-    .filter(({ topic }) => topic === 'x' || topic === 'o')
-    .flatMap((partition) => viewOf(before.partition(partition).batches, partition).undecided);
-  const commits = undecided.some((record) => source.transactions.of(recordId(record))?.state === 'committed');
-  return commits || hasUnsettledCopy({ source, before, manifest });
+  const codec = new WireCodec();
+  const isCommitting = manifest.partitions
+    .filter(({ topic }) => topic === TRANSACTIONS_TOPIC)
+    .flatMap((partition) => newestValues(viewOf(before.partition(partition).batches, partition).visible))
+    .map(({ key, value }) => decodeTransactionRecord(codec, { key: key ?? new Uint8Array(), value }))
+    .some((decoded) => decoded.kind !== 'other' && decoded.value?.status === 'PrepareCommit');
+  return isCommitting || hasUnsettledCopy({ source, before, manifest });
 }
 
 async function restore(

@@ -96,6 +96,9 @@ function checkInstant(
     from: end === 0 ? 0 : (commits.find((commit) => commit.end >= end)?.sequence ?? Infinity),
     until: commits.find((commit) => commit.end > end)?.sequence ?? Infinity,
   });
+  for (const partition of partitions)
+    if (partition.end > 0 && !committed.partition(partition).commits.some(({ end }) => end === partition.end))
+      violated('B1', `the backup of ${nameOf(partition)} ends at ${partition.end}, which was no high watermark`);
   const periods = [
     { what: 'its own start', from: promised.sequence, until: Infinity },
     periodOf('the metadata', committed.metadata, image.end),
