@@ -34,12 +34,13 @@ export async function copyPartition(partition: CutPartition, chunks: Chunk[], po
   try {
     for await (const batches of readBatches(partition, position, ports)) {
       for (const batch of batches) {
-        const { baseOffset, recordCount } = batch.header;
+        const { baseOffset, recordCount, hasDeleteHorizon } = batch.header;
         if (expected !== null) {
           if (!isSameMark(markOf(batch), expected)) return false;
           expected = null;
         } else {
           if (kept !== undefined && (baseOffset !== position || recordCount < batch.end - baseOffset)) return false;
+          if (kept !== undefined && hasDeleteHorizon) return false;
           if (!writer.fits(batch)) await writer.flush();
           writer.add(batch);
         }

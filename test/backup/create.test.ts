@@ -61,6 +61,17 @@ describe('an incremental backup', () => {
     expect(await rig.contents((await rig.create()).manifest, 'table')).toEqual(bytesOf(log));
   });
 
+  it('does not keep a value beside a tombstone that compaction may drop at once after a restore', async () => {
+    const rig = new Rig();
+    const log = rig.topic('table', 20);
+    await rig.create();
+    log.put('k3', null);
+    log.entries = log.entries.flatMap((entry) =>
+      entry.offset === 3 ? [] : { ...entry, hasDeleteHorizon: entry.value === null },
+    );
+    expect(await rig.contents((await rig.create()).manifest, 'table')).toEqual(bytesOf(log));
+  });
+
   it('copies a compacted log again once most of its copy is superseded', async () => {
     const rig = new Rig();
     const log = Object.assign(rig.topic('table'), { compacted: true });

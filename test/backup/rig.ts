@@ -23,6 +23,7 @@ export interface Entry {
   readonly term: number;
   readonly key: string;
   readonly value: string | null;
+  readonly hasDeleteHorizon?: boolean;
 }
 
 /** One partition, with one record in each batch. */
@@ -65,9 +66,9 @@ export class ModelLog {
   }
 }
 
-function batchOf({ offset, term, key, value }: Entry): Buffer {
+function batchOf({ offset, term, key, value, hasDeleteHorizon = false }: Entry): Buffer {
   const record = { key: Buffer.from(key), value: value === null ? null : Buffer.from(value), timestamp: 1 };
-  return Buffer.from(buildBatch({ baseOffset: offset, term, records: [record] }));
+  return Buffer.from(buildBatch({ baseOffset: offset, term, hasDeleteHorizon, records: [record] }));
 }
 
 export const bytesOf = (log: ModelLog): Buffer => Buffer.concat(log.entries.map(batchOf));
