@@ -8,6 +8,7 @@ export { backupTime, blobsOf, totalBytes } from './manifest.ts';
 export type { Blob, Chunk, Manifest, PartitionBackup } from './manifest.ts';
 export { Repository } from './repository.ts';
 export type { RepositoryOptions } from './repository.ts';
+export { withRestoreLock } from './repository-lock.ts';
 export type { BackupStore, StoredObject } from './store.ts';
 export { OBJECT_BYTES_MAX, TEMPORARY_FOLDER } from './store.ts';
 export { createBackup } from './create.ts';

@@ -1,5 +1,5 @@
 /**
- * Keeps `prune` from deleting chunks that a running `create` relies on. Runs of the same kind do not exclude each other.
+ * Keeps `prune` from deleting chunks that a running `create` or `restore` relies on. No other runs exclude each other.
  *
  * A process writes its lock and then lists the others, so of two that start together at least one sees the other.
  * A lock expires unless it is rewritten. Its age is measured on the store's clock, so the machines' clocks need not agree.
@@ -21,14 +21,16 @@ export interface LockOptions {
   readonly isInterrupted?: () => boolean;
 }
 
-type LockKind = 'create' | 'prune';
+type LockKind = 'create' | 'restore' | 'prune';
 
 export const LOCK_EXPIRY_MS = 120_000;
 /** The holder gives up well before others ignore its lock. */
 const LOCK_VALID_MS = 75_000;
 const RENEW_MS = 15_000;
 const POLL_MS = 1000;
-const LOCK_KEY = /^locks\/(create|prune)-[0-9a-f]{16}$/;
+const LOCK_KEY = /^locks\/(create|restore|prune)-[0-9a-f]{16}$/;
+
+const isOfKind = (kind: LockKind, key: string): boolean => key.startsWith(`locks/${kind}-`);
 
 export class RepositoryLock {
   readonly #options: LockOptions;
@@ -51,7 +53,7 @@ export class RepositoryLock {
     this.#key = `locks/${kind}-${options.crypto.randomBytes(8).toString('hex')}`;
   }
 
-  /** Runs `work` under the lock. A create waits for a prune to end; a prune waits only long enough for a dead lock to expire. */
+  /** Runs `work` under the lock. The others wait for a prune to end; a prune waits only long enough for a dead lock to expire. */
   static async hold<T>(kind: LockKind, options: LockOptions, work: (lock: RepositoryLock) => Promise<T>): Promise<T> {
     const lock = new RepositoryLock(kind, options);
     await lock.#write();
@@ -67,7 +69,7 @@ export class RepositoryLock {
   /** Throws if the run was interrupted, or if others may consider the lock expired. */
   check(): void {
     this.#checkInterrupt();
-    if (this.#isValid()) return;
+    if (this.isValid()) return;
     const cause = this.#renewalError instanceof Error ? `: ${this.#renewalError.message}` : '';
     const message = `the lock in ${this.#options.store.location} was not renewed for ${LOCK_VALID_MS / 1000} s${cause}`;
     throw new BackupError('temporary', message, 'run the command again');
@@ -78,7 +80,7 @@ export class RepositoryLock {
       throw new BackupError('interrupted', 'interrupted', 'run the command again to continue');
   }
 
-  #isValid(): boolean {
+  isValid(): boolean {
     const { clock } = this.#options;
     return Math.max(clock.now() - this.#writtenAt.now, clock.wallNow() - this.#writtenAt.wall) < LOCK_VALID_MS;
   }
@@ -89,7 +91,8 @@ export class RepositoryLock {
     for (let isFirst = true; ; isFirst = false) {
       const rival = await this.#findRival();
       if (rival === undefined) return;
-      const running = this.#kind === 'create' ? 'a prune' : 'a backup';
+      const isRestore = isOfKind('restore', rival.key);
+      const running = this.#kind !== 'prune' ? 'a prune' : isRestore ? 'a restore' : 'a backup';
       if (isFirst)
         notice?.(
           `waiting for ${running} that holds ${rival.key}; the lock of a killed process expires after 2 minutes`,
@@ -99,7 +102,7 @@ export class RepositoryLock {
       if (this.#kind === 'prune' && clock.now() > deadline)
         throw new BackupError(
           'temporary',
-          `a backup is being written to ${store.location}`,
+          `a backup is being ${isRestore ? 'restored from' : 'written to'} ${store.location}`,
           'prune when it has finished',
         );
       await sleep(clock, POLL_MS);
@@ -121,15 +124,16 @@ export class RepositoryLock {
     const isLive = ({ modifiedMs }: StoredObject): boolean => own.modifiedMs - modifiedMs < LOCK_EXPIRY_MS;
     this.acquiredMs = own.modifiedMs;
     this.expired = locks.filter((lock) => !isLive(lock));
-    return locks.find((lock) => isLive(lock) && !lock.key.startsWith(`locks/${this.#kind}-`));
+    return locks.find((lock) => isLive(lock) && isOfKind('prune', lock.key) !== (this.#kind === 'prune'));
   }
 
   async #write(isRenewal = false): Promise<void> {
     const { store, clock } = this.#options;
     const began = { now: clock.now(), wall: clock.wallNow() };
-    await store.put(this.#key, Buffer.from(`${this.#kind}\n`));
+    // Empty, so that a prune can lock a full disk.
+    await store.put(this.#key, Buffer.alloc(0));
     // A late renewal does not help: another process may have run in between.
-    if (!isRenewal || this.#isValid()) this.#writtenAt = began;
+    if (!isRenewal || this.isValid()) this.#writtenAt = began;
   }
 
   #scheduleRenewal(): void {
@@ -151,6 +155,17 @@ export class RepositoryLock {
       this.#options.store.delete(this.#key),
     );
   }
+}
+
+/** Keeps `prune` away from a restore. It runs without the lock if the store is read-only, since it checks all that it reads. */
+export async function withRestoreLock<T>(options: LockOptions, restore: () => Promise<T>): Promise<T> {
+  let started: Promise<T> | undefined;
+  const [held] = await Promise.allSettled([RepositoryLock.hold('restore', options, () => (started = restore()))]);
+  if (held.status === 'fulfilled') return held.value;
+  const error: unknown = held.reason;
+  if (started !== undefined || !(error instanceof BackupError) || error.kind === 'interrupted') throw error;
+  options.notice?.(`restoring without a lock, so do not prune meanwhile: ${error.message}`);
+  return restore();
 }
 
 /** For clean-up whose failure must not replace the outcome of the run. */

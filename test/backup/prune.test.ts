@@ -1,6 +1,6 @@
 /** Retention rules, and prune beside running, killed and damaged backups. */
 import { expect, it } from 'vitest';
-import { blobsOf, verifyBackups } from '../../src/backup/index.ts';
+import { BackupError, blobsOf, pruneBackups, verifyBackups, withRestoreLock } from '../../src/backup/index.ts';
 import { backupId, backupTime } from '../../src/backup/manifest.ts';
 import { retainedIds } from '../../src/backup/prune.ts';
 import { sleep } from '../../src/platform/ports/index.ts';
@@ -78,6 +78,33 @@ it('waits for the lock of a killed backup to expire, and keeps its progress', as
   await rig.prune({ keepLast: 1 });
   expect(rig.world.now()).toBeGreaterThan(120_000);
   expect((await rig.create()).readBytes).toBeLessThan(5000);
+});
+
+it('frees a store that is full', async () => {
+  const { rig, newest } = await twoBackups();
+  const put = rig.store.put.bind(rig.store);
+  rig.store.put = (key, bytes) => (bytes.length > 0 ? Promise.reject(new Error('no space')) : put(key, bytes));
+  const { kept } = await rig.run(pruneBackups(await rig.open(), { clock: rig.clock, crypto: rig.crypto }));
+  expect(kept).toEqual([newest.id]);
+});
+
+it('gives way to a restore, which a backup does not', async () => {
+  const { rig } = await twoBackups();
+  const restore = withRestoreLock(rig, () => sleep(rig.clock, 300_000));
+  await rig.create();
+  await expect(rig.prune({ keepLast: 1 })).rejects.toThrow('a backup is being restored from memory');
+  await rig.run(restore);
+  expect((await rig.prune({ keepLast: 1 })).removed).toHaveLength(2);
+});
+
+it('does not hinder a restore from a read-only store', async () => {
+  const rig = new Rig();
+  const store = rig.store.view((call) => {
+    if (call === 'put' || call === 'delete') throw new BackupError('denied', 'read-only');
+  });
+  const options = { store, clock: rig.clock, crypto: rig.crypto, notice: (text: string) => rig.notices.push(text) };
+  expect(await rig.run(withRestoreLock(options, () => Promise.resolve('restored')))).toBe('restored');
+  expect(rig.notices).toEqual(['restoring without a lock, so do not prune meanwhile: read-only']);
 });
 
 it('gives way to a long backup', async () => {

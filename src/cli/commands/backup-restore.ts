@@ -1,10 +1,12 @@
 /** `flotilla backup restore`: restores a whole backup, or some of its topics. */
+import { withRestoreLock } from '../../backup/index.ts';
 import { restoreBackup } from '../../backup/restore/index.ts';
 import type { RestoreReport } from '../../backup/restore/index.ts';
 import { NodeCrypto } from '../../platform/runtime/index.ts';
 import { openRepository, selectBackup, timeText } from '../backup/open-repository.ts';
 import type { RepositoryFlags } from '../backup/open-repository.ts';
 import { progressBar } from '../backup/progress.ts';
+import { runControls } from '../backup/run-controls.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -28,23 +30,24 @@ export async function restoreCommand(context: CliContext, flags: RestoreFlags): 
     throw new CliError(EXIT.usage, '--as needs --topics with one topic');
   const configs = new Map(keyValuePairs(flags.config ?? [], '--config'));
   const repository = await openRepository(flags);
-  const manifest = await repository.manifest(await selectBackup(repository, flags.at));
   const bar = progressBar(context);
-  let isInterrupted = false;
-  context.onInterrupt(() => (isInterrupted = true));
-  const report = await restoreBackup({
-    client: context.access.kafka,
-    repository,
-    manifest,
-    crypto: new NodeCrypto(),
-    topics,
-    renameTo: flags.as,
-    replicationFactor,
-    configs,
-    dryRun,
-    isInterrupted: () => isInterrupted,
-    onProgress: bar.update,
-  }).finally(bar.clear);
+  const client = context.access.kafka;
+  const ports = { clock: client.ports.clock, crypto: new NodeCrypto(), ...runControls(context) };
+  const restore = async (): Promise<RestoreReport> =>
+    restoreBackup({
+      client,
+      repository,
+      manifest: await repository.manifest(await selectBackup(repository, flags.at)),
+      crypto: ports.crypto,
+      topics,
+      renameTo: flags.as,
+      replicationFactor,
+      configs,
+      dryRun,
+      isInterrupted: ports.isInterrupted,
+      onProgress: bar.update,
+    }).finally(bar.clear);
+  const report = await (dryRun ? restore() : withRestoreLock({ ...ports, store: repository.store }, restore));
   const { timeMs, ...rest } = report;
   await show(context, {
     value: { ...rest, time: timeText(timeMs), dryRun },

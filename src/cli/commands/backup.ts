@@ -15,6 +15,7 @@ import { NodeClock, NodeCrypto } from '../../platform/runtime/index.ts';
 import { openRepository, repositoryPorts, selectBackup, timeText } from '../backup/open-repository.ts';
 import type { RepositoryFlags } from '../backup/open-repository.ts';
 import { progressBar } from '../backup/progress.ts';
+import { runControls } from '../backup/run-controls.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import type { Terminal } from '../open-context.ts';
@@ -44,23 +45,6 @@ function summaryOf(manifest: Manifest): Summary {
     partitions: partitions.length,
     bytes: totalBytes(blobsOf(manifest)),
     deletedTopics,
-  };
-}
-
-/** Ctrl-C and SIGTERM end the run in order, so that it leaves no lock and no hold. */
-function runControls(terminal: Terminal): {
-  readonly isInterrupted: () => boolean;
-  readonly notice: (text: string) => void;
-} {
-  let isInterrupted = false;
-  terminal.onInterrupt(() => (isInterrupted = true));
-  process.once('SIGTERM', () => (isInterrupted = true));
-  return {
-    isInterrupted: () => isInterrupted,
-    notice(text) {
-      terminal.progress?.('');
-      terminal.note(printable(text));
-    },
   };
 }
 
