@@ -13,7 +13,7 @@ import type { Reuse } from './chunk-reuse.ts';
 import { backupId, backupTime, blobsOf, totalBytes } from './manifest.ts';
 import type { Blob, Chunk, Manifest, PartitionBackup } from './manifest.ts';
 import { copyPartition } from './partition-copy.ts';
-import { Repository } from './repository.ts';
+import { manifestIds, Repository } from './repository.ts';
 import type { RepositoryOptions } from './repository.ts';
 import { RepositoryLock, warnOnFailure } from './repository-lock.ts';
 import type { LockOptions } from './repository-lock.ts';
@@ -62,11 +62,12 @@ const partitionKey = ({ topicId, index }: Pick<CutPartition, 'topicId' | 'index'
 
 export function createBackup(options: CreateOptions): Promise<CreatedBackup> {
   return RepositoryLock.hold('create', options, async (lock) => {
+    const earlierIds = await manifestIds(options.store, 'backups');
     const session = await options.begin();
     let outcome: 'completed' | 'failed' = 'failed';
     try {
       const repository = await Repository.openFor(session.cut.clusterId, options);
-      const created = await new BackupRun(options, lock, session, repository).run();
+      const created = await new BackupRun(options, lock, session, repository).run(earlierIds);
       outcome = 'completed';
       return created;
     } finally {
@@ -118,15 +119,18 @@ class BackupRun {
     this.#chunkBytes = options.chunkBytes ?? CHUNK_BYTES;
   }
 
-  async run(): Promise<CreatedBackup> {
+  /** @param ids the backups that were complete before the cut */
+  async run(ids: readonly string[]): Promise<CreatedBackup> {
     const [options, repository, { cut }] = [this.#options, this.#repository, this.#session];
-    const [ids, partialIds] = [await repository.ids(), await repository.ids('partial')];
+    const partialIds = await repository.ids('partial');
     if (options.full !== true) {
       this.#stored = await repository.inventory();
       for (const copy of (await newestManifest(repository, ids, partialIds, options))?.partitions ?? [])
         this.#copies.set(partitionKey(copy), copy);
     }
-    const timeMs = Math.floor(cut.time);
+    const isFuture = (each: string): boolean => backupTime(each) > cut.time + CLOCK_SKEW_MS_MAX;
+    // Any node may date a cut. One with a slower clock must not make this backup look older than the previous one.
+    const timeMs = Math.max(Math.floor(cut.time), backupTime(ids.findLast((each) => !isFuture(each)) ?? '') + 1);
     const id = backupId(timeMs, options.crypto.randomBytes(4).toString('hex'));
     const head = { id, clusterId: cut.clusterId, timeMs, metadata: await this.#upload(Buffer.from(cut.metadata)) };
     const snapshot = (): Manifest => ({
@@ -151,7 +155,7 @@ class BackupRun {
     }
     for (const each of [...partialIds, id])
       await warnOnFailure(options, 'cannot clean up', options.store.delete(`partial/${each}`));
-    const futureId = ids.findLast((each) => backupTime(each) > timeMs + CLOCK_SKEW_MS_MAX) ?? null;
+    const futureId = ids.findLast(isFuture) ?? null;
     return { manifest: snapshot(), readBytes: this.#progress.readBytes, uploadedBytes: this.#uploadedBytes, futureId };
   }
 

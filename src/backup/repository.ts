@@ -29,6 +29,12 @@ export type ManifestFolder = 'backups' | 'partial';
 
 export const blobKey = (digest: string): string => `chunks/${digest.slice(0, 2)}/${digest}`;
 
+/** Oldest first. */
+export async function manifestIds(store: BackupStore, folder: ManifestFolder): Promise<readonly string[]> {
+  const names = (await store.list(folder)).map(({ key }) => key.slice(folder.length + 1));
+  return names.filter(isBackupId).sort();
+}
+
 export class Repository {
   readonly store: BackupStore;
   readonly clusterId: string;
@@ -78,9 +84,8 @@ export class Repository {
   }
 
   /** Oldest first. */
-  async ids(folder: ManifestFolder = 'backups'): Promise<readonly string[]> {
-    const names = (await this.store.list(folder)).map(({ key }) => key.slice(folder.length + 1));
-    return names.filter(isBackupId).sort();
+  ids(folder: ManifestFolder = 'backups'): Promise<readonly string[]> {
+    return manifestIds(this.store, folder);
   }
 
   async manifest(id: string, folder: ManifestFolder = 'backups'): Promise<Manifest> {

@@ -177,6 +177,14 @@ it('reports an earlier backup that a wrong clock dated in the future', async () 
   expect([future.futureId, (await rig.create()).futureId]).toEqual([null, future.manifest.id]);
 });
 
+it('keeps the later backup when its node has a slower clock', async () => {
+  const rig = new Rig();
+  await rig.create();
+  rig.skewMs = -60_000;
+  const { manifest } = await rig.create();
+  expect((await rig.prune({ keepLast: 1 })).kept).toEqual([manifest.id]);
+});
+
 it('keeps to the throttle over all partitions', async () => {
   const rig = new Rig();
   for (const name of 'abcdef') rig.topic(name, 30);
