@@ -20,7 +20,8 @@ import type { LockOptions } from './repository-lock.ts';
 import { forEachLimited } from './workers.ts';
 
 export interface CreateOptions extends RepositoryOptions, LockOptions {
-  begin(): Promise<BackupSession>;
+  /** `isAlive` turns false when the store has hung or failed for so long that the run cannot finish. */
+  begin(isAlive: () => boolean): Promise<BackupSession>;
   /** Uploads everything again, which also replaces damaged chunks. */
   readonly full?: boolean;
   /** Limits what is read from the cluster. Absent or 0: no limit. */
@@ -63,7 +64,7 @@ const partitionKey = ({ topicId, index }: Pick<CutPartition, 'topicId' | 'index'
 export function createBackup(options: CreateOptions): Promise<CreatedBackup> {
   return RepositoryLock.hold('create', options, async (lock) => {
     const earlierIds = await manifestIds(options.store, 'backups');
-    const session = await options.begin();
+    const session = await options.begin(() => lock.isValid());
     let outcome: 'completed' | 'failed' = 'failed';
     try {
       const repository = await Repository.openFor(session.cut.clusterId, options);

@@ -1,8 +1,11 @@
 /** The cluster's side of a backup: the cut, the pause of commits, the hold, and reads through failures. */
 import { describe, expect, it } from 'vitest';
+import { MemoryStore } from '../../chaos/backup/memory-store.ts';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import type { SimClusterOptions } from '../../chaos/cluster/index.ts';
 import { nodeId, present } from '../../raft/index.ts';
+import { createBackup } from '../../src/backup/index.ts';
+import type { CreateOptions } from '../../src/backup/index.ts';
 import { AdminClient, beginBackup, deleteRecords, isTopicDeleted, Producer } from '../../src/client/index.ts';
 import type { BackupSession, CutPartition, NewTopic } from '../../src/client/index.ts';
 import { decodeImage } from '../../src/cluster/metadata/index.ts';
@@ -123,6 +126,43 @@ describe('the hold of a backup', () => {
     await cluster.until(() => replica().replica.log.compactedEnd === 2, 8000, 'compaction');
     cluster.heal();
     await expect(copy(session)).rejects.toThrow('compacted past the cut, because the hold of the backup expired');
+  });
+
+  it('is needed by a copy that lasts longer than a tombstone', async () => {
+    const configs = { ...COMPACTED, 'delete.retention.ms': '100', 'min.compaction.lag.ms': '8000' };
+    const { cluster, client, write, begin, copy, replica } = await open({ nodes: 1 }, { configs });
+    const producer = new Producer(client);
+    const put = (key: string, value: Buffer | null) =>
+      cluster.wait(producer.send({ topic: 't', partition: 0, key: Buffer.from(key), value }));
+    await put('deleted', Buffer.from('old'));
+    await put('deleted', null);
+    for (const value of 'abc') {
+      await cluster.run(1500);
+      await write(value);
+    }
+    const session = await begin();
+    expect((await cluster.wait(session.read(partitionOf(session), 0, 1))).next).toBe(1);
+    const link = cluster.world.network.links.link(cluster.clientMachine('backup').index, cluster.machine(1).index);
+    link.blocked = true;
+    await cluster.until(() => replica().replica.log.compactedEnd === 5, 20_000, 'compaction');
+    cluster.heal();
+    await expect(copy(session, 1)).rejects.toThrow('because the hold of the backup expired');
+  });
+
+  it('expires while the command hangs on its store', async () => {
+    const { cluster, client, write } = await open({ nodes: 1 });
+    await write('a');
+    const { clock, crypto } = cluster.clientPorts('store');
+    let isHung = false;
+    const store = new MemoryStore(clock, (_call, key) => {
+      isHung ||= key.startsWith('chunks/');
+      return isHung ? new Promise(() => undefined) : undefined;
+    });
+    const begin: CreateOptions['begin'] = (isAlive) => beginBackup(client, { holdMs: 10_000, isAlive });
+    void createBackup({ store, clock, crypto, encryption: null, begin });
+    await cluster.run(60_000);
+    expect(cluster.image()?.backups.holds).toHaveLength(1);
+    await cluster.until(() => cluster.image()?.backups.holds.length === 0, 30_000, 'the hold to expire');
   });
 
   it('is lifted by a full disk, and a read of removed records names the node', async () => {

@@ -58,7 +58,7 @@ export async function backupCreate(
     ...(await repositoryPorts(options)),
     ...runControls(context),
     clock: kafka.ports.clock,
-    begin: () => beginBackup(kafka),
+    begin: (isAlive) => beginBackup(kafka, { isAlive }),
     full: options.full === true,
     bytesPerSecond: options.throttle ?? 0,
     onProgress: (now) =>

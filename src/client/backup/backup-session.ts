@@ -19,6 +19,8 @@ type WireCut = NonNullable<Decoded<typeof API_TABLE.backupBegin.schema.response>
 export interface BackupOptions {
   /** How long the hold outlasts a client that has died. Default: 60 s. */
   readonly holdMs?: number;
+  /** The hold is renewed only while this is true. */
+  readonly isAlive?: () => boolean;
 }
 
 /** Whether `read` failed because the topic was deleted after the cut. */
@@ -29,11 +31,12 @@ export function isTopicDeleted(error: unknown): boolean {
 /** Retries until every partition has a leader, for the client's call timeout. Needs the `alter` permission on the cluster. */
 export async function beginBackup(
   client: KafkaClient,
-  { holdMs = HOLD_MS }: BackupOptions = {},
+  { holdMs = HOLD_MS, isAlive = () => true }: BackupOptions = {},
 ): Promise<BackupSession> {
   // Renewals must not wait behind reads.
   const control = client.fork();
   const backupId = Array.from({ length: 16 }, () => client.ports.random.below(36).toString(36)).join('');
+  const began = client.ports.clock.now();
   let attempts = 0;
   try {
     const cut = await control.retry(async () => {
@@ -44,7 +47,7 @@ export async function beginBackup(
       if (response.cut === null) throw new ClientError('protocol', 'empty BackupBegin response');
       return response.cut;
     });
-    return new Session({ client, control, backupId, holdMs }, cut);
+    return new Session({ client, control, backupId, holdMs, isAlive, began }, cut);
   } catch (error) {
     await Promise.allSettled([
       control.any(API_TABLE.backupEnd.schema, { backupId, completed: -1 }, ABANDON_TIMEOUT_MS),
@@ -73,6 +76,9 @@ interface Hold {
   readonly control: KafkaClient;
   readonly backupId: string;
   readonly holdMs: number;
+  readonly isAlive: () => boolean;
+  /** On the client's monotonic clock. */
+  readonly began: number;
 }
 
 /** Where a partition is read. */
@@ -125,9 +131,9 @@ class Session implements BackupSession {
 
   /** A failed renewal is not fatal: each read checks that its records are still there, and names the expired hold if not. */
   async #renewUntilEnd(): Promise<void> {
-    const { control, backupId, holdMs } = this.#hold;
+    const { control, backupId, holdMs, isAlive } = this.#hold;
     const intervalMs = millis(Math.min(RENEW_MS_MAX, holdMs / 4));
-    for (await control.sleep(intervalMs); !control.closed; await control.sleep(intervalMs)) {
+    for (await control.sleep(intervalMs); !control.closed && isAlive(); await control.sleep(intervalMs)) {
       const needed = [...this.#needed].flatMap(([topicId, left]) =>
         left.size === 0 ? [] : { topicId, partitions: [...left] },
       );
@@ -138,7 +144,7 @@ class Session implements BackupSession {
   }
 
   read(partition: CutPartition, from: number, bytesMax: number): Promise<CutBatches> {
-    const { client, backupId } = this.#hold;
+    const { client, backupId, began } = this.#hold;
     const { topicId, topic, index, term, end, lastTerm, compacted } = partition;
     const source = this.#sources.get(keyOf(partition));
     if (source === undefined) throw new RangeError(`${topic}-${index} is not in the cut`);
@@ -149,7 +155,8 @@ class Session implements BackupSession {
       if (attempts > 0) await client.refresh([]);
       attempts += 1;
       const { node } = source;
-      const [result] = await Promise.allSettled([client.on(node, API_TABLE.backupRead.schema, request)]);
+      const ageMs = Math.ceil(client.ports.clock.now() - began);
+      const [result] = await Promise.allSettled([client.on(node, API_TABLE.backupRead.schema, { ...request, ageMs })]);
       const response = result.status === 'fulfilled' ? result.value : null;
       if (response?.errorCode === 0 && node === source.node) {
         source.isFixed ||= compacted;

@@ -54,6 +54,7 @@ export const backupRead = {
     lastTerm: 'int32',
     from: 'int64',
     bytesMax: 'int32',
+    ageMs: 'int64',
   },
   response: { ...STATUS, leader: 'int32 = -1', next: 'int64 = -1', records: 'records? = null' },
 } as const satisfies ApiSchema;

@@ -23,6 +23,8 @@ export interface CutRead {
   readonly lastTerm: number;
   readonly from: number;
   readonly bytesMax: number;
+  /** The time since the backup began. */
+  readonly ageMs: number;
 }
 
 export type CutReadRefusal =
@@ -84,5 +86,9 @@ function lossOf(request: CutRead, image: MetadataImage, partition: Partition): s
   const mayBeRebuilt = unheld !== null && replica.term !== term && isCompacted(partition);
   if (replica.log.compactedEnd > end || mayBeRebuilt)
     return `the log may have been compacted past the cut, because ${cause}`;
+  // Earlier reads may have copied the value of a tombstone that is gone now. The margin is for a pass that began before the cut.
+  const isSlow = 2 * request.ageMs >= partition.settings.log.deleteRetentionMs;
+  if (unheld !== null && isSlow && from > logStart && isCompacted(partition))
+    return `compaction may have removed tombstones or transaction markers before they were copied, because ${cause}`;
   return null;
 }
