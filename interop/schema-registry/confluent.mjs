@@ -32,6 +32,7 @@ for (const [format, value] of Object.entries({
     { useLatestVersion: true },
     { autoRegisterSchemas: true, schemaIdSerializer: sr.HeaderSchemaIdSerializer },
   ]) {
+    const flow = Object.keys(options).join(' and ');
     const serializer = new sr[`${format}Serializer`](client(2), VALUE, options);
     serializer.registry?.add(Order);
     const headers = {};
@@ -41,16 +42,13 @@ for (const [format, value] of Object.entries({
       (await new sr[`${format}Deserializer`](client(3), VALUE, {}).deserialize(`js-${format}`, bytes, headers)).cents,
       7,
     );
-    console.log(`ok ${format} with ${Object.keys(options).join(' and ')}`);
+    console.log(`ok ${format} with ${flow}`);
   }
 
 const [writer, reader, subject] = [client(2), client(3), 'js-admin'];
 const id = await writer.register(subject, avro(CENTS));
 assert.equal(await reader.getId(subject, avro(CENTS)), id);
-assert.equal(
-  (await reader.testSubjectCompatibility(subject, avro(CENTS, { name: 'note', type: 'string' }))).is_compatible,
-  false,
-);
+assert.equal(await reader.testSubjectCompatibility(subject, avro(CENTS, { name: 'note', type: 'string' })), false);
 await assert.rejects(writer.register(subject, avro({ name: 'note', type: 'string' })), { status: 409 });
 await writer.updateConfig(subject, { compatibility: 'NONE' });
 assert.equal((await reader.getConfig(subject)).compatibilityLevel, 'NONE');

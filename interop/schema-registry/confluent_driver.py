@@ -25,7 +25,7 @@ def proto_class():
         return {"name": name, "number": number, "label": 1, "type": type, "type_name": type_name}
 
     pool = descriptor_pool.Default()
-    money = {"name": "py/money.proto", "message_type": [{"name": "Money", "field": [field("cents", 1, 5)]}]}
+    money = {"name": "py/money.proto", "message_type": [{"name": "Money", "field": [field("cents", 1, 3)]}]}
     fields = [field("price", 1, 11, ".py.Money"), field("at", 2, 11, ".google.protobuf.Timestamp")]
     order = {
         "name": "py/order.proto",
@@ -38,10 +38,11 @@ def proto_class():
 
 
 writer, reader = client(1), client(2)
-writer.register_schema("py-money", Schema(avro("Money", cents="int"), "AVRO"))
+writer.register_schema("py-money", Schema(avro("Money", cents="long"), "AVRO"))
 AVRO = Schema(avro("Order", price="Money"), "AVRO", [SchemaReference("Money", "py-money", 1)])
 JSON = json.dumps({"title": "Order", "type": "object", "properties": {"price": {"type": "object"}}})
-VALUE = {"price": {"cents": 7}}
+# The deserializers refuse a payload below 6 bytes, even if the id is in a header.
+VALUE = {"price": {"cents": 7 << 40}}
 Order = proto_class()
 FORMATS = {
     "avro": (lambda conf: AvroSerializer(client(1), AVRO, conf=conf), lambda: AvroDeserializer(client(2)), VALUE),

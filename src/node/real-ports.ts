@@ -14,6 +14,7 @@ import {
   NodeNetwork,
   NodePatterns,
   nodeRandom,
+  NodeWorker,
 } from '../platform/runtime/index.ts';
 import type { NodeLogOptions } from '../platform/runtime/index.ts';
 
@@ -40,6 +41,7 @@ export function realPorts(log: NodeLogOptions): RealPorts {
       keyValues: new LevelKeyValueOpener(),
       network,
       tlsClient: async (pems) => network.secured((await loadTls()).clientSecurity(pems)),
+      worker: (bundle, timeoutMs) => new NodeWorker(bundle, timeoutMs),
       host,
       log: sink,
       patterns: new NodePatterns(),

@@ -12,6 +12,7 @@ import {
   GLOBAL,
   referrersOf,
   REGISTRY_BYTES_MAX,
+  schemaBytes,
   schemaOf,
   usesOf,
   verdictBasis,
@@ -29,6 +30,8 @@ import type { Decision } from './decision.ts';
 /** Records and clients hold ids and versions as signed 32-bit numbers. */
 export const SCHEMA_NUMBER_MAX = 2 ** 31 - 1;
 const VERSIONS_PER_SUBJECT_MAX = 10_000;
+/** So that the producers of one topic cannot fill the registry. An import may exceed it. */
+const SUBJECT_BYTES_MAX = REGISTRY_BYTES_MAX / 4;
 
 interface Register {
   readonly kind: 'register';
@@ -162,6 +165,14 @@ function planRegistration(state: SchemaState, request: Register): Plan {
     return refused('not-permitted', `Version ${version} of subject '${subject}' has a different schema id`);
   if (all.length >= VERSIONS_PER_SUBJECT_MAX)
     return refused('not-permitted', `${scopeOf(subject)} has ${all.length} versions; delete some permanently`);
+  const bytes = isImport
+    ? 0
+    : all.reduce((sum, each) => sum + schemaBytes(schemaOf(state, each.id)), schemaBytes(schema));
+  if (bytes > SUBJECT_BYTES_MAX)
+    return refused(
+      'not-permitted',
+      `${scopeOf(subject)} would exceed ${SUBJECT_BYTES_MAX} bytes; delete old versions permanently`,
+    );
   if (Math.max(id, version) > SCHEMA_NUMBER_MAX)
     return refused('not-permitted', 'The schema ids or versions are exhausted');
   const added: SchemaChange[] = state.byId.has(`${id}`) ? [] : [{ kind: 'add-schema', schema: { ...schema, id } }];

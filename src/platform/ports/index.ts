@@ -4,6 +4,7 @@
  */
 export type { Random } from '../../../raft/index.ts';
 export type { Clock, Disk, KeyValueOpener, Timer } from '../../../storage/index.ts';
+export type { JobOutcome, JobWorker } from './worker-port.ts';
 export type { CronCompiler, CronPort, Timetable } from './cron.ts';
 export { HASH_BYTES } from './crypto-port.ts';
 export type { CryptoPort, HashName, TokenResult, TokenRules, TokenVerifier } from './crypto-port.ts';
@@ -33,6 +34,7 @@ import type { Clock, Disk, KeyValueOpener } from '../../../storage/index.ts';
 import type { CronPort } from './cron.ts';
 import type { Host } from './host.ts';
 import type { Http2 } from './http2-port.ts';
+import type { OpenWorker } from './worker-port.ts';
 import type { LogSink } from './log-sink.ts';
 import type { Network } from './network.ts';
 import type { TopicPatterns } from './topic-patterns.ts';
@@ -56,6 +58,8 @@ export interface Ports {
   }) => Promise<Network>;
   /** Absent when no protocol needs it. */
   readonly http2?: Http2;
+  /** Absent in the simulator. */
+  readonly worker?: OpenWorker;
   readonly host: Host;
   readonly log: LogSink;
   readonly patterns: TopicPatterns;

@@ -9,6 +9,7 @@ export { NodeLog } from './node-log.ts';
 export type { NodeLogOptions } from './node-log.ts';
 export { NodeNetwork } from './node-network.ts';
 export { NodeCron } from './node-cron.ts';
+export { NodeWorker } from './node-worker.ts';
 export { NodePatterns } from './node-patterns.ts';
 export { nodeRandom } from './node-random.ts';
 export { nodeOpenTelemetry } from './open-telemetry-api.ts';

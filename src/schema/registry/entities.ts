@@ -14,7 +14,7 @@ export async function schemaEntity(
   const { id, guid, type, references, metadata } = stored;
   const format = query.get('format') ?? '';
   if (format !== '' && format !== 'serialized') throw unsupported(`the format ${quoted(format)}`);
-  const schema = format !== '' && type === 'PROTOBUF' ? (await parser.parse(state, stored)).serialized() : stored.text;
+  const schema = format !== '' && type === 'PROTOBUF' ? await parser.serialized(state, stored) : stored.text;
   return {
     id,
     guid,

@@ -1,7 +1,7 @@
 /** The schema registry's API: finds the route, authorizes and reports errors. It is a bundle of its own, which a node loads on first use. */
 import { present } from '../../../raft/index.ts';
 import { GLOBAL } from '../../cluster/metadata/schemas/index.ts';
-import type { Ports } from '../../platform/ports/index.ts';
+import type { JobWorker, Ports } from '../../platform/ports/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Security } from '../../security/index.ts';
 import { RegistryError } from '../client/index.ts';
@@ -19,8 +19,11 @@ import { SchemaStore } from './store.ts';
 import type { StoreNode } from './store.ts';
 import { SUBJECT_ROUTES } from './subject-routes.ts';
 
+export { JOB_MS_MAX } from './parser.ts';
+
 export interface RegistryNode extends StoreNode {
   readonly ports: Pick<Ports, 'clock' | 'crypto' | 'log'>;
+  readonly worker: JobWorker;
   readonly security: Pick<Security, 'authorizer' | 'audit'>;
 }
 
@@ -39,7 +42,7 @@ const TABLE = REGISTRY_ROUTES.map((each) => ({ route: each, pattern: segmentsOf(
 
 export function createRegistry(node: RegistryNode): SchemaService {
   const { authorizer, audit } = node.security;
-  const services = { store: new SchemaStore(node), parser: new SchemaParser(node.ports) };
+  const services = { store: new SchemaStore(node), parser: new SchemaParser(node.ports, node.worker) };
   const serve = async (caller: Caller, request: RegistryRequest): Promise<RegistryResponse> => {
     const { route: found, params, query } = findRoute(request);
     const name = `schema registry ${found.method} ${found.path}`;

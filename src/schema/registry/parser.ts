@@ -1,7 +1,6 @@
-/** Parses schemas with their references, and compares them. Each step runs in a slice of the node's work budget. */
+/** Parses schemas with their references, and compares them. That can take seconds, so a worker thread does it. */
 import { Buffer } from 'node:buffer';
 import { present } from '../../../raft/index.ts';
-import { WorkBudget } from '../../../storage/index.ts';
 import { findVersion, schemaOf } from '../../cluster/metadata/schemas/index.ts';
 import type {
   CompatibilityLevel,
@@ -9,58 +8,57 @@ import type {
   SchemaState,
   SubjectVersion,
 } from '../../cluster/metadata/schemas/index.ts';
-import type { Ports } from '../../platform/ports/index.ts';
-import { parseSchema } from '../formats/index.ts';
-import type { ParsedSchema } from '../formats/index.ts';
+import type { JobWorker, Ports } from '../../platform/ports/index.ts';
+import type { Outcome, SchemaJob, SchemaJobResults, SchemaSource } from '../formats/index.ts';
 import { failure } from './errors.ts';
 import { REFERENCES_MAX } from './input.ts';
 import type { SchemaInput } from './input.ts';
 
 /** For all comparisons of one request. */
 export const CHECK_MS_MAX = 20_000;
+export const JOB_MS_MAX = 15_000;
 
 export interface Candidate {
-  readonly parsed: ParsedSchema;
+  readonly source: SchemaSource;
   readonly content: SchemaContent;
 }
 
 export class SchemaParser {
   readonly ports: Pick<Ports, 'clock' | 'crypto'>;
-  readonly #budget: WorkBudget;
+  readonly #worker: JobWorker;
 
-  constructor(ports: Pick<Ports, 'clock' | 'crypto'>) {
+  constructor(ports: Pick<Ports, 'clock' | 'crypto'>, worker: JobWorker) {
     this.ports = ports;
-    this.#budget = WorkBudget.of(ports.clock);
+    this.#worker = worker;
   }
 
-  /** The references must exist in `state`. */
-  async parse(state: SchemaState, input: SchemaInput): Promise<ParsedSchema> {
-    const source = { type: input.type, schema: input.text, references: resolveReferences(state, input) };
-    const outcome = await this.#step(() => parseSchema(source));
-    if (!outcome.ok) throw failure('invalid-schema', `Invalid schema: ${outcome.reason}`);
-    return outcome.value;
+  serialized(state: SchemaState, stored: SchemaInput): Promise<string> {
+    return this.#run({ kind: 'serialized', source: sourceOf(state, stored) });
   }
 
-  /** What would be stored for `input`. */
+  /** What would be stored for `input`. Its references must exist in `state`. */
   async candidate(state: SchemaState, input: SchemaInput, normalize: boolean): Promise<Candidate> {
-    const parsed = await this.parse(state, input);
+    const source = sourceOf(state, input);
+    const texts = await this.#run({ kind: 'texts', source });
     const byName = input.references.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const normalized = { ...input, text: await this.#step(() => parsed.normalized()), references: byName };
-    const stored = normalize ? normalized : { ...input, text: parsed.canonical };
+    const normalized = { ...input, text: texts.normalized, references: byName };
+    const stored = normalize ? normalized : { ...input, text: texts.canonical };
     if (/\p{Surrogate}/u.test(stored.text))
       throw failure('invalid-schema', 'Invalid schema: it contains a lone surrogate');
     const fingerprint = this.#hash(stored);
     const guid = fingerprint.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
-    return { parsed, content: { ...stored, fingerprint, normalizedFingerprint: this.#hash(normalized), guid } };
+    return { source, content: { ...stored, fingerprint, normalizedFingerprint: this.#hash(normalized), guid } };
   }
 
   /** Why `next` may not follow these versions at this level. It stops at the first version that it conflicts with. */
   async incompatibilities(
     state: SchemaState,
-    next: ParsedSchema,
+    next: SchemaSource,
     level: CompatibilityLevel,
     versions: readonly SubjectVersion[],
   ): Promise<readonly string[]> {
+    const compare = (source: SchemaSource, writer: SchemaSource): Promise<readonly string[]> =>
+      this.#run({ kind: 'incompatibilities', source, writer });
     const deadline = this.ports.clock.now() + CHECK_MS_MAX;
     for (const { version, id } of level === 'NONE' ? [] : versions) {
       if (this.ports.clock.now() > deadline)
@@ -71,9 +69,9 @@ export class SchemaParser {
       const stored = schemaOf(state, id);
       if (stored.type !== next.type)
         return [`version ${version} is ${stored.type}, and the new schema is ${next.type}`];
-      const previous = await this.parse(state, stored);
-      const backward = level.startsWith('FORWARD') ? [] : await this.#step(() => next.incompatibilities(previous));
-      const forward = level.startsWith('BACKWARD') ? [] : await this.#step(() => previous.incompatibilities(next));
+      const previous = sourceOf(state, stored);
+      const backward = level.startsWith('FORWARD') ? [] : await compare(next, previous);
+      const forward = level.startsWith('BACKWARD') ? [] : await compare(previous, next);
       const reasons = [
         ...backward.map((reason) => `the new schema cannot read data of version ${version}: ${reason}`),
         ...forward.map((reason) => `version ${version} cannot read data of the new schema: ${reason}`),
@@ -83,9 +81,17 @@ export class SchemaParser {
     return [];
   }
 
-  async #step<Result>(work: () => Result): Promise<Result> {
-    if (this.#budget.exhausted()) await this.#budget.nextSlice();
-    return work();
+  async #run<Job extends SchemaJob>(job: Job): Promise<SchemaJobResults[Job['kind']]> {
+    const outcome = await this.#worker.run(job);
+    if (outcome.kind === 'failed') throw new Error(`the thread that parses schemas failed: ${outcome.reason}`);
+    if (outcome.kind === 'timeout')
+      throw failure(
+        'unavailable',
+        `the schema was not parsed or compared within ${JOB_MS_MAX} ms; retry, or simplify it`,
+      );
+    const result = outcome.value as Outcome<SchemaJobResults[Job['kind']]>;
+    if (!result.ok) throw failure('invalid-schema', `Invalid schema: ${result.reason}`);
+    return result.value;
   }
 
   #hash({ type, text, references, metadata }: SchemaInput): string {
@@ -94,11 +100,8 @@ export class SchemaParser {
   }
 }
 
-/** Direct and indirect references, each after those that it needs. The first reference with a name counts, as in clients. */
-function resolveReferences(
-  state: SchemaState,
-  root: SchemaInput,
-): readonly { readonly name: string; readonly schema: string }[] {
+/** With direct and indirect references, each after those that it needs. The first reference with a name counts, as in clients. */
+function sourceOf(state: SchemaState, root: SchemaInput): SchemaSource {
   const resolved: { readonly name: string; readonly schema: string }[] = [];
   const seen = new Set<string>();
   const visit = (from: SchemaInput): void => {
@@ -118,5 +121,5 @@ function resolveReferences(
     }
   };
   visit(root);
-  return resolved;
+  return { type: root.type, schema: root.text, references: resolved };
 }

@@ -13,7 +13,7 @@ import type { VersionEntity } from '../client/index.ts';
 import { authorize } from './access.ts';
 import { versionEntity } from './entities.ts';
 import { failure } from './errors.ts';
-import { readFlag, readPlacement, readSchemaInput, readVersion } from './input.ts';
+import { readFlag, readOptionalNumber, readPlacement, readSchemaInput, readVersion } from './input.ts';
 import { CHECK_MS_MAX } from './parser.ts';
 import type { Candidate } from './parser.ts';
 import { requireVersion, requireVersions, route } from './route.ts';
@@ -21,8 +21,12 @@ import type { RegistryCall, RegistryRoute } from './route.ts';
 
 const MESSAGES_MAX = 20;
 
-function normalizes({ query, subject }: RegistryCall, state: SchemaState): boolean {
-  return readFlag(query, 'normalize') || effectiveSettings(state, subject).normalize;
+/** The config does not apply to an import, whose schemas must stay as their source has them. */
+function normalizes({ query, subject, body }: RegistryCall, state: SchemaState): boolean {
+  return (
+    readFlag(query, 'normalize') ||
+    (effectiveSettings(state, subject).normalize && readOptionalNumber(body, 'id') === null)
+  );
 }
 
 /** @param withDeleted whether a reference may name a soft-deleted version */
@@ -70,7 +74,7 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
     if (same !== undefined && (placement.version ?? same.version) === same.version)
       return versionEntity(call, state, { subject, ...same });
     const compared = isImport || mode !== 'READWRITE' ? [] : versionsToCompare(state, subject);
-    const reasons = await parser.incompatibilities(state, candidate.parsed, compatibility, compared);
+    const reasons = await parser.incompatibilities(state, candidate.source, compatibility, compared);
     if (reasons.length > 0) {
       const details = reasons.slice(0, MESSAGES_MAX).join('; ');
       throw failure(
@@ -105,13 +109,13 @@ async function lookUp(call: RegistryCall): Promise<VersionEntity> {
 async function testCompatibility(call: RegistryCall, version: number | 'latest' | null): Promise<object> {
   const { subject, parser } = call;
   const state = await call.store.current();
-  const { parsed } = await candidateOf(call, state, false);
+  const { source } = await candidateOf(call, state, false);
   const chosen = (wanted: number | 'latest'): readonly SubjectVersion[] =>
     wanted === 'latest' ? versionsOf(state, subject, false).slice(-1) : [requireVersion(state, subject, wanted, false)];
   const versions = version === null ? versionsToCompare(state, subject) : chosen(version);
   const reasons = await parser.incompatibilities(
     state,
-    parsed,
+    source,
     effectiveSettings(state, subject).compatibility,
     versions,
   );

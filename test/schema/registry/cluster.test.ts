@@ -1,7 +1,12 @@
 /** The schema registry on several simulated nodes: concurrent writers, failovers, snapshots, feature levels and its size limit. */
 import { expect, it } from 'vitest';
 import { decideSchemas } from '../../../src/cluster/controller/decide-schemas.ts';
-import { emptySchemas, REGISTRY_BYTES_MAX } from '../../../src/cluster/metadata/schemas/index.ts';
+import {
+  applySchemaChange,
+  emptySchemas,
+  REGISTRY_BYTES_MAX,
+  verdictBasis,
+} from '../../../src/cluster/metadata/schemas/index.ts';
 import { record, startRegistry } from './rig.ts';
 
 const NODES = [1, 2, 3];
@@ -77,4 +82,17 @@ it('refuses what would exceed its size', () => {
     records: [],
     answer: { refusal: { message: expect.stringContaining('full') } },
   });
+});
+
+it('lets no subject take more than a quarter of it', () => {
+  let schemas = emptySchemas();
+  const refusals = Array.from({ length: 9 }, (_, at) => {
+    const schema = { text: 'x'.repeat(1_000_000), metadata: '', references: [], fingerprint: `f${at}`, guid: `g${at}` };
+    const basis = verdictBasis(schemas, 's', []);
+    const operation = { kind: 'register', subject: 's', schema, basis, id: null, version: null, deleted: false };
+    const { records, answer } = decideSchemas({ featureLevel: 3, schemas }, { operation });
+    schemas = records.reduce((state, { change }) => applySchemaChange(state, change), schemas);
+    return answer.refusal?.reason;
+  });
+  expect(refusals).toEqual([...Array(8), 'not-permitted']);
 });

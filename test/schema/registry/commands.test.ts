@@ -71,17 +71,22 @@ it('imports a registry, repeatably, and stops at an id that is taken', async () 
   await cluster.startAll();
   const target = serveRegistry(cluster);
   const [from, to] = [source.cluster, cluster].map((each) => overKafka(each.client('import')));
+  await source.register('spelled', { schemaType: 'JSON', schema: '{"type":"string","minLength":1}' });
+  await source.ok('PUT /config', { normalize: true });
   const copy = () => cluster.wait(importRegistry(from, to, { config: true }));
-  expect(await copy()).toEqual({ subjects: 3, versions: 4, schemas: 4, mode: 'READWRITE' });
+  expect(await copy()).toEqual({ subjects: 4, versions: 5, schemas: 5, mode: 'READWRITE' });
   await source.ok('DELETE /subjects/a%20top');
   await copy();
   for (const line of ['GET /schemas?deleted=true', 'GET /config/middle', 'GET /mode'])
     expect(await target.ok(line)).toEqual(await source.ok(line));
-  // The source has deleted id 5, but records may still carry it.
-  expect((await target.register('here', record('Here'))).id).toBe(6);
+  await source.register('dropped', record('Dropped'));
+  for (const query of ['', '?permanent=true']) await source.ok(`DELETE /subjects/dropped${query}`);
+  await copy();
+  // The source has deleted id 7, but records may still carry it.
+  expect((await target.register('here', record('Here'))).id).toBe(8);
   await source.register('there', record('There'));
   await expect(copy()).rejects.toThrow(
-    'cannot import version 1 of subject "there": Schema id 6 belongs to a different schema',
+    'cannot import version 1 of subject "there": Schema id 8 belongs to a different schema',
   );
   expect(await target.ok('GET /mode')).toEqual({ mode: 'READWRITE' });
 });

@@ -20,6 +20,7 @@ export {
   REGISTRY_BYTES_MAX,
   REGISTRY_MODES,
   SCHEMA_TYPES,
+  schemaBytes,
 } from './state.ts';
 export type {
   CompatibilityLevel,

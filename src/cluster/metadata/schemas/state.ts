@@ -131,7 +131,7 @@ function changedFields(state: SchemaState, change: SchemaChange): Partial<Schema
   }
 }
 
-function sizeOf({ text, metadata, references }: StoredSchema): number {
+export function schemaBytes({ text, metadata, references }: SchemaContent): number {
   return ENTRY_BYTES + Buffer.byteLength(text) + Buffer.byteLength(metadata + JSON.stringify(references));
 }
 
@@ -141,7 +141,7 @@ function withSchema(state: SchemaState, schema: StoredSchema): Partial<SchemaSta
   let { idsByHash } = state;
   for (const hash of [fingerprint, guid]) idsByHash = idsByHash.with(hash, [...(idsByHash.get(hash) ?? []), id]);
   const nextId = Math.max(state.nextId, id + 1);
-  return { byId: state.byId.with(`${id}`, schema), idsByHash, nextId, bytes: state.bytes + sizeOf(schema) };
+  return { byId: state.byId.with(`${id}`, schema), idsByHash, nextId, bytes: state.bytes + schemaBytes(schema) };
 }
 
 function withoutSchema(state: SchemaState, schema: StoredSchema): Partial<SchemaState> {
@@ -150,7 +150,7 @@ function withoutSchema(state: SchemaState, schema: StoredSchema): Partial<Schema
     const others = (idsByHash.get(hash) ?? []).filter((id) => id !== schema.id);
     idsByHash = others.length === 0 ? idsByHash.without(hash) : idsByHash.with(hash, others);
   }
-  return { byId: state.byId.without(`${schema.id}`), idsByHash, bytes: state.bytes - sizeOf(schema) };
+  return { byId: state.byId.without(`${schema.id}`), idsByHash, bytes: state.bytes - schemaBytes(schema) };
 }
 
 function withVersions(
