@@ -4,7 +4,7 @@
 import { IMPORTED_PRODUCER_MIN } from '../../../storage/batch/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { done } from './command.ts';
-import type { AllocateProducerIds, AnswerOf, Answers, Command, InternalCommand } from './command.ts';
+import type { AllocateProducerIds, AnswerOf, Answers, Command } from './command.ts';
 import {
   decideFenceBroker,
   decideHeartbeat,
@@ -55,100 +55,52 @@ export function decide<C extends Command>(
   command: C,
   context: DecisionContext,
 ): Decision<AnswerOf<C>> {
-  // TypeScript cannot tie the switch to the type parameter; `decideAny` returns the answer of the command's kind in each branch.
-  const { records, answer } = decideAny(image, command, context) as Decision<AnswerOf<C>>;
+  // TypeScript cannot tie the row to the type parameter.
+  const { records, answer } = (DECIDERS[command.kind] as unknown as Decider<C>)(image, command, context);
   return { records: withThrottleReset(image, records), answer };
 }
 
-function decideAny(
-  image: MetadataImage,
-  command: Command,
-  context: DecisionContext,
-): Decision<Answers[Command['kind']]> {
-  switch (command.kind) {
-    case 'register-broker':
-      return decideRegisterBroker(image, command, context);
-    case 'broker-heartbeat':
-      return decideHeartbeat(image, command, context);
-    case 'alter-partition':
-      return decideAlterPartition(image, command, context);
-    case 'report-quorum-leader':
-      return decideReportQuorumLeader(image, command);
-    case 'report-failed-replicas':
-      return decideReportFailedReplicas(image, command, context);
-    case 'accept-loss':
-      return decideAcceptLoss(image, command, context);
-    case 'allocate-producer-ids':
-      return decideAllocateProducerIds(image, command);
-    case 'create-topics':
-      return decideCreateTopics(image, command, context);
-    case 'finish-import':
-      return decideFinishImport(image, command);
-    case 'delete-topics':
-      return decideDeleteTopics(image, command);
-    case 'create-partitions':
-      return decideCreatePartitions(image, command, context);
-    case 'alter-configs':
-      return decideAlterConfigs(image, command, context);
-    case 'elect-leaders':
-      return decideElectLeaders(image, command, context);
-    case 'unregister-broker':
-      return decideUnregisterBroker(image, command, context);
-    case 'raise-feature-level':
-      return decideRaiseFeatureLevel(image, command, context);
-    case 'change-voter':
-      return decideChangeVoter(image, command);
-    case 'report-quorum-voters':
-      return withQuorumCompletions(image, decideReportQuorumVoters(image, command));
-    case 'reassign-partitions':
-      return decideReassignPartitions(image, command, context);
-    case 'create-acls':
-      return decideCreateAcls(image, command);
-    case 'delete-acls':
-      return decideDeleteAcls(image, command);
-    case 'alter-users':
-      return decideAlterUsers(image, command);
-    case 'change-accounts':
-      return decideChangeAccounts(image, command);
-    case 'alter-quotas':
-      return decideAlterQuotas(image, command);
-    case 'restore-metadata':
-      return decideRestore(image, command, context);
-    case 'change-routing':
-      return decideRouting(image, command, context);
-    case 'change-schemas':
-      return decideSchemas(image, command);
-    case 'change-subscription':
-      return decideSubscription(image, command);
-    case 'change-backup':
-      return decideBackup(image, command);
-    case 'change-mirror':
-      return decideMirror(image, command, context);
-    default:
-      return decideInternal(image, command, context);
-  }
-}
+type Decider<C extends Command> = (image: MetadataImage, command: C, context: DecisionContext) => Decision<AnswerOf<C>>;
 
-function decideInternal(
-  image: MetadataImage,
-  command: InternalCommand,
-  context: DecisionContext,
-): Decision<Answers[InternalCommand['kind']]> {
-  switch (command.kind) {
-    case 'advance-reassignments':
-      return decideAdvanceReassignments(image, context);
-    case 'create-cluster':
-      return decideCreateCluster(image, context);
-    case 'fence-broker':
-      return decideFenceBroker(image, [command, ...(command.others ?? [])], context);
-    case 'balance-leaders':
-      return decideBalanceLeaders(image, BALANCE_MOVES_MAX, context, command.excluded ?? []);
-    case 'leave-full-disks':
-      return decideLeaveFullDisks(image, BALANCE_MOVES_MAX, context, command.nodes);
-    case 'elect-lossy':
-      return decideElectLossy(image, command, context);
-  }
-}
+const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
+  'register-broker': decideRegisterBroker,
+  'broker-heartbeat': decideHeartbeat,
+  'alter-partition': decideAlterPartition,
+  'report-quorum-leader': decideReportQuorumLeader,
+  'report-failed-replicas': decideReportFailedReplicas,
+  'accept-loss': decideAcceptLoss,
+  'allocate-producer-ids': decideAllocateProducerIds,
+  'create-topics': decideCreateTopics,
+  'finish-import': decideFinishImport,
+  'delete-topics': decideDeleteTopics,
+  'create-partitions': decideCreatePartitions,
+  'alter-configs': decideAlterConfigs,
+  'elect-leaders': decideElectLeaders,
+  'unregister-broker': decideUnregisterBroker,
+  'raise-feature-level': decideRaiseFeatureLevel,
+  'change-voter': decideChangeVoter,
+  'report-quorum-voters': (image, command) => withQuorumCompletions(image, decideReportQuorumVoters(image, command)),
+  'reassign-partitions': decideReassignPartitions,
+  'create-acls': decideCreateAcls,
+  'delete-acls': decideDeleteAcls,
+  'alter-users': decideAlterUsers,
+  'change-accounts': decideChangeAccounts,
+  'alter-quotas': decideAlterQuotas,
+  'restore-metadata': decideRestore,
+  'change-routing': decideRouting,
+  'change-schemas': decideSchemas,
+  'change-subscription': decideSubscription,
+  'change-backup': decideBackup,
+  'change-mirror': decideMirror,
+  'advance-reassignments': (image, _command, context) => decideAdvanceReassignments(image, context),
+  'create-cluster': (image, _command, context) => decideCreateCluster(image, context),
+  'fence-broker': (image, command, context) => decideFenceBroker(image, [command, ...(command.others ?? [])], context),
+  'balance-leaders': (image, command, context) =>
+    decideBalanceLeaders(image, BALANCE_MOVES_MAX, context, command.excluded ?? []),
+  'leave-full-disks': (image, command, context) =>
+    decideLeaveFullDisks(image, BALANCE_MOVES_MAX, context, command.nodes),
+  'elect-lossy': decideElectLossy,
+};
 
 /** The first record of a cluster's life is its id. */
 function decideCreateCluster(image: MetadataImage, context: DecisionContext): Decision<null> {
