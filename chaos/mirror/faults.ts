@@ -35,6 +35,16 @@ const LINK_FAULTS = {
       if (act({ kind: 'latency', ...link, least, tail: least / 4 }))
         later(milliseconds, () => act({ kind: 'usual-latency', ...link }));
   },
+  'thin-link': (context: FaultContext): void => {
+    const { random, act, later } = context;
+    const [bytesPerSecond, milliseconds] = [
+      Math.round(duration(random, 10_000, 200_000)),
+      duration(random, 1000, 8000),
+    ];
+    for (const link of links(context))
+      if (act({ kind: 'drip', ...link, bytesPerSecond }))
+        later(milliseconds, () => act({ kind: 'drip', ...link, bytesPerSecond: 0 }));
+  },
   'cut-link': (context: FaultContext): void => {
     const { random, act } = context;
     for (const link of links(context))

@@ -22,7 +22,7 @@ export const GROUPS = ['g', 'h', 'e', 'gx1', 'gx2'] as const;
 export const OWN_TOPIC = 'own';
 const LOCAL = 'local-';
 const EVERY_MS = 250;
-const SETTLERS = 3;
+const SETTLERS = 6;
 
 interface Written extends TopicPartition {
   readonly offset: number;
