@@ -31,6 +31,7 @@ export class SourceChanges {
   readonly #admin: AdminClient;
   readonly #producer: Producer;
   readonly #recreates: boolean;
+  #isDeleted = false;
   #isStopped = false;
 
   constructor(source: SimCluster, recreates: boolean) {
@@ -70,7 +71,7 @@ export class SourceChanges {
         admin.alterConfigs({ kind: 'topic', name: NEW_TOPIC }, [{ key: 'retention.ms', value: '86400000' }]),
       );
     if (step === STEPS.recreate && this.#recreates) {
-      await attempt(admin.deleteTopic(RECREATED_TOPIC));
+      this.#isDeleted = (await attempt(admin.deleteTopic(RECREATED_TOPIC))) !== null;
       await this.#create(RECREATED_TOPIC, {});
     }
   }
@@ -81,6 +82,8 @@ export class SourceChanges {
 
   /** The new log soon outgrows the old one, so that a fetch at the old end succeeds. */
   async #writeIncarnation(step: number): Promise<void> {
+    // After a delete that failed, nobody knows which incarnation would get the record.
+    if (step >= STEPS.recreate && !this.#isDeleted) return;
     const count = step === STEPS.recreate ? 2 * STEPS.recreate : 1;
     const value = step < STEPS.recreate ? 'first' : 'second';
     await Promise.all(Array.from({ length: count }, () => this.#write(RECREATED_TOPIC, 0, value)));
