@@ -149,17 +149,20 @@ public class MigrationDriver {
     }
   }
 
-  /** Slower than the producer, so that the group has records left at the promotion. */
+  /** Stays behind the producer, so that the group has records left at the promotion. */
   static void consume() throws Exception {
     try (var consumer = consumer(source, "read_committed", "shipping")) {
       consumer.subscribe(CONSUMED);
-      for (boolean last = false; !last; Thread.sleep(400)) {
+      for (boolean last = false, rejoins = false; !last; Thread.sleep(200)) {
         last = stopped;
+        if (!rejoins && committed.size() - processed.size() < 80) continue;
+        rejoins = false;
         consumer.poll(Duration.ofMillis(200)).forEach(record -> processed.add(record.value()));
         try {
           consumer.commitSync();
         } catch (CommitFailedException | org.apache.kafka.common.errors.RebalanceInProgressException rebalancing) {
           last = false;
+          rejoins = true;
         }
       }
     }

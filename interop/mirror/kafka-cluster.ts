@@ -2,10 +2,11 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { connect } from 'node:tls';
 import { succeed } from '../client.ts';
 
 export const JVM_OPTIONS = ['-Xmx384m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
@@ -58,6 +59,15 @@ export class KafkaCluster {
 
   bootstrap(listener: 'plain' | 'secure'): string {
     return this.#nodes.map((node) => `127.0.0.1:${node[listener]}`).join(',');
+  }
+
+  /** A JVM's first handshake can take longer than a mirror waits for a connection. */
+  async warmUpTls(): Promise<void> {
+    for (const { secure: port } of this.#nodes) {
+      const socket = connect({ host: '127.0.0.1', port, ca: readFileSync(this.caFile) });
+      await once(socket, 'secureConnect');
+      socket.destroy();
+    }
   }
 
   launch(id: number): void {

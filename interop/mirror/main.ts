@@ -9,7 +9,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
+import { connectClient } from '../../bench/bench-cluster.ts';
 import { startCluster } from '../../chaos/testing.ts';
+import { AdminClient } from '../../src/client/index.ts';
 import { jarsOfPom } from '../client.ts';
 import { JVM_OPTIONS, KafkaCluster, LOGIN } from './kafka-cluster.ts';
 
@@ -69,7 +71,9 @@ async function killNodes(): Promise<void> {
   console.log('killed node 1 of Kafka');
   await sleep(2 * STEP_MS);
   kafka.launch(1);
-  const controller = await target.controller();
+  const client = connectClient(target.bootstrap);
+  const { controller } = await new AdminClient(client).describeCluster().finally(() => client.close());
+  if (controller === null) throw new Error('Flotilla has no controller');
   await target.kill(controller);
   console.log(`killed node ${controller} of Flotilla, its controller`);
   await sleep(STEP_MS);
@@ -79,6 +83,7 @@ async function killNodes(): Promise<void> {
 
 try {
   await tell('load');
+  await kafka.warmUpTls();
   await createMirrors();
   await sleep(STEP_MS);
   await killNodes();
