@@ -11,7 +11,7 @@ import type { SimCluster } from '../cluster/index.ts';
 export const NEW_TOPIC = 'new';
 export const RECREATED_TOPIC = 'again';
 /** Counted in writes. */
-const STEPS = { create: 2, alter: 5, grow: 8, recreate: 12 } as const;
+const STEPS = { create: 2, alter: 5, recreate: 12, grow: 13 } as const;
 const WRITE_EVERY_MS = 200;
 
 /** Resolves to null if the cluster refused or did not answer. */
