@@ -78,8 +78,10 @@ class Draft {
   #union(place: string, depth: number): Drafted {
     const branches = new Map<string, Drafted>();
     for (const index of this.#pick(`${place} branches`, [[0], [0, 1], [1, 0], [0, 1, 2]])) {
+      const before = this.#defined.length;
       const branch = this.type(`${place}/${index}`, depth - 1, true);
-      if (!branches.has(branch.branch)) branches.set(branch.branch, branch);
+      if (branches.has(branch.branch)) this.#defined.length = before;
+      else branches.set(branch.branch, branch);
     }
     const all = [...branches.values()];
     return { json: all.map(({ json }) => json), branch: 'union', sample: this.#pick(`${place} sample`, all).sample };
