@@ -10,8 +10,8 @@ export const FORMAT_LIMITS = {
   elements: 10_000,
   /** Fields of one Protobuf message: protobufjs takes quadratic time to add them. */
   messageFields: 1000,
-  /** Subschemas of a JSON Schema that values are validated with: ajv compiles each. */
-  validatedSubschemas: 2000,
+  /** Types that lead to one another in a comparison. */
+  comparisonDepth: 300,
   /** Of one comparison, encoding or decoding. */
   steps: 1_000_000,
   /** Characters of a decoded record. */
@@ -40,6 +40,6 @@ export const elementBudget = (): Budget => new Budget(FORMAT_LIMITS.elements, 't
 
 export const stepBudget = (work: string): Budget => new Budget(FORMAT_LIMITS.steps, `${work} takes too many steps`);
 
-export function checkDepth(depth: number): void {
-  if (depth > FORMAT_LIMITS.depth) throw new Error(`nested more than ${FORMAT_LIMITS.depth} levels deep`);
+export function checkDepth(depth: number, limit: number = FORMAT_LIMITS.depth): void {
+  if (depth > limit) throw new Error(`nested more than ${limit} levels deep`);
 }

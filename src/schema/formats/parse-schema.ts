@@ -28,11 +28,13 @@ function attempt<Value>(work: () => Value): Outcome<Value> {
 class Schema implements ParsedSchema {
   readonly type: SchemaType;
   readonly canonical: string;
+  readonly flaw: string | null;
   readonly #format: FormatSchema;
 
   constructor(type: SchemaType, format: FormatSchema) {
     this.type = type;
     this.canonical = format.canonical;
+    this.flaw = typeof format.flaw === 'string' ? shortened(format.flaw) : null;
     this.#format = format;
   }
 

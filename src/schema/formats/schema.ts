@@ -25,6 +25,8 @@ export interface ParsedSchema {
   readonly type: SchemaType;
   /** The text to store and to compare. Layout and Protobuf comments are lost; documentation, defaults and field order stay. */
   readonly canonical: string;
+  /** A fault that older Avro libraries let pass. A new schema is refused for it, but not one that is imported or stored. */
+  readonly flaw: string | null;
   /** The text for `normalize=true`, in which spelling and order that have no meaning are unified too. */
   normalized(): string;
   /** The text for `format=serialized`: a FileDescriptorProto in base64, or the canonical text of the other formats. */
@@ -53,6 +55,7 @@ export type SchemaLookup = (selector: SchemaSelector) => Promise<Outcome<Registe
 /** What a format implements. Its methods throw, and `parse-schema.ts` turns that into outcomes. */
 export interface FormatSchema {
   readonly canonical: string;
+  readonly flaw?: string | null;
   normalized(): string;
   serialized?(fileName: string): string;
   incompatibilities(writer: this): Iterable<string>;

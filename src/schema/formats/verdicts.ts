@@ -23,7 +23,7 @@ export class Verdicts {
     if (known !== undefined) return known;
     const position = this.#assumed.push(pair) - 1;
     this.#known.set(pair, []);
-    checkDepth((this.#depth += 1));
+    checkDepth((this.#depth += 1), FORMAT_LIMITS.comparisonDepth);
     const found = new Set<string>();
     for (const reason of compare()) if (found.add(reason).size === FORMAT_LIMITS.reasons) break;
     this.#depth -= 1;

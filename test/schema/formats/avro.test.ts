@@ -29,6 +29,15 @@ describe('Avro text', () => {
     );
   });
 
+  it('reports what old libraries let pass as a flaw, and does not count an invalid default', () => {
+    const flawed = parsed('AVRO', field('int', { default: 'x' }));
+    expect(flawed.flaw).toBe('invalid default of R.a: expected int, found "x"');
+    expect(flawed.incompatibilities(parsed('AVRO', record([])))).toHaveLength(1);
+    expect(parsed('AVRO', ['R'], [{ name: 'R', schema: flawed.canonical }]).flaw).toBeNull();
+    expect(parsed('AVRO', { ...field(['null', 'my-app.R']), namespace: 'my-app' }).flaw).toContain('hyphen');
+    expect(parsed('AVRO', { type: 'enum', name: 'E', symbols: ['constructor'] }).flaw).toBeNull();
+  });
+
   it('takes named types from references', () => {
     const schema = parsed(
       'AVRO',
@@ -45,7 +54,6 @@ describe('Avro text', () => {
     [field('constructor'), 'undefined type name'],
     [field(undefined), 'has no type'],
     [field(['int', 'int']), 'duplicate union branch'],
-    [field('int', { default: 'x' }), 'invalid default of R.a: expected int, found "x"'],
     [field('int', { name: 'a; throw 1' }), 'invalid field name'],
     [record([], { name: 'a(){}' }), 'invalid name'],
     [field('R', { default: {} }), 'levels deep'],

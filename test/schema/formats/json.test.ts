@@ -59,6 +59,13 @@ describe('JSON Schema records', () => {
     expect(reasonOf(schema.encode(invalid))).toContain(reason);
   });
 
+  it('validates wide objects', () => {
+    const schema = parsed('JSON', closed(Object.fromEntries(Array.from({ length: 2000 }, (_, at) => [`p${at}`, STRING]))));
+    expect(schema.encode('{"p1999":"a"}').ok).toBe(true);
+    expect(reasonOf(schema.encode('{"p1999":1}'))).toBe('#/p1999 must be string');
+    expect(reasonOf(schema.encode('{"other":1}'))).toContain('additional properties');
+  });
+
   it('bounds the work of patterns and of shared subschemas', () => {
     expect(reasonOf(parsed('JSON', { pattern: '^(a+)+$' }).encode(`"${'a'.repeat(100)}!"`))).toContain(
       'must match pattern',
@@ -76,6 +83,12 @@ describe('JSON Schema records', () => {
 });
 
 describe('JSON Schema compatibility', () => {
+  it('follows a long chain of references', () => {
+    const links = Array.from({ length: 140 }, (_, at) => open({ next: { $ref: `#/chain/${at + 1}` } }));
+    const chain = (last: object): object => ({ $ref: '#/chain/0', chain: [...links, last] });
+    expect(reasons(chain(INTEGER), chain({ type: 'number' }))).toBe('');
+  });
+
   it.each([
     [closed({ a: STRING }), closed({ a: STRING, b: INTEGER })],
     [open({ a: STRING, b: INTEGER }), open({ a: { ...STRING, description: 'text' } })],

@@ -12,6 +12,7 @@ import { shortName, typeName } from './types.ts';
 
 export class AvroSchema implements FormatSchema {
   readonly canonical: string;
+  readonly flaw: string | null;
   readonly #root: ReadType;
 
   constructor({ schema, references = [] }: SchemaSource) {
@@ -19,13 +20,7 @@ export class AvroSchema implements FormatSchema {
     for (const text of new Set(references.map((reference) => reference.schema))) reader.read(text);
     this.#root = reader.read(schema);
     this.canonical = stringifyJson(this.#root.spell(false));
-    const encoder = new AvroEncoder();
-    for (const type of reader.named.values())
-      for (const field of type.kind === 'record' ? type.fields : []) {
-        const encoded =
-          field.default === undefined ? null : encoder.encode(field.type, field.default, `${type.name}.${field.name}`);
-        if (typeof encoded === 'string') throw new Error(`invalid default of ${encoded}`);
-      }
+    this.flaw = reader.flaws[0] ?? null;
   }
 
   get #name(): string {

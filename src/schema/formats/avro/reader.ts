@@ -6,6 +6,7 @@ import avsc from 'avsc';
 import { isObject, parseJson, sortedEntries } from '../json-text.ts';
 import type { JsonObject } from '../json-text.ts';
 import { elementBudget } from '../limits.ts';
+import { AvroEncoder } from './encoder.ts';
 import { namespaceOf, PRIMITIVES, qualified, shortName } from './types.ts';
 import type { AvroNamed, AvroRecord, AvroType } from './types.ts';
 
@@ -37,13 +38,22 @@ function relativeName(name: string, namespace: string): string {
   return namespaceOf(name) === namespace ? shortName(name) : name;
 }
 
+/** avsc takes the symbol `constructor` for a duplicate. */
+function symbolForAvsc(symbol: unknown): unknown {
+  return typeof symbol === 'string' && symbol in Object.prototype ? `${symbol}_symbol` : symbol;
+}
+
 export class AvroReader {
-  readonly named = new Map<string, AvroNamed>();
+  /** Of the schema that was read last. */
+  flaws: string[] = [];
+  readonly #named = new Map<string, AvroNamed>();
+  readonly #encoder = new AvroEncoder();
   readonly #checked = Object.create(null) as Record<string, avsc.Type>;
   readonly #budget = elementBudget();
 
   read(text: string): ReadType {
-    const json = parseJson(text);
+    const [json, known] = [parseJson(text), this.#named.size];
+    this.flaws = [];
     avsc.Type.forSchema(this.#forAvsc(json) as avsc.Schema, {
       registry: this.#checked,
       noAnonymousTypes: true,
@@ -54,32 +64,53 @@ export class AvroReader {
           ? (this.#checked[qualified(schema, namespace ?? '')] ?? this.#checked[schema])
           : undefined,
     });
-    return this.#type(json, '');
+    const root = this.#type(json, '');
+    for (const type of [...this.#named.values()].slice(known)) if (type.kind === 'record') this.#checkDefaults(type);
+    return root;
+  }
+
+  #checkDefaults({ name, fields }: AvroRecord): void {
+    for (const field of fields) {
+      const encoded = field.default === undefined ? null : this.#encoder.encode(field.type, field.default, `${name}.${field.name}`);
+      if (typeof encoded !== 'string') continue;
+      this.flaws.push(`invalid default of ${encoded}`);
+      field.default = undefined;
+    }
+  }
+
+  /** A hyphen is only a flaw, so avsc must not see it. */
+  #nameForAvsc(name: unknown): unknown {
+    if (typeof name !== 'string' || !name.includes('-')) return name;
+    this.flaws.push(`invalid name: "${name}" contains a hyphen`);
+    return name.replaceAll('-', '_hyphen_');
   }
 
   /** Leaves out the defaults of fields: avsc refuses large longs, and a union's default that is not of its first branch. */
   #forAvsc(json: unknown): unknown {
     if (Array.isArray(json)) return json.map((branch) => this.#forAvsc(branch));
     this.#budget.spend();
-    if (typeof json === 'string') return json;
+    if (typeof json === 'string') return this.#nameForAvsc(json);
     if (!isObject(json) || typeof json['type'] !== 'string')
       throw new Error('a type must be a name, an array of types, or an object whose "type" is a name');
     const { type, items, values, fields, name, namespace } = json;
     if (type === 'array') return { type, items: this.#forAvsc(items) };
     if (type === 'map') return { type, values: this.#forAvsc(values) };
-    if (!['record', 'error', 'enum', 'fixed'].includes(type)) return type;
+    if (!['record', 'error', 'enum', 'fixed'].includes(type)) return this.#nameForAvsc(type);
     if (typeof name !== 'string' || typeof (namespace ?? '') !== 'string')
       throw new Error(`the name and the namespace of a ${type} must be strings`);
     const named = {
       ...json,
       doc: undefined,
       aliases: undefined,
-      namespace: name.includes('.') ? undefined : (namespace ?? undefined),
+      name: this.#nameForAvsc(name),
+      namespace: name.includes('.') ? undefined : this.#nameForAvsc(namespace ?? undefined),
     };
+    if (type === 'enum' && Array.isArray(json['symbols']))
+      return { ...named, symbols: json['symbols'].map(symbolForAvsc), default: symbolForAvsc(json['default']) };
     if (type === 'enum' || type === 'fixed' || !Array.isArray(fields)) return named;
     const checkable = fields.map((field: unknown) => {
       if (!isObject(field) || field['type'] === undefined) throw new Error(`a field of ${name} has no type`);
-      return { name: field['name'], order: field['order'], type: this.#forAvsc(field['type']) };
+      return { name: this.#nameForAvsc(field['name']), order: field['order'], type: this.#forAvsc(field['type']) };
     });
     return { ...named, fields: checkable };
   }
@@ -111,7 +142,7 @@ export class AvroReader {
       };
     }
     if (isObject(json) && ['record', 'error', 'enum', 'fixed'].includes(kind)) return this.#define(json, namespace);
-    const type = this.named.get(qualified(kind, namespace)) ?? this.named.get(kind);
+    const type = this.#named.get(qualified(kind, namespace)) ?? this.#named.get(kind);
     if (type === undefined) throw new Error(`undefined type name: ${kind}`);
     return { type, spell: () => relativeName(type.name, namespace) };
   }
@@ -127,7 +158,7 @@ export class AvroReader {
         : kind === 'fixed'
           ? { ...common, kind, size: size as number }
           : { ...common, kind: 'record', fields: [] };
-    this.named.set(name, type);
+    this.#named.set(name, type);
     const fields =
       type.kind === 'record' ? (json['fields'] as JsonObject[]).map((field) => this.#field(type, field)) : null;
     const aliases = common.aliases.map((alias) =>

@@ -12,7 +12,8 @@ export interface AvroField {
   readonly name: string;
   readonly aliases: readonly string[];
   readonly type: AvroType;
-  readonly default: unknown;
+  /** Undefined if it has no valid default. */
+  default: unknown;
 }
 
 export type AvroRecord = Named & { readonly kind: 'record'; readonly fields: AvroField[] };

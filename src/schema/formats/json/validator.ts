@@ -1,14 +1,26 @@
 /** Validates values with ajv. It gets the resolved nodes, in which extra keywords count the work and run the patterns with RE2. */
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { ValidateFunction } from 'ajv/dist/2020.js';
-import { FORMAT_LIMITS, stepBudget } from '../limits.ts';
+import { stepBudget } from '../limits.ts';
 import { children, NOTHING, valueKey } from './node.ts';
 import type { SchemaNode } from './node.ts';
 import { Patterns } from './patterns.ts';
 
+const GROUP_SIZE = 100;
+
 function sizeOf(value: unknown): number {
   if (typeof value === 'string') return value.length >> 6;
   return typeof value === 'object' && value !== null ? (Array.isArray(value) ? value : Object.keys(value)).length : 0;
+}
+
+/** ajv nests its code one level deeper for each property, until the stack overflows. In groups, the depth stays small. */
+function grouped(schema: Readonly<Record<string, unknown>>): unknown {
+  const entries = Object.entries(schema['properties'] ?? {});
+  if (entries.length <= GROUP_SIZE) return schema;
+  const groups = Array.from({ length: Math.ceil(entries.length / GROUP_SIZE) }, (_, at) => ({
+    properties: Object.fromEntries(entries.slice(at * GROUP_SIZE, (at + 1) * GROUP_SIZE)),
+  }));
+  return { allOf: [{ ...schema, properties: Object.fromEntries(entries.map(([name]) => [name, true])) }, ...groups] };
 }
 
 export class Validator {
@@ -83,16 +95,13 @@ export class Validator {
   /** Adds to `targets` the nodes that it refers to. */
   #json(node: SchemaNode, targets: Set<SchemaNode>): unknown {
     if (node.id < 0) return node !== NOTHING;
-    if (this.#nodes.set(node.id, node).size > FORMAT_LIMITS.validatedSubschemas)
-      throw new Error(
-        `a schema with more than ${FORMAT_LIMITS.validatedSubschemas} subschemas is too large to validate values with`,
-      );
+    this.#nodes.set(node.id, node);
     const { uniqueItems, ...assertions } = node.assertions;
     const json = (child: SchemaNode): unknown =>
       targets.has(child) ? { $ref: `#/$defs/${child.id}` } : this.#json(child, targets);
     if (node.single.$ref !== undefined) targets.add(node.single.$ref);
     const { $ref, ...single } = node.single;
-    return {
+    return grouped({
       counted: 1 + (children(node).size >> 2) + (valueKey(assertions).length >> 6),
       ...assertions,
       ...(uniqueItems === true ? { distinct: true } : {}),
@@ -106,6 +115,6 @@ export class Validator {
           Object.fromEntries([...map].map(([name, child]) => [name, json(child)])),
         ]),
       ]),
-    };
+    });
   }
 }
