@@ -18,8 +18,9 @@ public class Judge {
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
     for (String line; (line = input.readLine()) != null; ) {
       String[] texts = line.split("\t");
-      Schema reader = new Schema.Parser().parse(texts[0]);
-      Schema writer = new Schema.Parser().parse(texts[1]);
+      // Its check of defaults throws for some recursive unions.
+      Schema reader = new Schema.Parser().setValidateDefaults(false).parse(texts[0]);
+      Schema writer = new Schema.Parser().setValidateDefaults(false).parse(texts[1]);
       String verdict;
       try {
         verdict = SchemaCompatibility.checkReaderWriterCompatibility(reader, writer).getType().name();

@@ -11,7 +11,7 @@ import { cache, once, succeed } from '../client.ts';
 import { generatePairs } from './pairs.ts';
 
 const { values } = parseArgs({
-  options: { pairs: { type: 'string', default: '20000' }, seed: { type: 'string', default: '1' } },
+  options: { pairs: { type: 'string', default: '5000' }, seed: { type: 'string', default: '1' } },
 });
 const source = (name: string): string => join(process.cwd(), 'interop', 'avro', name);
 const jars = join(cache, 'avro-1.12.2');

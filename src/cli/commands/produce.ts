@@ -3,7 +3,7 @@
  * It stops at the first line that fails, so that the rest of the input can be sent later in order.
  */
 import { ClientError, Producer } from '../../client/index.ts';
-import type { Delivery } from '../../client/index.ts';
+import type { Delivery, OutgoingRecord } from '../../client/index.ts';
 import { invalidHeaders } from '../../message/index.ts';
 import type { EncodingOptions } from '../../schema/records/index.ts';
 import type { CliContext } from '../context.ts';
@@ -110,15 +110,9 @@ function inputChecker(
   };
 }
 
-async function lineParser(
-  context: CliContext,
-  topic: string,
-  options: ProduceOptions,
-): Promise<ReturnType<typeof recordParser>> {
-  const parse = recordParser(topic, options);
-  if ((options.keySchema ?? options.valueSchema ?? options.schemaHeader) === undefined) return parse;
-  const encode = await (await import('./record-schemas.ts')).cliEncoder(context, options);
-  return (line) => encode(parse(line));
+async function encoderOf(context: CliContext, options: EncodingOptions): Promise<((record: OutgoingRecord) => Promise<OutgoingRecord>) | null> {
+  if ((options.keySchema ?? options.valueSchema ?? options.schemaHeader) === undefined) return null;
+  return (await import('./record-schemas.ts')).cliEncoder(context, options);
 }
 
 export async function produce(
@@ -127,7 +121,7 @@ export async function produce(
   options: ProduceOptions,
   lines: AsyncIterable<Buffer>,
 ): Promise<void> {
-  const parse = await lineParser(context, topic, options);
+  const [parse, encode] = [recordParser(topic, options), await encoderOf(context, options)];
   await context.access.requireTopic(topic);
   const { partitions } = await context.access.kafka.topic(topic);
   const rules = await topicRules(context, topic);
@@ -150,7 +144,8 @@ export async function produce(
   try {
     for await (const line of lines) {
       const index = count;
-      const record = options.input === 'jsonl' && isBlank(line) ? null : parse(line);
+      const given = options.input === 'jsonl' && isBlank(line) ? null : parse(line);
+      const record = given === null || encode === null ? given : await encode(given);
       if (options.partition === undefined && (record?.partition ?? 0) >= partitions.length)
         throw new CliError(
           EXIT.data,

@@ -3,9 +3,8 @@ import { Buffer } from 'node:buffer';
 import type { LogRecord } from '../../../storage/batch/index.ts';
 import type { OutgoingRecord } from '../../client/index.ts';
 import { overKafka, schemaLookup } from '../../schema/client/index.ts';
-import type { SchemaLookup } from '../../schema/formats/index.ts';
 import { RecordDecoder, recordEncoder } from '../../schema/records/index.ts';
-import type { DecodedRecord, EncodingOptions } from '../../schema/records/index.ts';
+import type { DecodedRecord, EncodingOptions, SchemaAccess } from '../../schema/records/index.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { counted, printable } from '../output.ts';
@@ -13,19 +12,19 @@ import { asCliError } from './schema.ts';
 
 const NOTES_MAX = 10;
 
-function lookupOf({ access }: CliContext): SchemaLookup {
+function accessOf({ access }: CliContext): SchemaAccess {
   const lookUp = schemaLookup(overKafka(access.kafka));
-  return (selector) => lookUp(selector).catch(asCliError);
+  return { lookUp: (selector) => lookUp(selector).catch(asCliError) };
 }
 
 export async function cliEncoder(
   context: CliContext,
   options: EncodingOptions,
-): Promise<(record: OutgoingRecord) => OutgoingRecord> {
-  const encoder = await recordEncoder(lookupOf(context), options);
+): Promise<(record: OutgoingRecord) => Promise<OutgoingRecord>> {
+  const encoder = await recordEncoder(accessOf(context), options);
   if (!encoder.ok) throw new CliError(EXIT.data, printable(encoder.reason), 'flotilla schema list shows the subjects');
-  return (record) => {
-    const encoded = encoder.value(record);
+  return async (record) => {
+    const encoded = await encoder.value(record);
     if (encoded.ok) return encoded.value;
     throw new CliError(EXIT.data, printable(encoded.reason), 'all earlier lines were sent');
   };
@@ -39,7 +38,7 @@ export class CliDecoder {
 
   constructor(context: CliContext) {
     this.#context = context;
-    this.#decoder = new RecordDecoder(lookupOf(context));
+    this.#decoder = new RecordDecoder(accessOf(context));
   }
 
   /** The value as JSON text, or as it is if it does not decode. */

@@ -17,8 +17,8 @@ export interface SchemaSource {
 
 export interface Encoded {
   /** Says which Protobuf message this is; empty in the other formats. */
-  readonly indexes: Buffer;
-  readonly payload: Buffer;
+  readonly indexes: Uint8Array;
+  readonly payload: Uint8Array;
 }
 
 export interface ParsedSchema {

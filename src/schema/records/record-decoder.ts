@@ -1,9 +1,9 @@
 /** Decodes keys and values with the schemas that they name. A record that does not decode gets a reason, and stops nothing. */
-import type { Outcome, SchemaLookup, SchemaType } from '../formats/index.ts';
+import type { Outcome, SchemaType } from '../formats/index.ts';
 import { unframe } from './framing.ts';
 import type { Header, RecordPart } from './framing.ts';
 import { loadSchema } from './load-schema.ts';
-import type { LoadedSchema } from './load-schema.ts';
+import type { LoadedSchema, SchemaAccess } from './load-schema.ts';
 
 export type DecodedPart =
   | { readonly schemaId: number; readonly type: SchemaType; readonly json: string }
@@ -20,12 +20,12 @@ export interface RecordParts {
 const CACHED_SCHEMAS_MAX = 100;
 
 export class RecordDecoder {
-  readonly #lookUp: SchemaLookup;
+  readonly #access: SchemaAccess;
   /** Also holds the failures. The oldest entry is dropped first. */
   readonly #schemas = new Map<string, Outcome<LoadedSchema>>();
 
-  constructor(lookUp: SchemaLookup) {
-    this.#lookUp = lookUp;
+  constructor(access: SchemaAccess) {
+    this.#access = access;
   }
 
   /** Null if neither part names a schema. Rejects if the registry is unavailable. */
@@ -39,14 +39,14 @@ export class RecordDecoder {
     const framed = bytes && unframe(part, bytes, record.headers ?? []);
     if (framed === null) return null;
     const name = `schema ${'id' in framed.selector ? framed.selector.id : framed.selector.guid}`;
-    const schema = this.#schemas.get(name) ?? (await loadSchema(this.#lookUp, framed.selector));
+    const schema = this.#schemas.get(name) ?? (await loadSchema(this.#access, framed.selector));
     if (this.#schemas.set(name, schema).size > CACHED_SCHEMAS_MAX)
       this.#schemas.delete(this.#schemas.keys().next().value ?? '');
     if (!schema.ok) return { error: `cannot get ${name}: ${schema.reason}` };
-    const { id, parsed } = schema.value;
-    const json = parsed.decode(framed.payload);
+    const { id, type, codec } = schema.value;
+    const json = await codec.decode(framed.payload);
     return json.ok
-      ? { schemaId: id, type: parsed.type, json: json.value }
+      ? { schemaId: id, type, json: json.value }
       : { error: `does not match ${name}: ${json.reason}` };
   }
 }

@@ -1,10 +1,10 @@
 /** Encodes keys and values that are given as JSON text with registered schemas, as Confluent's serializers do. */
 import { Buffer, isUtf8 } from 'node:buffer';
-import type { Outcome, SchemaLookup, SchemaSelector } from '../formats/index.ts';
+import type { Outcome, SchemaSelector } from '../formats/index.ts';
 import { guidPrefix, idPrefix, schemaHeader } from './framing.ts';
 import type { RecordPart } from './framing.ts';
 import { loadSchema } from './load-schema.ts';
-import type { LoadedSchema } from './load-schema.ts';
+import type { LoadedSchema, SchemaAccess } from './load-schema.ts';
 import type { RecordParts } from './record-decoder.ts';
 
 export interface EncodingOptions {
@@ -16,7 +16,7 @@ export interface EncodingOptions {
 }
 
 /** A null key or value stays null. */
-export type RecordEncoder = <Given extends RecordParts>(record: Given) => Outcome<Given>;
+export type RecordEncoder = <Given extends RecordParts>(record: Given) => Promise<Outcome<Given>>;
 
 interface PartEncoding {
   readonly part: RecordPart;
@@ -35,15 +35,15 @@ function parseChoice(text: string): { readonly selector: SchemaSelector; readonl
   };
 }
 
-function encodePart<Given extends RecordParts>(
+async function encodePart<Given extends RecordParts>(
   record: Given,
   { part, schema, message, header }: PartEncoding,
-): Outcome<Given> {
+): Promise<Outcome<Given>> {
   const bytes = record[part];
   if (bytes === null) return { ok: true, value: record };
-  const encoded: ReturnType<LoadedSchema['parsed']['encode']> = isUtf8(bytes)
-    ? schema.parsed.encode(Buffer.from(bytes).toString(), message)
-    : { ok: false, reason: 'it is not JSON text' };
+  const encoded = isUtf8(bytes)
+    ? await schema.codec.encode(Buffer.from(bytes).toString(), message)
+    : ({ ok: false, reason: 'it is not JSON text' } as const);
   if (!encoded.ok) return { ok: false, reason: `the ${part} does not match schema ${schema.id}: ${encoded.reason}` };
   const { indexes, payload } = encoded.value;
   // A header from an earlier encoding would win over the prefix.
@@ -55,14 +55,14 @@ function encodePart<Given extends RecordParts>(
 }
 
 /** Looks the schemas up once. Rejects if the registry is unavailable. */
-export async function recordEncoder(lookUp: SchemaLookup, options: EncodingOptions): Promise<Outcome<RecordEncoder>> {
+export async function recordEncoder(access: SchemaAccess, options: EncodingOptions): Promise<Outcome<RecordEncoder>> {
   const encodings: PartEncoding[] = [];
   for (const part of ['key', 'value'] as const) {
     const choice = options[`${part}Schema`];
     if (choice === undefined) continue;
     if (choice === '') return { ok: false, reason: `the ${part} schema is empty; name a subject or an id` };
     const { selector, message } = parseChoice(choice);
-    const schema = await loadSchema(lookUp, selector);
+    const schema = await loadSchema(access, selector);
     if (!schema.ok) return { ok: false, reason: `cannot get the ${part} schema ${choice}: ${schema.reason}` };
     const { guid, id } = schema.value;
     if (options.schemaHeader === true && guid === undefined)
@@ -76,10 +76,10 @@ export async function recordEncoder(lookUp: SchemaLookup, options: EncodingOptio
   }
   if (encodings.length === 0 && options.schemaHeader === true)
     return { ok: false, reason: 'a schema header needs a key schema or a value schema' };
-  const encode: RecordEncoder = (record) =>
-    encodings.reduce<Outcome<typeof record>>((last, each) => (last.ok ? encodePart(last.value, each) : last), {
-      ok: true,
-      value: record,
-    });
+  const encode: RecordEncoder = async (record) => {
+    let last: Outcome<typeof record> = { ok: true, value: record };
+    for (const encoding of encodings) if (last.ok) last = await encodePart(last.value, encoding);
+    return last;
+  };
   return { ok: true, value: encode };
 }

@@ -2,7 +2,7 @@
 import type { Static, TObject, TSchema } from '@sinclair/typebox';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { ClusterTimeline } from '../../../cluster/metadata-log/index.ts';
-import type { HttpWrite } from '../../../platform/ports/index.ts';
+import type { HttpWrite, JobWorker } from '../../../platform/ports/index.ts';
 import type { AdminView } from '../admin-view.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Route, RouteCall } from '../route.ts';
@@ -17,6 +17,8 @@ export interface ApiServices {
   readonly clients: CallerClients;
   readonly sessions: Sessions;
   readonly timeline: ClusterTimeline;
+  /** Encodes and decodes records. The simulator has none. */
+  readonly schemaWorker: JobWorker | undefined;
   readonly faultController: { readonly url: string; readonly token: string } | null;
 }
 

@@ -37,6 +37,7 @@ import { TOPIC_ENDPOINTS } from './endpoints/topics.ts';
 import { USER_ENDPOINTS } from './endpoints/users.ts';
 import { nodeReports } from './node-reports.ts';
 import { openApiDocument } from './openapi.ts';
+import { CODEC_LIMITS } from './record-schemas.ts';
 import { Sessions } from './sessions.ts';
 
 export interface ApiOptions extends Pick<ApiServices, 'node' | 'view' | 'faultController'> {
@@ -87,7 +88,8 @@ export function httpApi({
   const { ports } = node.options;
   const sessions = new Sessions(ports);
   const timeline = new ClusterTimeline(node.history, WorkBudget.of(ports.clock));
-  const services = { node, view, faultController, sessions, timeline, clients: new CallerClients(node) };
+  const schemaWorker = ports.worker?.('schema-formats.js', CODEC_LIMITS);
+  const services = { node, view, faultController, sessions, timeline, schemaWorker, clients: new CallerClients(node) };
   const routes = [
     ...consoleRoutes(readConsoleFile, faultController?.url ?? null),
     ...endpointRoutes(ENDPOINTS, services),

@@ -1,10 +1,10 @@
-/** Decodes and encodes records with the schemas that the caller may read, in slices of the node's work budget. */
-import { WorkBudget } from '../../../../storage/index.ts';
+/** Decodes and encodes records with the schemas that the caller may read. A worker thread does the work. */
 import type { OutgoingRecord } from '../../../client/index.ts';
+import type { WorkerLimits } from '../../../platform/ports/index.ts';
 import { RegistryError, schemaLookup } from '../../../schema/client/index.ts';
 import type { SchemaLookup } from '../../../schema/formats/index.ts';
 import { RecordDecoder, recordEncoder, unframe } from '../../../schema/records/index.ts';
-import type { DecodedRecord, EncodingOptions } from '../../../schema/records/index.ts';
+import type { DecodedRecord, EncodingOptions, SchemaAccess } from '../../../schema/records/index.ts';
 import { ApiError } from './api-error.ts';
 import type { ApiCall } from './endpoint.ts';
 
@@ -14,23 +14,16 @@ type NewRecord = Omit<OutgoingRecord, 'topic'>;
 const DECODING_MS_MAX = 5000;
 const DECODED_LENGTH_MAX = 16 * 1024 * 1024;
 const ENCODING_MS_MAX = 20_000;
+export const CODEC_LIMITS: WorkerLimits = { timeoutMs: 10_000, heapMegabytes: 256 };
 
 /** @param unavailable what becomes of the registry's own failure */
-function lookupOf(
-  { node, caller }: ApiCall,
-  unavailable: (message: string) => Awaited<ReturnType<SchemaLookup>>,
-): SchemaLookup {
+function accessOf({ node, caller, schemaWorker }: ApiCall, unavailable: (message: string) => Awaited<ReturnType<SchemaLookup>>): SchemaAccess {
   const lookUp = schemaLookup((request) => node.schemas.serve(caller, request));
-  return (selector) =>
-    lookUp(selector).then(undefined, (error: unknown) => {
-      if (error instanceof RegistryError) return unavailable(error.message);
-      throw error;
-    });
-}
-
-async function takeTurn({ node }: ApiCall): Promise<void> {
-  const budget = WorkBudget.of(node.options.ports.clock);
-  if (budget.exhausted()) await budget.nextSlice();
+  const onError = (error: unknown): ReturnType<typeof unavailable> => {
+    if (error instanceof RegistryError) return unavailable(error.message);
+    throw error;
+  };
+  return { lookUp: (selector) => lookUp(selector).then(undefined, onError), worker: schemaWorker };
 }
 
 /** One result for each record. A page is still shown when the registry is unavailable. */
@@ -39,12 +32,11 @@ export async function decodeAll(
   records: readonly NewRecord[],
 ): Promise<readonly (DecodedRecord | null)[]> {
   const { clock } = call.node.options.ports;
-  const decoder = new RecordDecoder(lookupOf(call, (reason) => ({ ok: false, reason })));
+  const decoder = new RecordDecoder(accessOf(call, (reason) => ({ ok: false, reason })));
   const deadline = clock.now() + DECODING_MS_MAX;
   const results: (DecodedRecord | null)[] = [];
   let length = 0;
   for (const record of records) {
-    await takeTurn(call);
     const decoded =
       clock.now() > deadline || length > DECODED_LENGTH_MAX ? skipped(record) : await decoder.decode(record);
     for (const part of Object.values(decoded ?? {})) length += 'json' in part ? part.json.length : 0;
@@ -70,18 +62,17 @@ export async function encodeAll(
   if (options.keySchema === undefined && options.valueSchema === undefined && options.schemaHeader !== true)
     return records;
   const { clock } = call.node.options.ports;
-  const lookUp = lookupOf(call, (message) => {
+  const access = accessOf(call, (message) => {
     throw new ApiError(503, message);
   });
-  const encoder = await recordEncoder(lookUp, options);
+  const encoder = await recordEncoder(access, options);
   if (!encoder.ok) throw new ApiError(400, encoder.reason);
   const deadline = clock.now() + ENCODING_MS_MAX;
   const results: NewRecord[] = [];
   for (const [at, record] of records.entries()) {
-    await takeTurn(call);
     if (clock.now() > deadline)
       throw new ApiError(413, `encoding took more than ${ENCODING_MS_MAX} ms; send fewer records at once`);
-    const encoded = encoder.value(record);
+    const encoded = await encoder.value(record);
     if (!encoded.ok) throw new ApiError(400, `records.${at}: ${encoded.reason}`);
     results.push(encoded.value);
   }
