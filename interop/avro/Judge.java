@@ -25,8 +25,8 @@ public class Judge {
       try {
         verdict = SchemaCompatibility.checkReaderWriterCompatibility(reader, writer).getType().name();
       } catch (RuntimeException ambiguous) {
-        // A reader's field matches several fields of the writer.
-        verdict = "INCOMPATIBLE";
+        // It throws if a reader's field matches several fields of a writer's record, even one with another name.
+        verdict = "NONE";
       }
       System.out.println(verdict + "\t" + reader + "\t" + (texts[2].equals("value") ? value(writer, line.hashCode()) : "\t"));
     }

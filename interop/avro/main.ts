@@ -63,7 +63,7 @@ const judge = spawnSync('java', ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', j
 });
 if (judge.status !== 0) throw new Error(`Apache Avro failed: ${judge.stderr || judge.error}`);
 const answers = judge.stdout.split('\n');
-const counts = { pairs: pairs.length, compatible: 0, values: 0, differences: 0 };
+const counts = { pairs: pairs.length, withoutVerdict: 0, compatible: 0, values: 0, differences: 0 };
 for (const [at, pair] of pairs.entries()) {
   const [verdict, text, binary = '', json = ''] = answers[at]?.split('\t') ?? [];
   const [reader, writer] = pair.map((each) => valueOf(parseSchema({ type: 'AVRO', schema: each.text }))) as [
@@ -72,13 +72,14 @@ for (const [at, pair] of pairs.entries()) {
   ];
   const reasons = reader.incompatibilities(writer);
   const difference =
-    (reasons.length === 0) !== (verdict === 'COMPATIBLE')
+    verdict !== 'NONE' && (reasons.length === 0) !== (verdict === 'COMPATIBLE')
       ? `Apache Avro says ${verdict}, and Flotilla: ${reasons.join('; ') || 'compatible'}`
       : reader.canonical !== text
         ? `Apache Avro writes ${text}, and Flotilla ${reader.canonical}`
         : json !== '' && valueDiffers(writer, Buffer.from(binary, 'base64'), Buffer.from(json, 'base64').toString())
           ? `the value ${binary} differs`
           : null;
+  counts.withoutVerdict += Number(verdict === 'NONE');
   counts.compatible += Number(reasons.length === 0);
   counts.values += Number(json !== '');
   if (difference !== null && (counts.differences += 1) <= 3)

@@ -2,7 +2,15 @@
 import type { Buffer } from 'node:buffer';
 import type { JobWorker } from '../../platform/ports/index.ts';
 import type * as Formats from '../formats/index.ts';
-import type { Encoded, Outcome, RegisteredSchema, SchemaJob, SchemaLookup, SchemaSelector, SchemaSource } from '../formats/index.ts';
+import type {
+  Encoded,
+  Outcome,
+  RegisteredSchema,
+  SchemaJob,
+  SchemaLookup,
+  SchemaSelector,
+  SchemaSource,
+} from '../formats/index.ts';
 
 interface SchemaCodec {
   encode(json: string, message: string | undefined): Outcome<Encoded> | Promise<Outcome<Encoded>>;
@@ -32,7 +40,10 @@ async function openInWorker(worker: JobWorker, source: SchemaSource): Promise<Ou
     const outcome = await worker.run(job);
     if (outcome.kind === 'done') return outcome.value as Outcome<Value>;
     if (outcome.kind === 'failed') return { ok: false, reason: `the thread for schemas failed: ${outcome.reason}` };
-    return { ok: false, reason: `it needs too much ${outcome.limit === 'timeoutMs' ? 'time' : 'memory'} on a node; use the CLI` };
+    return {
+      ok: false,
+      reason: `it needs too much ${outcome.limit === 'timeoutMs' ? 'time' : 'memory'} on a node; use the CLI`,
+    };
   };
   const codec: SchemaCodec = {
     encode: (json, message) => run({ kind: 'encode', source, json, message }),
@@ -43,9 +54,13 @@ async function openInWorker(worker: JobWorker, source: SchemaSource): Promise<Ou
   return parsed.ok ? { ok: true, value: codec } : parsed;
 }
 
-export async function loadSchema({ lookUp, worker }: SchemaAccess, selector: SchemaSelector): Promise<Outcome<LoadedSchema>> {
+export async function loadSchema(
+  { lookUp, worker }: SchemaAccess,
+  selector: SchemaSelector,
+): Promise<Outcome<LoadedSchema>> {
   const found = await lookUp(selector);
   if (!found.ok) return found;
-  const codec = worker === undefined ? (await loadFormats()).parseSchema(found.value) : await openInWorker(worker, found.value);
+  const codec =
+    worker === undefined ? (await loadFormats()).parseSchema(found.value) : await openInWorker(worker, found.value);
   return codec.ok ? { ok: true, value: { ...found.value, codec: codec.value } } : codec;
 }

@@ -45,8 +45,6 @@ export class RecordDecoder {
     if (!schema.ok) return { error: `cannot get ${name}: ${schema.reason}` };
     const { id, type, codec } = schema.value;
     const json = await codec.decode(framed.payload);
-    return json.ok
-      ? { schemaId: id, type, json: json.value }
-      : { error: `does not match ${name}: ${json.reason}` };
+    return json.ok ? { schemaId: id, type, json: json.value } : { error: `does not match ${name}: ${json.reason}` };
   }
 }

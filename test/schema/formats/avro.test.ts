@@ -35,6 +35,8 @@ describe('Avro text', () => {
     expect(flawed.incompatibilities(parsed('AVRO', record([])))).toHaveLength(1);
     expect(parsed('AVRO', ['R'], [{ name: 'R', schema: flawed.canonical }]).flaw).toBeNull();
     expect(parsed('AVRO', { ...field(['null', 'my-app.R']), namespace: 'my-app' }).flaw).toContain('hyphen');
+    expect(parsed('AVRO', field('R', { default: {} })).flaw).toContain('the default contains itself');
+    expect(parsed('AVRO', field(['R', { type: 'map', values: 'int' }], { default: {} })).flaw).toBeNull();
     expect(parsed('AVRO', { type: 'enum', name: 'E', symbols: ['constructor'] }).flaw).toBeNull();
   });
 
@@ -56,7 +58,6 @@ describe('Avro text', () => {
     [field(['int', 'int']), 'duplicate union branch'],
     [field('int', { name: 'a; throw 1' }), 'invalid field name'],
     [record([], { name: 'a(){}' }), 'invalid name'],
-    [field('R', { default: {} }), 'levels deep'],
     ['['.repeat(101) + ']'.repeat(101), 'levels deep'],
     [record([], { doc: 'x'.repeat(2 ** 20) }), 'the limit is 1048576'],
   ])('refuses bad schema %#', (schema, reason) => {

@@ -60,7 +60,10 @@ describe('JSON Schema records', () => {
   });
 
   it('validates wide objects', () => {
-    const schema = parsed('JSON', closed(Object.fromEntries(Array.from({ length: 2000 }, (_, at) => [`p${at}`, STRING]))));
+    const schema = parsed(
+      'JSON',
+      closed(Object.fromEntries(Array.from({ length: 2000 }, (_, at) => [`p${at}`, STRING]))),
+    );
     expect(schema.encode('{"p1999":"a"}').ok).toBe(true);
     expect(reasonOf(schema.encode('{"p1999":1}'))).toBe('#/p1999 must be string');
     expect(reasonOf(schema.encode('{"other":1}'))).toContain('additional properties');

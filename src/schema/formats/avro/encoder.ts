@@ -7,7 +7,7 @@ import { isObject, member, stringifyJson } from '../json-text.ts';
 import { checkDepth, stepBudget } from '../limits.ts';
 import { zigzagVarint } from '../varints.ts';
 import { typeName } from './types.ts';
-import type { AvroRecord, AvroType, AvroUnion } from './types.ts';
+import type { AvroField, AvroRecord, AvroType, AvroUnion } from './types.ts';
 
 const NOT_FINITE: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 
@@ -56,6 +56,7 @@ function mismatch(type: AvroType, value: unknown, path: string): string {
 
 export class AvroEncoder {
   readonly #budget = stepBudget('encoding the value');
+  readonly #openDefaults = new Set<AvroField>();
 
   /** Returns the bytes, or why the value does not fit. */
   encode(type: AvroType, value: unknown, path: string, depth = 0): Buffer | string {
@@ -78,6 +79,15 @@ export class AvroEncoder {
     return Buffer.concat([...parts, Buffer.of(0)]);
   }
 
+  encodeDefault(field: AvroField, path: string, depth = 0): Buffer | string {
+    if (field.default === undefined) return `${path}: the field is missing and has no default`;
+    if (this.#openDefaults.has(field)) return `${path}: the default contains itself`;
+    this.#openDefaults.add(field);
+    const bytes = this.encode(field.type, field.default, path, depth);
+    this.#openDefaults.delete(field);
+    return bytes;
+  }
+
   #record(
     { name, fields }: AvroRecord,
     value: Readonly<Record<string, unknown>>,
@@ -90,9 +100,9 @@ export class AvroEncoder {
     if (unknown !== undefined) return `${path}: ${name} has no field ${unknown}`;
     const parts: Buffer[] = [];
     for (const field of fields) {
-      const item = Object.hasOwn(value, field.name) ? value[field.name] : field.default;
-      if (item === undefined) return `${path}.${field.name}: the field is missing and has no default`;
-      const bytes = this.encode(field.type, item, `${path}.${field.name}`, depth + 1);
+      const bytes = Object.hasOwn(value, field.name)
+        ? this.encode(field.type, value[field.name], `${path}.${field.name}`, depth + 1)
+        : this.encodeDefault(field, `${path}.${field.name}`, depth + 1);
       if (typeof bytes === 'string') return bytes;
       parts.push(bytes);
     }
