@@ -108,25 +108,23 @@ class Draft {
         sample: 'A',
       };
     }
-    const fields = this.#pick(`${place} fields`, [['f'], ['f', 'g'], ['g', 'f'], ['g', 'h'], ['f', 'g', 'h']]).map(
-      (field) => {
-        const { json, sample } = this.type(`${place}/${field}`, depth - 1);
-        const aliases = this.#pick(`${place} ${field} aliases`, [
-          undefined,
-          undefined,
-          undefined,
-          undefined,
-          ['old'],
-          [field === 'f' ? 'h' : 'f'],
-        ]);
-        return {
-          type: json,
-          name: field,
-          aliases,
-          default: this.#pick(`${place} ${field} default`, [undefined, sample]),
-        };
-      },
-    );
+    const fields = this.#pick(`${place} fields`, [
+      ['f'],
+      ['f', 'g'],
+      ['g', 'f'],
+      ['g', 'h'],
+      ['renamed', 'g'],
+      ['f', 'g', 'h'],
+    ]).map((field) => {
+      const { json, sample } = this.type(`${place}/${field}`, depth - 1);
+      const aliases = this.#pick(`${place} ${field} aliases`, [undefined, field === 'renamed' ? ['f'] : ['old']]);
+      return {
+        type: json,
+        name: field,
+        aliases,
+        default: this.#pick(`${place} ${field} default`, [undefined, sample]),
+      };
+    });
     return { json: { ...common, fields, doc: this.#pick(`${place} doc`, [undefined, 'text']) }, branch: name };
   }
 }

@@ -110,7 +110,10 @@ function inputChecker(
   };
 }
 
-async function encoderOf(context: CliContext, options: EncodingOptions): Promise<((record: OutgoingRecord) => Promise<OutgoingRecord>) | null> {
+async function encoderOf(
+  context: CliContext,
+  options: EncodingOptions,
+): Promise<((record: OutgoingRecord) => Promise<OutgoingRecord>) | null> {
   if ((options.keySchema ?? options.valueSchema ?? options.schemaHeader) === undefined) return null;
   return (await import('./record-schemas.ts')).cliEncoder(context, options);
 }

@@ -51,7 +51,7 @@ describe('a local cluster', () => {
   };
 
   beforeAll(async () => {
-    cluster = await startRealCluster({ settings: { 'offsets.topic.num.partitions': 3 } });
+    cluster = await startRealCluster({ protocols: 'schema-registry', settings: { 'offsets.topic.num.partitions': 3 } });
     await open(cluster.nodes[0].admin);
   });
   afterAll(async () => {
@@ -154,6 +154,30 @@ describe('a local cluster', () => {
     await from('2999-01-01T00:00:00Z');
     await click('Show earlier records');
     await see('4 records shown');
+  });
+
+  it('encodes and decodes records with a registered schema', async () => {
+    const schema = JSON.stringify({ type: 'record', name: 'Payment', fields: [{ name: 'cents', type: 'long' }] });
+    const request = {
+      method: 'POST',
+      body: JSON.stringify({ schema }),
+      headers: { 'content-type': 'application/json' },
+    };
+    expect((await fetch(`${cluster.nodes[1].schemaRegistry}/subjects/payments-value/versions`, request)).status).toBe(
+      200,
+    );
+    await api('POST', 'topics', { name: 'payments', partitions: 1 });
+    await api('POST', 'topics/payments/records', { records: [{ key: 'cut', value: { base64: 'AAAAAAE=' } }] });
+    await visit('topics/payments/records?live=true');
+    await act('Produce', { Value: '{"cents":"many"}', Key: 'whole', 'Value schema': 'payments-value' }, 'Send');
+    await see('Payment.cents: expected long', page.getByRole('alert'));
+    await page.getByLabel('Value').first().fill('{"cents":9007199254740993}');
+    await click('Send');
+    await row('whole').getByRole('button').click();
+    await see('"cents": 9007199254740993');
+    await see('AVRO schema 1');
+    await row('not decoded').getByRole('button').click();
+    await see('the record ends too early');
   });
 
   it('pages and searches the messages of a queue, and shows its rates', async () => {

@@ -17,7 +17,10 @@ const ENCODING_MS_MAX = 20_000;
 export const CODEC_LIMITS: WorkerLimits = { timeoutMs: 10_000, heapMegabytes: 256 };
 
 /** @param unavailable what becomes of the registry's own failure */
-function accessOf({ node, caller, schemaWorker }: ApiCall, unavailable: (message: string) => Awaited<ReturnType<SchemaLookup>>): SchemaAccess {
+function accessOf(
+  { node, caller, schemaWorker }: ApiCall,
+  unavailable: (message: string) => Awaited<ReturnType<SchemaLookup>>,
+): SchemaAccess {
   const lookUp = schemaLookup((request) => node.schemas.serve(caller, request));
   const onError = (error: unknown): ReturnType<typeof unavailable> => {
     if (error instanceof RegistryError) return unavailable(error.message);

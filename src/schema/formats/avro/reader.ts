@@ -71,8 +71,7 @@ export class AvroReader {
 
   #checkDefaults({ name, fields }: AvroRecord): void {
     for (const field of fields) {
-      const encoded =
-        field.default === undefined ? null : this.#encoder.encodeDefault(field, `${name}.${field.name}`);
+      const encoded = field.default === undefined ? null : this.#encoder.encodeDefault(field, `${name}.${field.name}`);
       if (typeof encoded !== 'string') continue;
       this.flaws.push(`invalid default of ${encoded}`);
       field.default = undefined;
