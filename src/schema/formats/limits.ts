@@ -8,6 +8,8 @@ export const FORMAT_LIMITS = {
   depth: 100,
   /** Types and fields of an Avro or Protobuf schema, or subschemas of a JSON Schema, with its references. */
   elements: 10_000,
+  /** Characters of an Avro or Protobuf name. */
+  nameLength: 1000,
   /** Fields of one Protobuf message: protobufjs takes quadratic time to add them. */
   messageFields: 1000,
   /** Types that lead to one another in a comparison. */

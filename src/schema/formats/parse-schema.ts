@@ -69,13 +69,22 @@ class Schema implements ParsedSchema {
   }
 }
 
-export function parseSchema(source: SchemaSource): Outcome<ParsedSchema> {
-  const { type, schema, references = [] } = source;
+function checkSize(text: string, { references = [] }: SchemaSource, form: string): void {
   const { schemaBytes, closureBytes } = FORMAT_LIMITS;
-  const size = Buffer.byteLength(schema);
-  if (size > schemaBytes) return { ok: false, reason: `the schema has ${size} bytes, and the limit is ${schemaBytes}` };
+  const size = Buffer.byteLength(text);
+  if (size > schemaBytes) throw new Error(`the ${form} has ${size} bytes, and the limit is ${schemaBytes}`);
   const total = references.reduce((sum, reference) => sum + Buffer.byteLength(reference.schema), size);
   if (total > closureBytes)
-    return { ok: false, reason: `the schema and its references have ${total} bytes, and the limit is ${closureBytes}` };
-  return attempt(() => new Schema(type, new FORMATS[type](source)));
+    throw new Error(`the ${form} and its references have ${total} bytes, and the limit is ${closureBytes}`);
+}
+
+export function parseSchema(source: SchemaSource): Outcome<ParsedSchema> {
+  return attempt(() => {
+    checkSize(source.schema, source, 'schema');
+    const schema = new Schema(source.type, new FORMATS[source.type](source));
+    // Either text may be stored, and must then parse again.
+    checkSize(schema.canonical, source, 'formatted schema');
+    checkSize(schema.normalized(), source, 'normalized schema');
+    return schema;
+  });
 }

@@ -85,6 +85,14 @@ describe('Protobuf text and descriptors', () => {
     expect(reasonOf(attempt('PROTOBUF', schema))).toMatch(reason);
   });
 
+  it('refuses a schema that would be too large to parse again once it is stored', () => {
+    const name = 'N'.repeat(1000);
+    const uses = Array.from({ length: 600 }, (_, at) => `M f${at} = ${at + 1};`).join('');
+    expect(
+      reasonOf(attempt('PROTOBUF', proto3(`package ${name}; message ${name} { message M { ${uses} } }`))),
+    ).toContain('the normalized schema has');
+  });
+
   it('refuses a cycle of imports', () => {
     const references = [{ name: 'a', schema: proto3('import "a";') }];
     expect(reasonOf(attempt('PROTOBUF', proto3('import "a";'), references))).toBe('a imports itself');

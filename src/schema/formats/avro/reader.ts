@@ -5,7 +5,7 @@
 import avsc from 'avsc';
 import { isObject, parseJson, sortedEntries } from '../json-text.ts';
 import type { JsonObject } from '../json-text.ts';
-import { elementBudget } from '../limits.ts';
+import { elementBudget, FORMAT_LIMITS } from '../limits.ts';
 import { AvroEncoder } from './encoder.ts';
 import { namespaceOf, PRIMITIVES, qualified, shortName } from './types.ts';
 import type { AvroNamed, AvroRecord, AvroType } from './types.ts';
@@ -80,6 +80,8 @@ export class AvroReader {
 
   /** A hyphen is only a flaw, so avsc must not see it. */
   #nameForAvsc(name: unknown): unknown {
+    if (typeof name === 'string' && name.length > FORMAT_LIMITS.nameLength)
+      throw new Error(`a name has more than ${FORMAT_LIMITS.nameLength} characters`);
     if (typeof name !== 'string' || !name.includes('-')) return name;
     this.flaws.push(`invalid name: "${name}" contains a hyphen`);
     return name.replaceAll('-', '_hyphen_');

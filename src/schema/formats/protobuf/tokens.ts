@@ -1,12 +1,12 @@
 /** The tokens of `.proto` text and of Protobuf's text format. String literals stay as they are written. */
 import { Buffer } from 'node:buffer';
-import { checkDepth } from '../limits.ts';
+import { checkDepth, FORMAT_LIMITS } from '../limits.ts';
 
 const TOKEN =
   /(\s+|\/\/.*|\/\*[^]*?\*\/)|"[^"\\\n]*(?:\\.[^"\\\n]*)*"|'[^'\\\n]*(?:\\.[^'\\\n]*)*'|-?\.?\d(?:[eE][+-]|[\w.])*|-?[\w.]+|[{}[\]()<>=;,:+-]|\/(?!\*)/y;
 const ESCAPE = /\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4})|U([\da-fA-F]{8})|(.))|[^\\]+/g;
 const CONTROL_CHARACTERS: Readonly<Record<string, number>> = { a: 7, b: 8, t: 9, n: 10, v: 11, f: 12, r: 13 };
-const NAME_LENGTH_MAX = 1000;
+const NAME_LENGTH_MAX = FORMAT_LIMITS.nameLength;
 
 export const isString = (token: string): boolean => token.startsWith('"') || token.startsWith("'");
 
