@@ -2,9 +2,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { consume } from '../../src/cli/commands/consume.ts';
 import { produce } from '../../src/cli/commands/produce.ts';
-import { loadFormats } from '../../src/schema/records/index.ts';
+import { loadFormats, RecordDecoder, recordEncoder } from '../../src/schema/records/index.ts';
 import { cannedContext } from '../cli/canned-context.ts';
 import { serveApi } from '../simulation/http-api-rig.ts';
+import { valueOf } from './formats/parsed.ts';
 import { record, referring, startRegistry } from './registry/rig.ts';
 
 // A simulated command cannot wait for an import.
@@ -114,6 +115,40 @@ describe('produce and consume', () => {
       'flotilla: in all, 12 values could not be decoded',
     ]);
   });
+});
+
+it('a worker gets and returns only plain data', async () => {
+  const jobs = (await loadFormats()).createJobs();
+  const found = async () => ({ ok: true, value: { id: 1, type: 'PROTOBUF', schema: PROTO } }) as const;
+  const worker = {
+    run: async (job) => ({ kind: 'done', value: structuredClone(jobs(structuredClone(job))) }) as const,
+  };
+  const encode = valueOf(await recordEncoder({ lookUp: found, worker }, { valueSchema: '1#Second' }));
+  const encoded = valueOf(await encode({ key: null, value: Buffer.from('{"b":"x"}') }));
+  expect(await new RecordDecoder({ lookUp: found, worker }).decode(encoded)).toMatchObject({
+    value: { json: '{"b":"x"}' },
+  });
+  const slow = { run: async () => ({ kind: 'timeout' }) as const };
+  expect(await new RecordDecoder({ lookUp: found, worker: slow }).decode(encoded)).toEqual({
+    value: { error: expect.stringContaining('too long') },
+  });
+});
+
+it('an Avro schema with an invalid default can only be imported, and is then found and used', async () => {
+  const schema = JSON.stringify({
+    type: 'record',
+    name: 'Old',
+    fields: [{ name: 'a', type: 'string', default: null }],
+  });
+  expect(await registry.code('POST /subjects/old/versions', { schema })).toBe(42_201);
+  expect(await registry.code('POST /compatibility/subjects/old/versions', { schema })).toBe(42_201);
+  await registry.ok('PUT /mode/old', { mode: 'IMPORT' });
+  await registry.register('old', { schema, id: 50 });
+  await registry.ok('PUT /mode/old', { mode: 'READWRITE' });
+  expect(await registry.register('old', { schema })).toMatchObject({ id: 50 });
+  const topic = await newTopic();
+  await send(topic, { valueSchema: 'old' }, '{"a":"x"}');
+  expect((await decode(topic)).output).toBe('{"a":"x"}\n');
 });
 
 describe('the HTTP API', () => {

@@ -4,6 +4,7 @@ export type { SchemaJob, SchemaJobResults } from './jobs.ts';
 export { FORMAT_LIMITS } from './limits.ts';
 export { parseSchema } from './parse-schema.ts';
 export type {
+  Encoded,
   Outcome,
   ParsedSchema,
   RegisteredSchema,

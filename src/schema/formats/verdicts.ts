@@ -25,7 +25,10 @@ export class Verdicts {
     this.#known.set(pair, []);
     checkDepth((this.#depth += 1), FORMAT_LIMITS.comparisonDepth);
     const found = new Set<string>();
-    for (const reason of compare()) if (found.add(reason).size === FORMAT_LIMITS.reasons) break;
+    for (const reason of compare()) {
+      this.#budget.spend(reason.length >> 8);
+      if (found.add(reason).size === FORMAT_LIMITS.reasons) break;
+    }
     this.#depth -= 1;
     // What was proved in the meantime may rest on this pair.
     if (found.size > 0) for (const later of this.#assumed.splice(position)) this.#known.delete(later);

@@ -40,10 +40,7 @@ async function openInWorker(worker: JobWorker, source: SchemaSource): Promise<Ou
     const outcome = await worker.run(job);
     if (outcome.kind === 'done') return outcome.value as Outcome<Value>;
     if (outcome.kind === 'failed') return { ok: false, reason: `the thread for schemas failed: ${outcome.reason}` };
-    return {
-      ok: false,
-      reason: `it needs too much ${outcome.limit === 'timeoutMs' ? 'time' : 'memory'} on a node; use the CLI`,
-    };
+    return { ok: false, reason: 'it takes too long on a node; use the CLI' };
   };
   const codec: SchemaCodec = {
     encode: (json, message) => run({ kind: 'encode', source, json, message }),

@@ -21,6 +21,8 @@ export const JOB_MS_MAX = 15_000;
 export interface Candidate {
   readonly source: SchemaSource;
   readonly content: SchemaContent;
+  /** Why only an import may register it. */
+  readonly flaw: string | null;
 }
 
 export class SchemaParser {
@@ -47,7 +49,11 @@ export class SchemaParser {
       throw failure('invalid-schema', 'Invalid schema: it contains a lone surrogate');
     const fingerprint = this.#hash(stored);
     const guid = fingerprint.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
-    return { source, content: { ...stored, fingerprint, normalizedFingerprint: this.#hash(normalized), guid } };
+    return {
+      source,
+      flaw: texts.flaw,
+      content: { ...stored, fingerprint, normalizedFingerprint: this.#hash(normalized), guid },
+    };
   }
 
   /** Why `next` may not follow these versions at this level. It stops at the first version that it conflicts with. */

@@ -61,6 +61,10 @@ function findSame(
   );
 }
 
+function refuseFlaw({ flaw }: Candidate): void {
+  if (flaw !== null) throw failure('invalid-schema', `Invalid schema: ${flaw}`);
+}
+
 async function register(call: RegistryCall): Promise<VersionEntity> {
   const { store, parser, subject } = call;
   const { guid, ...placement } = readPlacement(call.body);
@@ -73,6 +77,7 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
     const same = placement.id !== null || placement.deleted ? undefined : findSame(call, state, candidate, false);
     if (same !== undefined && (placement.version ?? same.version) === same.version)
       return versionEntity(call, state, { subject, ...same });
+    if (!isImport) refuseFlaw(candidate);
     const compared = isImport || mode !== 'READWRITE' ? [] : versionsToCompare(state, subject);
     const reasons = await parser.incompatibilities(state, candidate.source, compatibility, compared);
     if (reasons.length > 0) {
@@ -109,13 +114,14 @@ async function lookUp(call: RegistryCall): Promise<VersionEntity> {
 async function testCompatibility(call: RegistryCall, version: number | 'latest' | null): Promise<object> {
   const { subject, parser } = call;
   const state = await call.store.current();
-  const { source } = await candidateOf(call, state, false);
+  const candidate = await candidateOf(call, state, false);
+  if (findSame(call, state, candidate, false) === undefined) refuseFlaw(candidate);
   const chosen = (wanted: number | 'latest'): readonly SubjectVersion[] =>
     wanted === 'latest' ? versionsOf(state, subject, false).slice(-1) : [requireVersion(state, subject, wanted, false)];
   const versions = version === null ? versionsToCompare(state, subject) : chosen(version);
   const reasons = await parser.incompatibilities(
     state,
-    source,
+    candidate.source,
     effectiveSettings(state, subject).compatibility,
     versions,
   );

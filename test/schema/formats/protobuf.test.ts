@@ -86,10 +86,10 @@ describe('Protobuf text and descriptors', () => {
   });
 
   it('refuses a schema that would be too large to parse again once it is stored', () => {
-    const name = 'N'.repeat(1000);
+    const name = 'N'.repeat(990);
     const uses = Array.from({ length: 600 }, (_, at) => `M f${at} = ${at + 1};`).join('');
     expect(
-      reasonOf(attempt('PROTOBUF', proto3(`package ${name}; message ${name} { message M { ${uses} } }`))),
+      reasonOf(attempt('PROTOBUF', proto3(`package ${name}; message M { ${uses} } message O { ${uses} }`))),
     ).toContain('the normalized schema has');
   });
 
@@ -165,6 +165,13 @@ describe('Protobuf records', () => {
     expect(reasonOf(schema.encode('{"typo":1}'))).toContain('typo');
     expect(reasonOf(schema.decode(bytes.subarray(0, -1)))).toContain('out of range');
     expect(reasonOf(parsed('PROTOBUF', fixture('legacy.proto')).encode('{}'))).toContain('required');
+  });
+
+  it('cannot repeat a long name without limit', () => {
+    const long = parsed('PROTOBUF', proto3(`enum E { ${'N'.repeat(900)} = 0; } message M { repeated E e = 1; }`));
+    expect(reasonOf(long.decode(Buffer.concat([Buffer.from('000a808010', 'hex'), Buffer.alloc(2 ** 18)])))).toContain(
+      'too many steps',
+    );
   });
 
   it('cannot make a wide message cost without limit', () => {

@@ -37,7 +37,7 @@ import { TOPIC_ENDPOINTS } from './endpoints/topics.ts';
 import { USER_ENDPOINTS } from './endpoints/users.ts';
 import { nodeReports } from './node-reports.ts';
 import { openApiDocument } from './openapi.ts';
-import { CODEC_LIMITS } from './record-schemas.ts';
+import { CODEC_MS_MAX } from './record-schemas.ts';
 import { Sessions } from './sessions.ts';
 
 export interface ApiOptions extends Pick<ApiServices, 'node' | 'view' | 'faultController'> {
@@ -88,7 +88,7 @@ export function httpApi({
   const { ports } = node.options;
   const sessions = new Sessions(ports);
   const timeline = new ClusterTimeline(node.history, WorkBudget.of(ports.clock));
-  const schemaWorker = ports.worker?.('schema-formats.js', CODEC_LIMITS);
+  const schemaWorker = ports.worker?.('schema-formats.js', CODEC_MS_MAX);
   const services = { node, view, faultController, sessions, timeline, schemaWorker, clients: new CallerClients(node) };
   const routes = [
     ...consoleRoutes(readConsoleFile, faultController?.url ?? null),

@@ -1,6 +1,5 @@
 /** Decodes and encodes records with the schemas that the caller may read. A worker thread does the work. */
 import type { OutgoingRecord } from '../../../client/index.ts';
-import type { WorkerLimits } from '../../../platform/ports/index.ts';
 import { RegistryError, schemaLookup } from '../../../schema/client/index.ts';
 import type { SchemaLookup } from '../../../schema/formats/index.ts';
 import { RecordDecoder, recordEncoder, unframe } from '../../../schema/records/index.ts';
@@ -14,7 +13,8 @@ type NewRecord = Omit<OutgoingRecord, 'topic'>;
 const DECODING_MS_MAX = 5000;
 const DECODED_LENGTH_MAX = 16 * 1024 * 1024;
 const ENCODING_MS_MAX = 20_000;
-export const CODEC_LIMITS: WorkerLimits = { timeoutMs: 10_000, heapMegabytes: 256 };
+/** For one schema or value. */
+export const CODEC_MS_MAX = 10_000;
 
 /** @param unavailable what becomes of the registry's own failure */
 function accessOf(

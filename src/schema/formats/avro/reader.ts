@@ -152,6 +152,7 @@ export class AvroReader {
   #define(json: JsonObject, outer: string): ReadType {
     const name = qualified(json['name'] as string, (json['namespace'] ?? outer) as string);
     const namespace = namespaceOf(name);
+    this.#budget.spend(aliasesOf(json).length);
     const common = { name, aliases: aliasesOf(json).map((alias) => qualified(alias, namespace)) };
     const { type: kind, doc, symbols, size } = json;
     const type: AvroNamed =

@@ -1,6 +1,6 @@
 /** The names that a set of `.proto` files defines, and protoc's rule for finding one from inside a scope. */
 import type protobuf from 'protobufjs';
-import { stepBudget } from '../limits.ts';
+import { FORMAT_LIMITS, stepBudget } from '../limits.ts';
 import { inScope, messagesOf } from './file.ts';
 import type { Message, ProtoFile, Scope } from './file.ts';
 
@@ -70,7 +70,8 @@ export class Symbols {
   }
 
   #define(name: string, kind: SymbolKind): void {
-    this.#budget.spend(1 + (name.length >> 3));
+    if (name.length > FORMAT_LIMITS.nameLength)
+      throw new Error(`a full name has more than ${FORMAT_LIMITS.nameLength} characters`);
     const known = this.#kinds.get(name);
     if (known !== undefined && (known !== 'package' || kind !== 'package')) throw new Error(`${name} is defined twice`);
     this.#kinds.set(name, kind);

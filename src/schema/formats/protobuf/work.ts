@@ -9,6 +9,18 @@ const END_GROUP = 4;
 /** Passing over an absent field is much cheaper than a step. */
 const FIELDS_PER_STEP = 8;
 
+const NAMES_COSTS = new WeakMap<protobuf.Field, number>();
+
+/** A byte of input can put the name of a field or of an enum's value into the output. */
+function namesCost(field: protobuf.Field): number {
+  const known = NAMES_COSTS.get(field);
+  if (known !== undefined) return known;
+  const values = field.resolvedType instanceof protobuf.Enum ? Object.keys(field.resolvedType.values) : [];
+  const cost = Math.max(...[field.name, field.jsonName ?? '', ...values].map(({ length }) => length)) >> 6;
+  NAMES_COSTS.set(field, cost);
+  return cost;
+}
+
 function walk(type: protobuf.Type, reader: protobuf.Reader, budget: Budget, depth: number): void {
   checkDepth(depth);
   budget.spend(1 + type.fieldsArray.length / FIELDS_PER_STEP);
@@ -18,12 +30,15 @@ function walk(type: protobuf.Type, reader: protobuf.Reader, budget: Budget, dept
     budget.spend();
     const tag = reader.uint32();
     const [wireType, field] = [tag & 7, type.fieldsById[tag >>> 3]?.resolve()];
+    const names = field === undefined ? 0 : namesCost(field);
+    budget.spend(names);
     const nested = field?.resolvedType instanceof protobuf.Type ? field.resolvedType : null;
     if (wireType === END_GROUP) return;
     if (wireType === START_GROUP && nested !== null) walk(nested, reader, budget, depth + 1);
     else if (wireType !== LENGTH_DELIMITED || field === undefined) reader.skipType(wireType);
     else {
       const bytes = reader.bytes();
+      if (field.repeated && field.resolvedType instanceof protobuf.Enum) budget.spend(names * bytes.length);
       if (type.fullName === '.google.protobuf.Any' && field.id === 2) payloads.push(bytes);
       else if (type.fullName === '.google.protobuf.Any')
         packed = type.root.lookupType(textOf(bytes).split('/').at(-1) || type.fullName);
