@@ -29,7 +29,7 @@ function valueDiffers(writer: ParsedSchema, binary: Buffer, json: string): boole
   const decoded = valueOf(writer.decode(binary));
   const { payload } = valueOf(writer.encode(json));
   // JavaScript moves a map's numeric keys to the front, so the bytes may be in another order.
-  const again = valueOf(writer.decode(payload));
+  const again = valueOf(writer.decode(Buffer.from(payload)));
   return (
     payload.length !== binary.length ||
     [decoded, again].some((each) => !isDeepStrictEqual(rounded(each), rounded(json)))
