@@ -18,6 +18,7 @@ import type { NodeConfig } from '../../src/config/index.ts';
 import type { MetadataImage, Partition as PartitionRecord } from '../../src/cluster/metadata/index.ts';
 import { startNode } from '../../src/node/index.ts';
 import type { NodeEnd, RunningNode, StartRefused } from '../../src/node/index.ts';
+import { preloadMirrors } from '../../src/node/lazy-mirrors.ts';
 import { preloadProtocols } from '../../src/node/protocol-servers.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { Ports } from '../../src/platform/ports/index.ts';
@@ -182,6 +183,8 @@ export class SimCluster extends SimNodes {
   async startAll(): Promise<void> {
     const { protocols } = this.config(1);
     if (protocols.length > 0) await preloadProtocols(protocols);
+    // Any client may ask about mirrors.
+    await preloadMirrors();
     this.startDead();
     await this.untilReady();
   }

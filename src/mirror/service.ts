@@ -1,4 +1,4 @@
-/** The contract between a node and its mirror engine. */
+/** The contract between a node and its mirror engine, which the node loads on first use. */
 import type { NodeId } from '../../raft/index.ts';
 import type { MirrorAction, MirrorStatus, MirrorSummary } from '../client/index.ts';
 import type { CommandPort } from '../cluster/controller/index.ts';

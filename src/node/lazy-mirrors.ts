@@ -18,7 +18,7 @@ const preloaded = new Map<'engine', EngineModule>();
 
 /** For the simulator, in which a node cannot wait for an import. */
 export async function preloadMirrors(): Promise<void> {
-  preloaded.set('engine', await importEngine());
+  if (!preloaded.has('engine')) preloaded.set('engine', await importEngine());
 }
 
 export class LazyMirrors implements MirrorService {

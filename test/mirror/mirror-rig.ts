@@ -4,9 +4,6 @@ import { SimCluster } from '../../chaos/cluster/index.ts';
 import type { SimClusterOptions } from '../../chaos/cluster/index.ts';
 import { AdminClient, Consumer, GroupAdmin, MirrorAdmin, Producer } from '../../src/client/index.ts';
 import type { KafkaClient, MirrorStatus, NewMirror, NewTopic } from '../../src/client/index.ts';
-import { preloadMirrors } from '../../src/node/lazy-mirrors.ts';
-
-await preloadMirrors();
 
 type Shape = Partial<Omit<SimClusterOptions, 'seed'>>;
 

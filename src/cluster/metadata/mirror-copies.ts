@@ -1,4 +1,4 @@
-/** Finds the local topic that a mirror writes to. */
+/** Finds the local topic that a mirror writes to. A mirror's entry can outlive that topic. */
 import type { MetadataImage, Topic } from './image.ts';
 import type { Mirror } from './mirrors.ts';
 
