@@ -26,3 +26,12 @@ it('takes the endpoint from the environment, and ignores a final slash', async (
   const { store } = await repositoryPorts({ from: 's3://bucket/a/b/' }, { ...KEYS, AWS_ENDPOINT_URL: s3Endpoint });
   expect(store.location).toBe('s3://bucket/a/b');
 });
+
+it.each(['ab'.repeat(32), `${'x/'.repeat(21)}y=`])(
+  'does not print a key that is given as the key file',
+  async (key) => {
+    await expect(repositoryPorts({ to: 'backups', keyFile: key }, {})).rejects.toMatchObject({
+      message: '--key-file takes the path of a file, not the key itself',
+    });
+  },
+);

@@ -26,13 +26,19 @@ export const AES_GCM: Cipher = {
   },
 };
 
+function parseKey(text: string): Buffer | null {
+  if (/^[\da-f]{64}$/i.test(text)) return Buffer.from(text, 'hex');
+  return /^[\w+/-]{43}=$/.test(text) ? Buffer.from(text, 'base64') : null;
+}
+
 /** The file holds 32 bytes in hex or base64. Passphrases are refused, because keys are not stretched. */
 export async function readKeyFile(path: string): Promise<Encryption> {
   const next = 'create a key with: (umask 077; openssl rand -hex 32 > backup.key)';
   const file = await readTextFile(path, 'key file');
+  if ('problem' in file && parseKey(path) !== null)
+    throw new CliError(EXIT.config, '--key-file takes the path of a file, not the key itself');
   if ('problem' in file && file.isBinary !== true) throw new CliError(EXIT.config, file.problem);
-  const text = 'text' in file ? file.text.trim() : '';
-  if (/^[\da-f]{64}$/i.test(text)) return { key: Buffer.from(text, 'hex'), cipher: AES_GCM };
-  if (/^[\w+/-]{43}=$/.test(text)) return { key: Buffer.from(text, 'base64'), cipher: AES_GCM };
+  const key = 'text' in file ? parseKey(file.text.trim()) : null;
+  if (key !== null) return { key, cipher: AES_GCM };
   throw new CliError(EXIT.config, `the key file ${path} must hold 32 random bytes in hex or base64`, next);
 }
