@@ -110,6 +110,12 @@ async function backUp(bootstrap: readonly string[]): Promise<readonly string[]> 
 async function prune(): Promise<void> {
   const orphans = Array.from({ length: 1200 }, () => randomBytes(32).toString('hex'));
   await forEachLimited(orphans, 8, (digest) => store.put(`chunks/${digest.slice(0, 2)}/${digest}`, Buffer.alloc(100)));
+  const [killed] = await store.list('locks');
+  assert.ok(killed !== undefined);
+  await until('a renewed lock to get a later time', PATIENCE_MS, async () => {
+    await store.put(killed.key, Buffer.alloc(0));
+    return (await store.list('locks')).some(({ modifiedMs }) => modifiedMs > killed.modifiedMs);
+  });
   // Saves the two minutes in which the killed backup's lock would expire.
   for (const { key } of await store.list('locks')) await store.delete(key);
   const { removed, removedChunks } = await backup('prune', ...FROM, '--keep-last', '1');
