@@ -9,6 +9,7 @@ import {
   switchMirror,
 } from '../../src/cli/commands/mirror.ts';
 import { describeTopic } from '../../src/cli/commands/topic.ts';
+import { trimTopic } from '../../src/cli/commands/topic-trim.ts';
 import { EXIT } from '../../src/cli/exit-code.ts';
 import { ImportAdmin } from '../../src/client/index.ts';
 import { cannedContext } from '../cli/canned-context.ts';
@@ -49,6 +50,7 @@ it('creates, pauses, promotes and deletes a mirror from the command line', async
   await run(setMirror, 'create', 'm', options);
   await rig.caughtUp();
   expect((await run(describeTopic, 't')).text).toMatch(/read-only +written by mirror m/);
+  await expect(run(trimTopic, 't', { before: 'end' })).rejects.toThrow('read-only until mirror m is promoted');
   await run(switchMirror, 'pause', 'm');
   await rig.source.write('t', ['c']);
   expect(await run(mirrorStatus, 'm', { partitions: true })).toEqual({

@@ -9,6 +9,7 @@ import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
 import { importedProducerId } from '../../src/partition/index.ts';
 import { UNDECIDED_OWNER } from '../../src/queue/machine/run.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
+import { Rig } from './forwarding-rig.ts';
 import { QueueRig, texts } from './queue-rig.ts';
 import { tell } from './story.ts';
 
@@ -87,6 +88,46 @@ it('is read-only until it is finished, and refuses what cannot be imported', asy
   await expect(cluster.wait(admin.append({ ...partition, from: 7, records: batchAt(7) }))).rejects.toThrow(
     'not being imported',
   );
+});
+
+it('holds dead letters back until their target is writable', async () => {
+  await tell({ nodes: 1 }, async (stage) => {
+    const rig = new Rig(stage);
+    const admin = new ImportAdmin(stage.cluster.client('restore'), 'r');
+    await stage.wait(admin.create([{ name: 'q.dlq', partitions: 1 }]));
+    await rig.queue('q');
+    await rig.ok(rig.send('q', 'expired', { ttl: 1 }));
+    await stage.cluster.run(3000);
+    expect(stage.cluster.replica(1, 'q.dlq', 0).logEnd).toBe(0);
+    await stage.wait(admin.finish());
+    await stage.cluster.run(3000);
+    expect(await rig.values('q.dlq')).toEqual(['expired']);
+  });
+});
+
+it('compacts an importing topic across gaps that are wider than a segment', async () => {
+  const cluster = await start(1);
+  const client = cluster.client('restore');
+  const admin = new ImportAdmin(client, 'r');
+  await cluster.wait(
+    new AdminClient(client).alterConfigs({ kind: 'broker', node: null }, [
+      { key: 'log.cleaner.backoff.ms', value: '200' },
+    ]),
+  );
+  const configs = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.01', 'segment.ms': '1000' };
+  const [topicId] = await cluster.wait(admin.create([{ name: 't', partitions: 1, configs }]));
+  const keyed = (baseOffset: number, key: string): Uint8Array =>
+    buildBatch({ baseOffset, records: [{ key: Buffer.from(key), value: Buffer.from(key), timestamp: 1 }] });
+  const records = [keyed(0, 'kept'), keyed(9, 'replaced'), keyed(START, 'replaced')];
+  await cluster.wait(admin.append({ topic: 't', topicId, partition: 0, from: 0, records, end: 2 * START }));
+  await cluster.run(5000);
+  await cluster.wait(cluster.stop(1));
+  cluster.startDead();
+  await cluster.until(() => cluster.replica(1, 't', 0)?.highWatermark === 2 * START, 20_000, 'recovered');
+  expect([...(await cluster.wait(readLoggedRecords(cluster.replica(1, 't', 0).replica))).records.keys()]).toEqual([
+    0,
+    START,
+  ]);
 });
 
 it.each(['isr', 'quorum'])(

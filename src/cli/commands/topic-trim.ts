@@ -1,5 +1,6 @@
 /** `flotilla topic trim`: deletes the records before a position. */
-import { deleteRecords } from '../../client/index.ts';
+import { deleteRecords, importingTopics } from '../../client/index.ts';
+import { readOnlyReason } from '../../cluster/metadata/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -16,6 +17,8 @@ export async function trimTopic(context: CliContext, topic: string, options: Tri
   const { before = '', dryRun = false } = options;
   const position = parsePosition('--before', before, context.now());
   const selected = await selectPartitions(context, topic, options.partition);
+  const owner = (await importingTopics(context.access.kafka)).find((each) => each.topic === topic)?.owner;
+  if (owner !== undefined) throw new CliError(EXIT.data, readOnlyReason(topic, owner));
   const [policy] = await context.access.admin.describeConfigs(
     { kind: 'topic', name: topic },
     { keys: ['cleanup.policy'] },
