@@ -1,4 +1,4 @@
-/** Calls a schema registry, Flotilla's or another. */
+/** Calls a schema registry, Flotilla's or another, over any transport, and turns its error responses into exceptions. */
 import { Buffer } from 'node:buffer';
 import { refuseUnlessOk } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';

@@ -1,4 +1,4 @@
-/** Writes schemas and versions as the API returns them. */
+/** Writes schemas and versions as the API returns them. As in Confluent's, fields that have their default are left out. */
 import { schemaOf } from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaState, SchemaUse, StoredSchema } from '../../cluster/metadata/schemas/index.ts';
 import type { SchemaBody, VersionEntity } from '../client/index.ts';

@@ -1,4 +1,4 @@
-/** The error codes of Confluent's API. */
+/** The error codes of Confluent's API, by name. The HTTP status of a response is the first three digits of its code. */
 import { RegistryError } from '../client/index.ts';
 
 const CODES = {

@@ -1,4 +1,4 @@
-/** The schema registry's API: finds the route, authorizes and reports errors. It is a bundle of its own, which a node loads on first use. */
+/** The schema registry's API: finds the route, authorizes and reports errors. A node loads this bundle on first use. */
 import { present } from '../../../raft/index.ts';
 import { GLOBAL } from '../../cluster/metadata/schemas/index.ts';
 import type { JobWorker, Ports } from '../../platform/ports/index.ts';
