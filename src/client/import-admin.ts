@@ -47,6 +47,20 @@ const TIMEOUT_MS = 35_000;
 /** One CreateTopics command is one batch of the metadata log. */
 const PARTITIONS_PER_REQUEST = 1000;
 
+function inRequests(topics: readonly NewImportedTopic[]): readonly (readonly NewImportedTopic[])[] {
+  const groups: NewImportedTopic[][] = [];
+  let room = 0;
+  for (const topic of topics) {
+    if (groups.length === 0 || topic.partitions > room) {
+      groups.push([]);
+      room = PARTITIONS_PER_REQUEST;
+    }
+    groups.at(-1)?.push(topic);
+    room -= topic.partitions;
+  }
+  return groups;
+}
+
 /** The read-only topics that the user may describe. Empty if the broker knows no imports. */
 export async function importingTopics(client: KafkaClient): Promise<readonly ImportingTopic[]> {
   const api = API_TABLE.importList.schema;
@@ -81,12 +95,7 @@ export class ImportAdmin {
   /** Resolves to the topics' ids, also of those that this restore has created before. */
   async create(topics: readonly NewImportedTopic[]): Promise<readonly string[]> {
     const ids: string[] = [];
-    while (ids.length < topics.length) {
-      let end = ids.length + 1;
-      let room = PARTITIONS_PER_REQUEST - (topics[ids.length]?.partitions ?? 0);
-      for (; (room -= topics[end]?.partitions ?? Infinity) >= 0;) end += 1;
-      ids.push(...(await this.#client.retry(() => this.#create(topics.slice(ids.length, end)))));
-    }
+    for (const group of inRequests(topics)) ids.push(...(await this.#client.retry(() => this.#create(group))));
     return ids;
   }
 

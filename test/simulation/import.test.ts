@@ -49,7 +49,7 @@ it('keeps pipelined runs with gaps through a failover and a restart of all nodes
     'replicated',
   );
   for (const node of cluster.numbers()) {
-    const { replica, logStart } = cluster.replica(node, 't', 0)!;
+    const { replica, logStart } = cluster.replica(node, 't', 0);
     const { records } = await cluster.wait(readLoggedRecords(replica));
     expect([logStart, [...records.keys()]]).toEqual([START, offsets.map((from) => from + 3)]);
   }
@@ -64,7 +64,7 @@ it('is read-only until it is finished, and refuses what cannot be imported', asy
   expect(await create({})).toEqual([topicId]);
   const owner = { kind: 'restore', name: 'r' };
   expect(await cluster.wait(importingTopics(client))).toEqual([{ topic: 't', topicId, partitions: 1, owner }]);
-  expect(decodeImage(encodeImage(cluster.image()!)).image.topicsById.get(topicId).importing).toEqual(owner);
+  expect(decodeImage(encodeImage(cluster.image())).image.topicsById.get(topicId).importing).toEqual(owner);
   await expect(create({}, new ImportAdmin(client, 'other'))).rejects.toThrow('already exists');
   await expect(create({ name: 'u', topicId })).rejects.toThrow('already exists');
   await expect(create({ name: 'u', configs: { replication: 'quorum' } })).rejects.toThrow('replication=quorum');
