@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { MemoryStore } from '../../chaos/backup/memory-store.ts';
-import { SimCluster } from '../../chaos/cluster/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { blobsOf } from '../../src/backup/index.ts';
 import { blobKey } from '../../src/backup/repository.ts';
@@ -183,14 +182,14 @@ it('forwards exactly once what was in transit, and keeps it if its target is not
     }
     const backup = await Backup.of(stage);
 
-    const target = await backup.replacement(ONE);
-    const [app, after] = [application(target), new Rig(target)];
-    const { warnings } = await backup.restore(target, { topics: ['source'], renameTo: 'alone' });
+    const other = await backup.replacement(ONE, 'other');
+    const { warnings } = await backup.restore(other, { topics: ['source'], renameTo: 'alone' });
     expect(warnings).toContainEqual(expect.stringMatching(/^alone forwards to full: .* may arrive twice/));
-    await target.cluster.run(6000);
-    expect((await after.stats('alone')).counts).toMatchObject({ buried: 2, forwarding: 0 });
-    await target.wait(target.admin.deleteTopic('alone'));
+    await other.cluster.run(6000);
+    expect((await new Rig(other).stats('alone')).counts).toMatchObject({ buried: 2, forwarding: 0 });
 
+    const target = await backup.replacement(ONE);
+    const app = application(target);
     await backup.restore(target);
     const queue = await app.run(app.client.queue('full'));
     const received = [];
@@ -211,7 +210,9 @@ it('restores all routing, or the part that the chosen queues use', () =>
     const { exchanges, queues } = table();
 
     const other = await backup.replacement(ONE, 'other');
-    expect((await backup.restore(other, { topics: ['e*'] })).warnings).toEqual([]);
+    expect((await backup.restore(other, { topics: ['e*'] })).warnings).toEqual([
+      'eu: it has a new id, so earlier deduplication ids, receipts and beanstalkd job ids are not recognized',
+    ]);
     const partial = other.cluster.image().routing;
     expect([...partial.exchanges.values(), ...partial.queues.values()]).toMatchObject([
       { name: 'orders' },
@@ -339,26 +340,62 @@ it('restores users, ACLs, quotas and cluster configs, but only for a super user,
   expect([...(await target.wait(login(target.cluster, 'alice').refresh(null))).topics.keys()]).toEqual(['t']);
 });
 
-// Without a stage, whose checkers take a topic id for one log for ever.
-it('brings a deleted queue back under its id, as it was at the backup, also after a power loss', async () => {
-  const cluster = new SimCluster({ ...ONE, seed: 1, nodes: 3 });
-  await cluster.startAll();
-  const stage = { cluster, wait: (work) => cluster.wait(work) };
-  const { client, drain, run } = application(stage);
-  const queue = await run(client.queue('q', { partitions: 1 }));
-  await run(queue.send('kept'));
-  const backup = await Backup.of(stage);
-  await run(queue.send('later'));
-  await drain(queue);
-  await cluster.run(2000);
-  await run(new AdminClient(clientOf(stage)).deleteTopic('q'));
-  await backup.restore(stage, { topics: ['q'] });
-  await run(queue.send('new'));
-  for (const node of cluster.numbers()) cluster.powerLoss(node, 'lose-all');
-  cluster.startDead();
-  await cluster.untilReady();
-  expect(await drain(await run(application(stage).client.queue('q')))).toEqual(['kept', 'new']);
-});
+it('brings a deleted queue back under a new id, while a node that has its old log is down', () =>
+  tell({ ...ONE, nodes: 3 }, async (stage) => {
+    const { cluster } = stage;
+    const { client, drain, run } = application(stage);
+    const queue = await run(client.queue('q', { partitions: 1 }));
+    await run(queue.send('kept'));
+    const backup = await Backup.of(stage);
+    await run(queue.send('later'));
+    await drain(queue);
+    const { id } = cluster.image().topicsByName.get('q');
+    cluster.kill(3);
+    await cluster.run(5000);
+    await run(new AdminClient(clientOf(stage)).deleteTopic('q'));
+    await backup.restore(stage, { topics: ['q'] });
+    expect(cluster.image().topicsByName.get('q').id).not.toBe(id);
+    await run(queue.send('new'));
+    cluster.startDead();
+    await cluster.untilReady();
+    expect(await drain(await run(application(stage).client.queue('q')))).toEqual(['kept', 'new']);
+  }));
+
+it('keeps topic ids only in the first restore of a new cluster, and loses nothing in transit under new ones', () =>
+  routingStory(ONE, async ({ cluster, rig, connect }) => {
+    const client = connect();
+    await client.exchange('later', 'x-delayed-message', { arguments: { 'x-delayed-type': 'fanout' } });
+    await client.queue('full', { 'x-max-length': 1, 'x-overflow': 'reject-publish' });
+    await client.queue('roomy');
+    for (const queue of ['full', 'roomy']) await client.bind('later', queue);
+    await rig.queue('source', { 'queue.forward.topic': 'full' });
+    for (const value of ['a', 'b', 'c', 'd']) {
+      await rig.ok(client.publish('later', '', value, { delayMs: 10 }));
+      await cluster.run(600);
+    }
+    await rig.ok(rig.send('source', 'e'));
+    await cluster.run(1500);
+    const backup = await Backup.of(rig.stage);
+    const target = await backup.replacement(ONE);
+    const idsIn = (image) => [...image.topicsByName.values()].map(({ id }) => id).sort();
+    const ids = backup.manifest.partitions.map(({ topicId }) => topicId).sort();
+
+    let isOver = false;
+    const first = { onProgress: () => (isOver = true), isInterrupted: () => isOver };
+    await expect(backup.restore(target, first)).rejects.toMatchObject({ kind: 'interrupted' });
+    expect(idsIn(target.cluster.image())).toEqual(ids);
+    for (const name of [...target.cluster.image().topicsByName.keys()])
+      await target.wait(target.admin.deleteTopic(name));
+
+    const { warnings } = await backup.restore(target);
+    expect(warnings).toContainEqual(expect.stringContaining('the topics get new ids'));
+    expect(idsIn(target.cluster.image()).filter((id) => ids.includes(id))).toEqual([]);
+    const app = application(target);
+    const queue = await app.run(app.client.queue('full'));
+    const received = [];
+    for (const _ of upTo(8)) received.push(...(await app.drain(queue)));
+    expect(received.sort()).toEqual(['a', 'b', 'c', 'd', 'e']);
+  }));
 
 it('restores schemas under their ids, unless one of them means something else in the target', () =>
   tell(ONE, async (stage) => {

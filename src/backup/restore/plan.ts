@@ -4,6 +4,8 @@ import {
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
+  queueNumber,
+  successorId,
   topicReplicationFactor,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
@@ -34,6 +36,8 @@ export interface Target {
   /** Those that are available. */
   readonly nodes: number;
   readonly topics: ReadonlyMap<string, TargetTopic>;
+  /** A restore from another cluster has begun here, so the backup's topic ids may have been used. */
+  readonly wasRestoredInto: boolean;
 }
 
 export interface PlannedTopic {
@@ -53,6 +57,8 @@ export interface RestorePlan {
   readonly name: string;
   readonly image: MetadataImage;
   readonly full: boolean;
+  /** Forwarding, deduplication and half messages refer to topic ids, but a cluster must never use one twice. */
+  readonly keepsIds: boolean;
   readonly nodes: number;
   readonly topics: readonly PlannedTopic[];
 }
@@ -66,6 +72,8 @@ export interface PlanInput {
   /** A short digest of the text. */
   readonly digest: (text: string) => string;
 }
+
+const ID_DRAWS_MAX = 64;
 
 /** Their contents are restored through the coordinators. */
 export const isCoordinatorTopic = (name: string): boolean => name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC;
@@ -98,8 +106,23 @@ export function planRestore(input: PlanInput): RestorePlan {
       chosen.delete(each);
   refuseExisting(target, name, full ? [...target.topics.keys()] : [...chosen.keys()], full);
   const logs = new Map(manifest.partitions.map((each) => [`${each.topicId} ${each.index}`, each]));
-  const topics = [...chosen].map(([newName, source]) => planTopic(input, logs, source, newName));
-  return { name, image, full, nodes: target.nodes, topics };
+  const [begun] = [...target.topics.values()].filter(({ restoredBy }) => restoredBy === name);
+  const isNewCluster = target.clusterId !== manifest.clusterId && !target.wasRestoredInto;
+  const keepsIds = full && (begun === undefined ? isNewCluster : image.topicsById.has(begun.id));
+  const numbers = new Set([...target.topics.values()].map(({ id }) => queueNumber(id)));
+  const topics = [...chosen].map(([newName, source]) => {
+    const id = target.topics.get(newName)?.id ?? (keepsIds ? source.id : newId(input, numbers, source, newName));
+    return planTopic(input, logs, source, { name: newName, id });
+  });
+  return { name, image, full, keepsIds, nodes: target.nodes, topics };
+}
+
+/** Takes an unused queue number, unless nearly all are taken. A renamed topic is no successor: its original may still exist. */
+function newId({ newTopicId }: PlanInput, numbers: Set<number>, source: Topic, name: string): string {
+  let id = newTopicId();
+  for (let draws = 1; draws < ID_DRAWS_MAX && numbers.has(queueNumber(id)); draws += 1) id = newTopicId();
+  numbers.add(queueNumber(id));
+  return name === source.name ? successorId(source.id, id) : id;
 }
 
 /** By their names in the target. A topic brings the internal queue with its delayed messages. */
@@ -177,7 +200,7 @@ function planTopic(
   input: PlanInput,
   logs: ReadonlyMap<string, PartitionBackup>,
   source: Topic,
-  name: string,
+  { name, id }: Pick<PlannedTopic, 'name' | 'id'>,
 ): PlannedTopic {
   const { selection, target } = input;
   const partitions = source.partitions.map(({ index }) => {
@@ -186,12 +209,9 @@ function planTopic(
       throw new BackupError('damaged', `the backup is incomplete: it lacks ${source.name}-${index}`);
     return log;
   });
-  const existing = target.topics.get(name);
-  // Forwarding, deduplication and half messages refer to the id. Under a new name the original may still exist.
-  const id = existing?.id ?? (name === source.name ? source.id : input.newTopicId());
   const replicationFactor = selection.replicationFactor ?? Math.min(topicReplicationFactor(source), target.nodes);
   const configs = fitConfigs(source, name, replicationFactor, selection);
-  return { source, name, id, replicationFactor, configs, partitions, exists: existing !== undefined };
+  return { source, name, id, replicationFactor, configs, partitions, exists: target.topics.has(name) };
 }
 
 function fitConfigs(

@@ -18,6 +18,7 @@ interface MetadataOptions {
 export interface MetadataResult {
   readonly skipped: readonly string[];
   readonly metadataEnd: number;
+  readonly nextProducerId: number;
 }
 
 /** Sends at least one request. */
@@ -27,7 +28,7 @@ export async function sendMetadata(
   options: MetadataOptions = {},
 ): Promise<MetadataResult> {
   const skipped = new Set<string>();
-  let metadataEnd = 0;
+  let [metadataEnd, nextProducerId] = [0, 0];
   for (const records of inRequests(entries)) {
     const response = await client.retry(async () => {
       const answer = await client.any(API_TABLE.restoreMetadata.schema, { ...options, records }, REQUEST_TIMEOUT_MS);
@@ -36,9 +37,9 @@ export async function sendMetadata(
       return answer;
     });
     for (const each of response.skipped) skipped.add(each);
-    ({ metadataEnd } = response);
+    ({ metadataEnd, nextProducerId } = response);
   }
-  return { skipped: [...skipped], metadataEnd };
+  return { skipped: [...skipped], metadataEnd, nextProducerId };
 }
 
 function* inRequests(entries: readonly Entry[]): Generator<readonly { readonly record: Uint8Array }[]> {

@@ -59,7 +59,7 @@ export interface RestoreReport {
   readonly warnings: readonly string[];
 }
 
-/** Clients of the lost cluster may still use ids that it gave out after the backup. */
+/** Clients of the lost cluster may still use ids that it gave out after the backup. It also marks a cluster as restored into. */
 const PRODUCER_ID_MARGIN = 2 ** 30;
 const GROUPS_AT_ONCE = 16;
 
@@ -101,7 +101,12 @@ function describeTopic({ name, source, partitions, replicationFactor }: PlannedT
 async function prepare(options: RestoreOptions): Promise<Prepared> {
   const { client, repository, manifest, crypto } = options;
   const image = await readImage(repository, manifest);
-  const target = await describeTarget(client);
+  const checked =
+    options.topics === undefined
+      ? [...definitions.aclEntries(image).slice(0, 1), ...definitions.schemaEntries(image)]
+      : [];
+  const { metadataEnd, nextProducerId } = await sendMetadata(client, checked, { validateOnly: true });
+  const target = await describeTarget(client, nextProducerId >= PRODUCER_ID_MARGIN);
   const plan = planRestore({
     manifest,
     image,
@@ -110,8 +115,6 @@ async function prepare(options: RestoreOptions): Promise<Prepared> {
     newTopicId: () => randomId(client.ports.random),
     digest: (text) => crypto.hash('sha256', Buffer.from(text)).toString('hex', 0, 4),
   });
-  const checked = plan.full ? [...definitions.aclEntries(image).slice(0, 1), ...definitions.schemaEntries(image)] : [];
-  const { metadataEnd } = await sendMetadata(client, checked, { validateOnly: true });
   await repository.requireStored(plan.topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks)));
   const coordinators = await readCoordinators(repository, manifest, plan.topics);
   return { plan, coordinators, metadataEnd, sameCluster: target.clusterId === manifest.clusterId };
@@ -132,14 +135,14 @@ async function readImage(repository: Repository, manifest: Manifest): Promise<Me
   return applyRecords(image, records, image.end, image.term);
 }
 
-async function describeTarget(client: KafkaClient): Promise<Target> {
+async function describeTarget(client: KafkaClient, wasRestoredInto: boolean): Promise<Target> {
   await client.refresh([]);
   const importing = await importingTopics(client);
   const { clusterId, brokers, topics: known } = await client.retry(() => client.refresh(null));
   const topics = new Map([...known].map(([name, { id }]) => [name, { id, restoredBy: null as string | null }]));
   for (const { topic, topicId, owner } of importing)
     topics.set(topic, { id: topicId, restoredBy: owner.kind === 'restore' ? owner.name : null });
-  return { clusterId, nodes: brokers.size, topics };
+  return { clusterId, nodes: brokers.size, topics, wasRestoredInto };
 }
 
 async function write(
@@ -188,7 +191,7 @@ async function write(
 
 /**
  * Forwarding sequences and receipts contain terms, so the new ones must be above the backup's. They are also above those of an
- * earlier topic with the same id in the target, because each term there took a metadata record.
+ * empty topic with the same id that a restore left before it raised the counter, because each term took a metadata record.
  */
 async function createTopics(admin: ImportAdmin, manifest: Manifest, { plan, metadataEnd }: Prepared): Promise<void> {
   const lastTerm = manifest.partitions.reduce((highest, { term }) => Math.max(highest, term), 0);

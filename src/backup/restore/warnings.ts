@@ -51,7 +51,9 @@ function* topicWarnings(
   if (source.importing !== undefined)
     yield `it was still being written by a ${source.importing.kind}, and comes back as an ordinary topic with what it had`;
   if (topic.id !== source.id && queueMode(source) !== null && !source.internal)
-    yield 'under its new name it has no bindings, and does not recognize earlier deduplication ids';
+    yield 'it has a new id, so earlier deduplication ids, receipts and beanstalkd job ids are not recognized';
+  if (topic.name !== source.name && image.routing.queues.has(source.name))
+    yield 'under its new name it has neither the bindings nor the arguments of its AMQP declaration';
   const retentionMs = topicConfigNumber(image, topic, 'retention.ms');
   const expires = queueMode(source) !== 'queue' && topicConfigList(image, topic, 'cleanup.policy').includes('delete');
   if (
@@ -63,7 +65,9 @@ function* topicWarnings(
     yield 'the backup is older than retention.ms, so the records will be deleted again; keep them with --config retention.ms=-1';
 }
 
-function* clusterWarnings({ image, nodes: available }: RestorePlan): Generator<string> {
+function* clusterWarnings({ image, keepsIds, nodes: available }: RestorePlan): Generator<string> {
+  if (!keepsIds)
+    yield 'the topics get new ids, because this cluster may have had them: forwarded messages may arrive twice; a new cluster avoids that';
   const { brokerConfigs, clusterConfigs, routing, mirrors } = image;
   const replicas = Number(clusterConfigs.get('default.replication.factor'));
   if (replicas > available) yield `default.replication.factor is ${available} instead of ${replicas}`;
@@ -74,17 +78,15 @@ function* clusterWarnings({ image, nodes: available }: RestorePlan): Generator<s
   if (temporary.length > 0) yield `temporary queues are not restored: ${someOf(temporary)}`;
 }
 
-/** Forwarding is exactly once only between topics that come back together under their own ids. */
+/** The topics have new ids, so no target recognizes a batch that it has had. */
 function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circumstances): Generator<string> {
   const restored = new Map(topics.map((topic) => [topic.source.name, topic]));
-  const keepsId = (name: string): boolean => restored.get(name)?.name === name;
   for (const topic of image.topicsByName.values()) {
     const targets = [...forwardTargets(image, topic)].filter((name) => image.topicsByName.has(name));
     const planned = restored.get(topic.name);
     if (planned !== undefined) {
-      const outside = targets.filter((name) => !keepsId(name));
-      if (outside.length > 0)
-        yield `${planned.name} forwards to ${someOf(outside)}: messages that it forwarded around or after the backup may arrive twice`;
+      if (targets.length > 0)
+        yield `${planned.name} forwards to ${someOf(targets)}: messages that it forwarded around or after the backup may arrive twice`;
     } else if (targets.some((name) => restored.has(name)) && !topic.name.startsWith('__delay.'))
       yield `${topic.name} is not restored: its messages for ${someOf(targets.filter((name) => restored.has(name)))} stay in the backup`;
   }
@@ -95,7 +97,8 @@ function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circu
   const [inside, outside] = [true, false].map((is) =>
     holders.flatMap(({ name }) => (restored.has(name) === is ? name : [])),
   );
-  if (inside?.length) yield `${someOf(inside)}: messages for topics that are not restored may arrive twice`;
+  if (inside?.length)
+    yield `${someOf(inside)}: messages that were forwarded around or after the backup may arrive twice`;
   if (outside?.length && !sameCluster)
     yield `half messages and those of delayed exchanges stay in the backup unless --topics names ${someOf(outside)}`;
 }

@@ -8,7 +8,7 @@ import type { Refusal } from './refusal.ts';
 
 export interface TopicImport {
   readonly owner: ImportOwner;
-  /** Default: a new id. */
+  /** Default: a new id. It must never have been used in this cluster: a node that missed the deletion would reuse its log. */
   readonly topicId?: string;
   /** The first term of every partition is above this one. */
   readonly termAbove?: number;
@@ -64,9 +64,5 @@ function refuseTopicId(image: MetadataImage, topicId: string, newIds: ReadonlySe
     return refusal('invalid-request', 'a topic id is 16 bytes in base64url, not all zero');
   if (image.topicsById.has(topicId) || newIds.has(topicId))
     return refusal('topic-already-exists', `A topic with id ${topicId} already exists.`);
-  // A node that missed the deletion of a topic with this id would take the old log for the new one.
-  const away = [...image.brokers.values()].find(({ fenced, leaving }) => fenced || leaving);
-  return away === undefined
-    ? null
-    : refusal('unsafe-change', `node ${away.node} is not running: a topic keeps its id only while all nodes run`);
+  return null;
 }

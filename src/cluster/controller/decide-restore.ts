@@ -80,7 +80,7 @@ export function decideRestore(
   if (typeof schemas === 'string') return refuse(refused('invalid-request', `cannot restore the schemas: ${schemas}`));
   return {
     records: command.validateOnly ? [] : [...records, ...schemas],
-    answer: done({ skipped, metadataEnd: image.end }),
+    answer: done({ skipped, metadataEnd: image.end, nextProducerId: image.nextProducerId }),
   };
 }
 

@@ -11,5 +11,12 @@ export interface RestoreMetadata {
 }
 
 export type RestoreAnswer =
-  | { readonly kind: 'done'; readonly value: { readonly skipped: readonly string[]; readonly metadataEnd: number } }
+  | {
+      readonly kind: 'done';
+      readonly value: {
+        readonly skipped: readonly string[];
+        readonly metadataEnd: number;
+        readonly nextProducerId: number;
+      };
+    }
   | { readonly kind: 'refused'; readonly refusal: Refusal };

@@ -120,6 +120,7 @@ export {
 export type { SubscriptionStart, TopicSubscription } from './image.ts';
 export { queueNameOfTopic, queueOfStoredName, queueOfTopic, topicOfQueue, topicOfQueueName } from './queue-name.ts';
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
+export { haveSameOrigin, successorId } from './topic-origin.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
 export type { ShareConfig } from './share-config.ts';
 export { IMPORT_KINDS, isSameOwner, readOnlyReason } from './topic-import.ts';

@@ -22,7 +22,9 @@ export const restoreMetadata = {
     ...STATUS,
     /** One sentence for each entry that was not restored. An entry that exists with the same value is not listed. */
     skipped: 'string[]',
+    /** Both as they were before the request. */
     metadataEnd: 'int64 = -1',
+    nextProducerId: 'int64 = -1',
   },
 } as const satisfies ApiSchema;
 

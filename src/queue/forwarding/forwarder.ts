@@ -5,6 +5,7 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
+import { haveSameOrigin } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import type { PeekedMessage, Subscription } from '../index.ts';
@@ -79,10 +80,14 @@ export class Forwarder implements LaneOwner {
   finish(offsets: readonly number[], refusal: string | null, { topicId }: PartitionRef): void {
     const copies = offsets.filter((offset) => this.#fanOuts.has(offset));
     const others = offsets.filter((offset) => !this.#fanOuts.has(offset));
-    if (others.length > 0 && refusal !== null) this.#bury(others, refusal);
-    else if (others.length > 0) this.#settle(others, 'forwarded');
+    const { topicsById } = this.context.image();
+    const isDeleted = !topicsById.has(topicId);
+    if (others.length > 0) {
+      if (refusal === null) this.#settle(others, 'forwarded');
+      else if (isDeleted && [...topicsById.keys()].some((id) => haveSameOrigin(topicId, id))) this.#routeAgain(others);
+      else this.#bury(others, refusal);
+    }
     // An exchange owes nothing to a queue that was deleted.
-    const isDeleted = !this.context.image().topicsById.has(topicId);
     const outcome = refusal === null ? 'appended' : isDeleted ? 'deleted' : 'refused';
     if (refusal !== null && !isDeleted && copies.length > 0) this.#logRefusal(copies, refusal);
     for (const offset of copies) this.#fanOuts.finish(offset, topicId, outcome);
@@ -143,12 +148,16 @@ export class Forwarder implements LaneOwner {
     }
     for (const result of ['forwarded', 'refused'] as const)
       if (complete[result].length > 0) this.#settle(complete[result], result);
-    for (const offset of complete.unrouted) {
+    if (complete.unrouted.length > 0) this.#routeAgain(complete.unrouted);
+  }
+
+  #routeAgain(offsets: readonly number[]): void {
+    for (const offset of offsets) {
       this.#held.delete(offset);
       this.#fanOuts.forget(offset);
       this.#intake.postpone(offset);
     }
-    if (complete.unrouted.length > 0) this.#intake.retry();
+    this.#intake.retry();
   }
 
   #settle(offsets: readonly number[], result: 'forwarded' | 'dropped' | 'refused'): void {
@@ -267,8 +276,13 @@ export class Forwarder implements LaneOwner {
 
   #targetsOf(message: PeekedMessage, route: ExchangeRoute | null, parked: Owed | null): readonly PartitionRef[] {
     const { topicsByName, topicsById } = this.context.image();
-    if (parked?.copied === true) return parked.lanes.filter(({ topicId }) => topicsById.has(topicId));
     const topics = route?.topics.flatMap((name) => topicsByName.get(name) ?? []) ?? [];
+    if (parked?.copied === true)
+      return parked.lanes.flatMap((lane) => {
+        if (topicsById.has(lane.topicId)) return lane;
+        const restored = topics.find(({ id }) => haveSameOrigin(lane.topicId, id));
+        return restored === undefined ? [] : this.#targetIn(restored, lane.partition, message, null);
+      });
     const targets = topics.map((topic) => this.#targetIn(topic, null, message, parked));
     return route?.sendTemporary ? [TEMPORARY, ...targets] : targets;
   }
