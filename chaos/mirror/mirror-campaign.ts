@@ -137,7 +137,8 @@ class MirrorRun {
   }
 
   async #storm(label: string, milliseconds: number): Promise<void> {
-    const shape = { ...this.shape, storms: [{ from: -300, until: milliseconds }] };
+    // The nemesis waits 300 ms first. A fault in this very instant would, in a replay, come before the step that precedes the storm.
+    const shape = { ...this.shape, storms: [{ from: -299, until: milliseconds }] };
     const sides = this.#decisions === undefined && milliseconds > 0 ? this.#sides : [];
     const nemeses = sides.map(({ stage: { cluster }, budget, schedule }) => {
       const random = cluster.world.random.fork(`faults ${label} ${cluster.name}`);
