@@ -47,7 +47,10 @@ describe('Protobuf text and descriptors', () => {
       ...'any api descriptor duration empty field_mask source_context struct timestamp type wrappers'
         .split(' ')
         .map((name) => `google/protobuf/${name}`),
-      ...'calendar_period color date datetime dayofweek decimal expr fraction interval latlng localized_text money month phone_number postal_address quaternion timeofday'
+      ...(
+        'calendar_period color date datetime dayofweek decimal expr fraction interval latlng localized_text money month ' +
+        'phone_number postal_address quaternion timeofday'
+      )
         .split(' ')
         .map((name) => `google/type/${name}`),
       ...['meta', 'type/decimal', 'types/decimal', 'type/variant'].map((name) => `confluent/${name}`),

@@ -201,7 +201,8 @@ export class JsonComparison {
         return sources.flatMap((source) => this.reasons(node, [source], path));
       });
       if (attempts.some((reasons) => reasons.length === 0)) continue;
-      yield `${path}: the reader's ${pattern === null ? 'additionalProperties' : `pattern ${pattern}`} excludes properties that the writer may have`;
+      const keyword = pattern === null ? 'additionalProperties' : `pattern ${pattern}`;
+      yield `${path}: the reader's ${keyword} excludes properties that the writer may have`;
     }
   }
 

@@ -173,7 +173,8 @@ class TextWriter {
     const parameter = (type: string, streaming: boolean): string =>
       `(${streaming ? 'stream ' : ''}${this.#type(type, scope)})`;
     const lines = methods.flatMap((method) => {
-      const head = `rpc ${method.name}${parameter(method.input, method.clientStreaming)} returns ${parameter(method.output, method.serverStreaming)}`;
+      const input = parameter(method.input, method.clientStreaming);
+      const head = `rpc ${method.name}${input} returns ${parameter(method.output, method.serverStreaming)}`;
       return method.options.length === 0 ? `${head};` : block(head, this.#options(method.options));
     });
     return block(`service ${name}`, [...this.#options(options), ...lines]);
