@@ -1,6 +1,7 @@
 /** The checks after a promotion, when both clusters have recovered. */
 import { GroupAdmin } from '../../src/client/index.ts';
 import type { KafkaClient, TopicPartition } from '../../src/client/index.ts';
+import { topicConfigDefinition } from '../../src/cluster/metadata/index.ts';
 import type { Topic } from '../../src/cluster/metadata/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
@@ -62,8 +63,10 @@ export class Audit {
   /** I7: topics, partitions and configs. */
   topics(): void {
     const { source, target, isComplete, failed } = this.#parts;
+    const valueOf = ({ configs }: Topic, key: string): unknown =>
+      configs.get(key) ?? topicConfigDefinition(key)?.default;
     const layout = (topic: Topic | undefined): string =>
-      JSON.stringify(topic && [topic.partitions.length, ...CONFIGS.map((key) => topic.configs.get(key))]) ?? 'nothing';
+      JSON.stringify(topic && [topic.partitions.length, ...CONFIGS.map((key) => valueOf(topic, key))]) ?? 'nothing';
     for (const topic of isComplete ? userTopics(source) : []) {
       const copy = target.image()?.topicsByName.get(topic.name);
       if (!failed.has(topic.name) && layout(topic) !== layout(copy))

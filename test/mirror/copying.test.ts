@@ -20,9 +20,10 @@ it('copies records at their offsets, follows the log start, and finds new topics
   await rig.caughtUp();
   await rig.run(700);
   const configs = (): object => Object.fromEntries(target.cluster.image()?.topicsByName.get('t')?.configs ?? []);
+  const pinned = { 'retention.bytes': '-1', 'max.message.bytes': '1048588' };
   expect(await target.read('t')).toEqual(['1:b', '2:c']);
   expect(target.cluster.replica(1, 'empty', 0)).toMatchObject({ logStart: 1, logEnd: 1 });
-  expect(configs()).toEqual({ 'segment.ms': '99999', 'retention.ms': '123456789' });
+  expect(configs()).toEqual({ ...pinned, 'segment.ms': '99999', 'retention.ms': '123456789' });
   await expect(target.write('t', ['x'])).rejects.toThrow();
   const topic = { kind: 'topic', name: 't' } as const;
   await expect(rig.wait(target.admin.alterConfigs(topic, [{ key: 'segment.ms', value: '5' }]))).rejects.toThrow(
@@ -50,7 +51,7 @@ it('copies records at their offsets, follows the log start, and finds new topics
     await source.read('new'),
   ]);
   expect(await target.read('new')).toEqual([expect.stringMatching(/^[1-9]:e$/)]);
-  expect(configs()).toEqual({ 'retention.ms': '-1', flush: 'always' });
+  expect(configs()).toEqual({ ...pinned, 'retention.ms': '-1', flush: 'always' });
 });
 
 it('refuses what it cannot mirror, at creation and later', async () => {
@@ -153,4 +154,21 @@ it('deletes a mirror with read-only topics only together with them', async () =>
   await rig.run(1500);
   expect(rig.target.cluster.image()?.topicsByName.has('t')).toBe(false);
   expect(rig.target.cluster.node(1)?.node.mirrors.metrics()).toEqual([]);
+});
+
+it("gives a copy the source's defaults, whatever the settings of the nodes here", async () => {
+  const settings = ['log.retention.ms=1000', 'log.retention.bytes=1', 'message.max.bytes=5000'];
+  const rig = await MirrorRig.start({}, { settings });
+  const anyTime = { key: 'log.message.timestamp.after.max.ms', value: '9223372036854775807' };
+  await rig.wait(rig.source.admin.alterConfigs({ kind: 'broker', node: null }, [anyTime]));
+  await rig.source.topic('t');
+  await rig.create();
+  await rig.promote();
+  const [source, copy] = [rig.source, rig.target].map(({ cluster }) => {
+    const topicId = cluster.image()?.topicsByName.get('t')?.id ?? '';
+    const { log, admission } = cluster.node(1)?.node.hosting.partition(topicId, 0)?.settings ?? {};
+    return [log?.retentionMs, log?.retentionBytes, admission?.batchBytesMax, admission?.timestampAfterMax];
+  });
+  expect(source).not.toContain(undefined);
+  expect(copy).toEqual(source);
 });

@@ -25,11 +25,16 @@ const INHERITED: ReadonlySet<string> = new Set([
   'delete.retention.ms',
   'max.compaction.lag.ms',
   'max.message.bytes',
+  'message.timestamp.after.max.ms',
+  'message.timestamp.before.max.ms',
   'message.timestamp.type',
   'min.compaction.lag.ms',
   'retention.bytes',
   'retention.ms',
 ]);
+
+/** Each node's own settings can replace the default of these, so a copy always gets a value. */
+const PINNED: ReadonlySet<string> = new Set(['max.message.bytes', 'retention.bytes', 'retention.ms']);
 
 /** A string says why the topic cannot be mirrored. */
 export type CopyConfigs = ReadonlyMap<string, string> | string;
@@ -77,7 +82,7 @@ function copyConfigs({ settings }: Source, image: MetadataImage, { configs }: De
     const text = tidyConfigValue(definition, value);
     const invalid = invalidTopicConfig(key, text);
     if (invalid !== null) return `its config cannot be copied: ${invalid}; the mirror can be told to ignore it`;
-    if (isSet || text !== topicConfig(image, { configs: new Map() }, key)) copied.set(key, text);
+    if (isSet || PINNED.has(key) || text !== topicConfig(image, { configs: new Map() }, key)) copied.set(key, text);
   }
   return copied;
 }
