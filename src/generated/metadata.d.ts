@@ -4259,6 +4259,9 @@ export namespace flotilla {
             /** MirroredTopic failure. */
             failure: string;
 
+            /** MirroredTopic syncedAt. */
+            syncedAt: number;
+
             /**
              * Encodes the specified MirroredTopic message. Does not implicitly {@link flotilla.metadata.MirroredTopic.verify|verify} messages.
              * @param message MirroredTopic message or plain object to encode
@@ -4297,6 +4300,9 @@ export namespace flotilla {
 
                 /** MirroredTopic failure */
                 failure?: (string|null);
+
+                /** MirroredTopic syncedAt */
+                syncedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -27,7 +27,7 @@ const decision = (change: MirrorChange): unknown =>
   decide(image, { kind: 'change-mirror', name: 'm', change }, {} as DecisionContext);
 
 it('does not fail a topic because no node is serving yet', () => {
-  const source = { id: 'id', starts: [0], configs: [] };
+  const source = { id: 'id', starts: [0], configs: [], seenAt: 1 };
   expect(decision({ kind: 'sync-topic', version: 7, topic: 't', source })).toMatchObject({
     records: [],
     answer: { kind: 'done' },

@@ -199,8 +199,14 @@ const mirrorChange = union<MirrorChange>({
   'sync-topic': object({
     version: natural,
     topic: name,
-    source: object({ id: name, starts: list(natural), configs: list(object({ key: text, value: text })) }),
+    source: object({
+      id: name,
+      starts: list(natural),
+      configs: list(object({ key: text, value: text })),
+      seenAt: natural,
+    }),
   }),
+  'topic-synced': object({ version: natural, topicId: name, syncedAt: natural }),
   'topic-problem': object({ version: natural, topic: name, problem: nullable(name) }),
   'topic-failure': object({ version: natural, topicId: name, failure: name }),
 });

@@ -29,7 +29,14 @@ import type { Refusal } from './refusal.ts';
 
 type Records = readonly MetadataRecord[];
 
-const NO_COPY: MirroredTopic = { topicId: null, sourceTopicId: '', starts: [], problem: null, failure: null };
+const NO_COPY: MirroredTopic = {
+  topicId: null,
+  sourceTopicId: '',
+  starts: [],
+  syncedAt: 0,
+  problem: null,
+  failure: null,
+};
 
 export function decideMirror(
   image: MetadataImage,
@@ -98,12 +105,14 @@ function changeActive(
       return syncTopic(image, mirror, change.topic, change.source, context);
     case 'topic-problem':
       return problemRecords(image, mirror, change.topic, change.problem);
+    case 'topic-synced':
     case 'topic-failure': {
       const topic = image.topicsById.get(change.topicId)?.name ?? '';
       const entry = mirror.topics.get(topic);
-      return entry?.topicId === change.topicId
-        ? entryRecords(mirror, topic, { ...entry, failure: entry.failure ?? change.failure })
-        : [];
+      if (entry?.topicId !== change.topicId) return [];
+      const changed =
+        change.kind === 'topic-synced' ? { syncedAt: change.syncedAt } : { failure: entry.failure ?? change.failure };
+      return entryRecords(mirror, topic, { ...entry, ...changed });
     }
     case 'create':
     case 'delete':
@@ -154,7 +163,7 @@ function remove(image: MetadataImage, mirror: Mirror, withTopics: boolean): Reco
 function entryRecords({ name, topics }: Mirror, topic: string, entry: MirroredTopic | null): Records {
   const before = topics.get(topic) ?? null;
   const fields = (each: MirroredTopic | null): string =>
-    JSON.stringify(each && [each.topicId, each.sourceTopicId, each.starts, each.problem, each.failure]);
+    JSON.stringify(each && [each.topicId, each.sourceTopicId, each.starts, each.syncedAt, each.problem, each.failure]);
   return fields(before) === fields(entry) ? [] : [{ kind: 'mirror-topic-set', name, topic, entry }];
 }
 
@@ -192,7 +201,7 @@ function createCopy(
   source: SourceTopic,
   context: DecisionContext,
 ): Records | string {
-  const { starts, configs } = source;
+  const { starts, configs, seenAt: syncedAt } = source;
   const shape = { partitions: starts.length, replicationFactor: mirror.settings.replicationFactor, assignments: null };
   const topic = {
     name,
@@ -210,7 +219,13 @@ function createCopy(
   if (created?.kind !== 'done') return created?.refusal.message ?? 'it was not created';
   return [
     ...records,
-    ...entryRecords(mirror, name, { ...NO_COPY, topicId: created.value.topicId, sourceTopicId: source.id, starts }),
+    ...entryRecords(mirror, name, {
+      ...NO_COPY,
+      topicId: created.value.topicId,
+      sourceTopicId: source.id,
+      starts,
+      syncedAt,
+    }),
   ];
 }
 

@@ -7,6 +7,8 @@ export interface SourceTopic {
   /** The log start of each partition. */
   readonly starts: readonly number[];
   readonly configs: readonly { readonly key: string; readonly value: string }[];
+  /** Wall time. */
+  readonly seenAt: number;
 }
 
 /** A change with a `version` is refused if the mirror has another. */
@@ -23,6 +25,7 @@ export type MirrorChange =
       readonly topic: string;
       readonly problem: string | null;
     }
+  | { readonly kind: 'topic-synced'; readonly version: number; readonly topicId: string; readonly syncedAt: number }
   | { readonly kind: 'topic-failure'; readonly version: number; readonly topicId: string; readonly failure: string };
 
 export interface ChangeMirror {

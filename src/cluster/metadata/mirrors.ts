@@ -44,6 +44,8 @@ export interface MirroredTopic {
   readonly sourceTopicId: string;
   /** Each partition's log start at the source when it was found. No record from there on may be missed. */
   readonly starts: readonly number[];
+  /** A wall time at which the copy was empty, or at which the source had no more than the copy has now. It is renewed rarely. */
+  readonly syncedAt: number;
   /** Found by discovery, which clears it when the cause has gone. */
   readonly problem: string | null;
   /** Found while copying. Only `resume` clears it. */
@@ -127,11 +129,12 @@ function readHeader({ version, phase, sasl, tls, ...message }: HeaderMessage): M
   };
 }
 
-function readEntry({ topicId, sourceTopicId, starts, problem, failure }: EntryMessage): MirroredTopic {
+function readEntry({ topicId, sourceTopicId, starts, syncedAt, problem, failure }: EntryMessage): MirroredTopic {
   return {
     topicId: topicId || null,
     sourceTopicId: sourceTopicId ?? '',
     starts: starts ?? [],
+    syncedAt: syncedAt ?? 0,
     problem: problem || null,
     failure: failure || null,
   };

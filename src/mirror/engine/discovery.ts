@@ -106,6 +106,7 @@ async function syncChanges(
   const added = outdated.flatMap(([{ name, partitions }]) =>
     partitions.slice(knownStarts(name).length).map(({ index }) => ({ topic: name, partition: index })),
   );
+  const seenAt = Math.floor(source.client.ports.clock.wallNow());
   const earliest = await listOffsets(source.client, added, 'earliest');
   // Configs and offsets are read by name. They belong to the same topic only if its id has not changed since.
   await refreshSource(source, null);
@@ -117,7 +118,7 @@ async function syncChanges(
     const configs = [...wanted].map(([key, value]) => ({ key, value }));
     if (starts.length === 0 || starts.includes(-1) || source.client.metadata.topics.get(topic)?.id !== id)
       undecided.push(topic);
-    else changes.push({ kind: 'sync-topic', version: mirror.version, topic, source: { id, starts, configs } });
+    else changes.push({ kind: 'sync-topic', version: mirror.version, topic, source: { id, starts, configs, seenAt } });
   }
   return { changes, undecided };
 }

@@ -107,10 +107,7 @@ export class Fetcher {
         if (partition === null || partition.leading === null) continue;
         led.add(partition);
         if (this.copies.get(partition)?.isLeading === true) continue;
-        this.copies.set(
-          partition,
-          new PartitionCopy(this.#owner, partition, entry.sourceTopicId, entry.starts[index] ?? 0),
-        );
+        this.copies.set(partition, new PartitionCopy(this.#owner, partition, entry));
       }
     }
     for (const partition of this.copies.keys()) if (!led.has(partition)) this.copies.delete(partition);

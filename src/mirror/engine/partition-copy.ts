@@ -9,10 +9,12 @@ import { BATCH_HEADER_SIZE, BATCH_MAGIC, nextBatch, readBatchHeader } from '../.
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import { LogFailed } from '../../../storage/index.ts';
 import type { Clock } from '../../../storage/index.ts';
+import type { MirroredTopic } from '../../cluster/metadata/index.ts';
 import { errorCode, errorName } from '../../kafka-wire/index.ts';
 import type { API_TABLE, Decoded, Encodable } from '../../kafka-wire/index.ts';
 import type { ImportOutcome, Partition } from '../../partition/index.ts';
 import { batchesDiffer } from './batch-comparison.ts';
+import { CompactionGuard } from './compaction-guard.ts';
 
 type Fetch = typeof API_TABLE.fetch.schema;
 export type FetchedPartition = Decoded<Fetch['response']>['responses'][number]['partitions'][number];
@@ -42,6 +44,7 @@ const CONTINUE: CopyAction = { kind: 'continue' };
 export class PartitionCopy {
   readonly partition: Partition;
   readonly sourceTopicId: string;
+  readonly guard: CompactionGuard;
   /** A request for it is under way. */
   isBusy = false;
   error: string | null = null;
@@ -59,16 +62,17 @@ export class PartitionCopy {
   #lastEpoch = -1;
   #lastBatch: Buffer | null = null;
   /** The request under way. Null after a restart, so that its response is dropped. */
-  #asked: { readonly epoch: number; readonly offset: number } | null = null;
+  #asked: { readonly epoch: number; readonly offset: number; readonly at: number } | null = null;
   #uncommittedBytes = 0;
   #retryAt = 0;
   #retryMs = RETRY_MS.first;
 
-  constructor(owner: CopyOwner, partition: Partition, sourceTopicId: string, start: number) {
+  constructor(owner: CopyOwner, partition: Partition, { sourceTopicId, starts, syncedAt }: MirroredTopic) {
     this.#owner = owner;
     this.partition = partition;
     this.sourceTopicId = sourceTopicId;
-    this.#start = start;
+    this.guard = new CompactionGuard(syncedAt);
+    this.#start = starts[partition.id.index] ?? 0;
     this.#leading = partition.leading;
     this.caughtUpAt = owner.clock.now();
   }
@@ -114,7 +118,7 @@ export class PartitionCopy {
   request(epoch: number): PartitionRequest | null {
     if (!this.isLeading || this.#owner.clock.now() < this.#retryAt) return null;
     const fetchOffset = this.#lastBatch === null ? this.position : this.#next - 1;
-    this.#asked = { epoch, offset: fetchOffset };
+    this.#asked = { epoch, offset: fetchOffset, at: this.#owner.clock.wallNow() };
     const partition = this.partition.id.index;
     return {
       partition,
@@ -159,6 +163,8 @@ export class PartitionCopy {
       if (isComparable && batchesDiffer(this.#lastBatch, records.subarray(0, first.size)))
         return this.#diverged(`at offset ${asked.offset}`);
     }
+    const reason = this.#checkCompaction(records, { at: asked.at, end: response.highWatermark });
+    if (reason !== null) return { kind: 'fail', reason };
     [this.#verifiedEpoch, this.#lastBatch, this.sourceEnd] = [asked.epoch, null, response.highWatermark];
     return this.#import(records, response);
   }
@@ -178,6 +184,14 @@ export class PartitionCopy {
       [this.#verifiedEpoch, this.#lastBatch] = [this.#asked.epoch, null];
     else this.retry(`source: offset ${position} is not available`);
     return CONTINUE;
+  }
+
+  #checkCompaction(records: Buffer, sample: { readonly at: number; readonly end: number }): string | null {
+    const { logStart, highWatermark, settings } = this.partition;
+    const { deleteRetentionMs } = settings.log;
+    const isEmpty = this.#next <= Math.max(logStart, this.#start);
+    this.guard.observe(sample, isEmpty ? null : highWatermark, deleteRetentionMs);
+    return isEmpty ? null : this.guard.refusal(records, this.#next, this.#owner.clock.wallNow(), deleteRetentionMs);
   }
 
   #diverged(where: string): CopyAction {

@@ -6,10 +6,11 @@
 import { millis } from '../../../raft/index.ts';
 import { partitionName } from '../../client/index.ts';
 import type { MirrorChange } from '../../cluster/controller/index.ts';
-import { mirrorCopyOf, mirrorErrorOf } from '../../cluster/metadata/index.ts';
+import { mirrorCopyOf, mirrorErrorOf, topicConfigList, topicConfigNumber } from '../../cluster/metadata/index.ts';
 import type { Mirror } from '../../cluster/metadata/index.ts';
 import type { MirrorHost } from '../service.ts';
 import type { CommitCopier } from './commit-copier.ts';
+import { SYNC_STEPS } from './compaction-guard.ts';
 import { discover, isMirrored } from './discovery.ts';
 import { gatherProgress, sourceEnds } from './progress.ts';
 import type { Progress } from './progress.ts';
@@ -23,6 +24,8 @@ const PAUSE_FACTOR = 4;
 const PAUSE_MAX_MS = 30_000;
 const COMMAND_TIMEOUT = millis(5000);
 const COMMANDS_AT_ONCE = 32;
+/** The least time between two stored values of a topic's `syncedAt`. Other topics need it only if they become compacted. */
+const SYNC_STEP_MS_MIN = { compacted: 2000, other: 3_600_000 };
 /** How long a forced promotion tries to copy the last commits. */
 const FORCE_PATIENCE_MS = 3000;
 
@@ -94,6 +97,7 @@ export class Supervisor {
     const { term } = this.#host.image();
     const topics = await this.#syncTopics();
     const progress = await gatherProgress(this.#host, this.#mirror);
+    await this.#submitAll(this.#syncTimes(progress));
     const records =
       phase === 'running' ? null : (topics ?? this.#failedTopic() ?? (await this.#missingRecords(progress)));
     const isFinal = phase !== 'running' && records === null;
@@ -107,9 +111,28 @@ export class Supervisor {
 
   async #syncTopics(): Promise<string | null> {
     const { changes, undecided } = await discover(this.#source, this.#host.image(), this.#mirror);
-    for (const some of chunks(changes, COMMANDS_AT_ONCE)) await Promise.all(some.map((change) => this.#submit(change)));
+    await this.#submitAll(changes);
     const topic = changes[0]?.topic ?? undecided[0];
     return topic === undefined ? null : (this.#failedTopic() ?? `the metadata of topic ${topic}`);
+  }
+
+  #syncTimes({ copies }: Progress): readonly MirrorChange[] {
+    const [image, mirror] = [this.#host.image(), this.#mirror];
+    return [...mirror.topics].flatMap(([topic, entry]): MirrorChange[] => {
+      const copy = mirrorCopyOf(image, mirror, topic);
+      if (copy === null) return [];
+      const syncedAt = copy.partitions.reduce((earliest, { index: partition }) => {
+        const progress = copies.get(partitionName({ topic, partition }));
+        return Math.min(earliest, progress?.topicId === copy.id ? Math.floor(progress.syncedAt) : 0);
+      }, Infinity);
+      const isCompacted = topicConfigList(image, copy, 'cleanup.policy').includes('compact');
+      const stepMs = Math.max(
+        topicConfigNumber(image, copy, 'delete.retention.ms') / SYNC_STEPS,
+        SYNC_STEP_MS_MIN[isCompacted ? 'compacted' : 'other'],
+      );
+      if (syncedAt - entry.syncedAt < stepMs) return [];
+      return [{ kind: 'topic-synced', version: mirror.version, topicId: copy.id, syncedAt }];
+    });
   }
 
   #failedTopic(): string | null {
@@ -177,6 +200,10 @@ export class Supervisor {
 
   #advance(phase: 'catching-up' | 'confirming' | 'promoted'): Promise<void> {
     return this.#submit({ kind: 'advance', version: this.#started.version, phase });
+  }
+
+  async #submitAll(changes: readonly MirrorChange[]): Promise<void> {
+    for (const some of chunks(changes, COMMANDS_AT_ONCE)) await Promise.all(some.map((change) => this.#submit(change)));
   }
 
   /** A change that is lost or refused is found again by the next round. */
