@@ -107,4 +107,8 @@ function addRestoreCommand(backup: Command, on: On): void {
   on(restore, async (context, _args, options) =>
     (await import('./commands/backup-restore.ts')).restoreCommand(context, options),
   );
+  const abort = backup.command('abort-restore [name]').description('delete the topics of an unfinished restore');
+  on(examples(common(abort), ['backup abort-restore']), async (context, [name]) =>
+    (await import('./commands/backup-restore.ts')).abortRestoreCommand(context, name),
+  );
 }

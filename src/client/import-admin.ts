@@ -44,6 +44,7 @@ type AppendRequest = Encodable<typeof API_TABLE.importAppend.schema.request>;
 
 /** Longer than the node waits for the controller or for a commit. */
 const TIMEOUT_MS = 35_000;
+const DELETE_WAIT_MS = 15_000;
 /** One CreateTopics command is one batch of the metadata log. */
 const PARTITIONS_PER_REQUEST = 1000;
 
@@ -133,6 +134,21 @@ export class ImportAdmin {
       );
       this.#check(response, `finish restore ${this.#restoreId}`);
       return response.topics;
+    });
+  }
+
+  /** By id, so that a repeat cannot hit a later topic of the same name. */
+  delete(topicIds: readonly string[]): Promise<void> {
+    const request = {
+      topics: topicIds.map((topicId) => ({ name: null, topicId })),
+      topicNames: [],
+      timeoutMs: DELETE_WAIT_MS,
+    };
+    return this.#client.retry(async () => {
+      const { responses } = await this.#client.any(API_TABLE.deleteTopics.schema, request, TIMEOUT_MS);
+      for (const each of responses)
+        if (each.errorCode !== errorCode('UNKNOWN_TOPIC_ID'))
+          this.#check(each, `delete the topics of restore ${this.#restoreId}`);
     });
   }
 

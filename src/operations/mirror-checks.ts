@@ -63,7 +63,11 @@ async function checkRestores(context: CheckContext): Promise<readonly Finding[]>
     const names = restoring.filter(({ owner }) => owner.name === id).map(({ topic }) => topic);
     const message = `restore ${id} has not finished: ${counted(names.length, 'topic')} cannot be used, such as ${names[0]}`;
     return {
-      ...finding('warning', message, 'if it was interrupted, repeat `flotilla backup restore` or delete its topics'),
+      ...finding(
+        'warning',
+        message,
+        `if it was interrupted, repeat it, or run \`flotilla backup abort-restore ${id}\``,
+      ),
       check: 'restores',
     };
   });

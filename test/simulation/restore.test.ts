@@ -5,6 +5,7 @@ import { MemoryStore } from '../../chaos/backup/memory-store.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { blobsOf } from '../../src/backup/index.ts';
 import { blobKey } from '../../src/backup/repository.ts';
+import { abortRestore } from '../../src/backup/restore/index.ts';
 import { sendGroup, sendMetadata } from '../../src/backup/restore/requests.ts';
 import { openRepository, selectBackup } from '../../src/cli/backup/open-repository.ts';
 import {
@@ -20,7 +21,7 @@ import { subscriptionsOf } from '../../src/cluster/metadata/index.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { Rig } from './forwarding-rig.ts';
 import { Backup, clientOf, committedRecords, crypto, offsetsOf } from './restore-rig.ts';
-import { routingStory } from './routing-rig.ts';
+import { bodies, routingStory } from './routing-rig.ts';
 import { RELEASE, ShareMember } from './share-member.ts';
 import { tell } from './story.ts';
 
@@ -101,6 +102,7 @@ it('restores records, offsets and share state into a smaller cluster, and decide
     const report = await backup.restore(target);
     expect(report.warnings).toEqual([
       'emptied, raft, t: the replication factor is 1 instead of 3',
+      'raft: min.insync.replicas is 1 instead of the default',
       'raft: replication=quorum becomes replication=isr with flush=always',
       't: min.insync.replicas is 1 instead of 2',
     ]);
@@ -377,7 +379,7 @@ it('keeps topic ids only in the first restore of a new cluster, and loses nothin
     await cluster.run(1500);
     const backup = await Backup.of(rig.stage);
     const target = await backup.replacement(ONE);
-    const idsIn = (image) => [...image.topicsByName.values()].map(({ id }) => id).sort();
+    const idsIn = (image): string[] => [...image.topicsByName.values()].map(({ id }): string => id).sort();
     const ids = backup.manifest.partitions.map(({ topicId }) => topicId).sort();
 
     let isOver = false;
@@ -392,10 +394,84 @@ it('keeps topic ids only in the first restore of a new cluster, and loses nothin
     expect(idsIn(target.cluster.image()).filter((id) => ids.includes(id))).toEqual([]);
     const app = application(target);
     const queue = await app.run(app.client.queue('full'));
-    const received = [];
+    const received: string[] = [];
     for (const _ of upTo(8)) received.push(...(await app.drain(queue)));
     expect(received.sort()).toEqual(['a', 'b', 'c', 'd', 'e']);
   }));
+
+it('continues beside a topic that appeared meanwhile, and is aborted without touching it', () =>
+  tell(ONE, async (stage) => {
+    for (const topic of ['a', 'b']) {
+      await stage.topic(topic);
+      await write(stage, topic, upTo(20));
+    }
+    await commit(stage, 'g', 'a', 1);
+    const backup = await Backup.of(stage);
+    const target = await backup.replacement(ONE);
+    const idOf = (name: string): string => target.cluster.image().topicsByName.get(name).id;
+    const abort = (name?: string) => target.wait(abortRestore(clientOf(target), name));
+    const interrupt = (options = {}) => {
+      let isOver = false;
+      const run = backup.restore(target, {
+        ...options,
+        onProgress: () => (isOver = true),
+        isInterrupted: () => isOver,
+      });
+      return expect(run).rejects.toMatchObject({ kind: 'interrupted' });
+    };
+    await interrupt();
+    const [a, b] = [idOf('a'), idOf('b')];
+    await target.topic('new');
+    await target.wait(target.admin.deleteTopic('b'));
+    await interrupt();
+    expect([idOf('a') === a, idOf('b') === b]).toEqual([true, false]);
+
+    await interrupt({ topics: ['a'], renameTo: 'c' });
+    await expect(abort()).rejects.toThrow('2 restores are unfinished');
+    await expect(abort('other')).rejects.toMatchObject({ kind: 'missing' });
+    expect((await abort(target.cluster.image().topicsByName.get('c').importing.name)).topics).toEqual(['c']);
+    expect((await abort()).topics).toEqual(['a', 'b']);
+    await expect(abort()).rejects.toThrow('no restore is unfinished');
+    expect([topicsOf(target), await offsetsOf(target, 'g')]).toEqual([['new'], []]);
+  }));
+
+it('finds a queue by its own name, and warns only of what its copy forwards to', () =>
+  routingStory(ONE, async ({ rig, connect }) => {
+    const { stage } = rig;
+    await connect().queue('mail/eu');
+    await rig.queue('mail.dlq');
+    await rig.queue('mail');
+    await rig.ok(connect().publish('', 'mail/eu', 'a'));
+    const backup = await Backup.of(stage);
+    await backup.restore(stage, { topics: ['mail/*'], renameTo: 'mail/old' });
+    expect(bodies(await connect().take('mail/old'))).toEqual(['a']);
+    const { warnings } = await backup.restore(stage, { topics: ['mail'], renameTo: 'old' });
+    expect(warnings.filter((text) => text.includes('forwards'))).toEqual([]);
+  }));
+
+it('writes nothing for a user who may not describe a topic or a group', async () => {
+  const cluster = await SaslCluster.start();
+  const login = (user: string) =>
+    cluster.client(`${user}-restores`, { sasl: passwordLogin(crypto, 'PLAIN', user, passwordOf(user)) });
+  const [admin, client] = [login('admin'), login('alice')];
+  await cluster.topic('t');
+  await cluster.wait(new Producer(admin, {}).send(record('t', 'a')));
+  await cluster.wait(new GroupAdmin(admin).commit('g', [{ topic: 't', partition: 0, offset: 1 }]));
+  const backup = await Backup.of({ cluster }, admin);
+  const restore = () => backup.restore({ cluster }, { client, topics: ['t'], renameTo: 'copy' });
+  const granted = [acl('alter', 'cluster', 'kafka-cluster')];
+  for (const [type, name] of [
+    ['topic', 'copy'],
+    ['group', 'g'],
+  ] as const) {
+    await cluster.setAcls(granted);
+    await expect(restore()).rejects.toThrow(`${type} ${name}`);
+    expect(cluster.image().topicsByName.has('copy')).toBe(false);
+    granted.push(acl('describe', type, name));
+  }
+  await cluster.setAcls(granted);
+  expect((await restore()).groups).toBe(1);
+});
 
 it('restores schemas under their ids, unless one of them means something else in the target', () =>
   tell(ONE, async (stage) => {

@@ -4,8 +4,11 @@ import {
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
+  queueMode,
+  queueNameOfTopic,
   queueNumber,
   successorId,
+  topicOfQueueName,
   topicReplicationFactor,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
@@ -57,8 +60,6 @@ export interface RestorePlan {
   readonly name: string;
   readonly image: MetadataImage;
   readonly full: boolean;
-  /** Forwarding, deduplication and half messages refer to topic ids, but a cluster must never use one twice. */
-  readonly keepsIds: boolean;
   readonly nodes: number;
   readonly topics: readonly PlannedTopic[];
 }
@@ -104,17 +105,17 @@ export function planRestore(input: PlanInput): RestorePlan {
       !selection.topics?.includes(each)
     )
       chosen.delete(each);
-  refuseExisting(target, name, full ? [...target.topics.keys()] : [...chosen.keys()], full);
+  const needsEmpty = full && ![...target.topics.values()].some(({ restoredBy }) => restoredBy === name);
+  refuseExisting(target, name, [...(needsEmpty ? target.topics : chosen).keys()], needsEmpty);
   const logs = new Map(manifest.partitions.map((each) => [`${each.topicId} ${each.index}`, each]));
-  const [begun] = [...target.topics.values()].filter(({ restoredBy }) => restoredBy === name);
-  const isNewCluster = target.clusterId !== manifest.clusterId && !target.wasRestoredInto;
-  const keepsIds = full && (begun === undefined ? isNewCluster : image.topicsById.has(begun.id));
+  // Forwarding, deduplication and half messages refer to topic ids, but a cluster must never use one twice.
+  const keepsIds = full && target.clusterId !== manifest.clusterId && !target.wasRestoredInto;
   const numbers = new Set([...target.topics.values()].map(({ id }) => queueNumber(id)));
-  const topics = [...chosen].map(([newName, source]) => {
-    const id = target.topics.get(newName)?.id ?? (keepsIds ? source.id : newId(input, numbers, source, newName));
-    return planTopic(input, logs, source, { name: newName, id });
+  const topics = [...chosen].map(([topic, source]) => {
+    const id = target.topics.get(topic)?.id ?? (keepsIds ? source.id : newId(input, numbers, source, topic));
+    return planTopic(input, logs, source, { name: topic, id });
   });
-  return { name, image, full, keepsIds, nodes: target.nodes, topics };
+  return { name, image, full, nodes: target.nodes, topics };
 }
 
 /** Takes an unused queue number, unless nearly all are taken. A renamed topic is no successor: its original may still exist. */
@@ -131,10 +132,10 @@ function chooseTopics(image: MetadataImage, { topics: patterns, renameTo }: Rest
     .filter(({ name }) => !isCoordinatorTopic(name))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const matched = new Set(patterns?.flatMap((pattern) => matching(all, pattern)) ?? all);
-  if (renameTo !== undefined) refuseRename(patterns === undefined ? [] : [...matched], renameTo);
+  const renamed = renameTo === undefined ? null : newName(patterns === undefined ? [] : [...matched], renameTo);
   const chosen = new Map<string, Topic>();
   for (const topic of matched) {
-    const name = renameTo ?? topic.name;
+    const name = renamed ?? topic.name;
     const delays = delayTopicOf(image, topic.name);
     chosen.set(name, topic);
     if (delays !== null) chosen.set(DELAY_TOPIC_PREFIX + name, delays);
@@ -142,10 +143,12 @@ function chooseTopics(image: MetadataImage, { topics: patterns, renameTo }: Rest
   return chosen;
 }
 
-/** A pattern matches an internal topic only if it starts as the topic does. */
+/** A pattern matches a queue by its own name too, and an internal topic only if it starts as the topic does. */
 function matching(topics: readonly Topic[], pattern: string): readonly Topic[] {
   const found = topics.filter(
-    ({ name, internal }) => (!internal || pattern.startsWith('__')) && matchesGlob(name, pattern),
+    ({ name, internal }) =>
+      (!internal || pattern.startsWith('__')) &&
+      [name, queueNameOfTopic(name) ?? name].some((each) => matchesGlob(each, pattern)),
   );
   if (found.length > 0) return found;
   const known = someOf(topics.flatMap(({ name, internal }) => (internal ? [] : name)));
@@ -165,12 +168,17 @@ function matchesGlob(name: string, pattern: string): boolean {
   return name.length - last.length >= at && name.endsWith(last);
 }
 
-function refuseRename([topic, ...others]: readonly Topic[], name: string): void {
+function newName([topic, ...others]: readonly Topic[], wanted: string): string {
   if (topic === undefined || others.length > 0)
     throw new BackupError('refused', 'a new name needs exactly one topic', 'name it with --topics');
   if (topic.internal) throw new BackupError('refused', `the internal topic ${topic.name} cannot be renamed`);
+  const name =
+    queueMode(topic) === 'queue' && invalidTopicName(wanted) !== null && wanted !== ''
+      ? topicOfQueueName(wanted)
+      : wanted;
   const invalid = isCoordinatorTopic(name) ? `${name} is reserved` : invalidTopicName(name);
   if (invalid !== null) throw new BackupError('refused', invalid);
+  return name;
 }
 
 function refuseExisting(target: Target, restore: string, names: readonly string[], full: boolean): void {
@@ -185,7 +193,7 @@ function refuseExisting(target: Target, restore: string, names: readonly string[
     throw new BackupError(
       'refused',
       `topic ${first} belongs to the unfinished restore ${other}`,
-      `repeat that restore with its options and --at ${other.replace(/\..*/, '')}, or delete its topics`,
+      `repeat that restore with its options and --at ${other.replace(/\..*/, '')}, or run \`flotilla backup abort-restore ${other}\``,
     );
   throw full
     ? new BackupError('refused', `the cluster is not empty: it has ${someOf(taken)}`, 'choose topics with --topics')
@@ -221,7 +229,10 @@ function fitConfigs(
   selection: RestoreSelection,
 ): ReadonlyMap<string, string> {
   const configs = new Map([...source.configs].filter(([key]) => !key.endsWith('.throttled.replicas')));
-  if (configs.get('replication') === 'quorum') configs.set('replication', 'isr').set('flush', 'always');
+  if (configs.get('replication') === 'quorum') {
+    const majority = Math.floor(replicas / 2) + 1;
+    configs.set('replication', 'isr').set('flush', 'always').set('min.insync.replicas', String(majority));
+  }
   if (Number(configs.get('min.insync.replicas')) > replicas) configs.set('min.insync.replicas', String(replicas));
   if (source.internal && name !== source.name)
     configs.set('queue.forward.topic', name.slice(DELAY_TOPIC_PREFIX.length));

@@ -7,7 +7,7 @@
  * Every step can be repeated, and the cluster itself records how far it has come.
  */
 import { Buffer } from 'node:buffer';
-import { ImportAdmin, importingTopics } from '../../client/index.ts';
+import { findCoordinator, ImportAdmin, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
 import { applyRecords, collisionKey, decodeImage, metadataClock, queueMode } from '../../cluster/metadata/index.ts';
@@ -115,6 +115,8 @@ async function prepare(options: RestoreOptions): Promise<Prepared> {
     newTopicId: () => randomId(client.ports.random),
     digest: (text) => crypto.hash('sha256', Buffer.from(text)).toString('hex', 0, 4),
   });
+  // Finding their leaders needs the permission to describe them.
+  await client.retry(() => client.refresh(plan.topics.map(({ name }) => name)));
   await repository.requireStored(plan.topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks)));
   const coordinators = await readCoordinators(repository, manifest, plan.topics);
   return { plan, coordinators, metadataEnd, sameCluster: target.clusterId === manifest.clusterId };
@@ -163,6 +165,10 @@ async function write(
     for (const text of (await sendMetadata(client, entries, { nextProducerId })).skipped) skipped.push(text);
   };
   if (full) await send([...definitions.clusterConfigEntries(plan), ...definitions.schemaEntries(image)]);
+  // It needs the permission to describe the group. It is no part of the checks, because it may create the offsets topic.
+  await forEachLimited(coordinators.groups, GROUPS_AT_ONCE, async ({ groupId }) => {
+    await findCoordinator(client, 'group', groupId);
+  });
   await createTopics(admin, options.manifest, prepared);
   const readers = coordinators.groups.map(({ groupId }) => groupId);
   // The counter also moves the metadata clock past that of every forwarded batch in the backup, so all topics must exist by now.

@@ -65,8 +65,8 @@ function* topicWarnings(
     yield 'the backup is older than retention.ms, so the records will be deleted again; keep them with --config retention.ms=-1';
 }
 
-function* clusterWarnings({ image, keepsIds, nodes: available }: RestorePlan): Generator<string> {
-  if (!keepsIds)
+function* clusterWarnings({ image, topics, nodes: available }: RestorePlan): Generator<string> {
+  if (topics.some(({ id, source }) => id !== source.id))
     yield 'the topics get new ids, because this cluster may have had them: forwarded messages may arrive twice; a new cluster avoids that';
   const { brokerConfigs, clusterConfigs, routing, mirrors } = image;
   const replicas = Number(clusterConfigs.get('default.replication.factor'));
@@ -81,9 +81,13 @@ function* clusterWarnings({ image, keepsIds, nodes: available }: RestorePlan): G
 /** The topics have new ids, so no target recognizes a batch that it has had. */
 function* partialWarnings({ image, topics }: RestorePlan, { sameCluster }: Circumstances): Generator<string> {
   const restored = new Map(topics.map((topic) => [topic.source.name, topic]));
+  const newNames = new Set(topics.map(({ name }) => name));
   for (const topic of image.topicsByName.values()) {
-    const targets = [...forwardTargets(image, topic)].filter((name) => image.topicsByName.has(name));
     const planned = restored.get(topic.name);
+    const { name: own, configs } = planned ?? topic;
+    const targets = [...forwardTargets(image, { ...topic, name: own, configs })].filter(
+      (name) => image.topicsByName.has(name) || newNames.has(name),
+    );
     if (planned !== undefined) {
       if (targets.length > 0)
         yield `${planned.name} forwards to ${someOf(targets)}: messages that it forwarded around or after the backup may arrive twice`;

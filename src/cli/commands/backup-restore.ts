@@ -1,6 +1,6 @@
-/** `flotilla backup restore`: restores a whole backup, or some of its topics. */
+/** `flotilla backup restore`: restores a whole backup, or some of its topics. `abort-restore` abandons one. */
 import { withRestoreLock } from '../../backup/index.ts';
-import { restoreBackup } from '../../backup/restore/index.ts';
+import { abortRestore, restoreBackup } from '../../backup/restore/index.ts';
 import type { RestoreReport } from '../../backup/restore/index.ts';
 import { NodeCrypto } from '../../platform/runtime/index.ts';
 import { openRepository, selectBackup, timeText } from '../backup/open-repository.ts';
@@ -55,6 +55,12 @@ export async function restoreCommand(context: CliContext, flags: RestoreFlags): 
     table: () => describe(report, dryRun),
   });
   for (const warning of report.warnings) context.note(`warning: ${printable(warning)}`);
+}
+
+export async function abortRestoreCommand(context: CliContext, name: string | undefined): Promise<void> {
+  const value = await abortRestore(context.access.kafka, name);
+  const summary = `aborted restore ${printable(value.restore)}: deleted ${counted(value.topics.length, 'topic')}`;
+  await show(context, { value, table: () => summary });
 }
 
 function describe({ topics, groups, timeMs }: RestoreReport, dryRun: boolean): string {
