@@ -172,3 +172,14 @@ it("gives a copy the source's defaults, whatever the settings of the nodes here"
   expect(source).not.toContain(undefined);
   expect(copy).toEqual(source);
 });
+
+it('waits for a source that is slow to accept its first connection', async () => {
+  const rig = await MirrorRig.start();
+  await rig.source.topic('t');
+  const machine = rig.source.cluster.machine(1);
+  machine.pause();
+  const created = rig.mirrors.create(rig.settings()).then(() => 'created', String);
+  await rig.run(8000);
+  machine.resume();
+  expect(await rig.wait(created)).toBe('created');
+});

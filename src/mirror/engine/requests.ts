@@ -8,7 +8,7 @@ import type { MetadataImage, Mirror, MirrorSettings } from '../../cluster/metada
 import { errorCode } from '../../kafka-wire/index.ts';
 import type { MirrorHost, MirrorRequests, MirrorResult } from '../service.ts';
 import { discover } from './discovery.ts';
-import { openSource, SettingsError, sourceError } from './source.ts';
+import { FIRST_CONTACT_TIMEOUTS, openSource, SettingsError, sourceError } from './source.ts';
 import type { Source } from './source.ts';
 import { statusOf, summaryOf } from './status.ts';
 
@@ -60,7 +60,7 @@ async function setMirror(host: MirrorHost, request: SetRequest): Promise<MirrorR
   if (replace && !host.image().mirrors.has(name)) return notFound(name);
   let source: Source | null = null;
   try {
-    source = await openSource(host.options.ports, name, settingsOf(request));
+    source = await openSource(host.options.ports, name, settingsOf(request), FIRST_CONTACT_TIMEOUTS);
     const { clusterId } = await source.client.refresh([]);
     if (clusterId === null) return invalid('the source has no cluster id yet');
     if (clusterId === host.image().clusterId) return invalid('the source is this cluster');

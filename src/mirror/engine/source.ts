@@ -7,7 +7,9 @@ import { API_TABLE } from '../../kafka-wire/index.ts';
 import type { Network, Ports } from '../../platform/ports/index.ts';
 
 /** A request about a mirror must be answered within the 20 s that its client waits. */
-const TIMEOUTS = { connectTimeoutMs: 3000, requestTimeoutMs: 4000, callTimeoutMs: 2000 };
+const TIMEOUTS = { connectTimeoutMs: 5000, requestTimeoutMs: 5000, callTimeoutMs: 2000 };
+/** For `create` and `update`, which do not retry. A JVM's first TLS handshake can take seconds. */
+export const FIRST_CONTACT_TIMEOUTS = { ...TIMEOUTS, connectTimeoutMs: 10_000, requestTimeoutMs: 10_000 };
 
 export interface Source {
   readonly client: KafkaClient;
@@ -29,7 +31,12 @@ export function sourceError(error: unknown): string {
 }
 
 /** Connects on first use. The caller closes `client`. */
-export async function openSource(ports: Ports, name: string, settings: MirrorSettings): Promise<Source> {
+export async function openSource(
+  ports: Ports,
+  name: string,
+  settings: MirrorSettings,
+  timeouts = TIMEOUTS,
+): Promise<Source> {
   const compile = async (label: string, pattern: string): Promise<(name: string) => boolean> => {
     const matches = await ports.patterns.compile(pattern);
     if (matches === null) throw new SettingsError(`the ${label} pattern is not a valid RE2 expression: ${pattern}`);
@@ -51,7 +58,7 @@ export async function openSource(ports: Ports, name: string, settings: MirrorSet
         sasl !== null && mechanism !== undefined
           ? passwordLogin(ports.crypto, mechanism, sasl.user, sasl.password)
           : undefined,
-      ...TIMEOUTS,
+      ...timeouts,
     },
   );
   return {
