@@ -191,8 +191,6 @@ class MirrorRun {
   /** I6: a topic stops only for a cause. */
   #checkFailures({ failedTopics }: MirrorStatus): void {
     for (const { topic, error } of failedTopics) {
-      // The mirror lists this as a failure too, but creates the topic once the target's nodes are back.
-      if (error.includes('too few brokers')) continue;
       const isTrimmed =
         topic === 'r' && [0, 1].some((partition) => this.source.history.highestStart(topic, partition) > 0);
       if (!isTrimmed && topic !== RECREATED_TOPIC) violated('I6', `topic ${topic} stopped without a cause: ${error}`);
