@@ -4259,8 +4259,8 @@ export namespace flotilla {
             /** MirroredTopic failure. */
             failure: string;
 
-            /** MirroredTopic syncedAt. */
-            syncedAt: number;
+            /** MirroredTopic safeUntil. */
+            safeUntil: number;
 
             /**
              * Encodes the specified MirroredTopic message. Does not implicitly {@link flotilla.metadata.MirroredTopic.verify|verify} messages.
@@ -4301,8 +4301,8 @@ export namespace flotilla {
                 /** MirroredTopic failure */
                 failure?: (string|null);
 
-                /** MirroredTopic syncedAt */
-                syncedAt?: (number|null);
+                /** MirroredTopic safeUntil */
+                safeUntil?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

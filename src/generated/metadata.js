@@ -6196,7 +6196,7 @@ export const flotilla = $root.flotilla = (() => {
             MirroredTopic.prototype.starts = $util.emptyArray;
             MirroredTopic.prototype.problem = "";
             MirroredTopic.prototype.failure = "";
-            MirroredTopic.prototype.syncedAt = 0;
+            MirroredTopic.prototype.safeUntil = 0;
             MirroredTopic.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -6214,8 +6214,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 4, wireType 2 =*/34).string(message.problem);
                 if (message.failure != null && $Object.hasOwnProperty.call(message, "failure") && message.failure !== "")
                     writer.uint32(/* id 5, wireType 2 =*/42).string(message.failure);
-                if (message.syncedAt != null && $Object.hasOwnProperty.call(message, "syncedAt") && !$Object.is(message.syncedAt, 0))
-                    writer.uint32(/* id 6, wireType 1 =*/49).double(message.syncedAt);
+                if (message.safeUntil != null && $Object.hasOwnProperty.call(message, "safeUntil") && !$Object.is(message.safeUntil, 0))
+                    writer.uint32(/* id 6, wireType 1 =*/49).double(message.safeUntil);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6302,9 +6302,9 @@ export const flotilla = $root.flotilla = (() => {
                             if (wireType !== 1)
                                 break;
                             if (!$Object.is(value = reader.double(), 0))
-                                message.syncedAt = value;
+                                message.safeUntil = value;
                             else
-                                delete message.syncedAt;
+                                delete message.safeUntil;
                             continue;
                         }
                     }

@@ -19,6 +19,11 @@ async function start(): Promise<MirrorRig> {
   return rig;
 }
 
+async function retain(rig: MirrorRig, value: string): Promise<void> {
+  await rig.wait(rig.source.admin.alterConfigs({ kind: 'topic', name: 't' }, [{ key: 'delete.retention.ms', value }]));
+  await rig.run(3500);
+}
+
 /** Each record gets a segment of its own. */
 async function put(rig: MirrorRig, ...records: readonly (readonly [string, string | null])[]): Promise<void> {
   const client = rig.source.client.fork();
@@ -45,7 +50,11 @@ it('stops when a tombstone may have been removed during a pause, also after a re
   await rig.wait(rig.target.cluster.stop(1));
   await rig.target.cluster.startAll();
   await rig.wait(rig.target.client.retry(() => rig.mirrors.resume('m')));
-  expect(await rig.failure('t')).toMatch(/compacted records from offset 1 on.*delete.retention.ms \(8000\)/);
+  expect(await rig.failure('t')).toMatch(/compacted records from offset 1 on.*delete.retention.ms/);
+  // A longer retention does not bring the tombstone back.
+  await retain(rig, '9223372036854775807');
+  await rig.wait(rig.mirrors.resume('m'));
+  await rig.run(1000);
   expect(await rig.target.read('t')).toEqual(['0:deleted']);
   await rig.wait(rig.target.admin.deleteTopic('t'));
   await rig.caughtUp();
@@ -69,4 +78,20 @@ it('continues after a long pause without compaction, and after a short one with 
   await rig.wait(rig.mirrors.resume('m'));
   await rig.caughtUp();
   expect(await rig.target.read('t')).toEqual(await rig.source.read('t'));
+});
+
+it.each([
+  ['9223372036854775807', 2 * RETENTION_MS, null],
+  ['1000', 0, expect.stringContaining('the source compacted')],
+])('follows a change of delete.retention.ms to %s before a pause', async (value, pauseMs, error) => {
+  const rig = await start();
+  await put(rig, ['a', '1']);
+  await rig.create();
+  await rig.caughtUp();
+  await retain(rig, value);
+  await rig.wait(rig.mirrors.pause('m'));
+  await put(rig, ['c', '2'], ['c', '3'], ['d', '4'], ['e', '5']);
+  await rig.run(pauseMs);
+  await rig.wait(rig.mirrors.resume('m'));
+  expect((await rig.until(({ lag }) => lag === 0)).topics).toMatchObject([{ error }]);
 });

@@ -206,7 +206,7 @@ const mirrorChange = union<MirrorChange>({
       seenAt: natural,
     }),
   }),
-  'topic-synced': object({ version: natural, topicId: name, syncedAt: natural }),
+  'topic-safe': object({ version: natural, topicId: name, safeUntil: natural }),
   'topic-problem': object({ version: natural, topic: name, problem: nullable(name) }),
   'topic-failure': object({ version: natural, topicId: name, failure: name }),
 });

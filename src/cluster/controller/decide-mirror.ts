@@ -7,6 +7,8 @@ import {
   isMirroredConfig,
   MIRROR_LIMITS,
   mirrorCopyOf,
+  retainedUntil,
+  topicConfigNumber,
 } from '../metadata/index.ts';
 import type {
   MetadataImage,
@@ -33,7 +35,7 @@ const NO_COPY: MirroredTopic = {
   topicId: null,
   sourceTopicId: '',
   starts: [],
-  syncedAt: 0,
+  safeUntil: 0,
   problem: null,
   failure: null,
 };
@@ -105,13 +107,13 @@ function changeActive(
       return syncTopic(image, mirror, change.topic, change.source, context);
     case 'topic-problem':
       return problemRecords(image, mirror, change.topic, change.problem);
-    case 'topic-synced':
+    case 'topic-safe':
     case 'topic-failure': {
       const topic = image.topicsById.get(change.topicId)?.name ?? '';
       const entry = mirror.topics.get(topic);
       if (entry?.topicId !== change.topicId) return [];
       const changed =
-        change.kind === 'topic-synced' ? { syncedAt: change.syncedAt } : { failure: entry.failure ?? change.failure };
+        change.kind === 'topic-safe' ? { safeUntil: change.safeUntil } : { failure: entry.failure ?? change.failure };
       return entryRecords(mirror, topic, { ...entry, ...changed });
     }
     case 'create':
@@ -163,7 +165,7 @@ function remove(image: MetadataImage, mirror: Mirror, withTopics: boolean): Reco
 function entryRecords({ name, topics }: Mirror, topic: string, entry: MirroredTopic | null): Records {
   const before = topics.get(topic) ?? null;
   const fields = (each: MirroredTopic | null): string =>
-    JSON.stringify(each && [each.topicId, each.sourceTopicId, each.starts, each.syncedAt, each.problem, each.failure]);
+    JSON.stringify(each && [each.topicId, each.sourceTopicId, each.starts, each.safeUntil, each.problem, each.failure]);
   return fields(before) === fields(entry) ? [] : [{ kind: 'mirror-topic-set', name, topic, entry }];
 }
 
@@ -201,7 +203,7 @@ function createCopy(
   source: SourceTopic,
   context: DecisionContext,
 ): Records | string {
-  const { starts, configs, seenAt: syncedAt } = source;
+  const { starts, configs, seenAt } = source;
   const shape = { partitions: starts.length, replicationFactor: mirror.settings.replicationFactor, assignments: null };
   const topic = {
     name,
@@ -217,6 +219,8 @@ function createCopy(
   );
   const [created] = answer;
   if (created?.kind !== 'done') return created?.refusal.message ?? 'it was not created';
+  const own = { configs: new Map(configs.map(({ key, value }) => [key, value])) };
+  const safeUntil = retainedUntil(seenAt, topicConfigNumber(image, own, 'delete.retention.ms'));
   return [
     ...records,
     ...entryRecords(mirror, name, {
@@ -224,7 +228,7 @@ function createCopy(
       topicId: created.value.topicId,
       sourceTopicId: source.id,
       starts,
-      syncedAt,
+      safeUntil,
     }),
   ];
 }

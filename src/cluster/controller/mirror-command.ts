@@ -25,7 +25,7 @@ export type MirrorChange =
       readonly topic: string;
       readonly problem: string | null;
     }
-  | { readonly kind: 'topic-synced'; readonly version: number; readonly topicId: string; readonly syncedAt: number }
+  | { readonly kind: 'topic-safe'; readonly version: number; readonly topicId: string; readonly safeUntil: number }
   | { readonly kind: 'topic-failure'; readonly version: number; readonly topicId: string; readonly failure: string };
 
 export interface ChangeMirror {

@@ -127,6 +127,6 @@ export { IMPORT_KINDS, isSameOwner, readOnlyReason } from './topic-import.ts';
 export type { ImportOwner } from './topic-import.ts';
 export type { BackupHold } from './backups.ts';
 export { mirrorCopyOf } from './mirror-copies.ts';
-export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf } from './mirrors.ts';
+export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from './mirrors.ts';
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
 export { metadataClock } from './metadata-clock.ts';

@@ -44,8 +44,8 @@ export interface MirroredTopic {
   readonly sourceTopicId: string;
   /** Each partition's log start at the source when it was found. No record from there on may be missed. */
   readonly starts: readonly number[];
-  /** A wall time at which the copy was empty, or at which the source had no more than the copy has now. It is renewed rarely. */
-  readonly syncedAt: number;
+  /** Until this wall time, the source's compaction removes no tombstone or marker that the copy needs. It is renewed rarely. */
+  readonly safeUntil: number;
   /** Found by discovery, which clears it when the cause has gone. */
   readonly problem: string | null;
   /** Found while copying. Only `resume` clears it. */
@@ -70,6 +70,10 @@ export type MirrorRecord =
     };
 
 export const mirrorErrorOf = ({ failure, problem }: MirroredTopic): string | null => failure ?? problem;
+
+/** A value for `safeUntil`. Kafka allows a retention of up to 2^63 ms. */
+export const retainedUntil = (wallTime: number, retentionMs: number): number =>
+  Math.min(Math.floor(wallTime) + retentionMs, Number.MAX_SAFE_INTEGER);
 
 /** These describe how one cluster stores a topic, or have no effect since Kafka 4. */
 const LOCAL_CONFIGS: ReadonlySet<string> = new Set([
@@ -129,12 +133,12 @@ function readHeader({ version, phase, sasl, tls, ...message }: HeaderMessage): M
   };
 }
 
-function readEntry({ topicId, sourceTopicId, starts, syncedAt, problem, failure }: EntryMessage): MirroredTopic {
+function readEntry({ topicId, sourceTopicId, starts, safeUntil, problem, failure }: EntryMessage): MirroredTopic {
   return {
     topicId: topicId || null,
     sourceTopicId: sourceTopicId ?? '',
     starts: starts ?? [],
-    syncedAt: syncedAt ?? 0,
+    safeUntil: safeUntil ?? 0,
     problem: problem || null,
     failure: failure || null,
   };

@@ -1,55 +1,59 @@
 /**
  * Finds out whether the source's compaction may have removed a tombstone or a transaction marker that the copy needs.
  *
- * The source keeps both for `delete.retention.ms`. Any that the copy needs was written, or first compacted, after `syncedAt`, so a
- * gap is harmless until that much time has passed (docs/internals/mirroring.md).
+ * The source keeps both for `delete.retention.ms`, so a gap is harmless for that long after the copy last had all that the source
+ * had (docs/internals/mirroring.md).
  */
 import { BATCH_HEADER_SIZE, BATCH_MAGIC, nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
+import { retainedUntil } from '../../cluster/metadata/index.ts';
 
-/** `syncedAt` is tracked, and stored, in steps of this share of `delete.retention.ms`. */
-export const SYNC_STEPS = 10;
-
-/** The source's high watermark, with the wall time at which it was asked for. */
-interface Sample {
-  readonly at: number;
-  readonly end: number;
-}
+/** `safeUntil` is tracked, and stored, in steps of this share of `delete.retention.ms`. */
+export const SAFE_STEPS = 10;
 
 export class CompactionGuard {
-  /** The latest wall time at which the copy was empty, or at which the source had no more than the copy has now. */
-  syncedAt: number;
-  /** Not yet reached by the copy; oldest first. */
-  readonly #pending: Sample[] = [];
+  /** See `MirroredTopic.safeUntil`. */
+  safeUntil: number;
+  /** What `safeUntil` becomes when the copy reaches earlier high watermarks of the source; oldest first. */
+  readonly #pending: { readonly end: number; until: number }[] = [];
 
-  constructor(syncedAt: number) {
-    this.syncedAt = syncedAt;
+  constructor(safeUntil: number) {
+    this.safeUntil = safeUntil;
   }
 
-  /** @param committed the copy's high watermark; null if the copy is empty, so that it holds nothing that could be outdated */
-  observe(sample: Sample, committed: number | null, retentionMs: number): void {
+  /**
+   * @param end the source's high watermark, which was asked for at wall time `at`
+   * @param committed the copy's high watermark; Infinity if the copy is empty, so that it holds nothing that could be outdated
+   */
+  observe(end: number, at: number, committed: number, retentionMs: number): void {
     const pending = this.#pending;
-    while (pending[0] !== undefined && pending[0].end <= (committed ?? Infinity)) {
-      this.syncedAt = Math.max(this.syncedAt, pending[0].at);
+    const until = retainedUntil(at, retentionMs);
+    if (end <= committed) {
+      [this.safeUntil, pending.length] = [until, 0];
+      return;
+    }
+    // The retention may have been lowered.
+    this.safeUntil = Math.min(this.safeUntil, until);
+    for (const each of pending) each.until = Math.min(each.until, until);
+    while (pending[0] !== undefined && pending[0].end <= committed) {
+      this.safeUntil = pending[0].until;
       pending.shift();
     }
-    if (sample.end <= (committed ?? Infinity)) this.syncedAt = Math.max(this.syncedAt, sample.at);
-    else if (pending.length < SYNC_STEPS && sample.at - (pending.at(-1)?.at ?? -Infinity) >= retentionMs / SYNC_STEPS)
-      pending.push(sample);
+    if (pending.length < SAFE_STEPS && until - (pending.at(-1)?.until ?? -Infinity) >= retentionMs / SAFE_STEPS)
+      pending.push({ end, until });
   }
 
   /** Why the records, which follow offset `from`, must not be imported; null if they may. */
-  refusal(records: Buffer, from: number, wallNow: number, retentionMs: number): string | null {
-    const behindMs = wallNow - this.syncedAt;
-    if (behindMs < retentionMs) return null;
+  refusal(records: Buffer, from: number, wallNow: number): string | null {
+    if (wallNow < this.safeUntil) return null;
     let end = from;
     for (const { baseOffset, lastOffsetDelta, recordCount } of wholeBatches(records)) {
       const batchEnd = baseOffset + lastOffsetDelta + 1;
       if (batchEnd <= end) continue;
       if (baseOffset > end || recordCount <= lastOffsetDelta)
         return (
-          `the source compacted records from offset ${end} on before they were copied, and the copy is ${Math.round(behindMs)} ms ` +
-          `behind, more than delete.retention.ms (${retentionMs}): tombstones or transaction markers may be missing`
+          `the source compacted records from offset ${end} on while the copy was behind for longer than delete.retention.ms, ` +
+          'so tombstones or transaction markers may be missing; delete the copy to mirror the topic again'
         );
       end = batchEnd;
     }

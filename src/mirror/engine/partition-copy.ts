@@ -67,11 +67,11 @@ export class PartitionCopy {
   #retryAt = 0;
   #retryMs = RETRY_MS.first;
 
-  constructor(owner: CopyOwner, partition: Partition, { sourceTopicId, starts, syncedAt }: MirroredTopic) {
+  constructor(owner: CopyOwner, partition: Partition, { sourceTopicId, starts, safeUntil }: MirroredTopic) {
     this.#owner = owner;
     this.partition = partition;
     this.sourceTopicId = sourceTopicId;
-    this.guard = new CompactionGuard(syncedAt);
+    this.guard = new CompactionGuard(safeUntil);
     this.#start = starts[partition.id.index] ?? 0;
     this.#leading = partition.leading;
     this.caughtUpAt = owner.clock.now();
@@ -163,7 +163,7 @@ export class PartitionCopy {
       if (isComparable && batchesDiffer(this.#lastBatch, records.subarray(0, first.size)))
         return this.#diverged(`at offset ${asked.offset}`);
     }
-    const reason = this.#checkCompaction(records, { at: asked.at, end: response.highWatermark });
+    const reason = this.#checkCompaction(records, response.highWatermark, asked.at);
     if (reason !== null) return { kind: 'fail', reason };
     [this.#verifiedEpoch, this.#lastBatch, this.sourceEnd] = [asked.epoch, null, response.highWatermark];
     return this.#import(records, response);
@@ -186,12 +186,11 @@ export class PartitionCopy {
     return CONTINUE;
   }
 
-  #checkCompaction(records: Buffer, sample: { readonly at: number; readonly end: number }): string | null {
+  #checkCompaction(records: Buffer, sourceEnd: number, askedAt: number): string | null {
     const { logStart, highWatermark, settings } = this.partition;
-    const { deleteRetentionMs } = settings.log;
     const isEmpty = this.#next <= Math.max(logStart, this.#start);
-    this.guard.observe(sample, isEmpty ? null : highWatermark, deleteRetentionMs);
-    return isEmpty ? null : this.guard.refusal(records, this.#next, this.#owner.clock.wallNow(), deleteRetentionMs);
+    this.guard.observe(sourceEnd, askedAt, isEmpty ? Infinity : highWatermark, settings.log.deleteRetentionMs);
+    return isEmpty ? null : this.guard.refusal(records, this.#next, this.#owner.clock.wallNow());
   }
 
   #diverged(where: string): CopyAction {

@@ -15,8 +15,8 @@ export interface CopyProgress extends TopicPartition {
   readonly logEnd: number;
   /** The log was found equal to the source's in its current epoch. */
   readonly isVerified: boolean;
-  /** See `MirroredTopic.syncedAt`. 0 while the partition is not being copied. */
-  readonly syncedAt: number;
+  /** See `MirroredTopic.safeUntil`. Null while the partition is not being copied. */
+  readonly safeUntil: number | null;
   readonly error: string | null;
 }
 
@@ -52,7 +52,7 @@ export function ledProgress(host: MirrorHost, mirror: Mirror, fetcher: Fetcher |
           end,
           logEnd: hosted.logEnd,
           isVerified: copy?.isVerified === true,
-          syncedAt: copy?.guard.syncedAt ?? 0,
+          safeUntil: copy?.guard.safeUntil ?? null,
           error: copy?.error ?? null,
         },
       ];

@@ -10,7 +10,7 @@ import { mirrorCopyOf, mirrorErrorOf, topicConfigList, topicConfigNumber } from 
 import type { Mirror } from '../../cluster/metadata/index.ts';
 import type { MirrorHost } from '../service.ts';
 import type { CommitCopier } from './commit-copier.ts';
-import { SYNC_STEPS } from './compaction-guard.ts';
+import { SAFE_STEPS } from './compaction-guard.ts';
 import { discover, isMirrored } from './discovery.ts';
 import { gatherProgress, sourceEnds } from './progress.ts';
 import type { Progress } from './progress.ts';
@@ -24,8 +24,8 @@ const PAUSE_FACTOR = 4;
 const PAUSE_MAX_MS = 30_000;
 const COMMAND_TIMEOUT = millis(5000);
 const COMMANDS_AT_ONCE = 32;
-/** The least time between two stored values of a topic's `syncedAt`. Other topics need it only if they become compacted. */
-const SYNC_STEP_MS_MIN = { compacted: 2000, other: 3_600_000 };
+/** The least time between two stored values of a topic's `safeUntil`. Other topics need it only if they become compacted. */
+const SAFE_STEP_MS_MIN = { compacted: 2000, other: 3_600_000 };
 /** How long a forced promotion tries to copy the last commits. */
 const FORCE_PATIENCE_MS = 3000;
 
@@ -97,7 +97,7 @@ export class Supervisor {
     const { term } = this.#host.image();
     const topics = await this.#syncTopics();
     const progress = await gatherProgress(this.#host, this.#mirror);
-    await this.#submitAll(this.#syncTimes(progress));
+    await this.#submitAll(this.#safeTimes(progress));
     const records =
       phase === 'running' ? null : (topics ?? this.#failedTopic() ?? (await this.#missingRecords(progress)));
     const isFinal = phase !== 'running' && records === null;
@@ -116,22 +116,22 @@ export class Supervisor {
     return topic === undefined ? null : (this.#failedTopic() ?? `the metadata of topic ${topic}`);
   }
 
-  #syncTimes({ copies }: Progress): readonly MirrorChange[] {
+  #safeTimes({ copies }: Progress): readonly MirrorChange[] {
     const [image, mirror] = [this.#host.image(), this.#mirror];
     return [...mirror.topics].flatMap(([topic, entry]): MirrorChange[] => {
       const copy = mirrorCopyOf(image, mirror, topic);
       if (copy === null) return [];
-      const syncedAt = copy.partitions.reduce((earliest, { index: partition }) => {
+      const safeUntil = copy.partitions.reduce((earliest, { index: partition }) => {
         const progress = copies.get(partitionName({ topic, partition }));
-        return Math.min(earliest, progress?.topicId === copy.id ? Math.floor(progress.syncedAt) : 0);
+        return Math.min(earliest, (progress?.topicId === copy.id ? progress.safeUntil : null) ?? entry.safeUntil);
       }, Infinity);
       const isCompacted = topicConfigList(image, copy, 'cleanup.policy').includes('compact');
       const stepMs = Math.max(
-        topicConfigNumber(image, copy, 'delete.retention.ms') / SYNC_STEPS,
-        SYNC_STEP_MS_MIN[isCompacted ? 'compacted' : 'other'],
+        topicConfigNumber(image, copy, 'delete.retention.ms') / SAFE_STEPS,
+        SAFE_STEP_MS_MIN[isCompacted ? 'compacted' : 'other'],
       );
-      if (syncedAt - entry.syncedAt < stepMs) return [];
-      return [{ kind: 'topic-synced', version: mirror.version, topicId: copy.id, syncedAt }];
+      if (Math.abs(safeUntil - entry.safeUntil) < stepMs) return [];
+      return [{ kind: 'topic-safe', version: mirror.version, topicId: copy.id, safeUntil }];
     });
   }
 
