@@ -1,16 +1,23 @@
 /**
  * What feature level 3 adds: registered subscriptions, uncounted deliveries, counted body bytes, message groups, parked messages,
- * an unverified batch, jobs, RabbitMQ's users, parameters, streams and hash exchanges, and a sealed queue.
+ * an unverified batch, jobs, RabbitMQ's users, parameters, streams and hash exchanges, imports, mirrors, schemas, a backup,
+ * and a sealed queue.
  * Committed fixtures hold this sample, so its values must not change.
  */
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../deadline.ts';
 import { accounts } from './account-sample.ts';
+import { imports } from './import-sample.ts';
 import { verifyJobSample, writeJobSample } from './job-sample.ts';
+import { mirrors } from './mirror-sample.ts';
 import { NODES, TIMEOUT_MS } from './mixed-cluster.ts';
 import { parameters } from './parameter-sample.ts';
 import { lengthOf, nextIn, openChannel, withClient } from './queue-sample.ts';
+import { schemas } from './schema-sample.ts';
 import { stream } from './stream-sample.ts';
 
 const QUORUM = { 'x-queue-type': 'quorum' };
@@ -164,9 +171,23 @@ const rocketGroup = {
   verify: async (cluster, cli) => assert.match(await cli('config show group listed'), /rocketmq\.group +true/),
 };
 
+/** The metadata log has the hold of a backup, and the image the time of its cut. */
+const backedUp = {
+  async write(cluster, cli) {
+    const directory = mkdtempSync(join(tmpdir(), 'flotilla-sample-'));
+    await cli(`backup create --to ${directory}`);
+    rmSync(directory, { recursive: true });
+  },
+  async verify(cluster) {
+    const response = await fetch(`http://${cluster.address(1, 'admin')}/metrics`);
+    assert.match(await response.text(), /^flotilla_backup_last_success_timestamp_seconds\S* 1\d{9}/m);
+  },
+};
+
 const PARTS = [
   accounts,
   hashing,
+  imports,
   subscriptions,
   deliveries,
   bodyBytes,
@@ -174,13 +195,16 @@ const PARTS = [
   groups,
   unverified,
   rocketGroup,
+  backedUp,
   stream,
   parameters,
+  mirrors,
+  schemas,
   { write: writeJobSample, verify: verifyJobSample },
 ];
 
 export async function writeLevel3Sample(cluster, build) {
-  for (const part of PARTS) await part.write(cluster, cluster.succeeding(build));
+  for (const part of PARTS) await part.write(cluster, cluster.succeeding(build), build);
 }
 
 /** Leaves a queue whose deletion is decided but not in the metadata. The other nodes are paused, so all must be killed next. */
