@@ -1,8 +1,12 @@
 /** The usual flows of `@confluentinc/schemaregistry`. Arguments: the URL to write through, and the URL to read through. */
 import assert from 'node:assert/strict';
-import { create, createFileRegistry } from '@bufbuild/protobuf';
-import { FileDescriptorProtoSchema, file_google_protobuf_timestamp as timestampFile } from '@bufbuild/protobuf/wkt';
-import sr from '@confluentinc/schemaregistry';
+import { createRequire } from 'node:module';
+
+// The suite installs the clients beside a copy of this file.
+const require = createRequire(import.meta.url);
+const { create, createFileRegistry } = require('@bufbuild/protobuf');
+const { FileDescriptorProtoSchema, file_google_protobuf_timestamp: timestampFile } = require('@bufbuild/protobuf/wkt');
+const sr = require('@confluentinc/schemaregistry');
 
 const client = (at) => new sr.SchemaRegistryClient({ baseURLs: [process.argv[at]] });
 const { VALUE } = sr.SerdeType;

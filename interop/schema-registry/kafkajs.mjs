@@ -1,6 +1,10 @@
 /** The usual flows of `@kafkajs/confluent-schema-registry`. Arguments: the URL to write through, and the URL to read through. */
 import assert from 'node:assert/strict';
-import { COMPATIBILITY, SchemaRegistry, SchemaType } from '@kafkajs/confluent-schema-registry';
+import { createRequire } from 'node:module';
+
+// The suite installs the clients beside a copy of this file.
+const require = createRequire(import.meta.url);
+const { COMPATIBILITY, SchemaRegistry, SchemaType } = require('@kafkajs/confluent-schema-registry');
 
 const [writer, reader] = process.argv.slice(2).map((host) => new SchemaRegistry({ host }));
 const avro = (name, ...fields) => JSON.stringify({ type: 'record', name, namespace: 'kafkajs', fields });
