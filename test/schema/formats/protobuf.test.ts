@@ -12,6 +12,20 @@ const described = (base64: string): unknown =>
   descriptor.FileDescriptorProto.decode(Buffer.from(base64, 'base64')).toJSON();
 
 describe('Protobuf text and descriptors', () => {
+  it("keeps an option whose import is missing, as in Kafka Connect's schemas, in the text only", () => {
+    const annotated = (type: string) =>
+      parsed(
+        'PROTOBUF',
+        fields(`int32 a = 1 [(confluent.field_meta) = { params: [{ key: "t", value: "${type}" }] }];`),
+      );
+    const schema = annotated('int16');
+    for (const text of [schema.canonical, schema.normalized()]) expect(text).toContain('int16');
+    expect(parsed('PROTOBUF', schema.normalized()).normalized()).toBe(schema.normalized());
+    expect(schema.serialized()).toBe(parsed('PROTOBUF', fields('int32 a = 1;')).serialized());
+    expect(annotated('int8').incompatibilities(schema)).toEqual([]);
+    expect(valueOf(schema.decode(bytesOf(schema.encode('{"a":1}', 'M'))))).toBe('{"a":1}');
+  });
+
   it.each(['order', 'legacy', 'edition'])(
     '%s means the same in both forms, and is described as protoc does',
     (name) => {
@@ -78,7 +92,6 @@ describe('Protobuf text and descriptors', () => {
     [fields('required int32 a = 1;'), 'cannot be required'],
     [fields('int32 a = 0;'), 'an integer from 1'],
     [fields('map<float, int32> a = 1;'), 'float'],
-    [fields('int32 a = 1 [(unknown) = 1];'), 'unknown, used in M, is not defined'],
     [fields('int32 a = 1 [deprecated = 7];'), /bool/],
     [fields('int32 __proto__ = 1;'), '__proto__'],
     [proto3('message M {} enum M { A = 0; }'), 'M is defined twice'],

@@ -55,8 +55,11 @@ export class ProtobufSchema implements FormatSchema {
     this.#linker = linker;
     this.canonical = linker.text(descriptor === null ? file : readDescriptor(descriptor, linker.options()));
     this.#file = readText(this.canonical, elementBudget());
-    this.#descriptor = describe(this.#file, linker.symbols, linker.options());
-    const described = readDescriptor(descriptorBytes(this.#descriptor, ''), linker.options());
+    const options = linker.options();
+    this.#descriptor = describe(this.#file, linker.symbols, options);
+    const described = options.hasUndefined
+      ? readText(this.canonical, elementBudget())
+      : readDescriptor(descriptorBytes(this.#descriptor, ''), linker.options());
     this.#normalized = linker.text(sortFile(described), { qualify: true });
   }
 

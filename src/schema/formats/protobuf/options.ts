@@ -20,6 +20,8 @@ export type OptionTarget =
   | 'ExtensionRange';
 
 export class OptionCodec {
+  /** Whether `encode` left out a custom option that nothing defines. Kafka Connect uses `confluent.field_meta` without its import. */
+  hasUndefined = false;
   readonly #root: protobuf.Root;
   readonly #symbols: Symbols | null;
   readonly #budget: Budget;
@@ -34,15 +36,24 @@ export class OptionCodec {
   encode(target: OptionTarget, options: readonly Option[], scope: string): Uint8Array | undefined {
     if (options.length === 0) return undefined;
     const type = this.#root.lookupType(`.google.protobuf.${target}Options`);
-    const encoded = options.map(({ name, value }) => {
+    const encoded = options.flatMap(({ name, value }) => {
       const path = (name.match(/\([^)]*\)|\w+/g) ?? []).map((part) =>
-        part.startsWith('(') ? `[${this.#symbols?.resolve(part.slice(1, -1), scope, ['extension']).slice(1)}]` : part,
+        part.startsWith('(') ? this.#extension(part.slice(1, -1), scope) : part,
       );
+      if (path.includes(null)) {
+        this.hasUndefined = true;
+        return [];
+      }
       const text = `${path.join(' { ')}: ${value}${' }'.repeat(path.length - 1)}`;
       this.#budget.spend(type.fieldsArray.length + (text.length >> 1));
       return type.encode(textformat.fromText(type, text)).finish();
     });
-    return Buffer.concat(encoded);
+    return encoded.length === 0 ? undefined : Buffer.concat(encoded);
+  }
+
+  #extension(name: string, scope: string): string | null {
+    const fullName = this.#symbols?.find(name, scope, ['extension']) ?? null;
+    return fullName === null ? null : `[${fullName.slice(1)}]`;
   }
 
   decode(target: OptionTarget, bytes: Uint8Array | undefined): Option[] {

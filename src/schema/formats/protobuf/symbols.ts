@@ -38,13 +38,22 @@ export class Symbols {
 
   /** Returns the full name with a leading dot. The innermost scope that has the name's first part decides. */
   resolve(name: string, scope: string, kinds: readonly SymbolKind[] = ['message', 'enum']): string {
+    const found = this.find(name, scope, kinds);
+    if (found !== null) return found;
+    throw new Error(
+      `${name}${scope === '' ? '' : `, used in ${scope},`} is not defined; is an import or a reference missing?`,
+    );
+  }
+
+  /** Like {@link resolve}, but null for a name that is not defined. */
+  find(name: string, scope: string, kinds: readonly SymbolKind[]): string | null {
     const key = `${kinds[0]} ${scope} ${name}`;
     const found = this.#resolved.get(key) ?? this.#search(name, scope, kinds);
-    this.#resolved.set(key, found);
+    if (found !== null) this.#resolved.set(key, found);
     return found;
   }
 
-  #search(name: string, scope: string, kinds: readonly SymbolKind[]): string {
+  #search(name: string, scope: string, kinds: readonly SymbolKind[]): string | null {
     const [first = '', ...rest] = name.split('.');
     const parts = first === '' || scope === '' ? [] : scope.split('.');
     for (let length = parts.length; length >= 0; length -= 1) {
@@ -59,9 +68,7 @@ export class Symbols {
       )
         break;
     }
-    throw new Error(
-      `${name}${scope === '' ? '' : `, used in ${scope},`} is not defined; is an import or a reference missing?`,
-    );
+    return null;
   }
 
   #addScope({ enums, extensions }: Scope, scope: string): void {
