@@ -69,6 +69,24 @@ describe('JSON Schema records', () => {
     expect(reasonOf(schema.encode('{"other":1}'))).toContain('additional properties');
   });
 
+  it('bounds the code that is generated for validation', () => {
+    const names = (count: number): string[] => Array.from({ length: count }, (_, at) => `p${at}`);
+    const wide = open(Object.fromEntries(names(500).map((name) => [name, STRING])));
+    const long = 'x'.repeat(100_000);
+    for (const schema of [
+      open({ [long]: wide }),
+      { dependencies: { a: names(9000) } },
+      {
+        ...MODERN,
+        $defs: { wide },
+        anyOf: names(600).map(() => ({ $ref: '#/$defs/wide' })),
+        unevaluatedProperties: false,
+      },
+    ])
+      expect(reasonOf(parsed('JSON', schema).encode('{}'))).toContain('compiling the schema takes too many steps');
+    expect(parsed('JSON', open({ [long]: STRING })).encode('{}').ok).toBe(true);
+  });
+
   it('bounds the work of patterns and of shared subschemas', () => {
     expect(reasonOf(parsed('JSON', { pattern: '^(a+)+$' }).encode(`"${'a'.repeat(100)}!"`))).toContain(
       'must match pattern',

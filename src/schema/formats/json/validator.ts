@@ -2,11 +2,15 @@
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { ValidateFunction } from 'ajv/dist/2020.js';
 import { stepBudget } from '../limits.ts';
-import { children, NOTHING, valueKey } from './node.ts';
+import { children, inPlace, NOTHING, valueKey } from './node.ts';
 import type { SchemaNode } from './node.ts';
 import { Patterns } from './patterns.ts';
 
 const GROUP_SIZE = 100;
+/** About what a keyword adds to a path. */
+const KEYWORD_LENGTH = 16;
+/** For ajv's code that marks one property as evaluated. */
+const STEPS_PER_MARK = 4;
 
 function sizeOf(value: unknown): number {
   if (typeof value === 'string') return value.length >> 6;
@@ -26,7 +30,8 @@ function grouped(schema: Readonly<Record<string, unknown>>): unknown {
 export class Validator {
   readonly #validate: ValidateFunction;
   readonly #nodes = new Map<number, SchemaNode>();
-  #budget = stepBudget('validating the value');
+  /** First it bounds the size of the code that ajv generates, and then the work on each value. */
+  #budget = stepBudget('compiling the schema');
 
   constructor(root: SchemaNode) {
     const patterns = new Patterns();
@@ -62,11 +67,12 @@ export class Validator {
     });
     const targets = new Set([root]);
     const $defs: Record<string, unknown> = {};
-    for (const node of targets) $defs[node.id] = this.#json(node, targets);
+    for (const node of targets) $defs[node.id] = this.#json(node, targets, 0);
     // ajv's tracking of evaluated parts throws on some valid values, so it is on only where it is needed.
     ajv.opts.unevaluated = [...this.#nodes.values()].some(
       ({ single }) => single.unevaluatedItems ?? single.unevaluatedProperties,
     );
+    if (ajv.opts.unevaluated) this.#spendOnMarks();
     this.#validate = ajv.compile({ $ref: `#/$defs/${root.id}`, $defs });
   }
 
@@ -92,13 +98,38 @@ export class Validator {
     return key;
   }
 
-  /** Adds to `targets` the nodes that it refers to. */
-  #json(node: SchemaNode, targets: Set<SchemaNode>): unknown {
+  /** The code of a subschema marks its own properties, and again those of every subschema that it combines. */
+  #spendOnMarks(): void {
+    const known = new Map<SchemaNode, number>();
+    const stepsOf = (node: SchemaNode): number => {
+      if (!known.has(node)) {
+        const own = [...(node.maps.properties?.keys() ?? [])].map(({ length }) => STEPS_PER_MARK + (length >> 4));
+        const steps = [...own, ...inPlace(node).map(stepsOf)].reduce((sum, each) => sum + each, 0);
+        this.#spend(steps);
+        known.set(node, steps);
+      }
+      return known.get(node) ?? 0;
+    };
+    for (const node of this.#nodes.values()) stepsOf(node);
+  }
+
+  /**
+   * Adds to `targets` the nodes that it refers to.
+   * @param pathLength of the way to the node, which ajv spells out in the code of each error
+   */
+  #json(node: SchemaNode, targets: Set<SchemaNode>, pathLength: number): unknown {
+    const dependencies = Object.values(node.assertions.dependentRequired ?? {});
+    this.#spend((1 + Object.keys(node.assertions).length + dependencies.length) * (pathLength >> 4));
+    // ajv takes quadratic time for each list.
+    for (const { length } of dependencies) this.#spend(length ** 2 / 64);
     if (node.id < 0) return node !== NOTHING;
     this.#nodes.set(node.id, node);
     const { uniqueItems, ...assertions } = node.assertions;
-    const json = (child: SchemaNode): unknown =>
-      targets.has(child) ? { $ref: `#/$defs/${child.id}` } : this.#json(child, targets);
+    const json = (child: SchemaNode, name = ''): unknown => {
+      const length = pathLength + KEYWORD_LENGTH + name.length;
+      this.#spend(length >> 4);
+      return targets.has(child) ? { $ref: `#/$defs/${child.id}` } : this.#json(child, targets, length);
+    };
     if (node.single.$ref !== undefined) targets.add(node.single.$ref);
     const { $ref, ...single } = node.single;
     return grouped({
@@ -109,10 +140,10 @@ export class Validator {
       ...($ref === undefined ? {} : { $ref: `#/$defs/${$ref.id}` }),
       ...Object.fromEntries([
         ...Object.entries(single).map(([keyword, child]) => [keyword, json(child)]),
-        ...Object.entries(node.lists).map(([keyword, list]) => [keyword, list.map(json)]),
+        ...Object.entries(node.lists).map(([keyword, list]) => [keyword, list.map((child) => json(child))]),
         ...Object.entries(node.maps).map(([keyword, map]) => [
           keyword,
-          Object.fromEntries([...map].map(([name, child]) => [name, json(child)])),
+          Object.fromEntries([...map].map(([name, child]) => [name, json(child, name)])),
         ]),
       ]),
     });
