@@ -152,6 +152,17 @@ it('an Avro schema with an invalid default can only be imported, and is then fou
 });
 
 describe('the HTTP API', () => {
+  it('refuses records that their defaults make too large together', async () => {
+    const fields = [{ name: 'a', type: 'string', default: 'x'.repeat(500_000) }];
+    await registry.register('padded', { schema: JSON.stringify({ type: 'record', name: 'Padded', fields }) });
+    const topic = await newTopic();
+    const records = Array.from({ length: 40 }, () => ({ value: '{}' }));
+    expect(await api.send(`POST /topics/${topic}/records?valueSchema=padded`, { records })).toMatchObject({
+      status: 413,
+    });
+    expect(await stored(topic)).toEqual([]);
+  });
+
   it('encodes all records or none, and decodes on request', async () => {
     const topic = await newTopic();
     const post = (query, ...values) =>

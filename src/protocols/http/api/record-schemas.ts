@@ -13,6 +13,8 @@ type NewRecord = Omit<OutgoingRecord, 'topic'>;
 const DECODING_MS_MAX = 5000;
 const DECODED_LENGTH_MAX = 16 * 1024 * 1024;
 const ENCODING_MS_MAX = 20_000;
+/** Avro's defaults can turn `{}` into megabytes. */
+const ENCODED_BYTES_MAX = 16 << 20;
 /** For one schema or value. */
 export const CODEC_MS_MAX = 10_000;
 
@@ -72,11 +74,15 @@ export async function encodeAll(
   if (!encoder.ok) throw new ApiError(400, encoder.reason);
   const deadline = clock.now() + ENCODING_MS_MAX;
   const results: NewRecord[] = [];
+  let bytes = 0;
   for (const [at, record] of records.entries()) {
     if (clock.now() > deadline)
       throw new ApiError(413, `encoding took more than ${ENCODING_MS_MAX} ms; send fewer records at once`);
     const encoded = await encoder.value(record);
     if (!encoded.ok) throw new ApiError(400, `records.${at}: ${encoded.reason}`);
+    bytes += (encoded.value.key?.length ?? 0) + (encoded.value.value?.length ?? 0);
+    if (bytes > ENCODED_BYTES_MAX)
+      throw new ApiError(413, `the encoded records exceed ${ENCODED_BYTES_MAX} bytes; send fewer at once`);
     results.push(encoded.value);
   }
   return results;
