@@ -34,7 +34,7 @@ function candidateOf(call: RegistryCall, state: SchemaState, withDeleted: boolea
   const input = readSchemaInput(call.body);
   const references = input.references.map(({ name, subject, version }) => {
     authorize(call.access, 'describe', subject);
-    const versions = versionsOf(state, subject, withDeleted);
+    const versions = versionsOf(state, subject, withDeleted && version !== -1);
     const found = version === -1 ? versions.at(-1) : versions.find((each) => each.version === version);
     if (found !== undefined) return { name, subject, version: found.version };
     throw failure(

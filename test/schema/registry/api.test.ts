@@ -215,6 +215,15 @@ describe('bad input', () => {
   });
 });
 
+it('takes the same latest version of a reference in a lookup as in a registration', async () => {
+  await register('latest-base', record('LatestBase'));
+  await register('latest-base', record('LatestBase', 'x?'));
+  await ok('DELETE /subjects/latest-base/versions/2');
+  const body = referring('LatestTop', 'LatestBase', 'latest-base', -1);
+  const registered = await register('latest-top', body);
+  expect(await ok('POST /subjects/latest-top', body)).toEqual(registered);
+});
+
 describe('the state', () => {
   it('is the same after a snapshot, and after a merge into an empty registry', () => {
     const { schemas } = cluster.image();
