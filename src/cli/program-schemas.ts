@@ -64,6 +64,7 @@ export function schemaCommands(program: Command, on: On): void {
     .option('--from-user <name>', 'user for basic authentication')
     .option('--from-password-file <file>', 'file with the password')
     .option('--from-ca <file>', 'PEM file with the CAs to trust (default: those of Node.js)')
+    .option('--exclude <subject>', 'leave out this subject (repeatable)', gather)
     .option('--no-config', 'do not copy compatibility levels');
   on(copy, async (context, _args, options) => (await load()).importSchemas(context, options as never));
 }

@@ -191,13 +191,14 @@ export async function configureSchemas(
 
 export async function importSchemas(
   context: CliContext,
-  options: SourceOptions & { readonly config: boolean },
+  options: SourceOptions & { readonly config: boolean; readonly exclude?: readonly string[] },
 ): Promise<void> {
   const value = await importRegistry(
     await sourceRegistry(options, context.timeoutMs),
     overKafka(context.access.kafka),
     {
       config: options.config,
+      exclude: options.exclude,
       onProgress: (done, total, what) => context.progress?.(`${done} of ${total} ${what}`),
     },
   )

@@ -6,6 +6,8 @@ import { callRegistry, subjectPath } from './registry-client.ts';
 export interface ImportOptions {
   /** Also copy the compatibility levels. */
   readonly config: boolean;
+  /** Subjects to leave out. Their ids are still reserved. */
+  readonly exclude?: readonly string[] | undefined;
   readonly onProgress?: ((done: number, total: number, what: string) => void) | undefined;
 }
 
@@ -79,8 +81,14 @@ function listOf<Item>(value: unknown, type: 'string' | 'number'): readonly Item[
   throw new RegistryError(422, `it is no schema registry: expected a list of ${type}s`);
 }
 
-async function readSource(from: RegistryTransport, { config, onProgress }: ImportOptions): Promise<SourceRegistry> {
+async function readSource(
+  from: RegistryTransport,
+  { config, exclude = [], onProgress }: ImportOptions,
+): Promise<SourceRegistry> {
   const subjects = listOf<string>(await callRegistry(from, 'GET', '/subjects?deleted=true'), 'string');
+  const unknown = exclude.find((subject) => !subjects.includes(subject));
+  if (unknown !== undefined) throw new RegistryError(40_401, `it has no subject ${JSON.stringify(unknown)} to exclude`);
+  const included = new Set(subjects.filter((subject) => !exclude.includes(subject)));
   const versions = new Map<string, VersionEntity>();
   const configs = new Map<string | null, object>();
   let maxId = 0;
@@ -92,12 +100,13 @@ async function readSource(from: RegistryTransport, { config, onProgress }: Impor
       const entity = await callRegistry<VersionEntity | null>(from, 'GET', `${path}/${version}?deleted=true`);
       if (entity === null || !(entity.id > 0))
         throw new RegistryError(422, `${keyOf({ subject, version })} has no id above 0`);
-      versions.set(keyOf({ subject, version }), { ...entity, subject, version, deleted: !live.has(version) });
+      if (included.has(subject))
+        versions.set(keyOf({ subject, version }), { ...entity, subject, version, deleted: !live.has(version) });
       maxId = Math.max(maxId, entity.id);
     }
     onProgress?.(at + 1, subjects.length, 'subjects read');
   }
-  for (const subject of config ? [null, ...subjects] : []) {
+  for (const subject of config ? [null, ...included] : []) {
     const own = await getIfFound<object>(from, subjectPath('config', subject));
     if (own !== null) configs.set(subject, own);
   }

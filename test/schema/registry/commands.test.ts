@@ -90,3 +90,21 @@ it('imports a registry, repeatably, and stops at an id that is taken', async () 
   );
   expect(await target.ok('GET /mode')).toEqual({ mode: 'READWRITE' });
 });
+
+it('imports without the excluded subjects, and reserves their ids', async () => {
+  const cluster = source.cluster.neighbor('partial', { nodes: 1 });
+  await cluster.startAll();
+  const target = serveRegistry(cluster);
+  const [from, to] = [source.cluster, cluster].map((each) => overKafka(each.client('partial')));
+  const { id } = await source.register('unwanted', record('Unwanted'));
+  await source.ok('PUT /config/unwanted', { compatibility: 'NONE' });
+  const copy = (...exclude) => cluster.wait(importRegistry(from, to, { config: true, exclude }));
+  await expect(copy('typo')).rejects.toThrow('it has no subject "typo" to exclude');
+  await expect(copy('z-base')).rejects.toThrow("of 'z-base', which does not exist");
+  await copy('unwanted');
+  expect(await target.ok('GET /subjects')).toEqual(
+    (await source.ok('GET /subjects')).filter((each) => each !== 'unwanted'),
+  );
+  expect(await target.code('GET /config/unwanted')).toBe(40_408);
+  expect((await target.register('here', record('Here'))).id).toBe(id + 1);
+});
