@@ -12,6 +12,18 @@ const described = (base64: string): unknown =>
   descriptor.FileDescriptorProto.decode(Buffer.from(base64, 'base64')).toJSON();
 
 describe('Protobuf text and descriptors', () => {
+  it('keeps the values of a Struct that is the registered file itself', () => {
+    const schema = parsed(
+      'PROTOBUF',
+      proto3(`package google.protobuf; message Struct { map<string, Value> fields = 1; }
+        message Value { oneof kind { double number_value = 2; ListValue list_value = 6; } }
+        message ListValue { repeated Value values = 1; }`),
+    );
+    const bytes = bytesOf(schema.encode('{"a":[1]}'));
+    expect(bytes.toString('hex')).toBe('000a120a0161120d320b0a0911000000000000f03f');
+    expect(valueOf(schema.decode(bytes))).toBe('{"a":[1]}');
+  });
+
   it("keeps an option whose import is missing, as in Kafka Connect's schemas, in the text only", () => {
     const annotated = (type: string) =>
       parsed(

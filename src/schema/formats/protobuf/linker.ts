@@ -53,7 +53,9 @@ export class Linker {
     this.symbols.addFile(file);
     const text = this.text(file, { qualify: true, forLibrary: true });
     if (descriptor !== null) readText(text, this.#elements);
-    protobuf.parse(text, this.root, { keepCase: true });
+    // protobufjs converts a Value to and from JSON only if its fields are in camel case.
+    const definesValue = file.package === 'google.protobuf' && file.messages.some(({ name }) => name === 'Value');
+    protobuf.parse(text, this.root, { keepCase: !definesValue });
     return { file, descriptor };
   }
 
