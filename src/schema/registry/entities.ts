@@ -6,13 +6,18 @@ import { unsupported } from './errors.ts';
 import { quoted } from './input.ts';
 import type { RegistryCall } from './route.ts';
 
+/** Clients cache the response to a registration, and then parse it in the form that they sent. Only Protobuf's text has `;` or `{`. */
+function defaultFormat({ schema }: RegistryCall['body']): string {
+  return typeof schema === 'string' && !/[;{]/.test(schema) ? 'serialized' : '';
+}
+
 export async function schemaEntity(
-  { query, parser }: RegistryCall,
+  { query, body, parser }: RegistryCall,
   state: SchemaState,
   stored: StoredSchema,
 ): Promise<SchemaBody & { readonly id: number }> {
   const { id, guid, type, references, metadata } = stored;
-  const format = query.get('format') ?? '';
+  const format = query.get('format') ?? defaultFormat(body);
   if (format !== '' && format !== 'serialized') throw unsupported(`the format ${quoted(format)}`);
   const schema = format !== '' && type === 'PROTOBUF' ? await parser.serialized(state, stored) : stored.text;
   return {

@@ -224,6 +224,15 @@ it('takes the same latest version of a reference in a lookup as in a registratio
   expect(await ok('POST /subjects/latest-top', body)).toEqual(registered);
 });
 
+it('responds to a descriptor with a descriptor, because clients cache the response for their deserializers', async () => {
+  const text = { schemaType: 'PROTOBUF', schema: 'syntax = "proto3"; message Echo { int32 a = 1; }' };
+  const { id, schema: formatted } = await register('echo-text', text);
+  expect(formatted).toContain('message Echo');
+  const { schema } = await ok(`GET /schemas/ids/${id}?format=serialized`);
+  for (const line of ['POST /subjects/echo/versions', 'POST /subjects/echo/versions', 'POST /subjects/echo'])
+    expect((await ok(line, { ...text, schema })).schema).toBe(schema);
+});
+
 describe('the state', () => {
   it('is the same after a snapshot, and after a merge into an empty registry', () => {
     const { schemas } = cluster.image();
