@@ -4,7 +4,13 @@
  * It is the first header of the first record, in a batch with a producer id but no sequence. Produce refuses such batches, so
  * clients cannot forge one.
  */
-import { BATCH_HEADER_SIZE, buildBatch, SYNC_BARRIER, VarintCursor } from '../../storage/batch/index.ts';
+import {
+  BATCH_HEADER_SIZE,
+  buildBatch,
+  stampProducerEpoch,
+  SYNC_BARRIER,
+  VarintCursor,
+} from '../../storage/batch/index.ts';
 import type { BatchHeader, NewRecord } from '../../storage/batch/index.ts';
 import { HEADERS } from './header-names.ts';
 import { decodeHeader, textHeader } from './message-options.ts';
@@ -55,6 +61,14 @@ function field(cursor: VarintCursor): Uint8Array {
 /** Only in such a batch do the routing headers come from the broker. A client may have copied them from a message it consumed. */
 export function isForwardedBatch(header: BatchHeader): boolean {
   return header.producerId === FORWARDER.id && header.baseSequence < 0;
+}
+
+/** Whether the target remembers this forwarded batch in order to recognize a repeat. */
+export const leavesMark = (header: BatchHeader): boolean => header.producerEpoch === FORWARDER.epoch;
+
+/** Changes a forwarded batch, in place, so that it leaves no mark. Its routing headers still count. */
+export function removeMark(batch: Uint8Array): void {
+  stampProducerEpoch(batch, FORWARDER.epoch + 1);
 }
 
 /** Null for any other batch, and after compaction has removed the first record. */

@@ -32,7 +32,15 @@ export { FILTER_LIMITS } from './filter/filter.ts';
 export type { Filter, InvalidFilter } from './filter/filter.ts';
 export { compileSqlFilter } from './filter/sql-filter.ts';
 export { compileTagFilter } from './filter/tag-filter.ts';
-export { buildForwardedBatch, forwardSource, isAfter, isForwardedBatch, readForwardId } from './forward-id.ts';
+export {
+  buildForwardedBatch,
+  forwardSource,
+  isAfter,
+  isForwardedBatch,
+  leavesMark,
+  readForwardId,
+  removeMark,
+} from './forward-id.ts';
 export type { ForwardId, ForwardSequence } from './forward-id.ts';
 export { fromJmsPriority, JMS_DEFAULT_PRIORITY, toJmsPriority } from './jms-fields.ts';
 export { describeBatchFit, readBatchFit } from './batch-fit.ts';

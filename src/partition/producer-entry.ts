@@ -15,7 +15,7 @@ import {
   readControlBatch,
 } from '../../storage/batch/index.ts';
 import type { BatchHeader } from '../../storage/batch/index.ts';
-import { readForwardId } from '../message/index.ts';
+import { leavesMark, readForwardId } from '../message/index.ts';
 import { sequenceAfter } from './producer-state.ts';
 import type { MarkerEntry, ProducerBatch, ProducerEntry, SequencedBatch } from './producer.ts';
 
@@ -56,7 +56,7 @@ export function producerEntryOf(batch: Uint8Array): ProducerEntry | null {
 }
 
 function forwardOf(batch: Uint8Array, header: BatchHeader): ProducerEntry | null {
-  const id = readForwardId(batch, header);
+  const id = leavesMark(header) ? readForwardId(batch, header) : null;
   return id === null ? null : { kind: 'forward', mark: { id, base: header.baseOffset, end: batchEndOffset(batch) } };
 }
 

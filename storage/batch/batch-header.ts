@@ -178,6 +178,13 @@ export function stampProducerId(batch: Uint8Array, producerId: number): void {
   view.setUint32(CRC_AT, batchCrc(batch));
 }
 
+/** Replaces the producer epoch, in place, and the CRC with it. */
+export function stampProducerEpoch(batch: Uint8Array, producerEpoch: number): void {
+  const view = viewOf(batch);
+  view.setInt16(PRODUCER_EPOCH_AT, producerEpoch);
+  view.setUint32(CRC_AT, batchCrc(batch));
+}
+
 export const isUnverified = ({ attributes }: BatchHeader): boolean => (attributes & UNVERIFIED_BIT) !== 0;
 
 /**

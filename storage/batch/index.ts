@@ -15,6 +15,7 @@ export {
   isUnverified,
   readBatchHeader,
   stampBatch,
+  stampProducerEpoch,
   stampProducerId,
   stampTimestamp,
   stampUnverified,

@@ -245,6 +245,7 @@ it('never overwrites, and restores one topic under a new name beside the origina
       [{ topics: ['t'], renameTo: 'other' }, 'the cluster already has other'],
       [{ topics: ['*'], renameTo: 'x' }, 'exactly one topic'],
       [{ topics: ['t'], renameTo: 'a b' }, 'a b'],
+      [{ topics: ['t'], renameTo: '__delayed' }, 'is reserved'],
       [{ topics: ['t*t'] }, 'no topic that matches t*t'],
       [{ topics: ['t'], renameTo: 'x', replicationFactor: 2 }, 'exceeds the 1 available'],
       [{ topics: ['t'], renameTo: 'x', configs: new Map([['retention.ms', 'long']]) }, 'retention.ms'],
@@ -397,6 +398,32 @@ it('keeps topic ids only in the first restore of a new cluster, and loses nothin
     const received: string[] = [];
     for (const _ of upTo(8)) received.push(...(await app.drain(queue)));
     expect(received.sort()).toEqual(['a', 'b', 'c', 'd', 'e']);
+  }));
+
+it('takes no forwarded message for a repeat after its target was restored from a newer backup than its source', () =>
+  tell(ONE, async (stage) => {
+    const rig = new Rig(stage);
+    await stage.topic('t');
+    await rig.queue('source', { 'queue.forward.topic': 't' });
+    const older = await Backup.of(stage);
+    // Each restart raises the source's term.
+    for (const _ of upTo(16)) {
+      stage.cluster.kill(1);
+      await stage.wait(stage.cluster.start(1));
+      await stage.cluster.run(300);
+    }
+    await rig.ok(rig.send('source', 'before'));
+    await stage.cluster.run(300);
+    const newer = await Backup.of(stage);
+
+    const target = await older.replacement(ONE);
+    await older.restore(target);
+    await target.wait(target.admin.deleteTopic('t'));
+    await newer.restore(target, { topics: ['t'] });
+    const restored = new Rig(target);
+    await restored.ok(restored.send('source', 'after'));
+    await target.cluster.run(3000);
+    expect(await committedRecords(target, 't')).toEqual(['0:before', '1:after']);
   }));
 
 it('continues beside a topic that appeared meanwhile, and is aborted without touching it', () =>

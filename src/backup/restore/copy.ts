@@ -1,6 +1,7 @@
 /** Copies the logs of a backup into the importing topics. It continues at each partition's log end, so it can be repeated. */
 import type { ImportAdmin } from '../../client/index.ts';
-import { readPartition } from '../batch-runs.ts';
+import { isForwardedBatch, removeMark } from '../../message/index.ts';
+import { batchesIn, readPartition } from '../batch-runs.ts';
 import { totalBytes } from '../manifest.ts';
 import type { PartitionBackup } from '../manifest.ts';
 import type { Repository } from '../repository.ts';
@@ -56,6 +57,7 @@ async function copyLog(
     if (hasFailed()) return;
     context.checkpoint();
     if (inFlight.length === APPENDS_IN_FLIGHT) await inFlight.shift();
+    if (topic.id !== topic.source.id) removeMarks(batches, topic.name);
     const bytes = chunks.shift()?.bytes ?? 0;
     const appended = admin.append({ ...place, from, records: batches, logStart }).then(() => onBytes(bytes, true));
     // It may fail before its turn to be awaited, which must not count as an unhandled rejection.
@@ -66,4 +68,9 @@ async function copyLog(
   await Promise.all(inFlight);
   if (from < log.end) await admin.append({ ...place, from, end: log.end, logStart });
   if (log.end > 0) await admin.endPartition({ ...place, commit: context.committing(log), logStart });
+}
+
+/** No source repeats a batch to a new topic id, and a live source with a lower term than a mark would have its new batches dropped. */
+function removeMarks(batches: Buffer, topic: string): void {
+  for (const { header, bytes } of batchesIn(batches, topic)) if (isForwardedBatch(header)) removeMark(bytes);
 }

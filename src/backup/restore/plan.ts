@@ -176,7 +176,9 @@ function newName([topic, ...others]: readonly Topic[], wanted: string): string {
     queueMode(topic) === 'queue' && invalidTopicName(wanted) !== null && wanted !== ''
       ? topicOfQueueName(wanted)
       : wanted;
-  const invalid = isCoordinatorTopic(name) ? `${name} is reserved` : invalidTopicName(name);
+  const invalid = name.startsWith('__')
+    ? `${name} is reserved: __ starts the names of internal topics`
+    : invalidTopicName(name);
   if (invalid !== null) throw new BackupError('refused', invalid);
   return name;
 }
