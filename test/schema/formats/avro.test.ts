@@ -35,6 +35,8 @@ describe('Avro text', () => {
     expect(flawed.incompatibilities(parsed('AVRO', record([])))).toHaveLength(1);
     expect(parsed('AVRO', ['R'], [{ name: 'R', schema: flawed.canonical }]).flaw).toBeNull();
     expect(parsed('AVRO', { ...field(['null', 'my-app.R']), namespace: 'my-app' }).flaw).toContain('hyphen');
+    for (const namespace of ['db.2024', 'größe'])
+      expect(parsed('AVRO', { ...field(['null', `${namespace}.R`]), namespace }).flaw).toContain(namespace);
     expect(parsed('AVRO', field('R', { default: {} })).flaw).toContain('the default contains itself');
     expect(parsed('AVRO', field(['R', { type: 'map', values: 'int' }], { default: {} })).flaw).toBeNull();
     expect(parsed('AVRO', { type: 'enum', name: 'E', symbols: ['constructor'] }).flaw).toBeNull();

@@ -16,6 +16,7 @@ export interface ReadType {
   spell(sorted: boolean): unknown;
 }
 
+const TOLERATED_IN_NAMES = /-|(?![a-zA-Z])\p{L}|(?<=\.)\d/gu;
 const PRIMITIVE_TYPES: ReadonlyMap<unknown, AvroType> = new Map(PRIMITIVES.map((kind) => [kind, { kind }]));
 
 function properties(json: JsonObject, reserved: readonly string[], sorted: boolean): JsonObject {
@@ -78,13 +79,15 @@ export class AvroReader {
     }
   }
 
-  /** A hyphen is only a flaw, so avsc must not see it. */
+  /** Other registries hold names that the specification forbids. That is only a flaw, so avsc must not see them. */
   #nameForAvsc(name: unknown): unknown {
     if (typeof name === 'string' && name.length > FORMAT_LIMITS.nameLength)
       throw new Error(`a name has more than ${FORMAT_LIMITS.nameLength} characters`);
-    if (typeof name !== 'string' || !name.includes('-')) return name;
-    this.flaws.push(`invalid name: "${name}" contains a hyphen`);
-    return name.replaceAll('-', '_hyphen_');
+    if (typeof name !== 'string') return name;
+    const valid = name.replaceAll(TOLERATED_IN_NAMES, (character) => `_${character.codePointAt(0)}_`);
+    if (valid !== name)
+      this.flaws.push(`invalid name: "${name}" has a hyphen, a letter outside ASCII, or a digit after a dot`);
+    return valid;
   }
 
   /** Leaves out the defaults of fields: avsc refuses large longs, and a union's default that is not of its first branch. */
