@@ -400,6 +400,23 @@ it('keeps topic ids only in the first restore of a new cluster, and loses nothin
     expect(received.sort()).toEqual(['a', 'b', 'c', 'd', 'e']);
   }));
 
+it('gives new ids to topics that return to their first cluster from its replacement', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await write(stage, 't', ['a']);
+    const idIn = ({ cluster }: Stage) => cluster.image().topicsByName.get('t').id;
+    const id = idIn(stage);
+    const backup = await Backup.of(stage);
+    const replacement = await backup.replacement(ONE);
+    await backup.restore(replacement);
+    expect(idIn(replacement)).toBe(id);
+    await stage.cluster.startAll();
+    await stage.wait(stage.admin.deleteTopic('t'));
+    await (await Backup.of(replacement)).restore(stage);
+    expect(idIn(stage)).not.toBe(id);
+    expect(await committedRecords(stage, 't')).toEqual(['0:a']);
+  }));
+
 it('takes no forwarded message for a repeat after its target was restored from a newer backup than its source', () =>
   tell(ONE, async (stage) => {
     const rig = new Rig(stage);

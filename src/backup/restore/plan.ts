@@ -39,8 +39,8 @@ export interface Target {
   /** Those that are available. */
   readonly nodes: number;
   readonly topics: ReadonlyMap<string, TargetTopic>;
-  /** A restore from another cluster has begun here, so the backup's topic ids may have been used. */
-  readonly wasRestoredInto: boolean;
+  /** A restore from another cluster has begun here, or the backup's topics may first have come from here. */
+  readonly mayHaveUsedIds: boolean;
 }
 
 export interface PlannedTopic {
@@ -109,7 +109,7 @@ export function planRestore(input: PlanInput): RestorePlan {
   refuseExisting(target, name, [...(needsEmpty ? target.topics : chosen).keys()], needsEmpty);
   const logs = new Map(manifest.partitions.map((each) => [`${each.topicId} ${each.index}`, each]));
   // Forwarding, deduplication and half messages refer to topic ids, but a cluster must never use one twice.
-  const keepsIds = full && target.clusterId !== manifest.clusterId && !target.wasRestoredInto;
+  const keepsIds = full && target.clusterId !== manifest.clusterId && !target.mayHaveUsedIds;
   const numbers = new Set([...target.topics.values()].map(({ id }) => queueNumber(id)));
   const topics = [...chosen].map(([topic, source]) => {
     const id = target.topics.get(topic)?.id ?? (keepsIds ? source.id : newId(input, numbers, source, topic));

@@ -106,7 +106,9 @@ async function prepare(options: RestoreOptions): Promise<Prepared> {
       ? [...definitions.aclEntries(image).slice(0, 1), ...definitions.schemaEntries(image)]
       : [];
   const { metadataEnd, nextProducerId } = await sendMetadata(client, checked, { validateOnly: true });
-  const target = await describeTarget(client, nextProducerId >= PRODUCER_ID_MARGIN);
+  // The backup of a restored cluster has the ids of an earlier one, which may be any target that is not new.
+  const mayBeOrigin = image.nextProducerId >= PRODUCER_ID_MARGIN && nextProducerId > 0;
+  const target = await describeTarget(client, mayBeOrigin || nextProducerId >= PRODUCER_ID_MARGIN);
   const plan = planRestore({
     manifest,
     image,
@@ -137,14 +139,14 @@ async function readImage(repository: Repository, manifest: Manifest): Promise<Me
   return applyRecords(image, records, image.end, image.term);
 }
 
-async function describeTarget(client: KafkaClient, wasRestoredInto: boolean): Promise<Target> {
+async function describeTarget(client: KafkaClient, mayHaveUsedIds: boolean): Promise<Target> {
   await client.refresh([]);
   const importing = await importingTopics(client);
   const { clusterId, brokers, topics: known } = await client.retry(() => client.refresh(null));
   const topics = new Map([...known].map(([name, { id }]) => [name, { id, restoredBy: null as string | null }]));
   for (const { topic, topicId, owner } of importing)
     topics.set(topic, { id: topicId, restoredBy: owner.kind === 'restore' ? owner.name : null });
-  return { clusterId, nodes: brokers.size, topics, wasRestoredInto };
+  return { clusterId, nodes: brokers.size, topics, mayHaveUsedIds };
 }
 
 async function write(
