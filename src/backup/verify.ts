@@ -1,6 +1,7 @@
 /** Reads every object of some backups and checks it down to the CRC of each batch. A shared chunk is read once. Writes nothing. */
 import { batchCrc } from '../../storage/batch/index.ts';
 import { BackupError } from './backup-error.ts';
+import type { BackupErrorKind } from './backup-error.ts';
 import { batchesIn } from './batch-runs.ts';
 import type { PlacedBatch } from './batch-runs.ts';
 import { blobsOf, totalBytes } from './manifest.ts';
@@ -22,13 +23,14 @@ export interface Verification {
 }
 
 const PARALLEL_READS = 4;
+const DAMAGE: ReadonlySet<BackupErrorKind> = new Set(['damaged', 'missing', 'store', 'denied']);
 
-/** Damage is a result. Other failures, such as an unreachable store, are thrown. */
+/** An object that is damaged or cannot be read is a result. Other failures, such as an unreachable store, are thrown. */
 async function orDamage<T>(work: Promise<T>): Promise<T | BackupError> {
   try {
     return await work;
   } catch (error) {
-    if (error instanceof BackupError && (error.kind === 'damaged' || error.kind === 'missing')) return error;
+    if (error instanceof BackupError && DAMAGE.has(error.kind)) return error;
     throw error;
   }
 }
@@ -57,8 +59,11 @@ export async function verifyBackups(
   // Reading the manifests again is cheaper than keeping them all in memory.
   for (const id of damage.size === 0 ? [] : chosen) {
     const manifest = await orDamage(repository.manifest(id));
-    if (!(manifest instanceof BackupError)) problems.set(id, problemsOf(manifest, damage));
+    if (manifest instanceof BackupError) problems.set(id, [manifest.message]);
+    // The chunks of a manifest that was unreadable at first have not been checked.
+    else if (!problems.has(id)) problems.set(id, problemsOf(manifest, damage));
   }
+  // This throws if the whole store has failed, and not just some objects.
   const remaining = new Set(await repository.ids());
   return {
     backups: chosen.filter((id) => remaining.has(id)).map((id) => ({ id, problems: problems.get(id) ?? [] })),

@@ -1,6 +1,6 @@
 /** Every kind of damage to every object of a repository is found, with and without encryption. */
 import { describe, expect, it } from 'vitest';
-import { verifyBackups } from '../../src/backup/index.ts';
+import { BackupError, Repository, verifyBackups } from '../../src/backup/index.ts';
 import { AES_GCM } from '../../src/cli/backup/encryption.ts';
 import { Rig } from './rig.ts';
 
@@ -47,6 +47,27 @@ it('blames only the backups that need a damaged chunk', async () => {
   await rig.store.delete(rig.keys('chunks').at(-1) ?? '');
   const { backups } = await verifyBackups(await rig.open());
   expect(backups.map(({ problems }) => problems)).toEqual([[], [expect.stringMatching(/^orders-0, offsets 5 to 9: /)]]);
+});
+
+it('blames the backups that need an unreadable object, but fails if the whole store does', async () => {
+  const rig = new Rig();
+  const log = rig.topic('orders', 5);
+  await rig.create();
+  log.fill(5);
+  await rig.create();
+  const problems = async (fails: (key: string) => boolean) => {
+    const store = rig.store.view((_call, key) => {
+      if (fails(key)) throw new BackupError('store', 'EIO');
+    });
+    const repository = await Repository.open({ store, crypto: rig.crypto, encryption: null });
+    return (await verifyBackups(repository)).backups.map((backup) => backup.problems);
+  };
+  const [chunk, manifest] = [rig.keys('chunks').at(-1), rig.keys('backups').at(-1)];
+  expect(await problems((key) => key === chunk)).toEqual([[], ['orders-0, offsets 5 to 9: EIO']]);
+  let reads = 0;
+  expect(await problems((key) => key === chunk || (key === manifest && (reads += 1) > 1))).toEqual([[], ['EIO']]);
+  let isGone = false;
+  await expect(problems((key) => (isGone ||= key === chunk))).rejects.toThrow('EIO');
 });
 
 it('refuses a newer format, a damaged descriptor and a location without a repository', async () => {
