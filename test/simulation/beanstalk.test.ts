@@ -1,6 +1,7 @@
 /** The beanstalkd listener on a simulated node: ordering of pipelined commands, timing, ACLs, quotas and connection limits. */
 import { expect, it } from 'vitest';
 import { BeanstalkClient, putCommand as put } from '../../chaos/wire/index.ts';
+import { ImportAdmin } from '../../src/client/index.ts';
 import { createServer } from '../../src/protocols/beanstalk/index.ts';
 import { tell } from './story.ts';
 
@@ -30,7 +31,7 @@ function story(settings, plot) {
       expect(await cluster.wait(node.commands().submit(command, 5000))).toMatchObject({ answer: [{ kind: 'done' }] });
       await cluster.run(50);
     };
-    await plot({ connect, submit });
+    await plot({ cluster, connect, submit });
   });
 }
 
@@ -52,6 +53,13 @@ it('pipelined commands see each other, and reservations end with their time to r
     first.destroy();
     expect(await second.send([])).toEqual(['RESERVED 1', 'b']);
   }));
+
+it.each([{}, { 'queue.mode': 'queue' }])('a put to a read-only topic with %o gets DRAINING', (configs) =>
+  story([], async ({ cluster, connect }) => {
+    await cluster.wait(new ImportAdmin(cluster.client('restore'), 'r').create([{ name: 'a', partitions: 1, configs }]));
+    expect(await (await connect()).send(['use a', put('x')], 1000)).toEqual(['USING a', 'DRAINING']);
+  }),
+);
 
 it('clients have the ACLs and quotas of the configured principal', () =>
   story(['authorizer=true', 'max.connections=1'], async ({ connect, submit }) => {

@@ -1,7 +1,7 @@
 /** The state of one beanstalkd client, and what each command does. `BeanstalkConnection` decides when a command may start. */
 import { DEFAULT_PRIORITY, DURATION_MAX_MS, optionHeaders } from '../../message/index.ts';
 import { queueError, topicOfQueueName } from '../../queue/service/index.ts';
-import type { NewMessage, PeekedMessage, Queues } from '../../queue/service/index.ts';
+import type { NewMessage, PeekedMessage, QueueError, Queues } from '../../queue/service/index.ts';
 import type { ClientConnection } from '../../server/index.ts';
 import type { Command, CommandOf } from './command-reader.ts';
 import { jobId } from './job-ids.ts';
@@ -116,7 +116,7 @@ export class Session {
     let queue = this.#server.ids.numberOf(topic);
     if (queue === null) {
       const declared = await declareTube(this.#server, this.#queues, topic);
-      if (declared.kind === 'error') return declared;
+      if (declared.kind === 'error') return this.#refusePut(topic, declared);
       queue = declared.value;
     }
     const published = await this.#queues.publish(topic, {
@@ -124,7 +124,13 @@ export class Session {
       headers: this.#headersOf(command),
       partition: 0,
     });
-    return published.kind === 'ok' ? `INSERTED ${jobId(queue, published.value)}` : published;
+    return published.kind === 'ok' ? `INSERTED ${jobId(queue, published.value)}` : this.#refusePut(topic, published);
+  }
+
+  /** A topic that a mirror or a restore is writing takes no jobs, like a server in drain mode. */
+  #refusePut(topic: string, error: QueueError): Response {
+    const isReadOnly = this.#server.node.image().topicsByName.get(topic)?.importing !== undefined;
+    return isReadOnly && error.code === 'conflict' ? 'DRAINING' : error;
   }
 
   #headersOf({ priority, seconds, ttr }: CommandOf<'put'>): NonNullable<NewMessage['headers']> {
