@@ -1,5 +1,5 @@
 /** The mirror commands, the HTTP API and the doctor's findings, against two simulated clusters. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import {
   deleteMirror,
   listMirrors,
@@ -71,6 +71,34 @@ it('creates, pauses, promotes and deletes a mirror from the command line', async
   await run(deleteMirror, 'm', {});
   await rig.target.write('t', ['d']);
   expect(await rig.target.read('t')).toEqual(['0:a', '1:b', '2:c', '3:d']);
+});
+
+it.each([
+  ['unknown', 'm', 'deleted mirror m'],
+  ['not-controller', 'typo', 'unknown mirror'],
+])('repeats a deletion whose first outcome is %s', async (kind, name, expected) => {
+  const rig = await start();
+  await rig.create();
+  await rig.caughtUp();
+  const { node } = rig.target.cluster.node(1);
+  const port = node.commands();
+  const submit = port.submit.bind(port);
+  let attempts = 0;
+  vi.spyOn(node, 'commands').mockReturnValue(port);
+  vi.spyOn(port, 'submit').mockImplementation(async (command, timeout) => {
+    const outcome = await submit(command, timeout);
+    const isFirst = command.change?.kind === 'delete-with-topics' && (attempts += 1) === 1;
+    return isFirst ? { kind, reason: 'timeout', controller: null } : outcome;
+  });
+  const said = await commands(rig)(deleteMirror, name, { deleteTopics: true }).then(({ text }) => text, String);
+  expect([said, attempts]).toEqual([expect.stringContaining(expected), 2]);
+});
+
+it('says at once that a queue is being restored', async () => {
+  const rig = await start();
+  const queue = { name: 'jobs', partitions: 1, configs: { 'queue.mode': 'queue' } };
+  await rig.wait(new ImportAdmin(rig.target.client, 'r').create([queue]));
+  expect(JSON.stringify(await serveApi(rig.target.cluster).ok('GET /queues'))).toContain('restore r has finished');
 });
 
 it('says what a promotion waits for when the source is gone, and forces it', async () => {

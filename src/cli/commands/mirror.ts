@@ -230,6 +230,15 @@ export async function deleteMirror(
   name: string,
   { deleteTopics = false }: { readonly deleteTopics?: boolean },
 ): Promise<void> {
-  await ask(context, name, (admin) => admin.delete(name, { deleteTopics }));
+  let mayBeDeleted = false;
+  await ask(context, name, async (admin) => {
+    const [result] = await Promise.allSettled([admin.delete(name, { deleteTopics })]);
+    if (result.status === 'fulfilled') return;
+    const error: unknown = result.reason;
+    if (!(error instanceof ClientError)) throw error;
+    if (mayBeDeleted && error.code === 'RESOURCE_NOT_FOUND') return;
+    mayBeDeleted ||= error.code !== 'NOT_CONTROLLER';
+    throw error;
+  });
   await show(context, { value: { name, deleted: true }, table: () => `deleted mirror ${name}` });
 }

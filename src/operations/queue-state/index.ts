@@ -1,6 +1,6 @@
 /** The state of a queue, or of each subscription of a topic, as the CLI, the HTTP API and the console report it. It runs on a node. */
 import { millis } from '../../../raft/index.ts';
-import { queueMode, subscriptionConfigs } from '../../cluster/metadata/index.ts';
+import { queueMode, readOnlyReason, subscriptionConfigs } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { QUEUE_GROUP } from '../../queue/index.ts';
@@ -99,6 +99,8 @@ export function subscriptionStates(
   topic: Topic,
   max = Infinity,
 ): Promise<Result<readonly SubscriptionState[]>> {
+  if (topic.importing !== undefined && view.mayDescribe(topic.name))
+    return Promise.resolve(queueError('unavailable', readOnlyReason(topic.name, topic.importing)));
   let timer: Timer | undefined;
   const late = new Promise<Result<never>>((resolve) => {
     timer = view.clock.setTimer(TIMEOUT, () =>
