@@ -64,6 +64,21 @@ it('releases the job of a worker that dies after it has moved to another node', 
   expect(await counts()).toMatchObject({ ready: 1 });
 });
 
+it('releases the job of a worker that dies while it is stopping, during its first poll at another node', async () => {
+  const { cluster, queue, work, counts } = await start({ lock: '30m' }, 3);
+  await cluster.until(queue.send(0));
+  const { worker, kill } = work(never);
+  await cluster.pass(1000);
+  cluster.kill(cluster.leader('q', 0));
+  await cluster.pass(1000);
+  void worker.stop();
+  await cluster.pass(15_000);
+  expect(await counts()).toMatchObject({ acquired: 1 });
+  kill();
+  await cluster.pass(4000);
+  expect(await counts()).toMatchObject({ ready: 1 });
+});
+
 it('resumes a consumer that has not polled for long, and releases its messages when it disconnects', async () => {
   const { cluster, queue, counts } = await start({ lock: '30m' });
   const kafka = cluster.client();

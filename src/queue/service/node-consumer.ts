@@ -171,12 +171,11 @@ export class NodeConsumer implements Consumer, LaneOwner {
     this.schedule();
   }
 
-  adopt(receipt: SourcedReceipt): void {
-    if (this.#closed) return;
-    const lane = this.#active().find(
-      ({ source, target }) => target.partition === receipt.partition && isSame(source, receipt.source),
-    );
-    if (outOfRange({ offset: receipt.offset }) === null) lane?.adopt({ offset: receipt.offset, token: receipt.token });
+  adopt({ source, partition, offset, token }: SourcedReceipt): void {
+    const topic = this.#closed ? CLOSED : (outOfRange({ offset }) ?? this.#resolve(source));
+    if (topic.kind === 'error' || topic.value.partitions[partition] === undefined) return;
+    // A worker that is stopping has no active lane any more, and still runs its jobs.
+    this.#laneFor(source, topic.value.id, partition).adopt({ offset, token });
   }
 
   cancel(): Promise<void> {
