@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 
 // The suite installs the clients beside a copy of this file.
-const require = createRequire(import.meta.url);
-const { create, createFileRegistry } = require('@bufbuild/protobuf');
-const { FileDescriptorProtoSchema, file_google_protobuf_timestamp: timestampFile } = require('@bufbuild/protobuf/wkt');
-const sr = require('@confluentinc/schemaregistry');
+const installed = createRequire(import.meta.url);
+const { create, createFileRegistry } = installed('@bufbuild/protobuf');
+const { FileDescriptorProtoSchema, file_google_protobuf_timestamp: timestampFile } =
+  installed('@bufbuild/protobuf/wkt');
+const sr = installed('@confluentinc/schemaregistry');
 
 const client = (at) => new sr.SchemaRegistryClient({ baseURLs: [process.argv[at]] });
 const { VALUE } = sr.SerdeType;

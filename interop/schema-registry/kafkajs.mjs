@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 
 // The suite installs the clients beside a copy of this file.
-const require = createRequire(import.meta.url);
-const { COMPATIBILITY, SchemaRegistry, SchemaType } = require('@kafkajs/confluent-schema-registry');
+const installed = createRequire(import.meta.url);
+const { COMPATIBILITY, SchemaRegistry, SchemaType } = installed('@kafkajs/confluent-schema-registry');
 
 const [writer, reader] = process.argv.slice(2).map((host) => new SchemaRegistry({ host }));
 const avro = (name, ...fields) => JSON.stringify({ type: 'record', name, namespace: 'kafkajs', fields });

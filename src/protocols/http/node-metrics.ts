@@ -31,22 +31,10 @@ function histogram(
   ];
 }
 
-export function nodeMetrics(
-  node: ObservedNode,
-  status: ClusterStatusView,
-  isWritable: boolean,
-): readonly MetricSample[] {
-  const { ports, store } = node.options;
-  const { lastCompleted } = node.image().backups;
+function clientMetrics(node: ObservedNode): readonly MetricSample[] {
   const { throttled } = node.security.quotas;
   const { requests, responses } = node.clients;
-  const storage = store.status();
-  const led = node.hosting.all().filter((partition) => partition.leading !== null);
-  const bytes = node.hosting.all().reduce((sum, partition) => sum + partition.replica.log.sizeBytes, 0);
   return [
-    gauge('up', '1 while the node is running.', 1),
-    gauge('resident_bytes', 'Resident memory of the process.', ports.host.residentBytes()),
-    counter('cpu_seconds_total', 'CPU time of the process.', ports.host.cpuSeconds()),
     gauge('connections', 'Client connections.', node.server.connections),
     counter('connections_refused_total', 'Connections rejected at the connection limit.', node.server.refused),
     counter('throttled_requests_total', 'Requests that waited for a quota.', throttled.count),
@@ -64,6 +52,28 @@ export function nodeMetrics(
       'Slow connections closed while the response buffer was full.',
       node.clients.stuckClosed,
     ),
+  ];
+}
+
+function backupMetrics(lastCompleted: number | null): readonly MetricSample[] {
+  const help = 'Time of the newest complete backup; absent before the first.';
+  return lastCompleted === null ? [] : [gauge('backup_last_success_timestamp_seconds', help, lastCompleted / 1000)];
+}
+
+export function nodeMetrics(
+  node: ObservedNode,
+  status: ClusterStatusView,
+  isWritable: boolean,
+): readonly MetricSample[] {
+  const { ports, store } = node.options;
+  const storage = store.status();
+  const led = node.hosting.all().filter((partition) => partition.leading !== null);
+  const bytes = node.hosting.all().reduce((sum, partition) => sum + partition.replica.log.sizeBytes, 0);
+  return [
+    gauge('up', '1 while the node is running.', 1),
+    gauge('resident_bytes', 'Resident memory of the process.', ports.host.residentBytes()),
+    counter('cpu_seconds_total', 'CPU time of the process.', ports.host.cpuSeconds()),
+    ...clientMetrics(node),
     gauge('controller', '1 if this node is the controller.', status.controller === status.node ? 1 : 0),
     gauge('metadata_term', 'Term of the metadata group.', status.metadataTerm),
     gauge('metadata_end', 'End offset of the applied metadata.', status.metadataEnd),
@@ -76,15 +86,7 @@ export function nodeMetrics(
     gauge('under_min_isr_partitions', 'Partitions below min.insync.replicas.', status.underMinIsr.count),
     gauge('leaderless_partitions', 'Partitions without a leader.', status.leaderless.count),
     counter('unclean_elections_total', 'Elections that accepted possible loss.', status.uncleanElections),
-    ...(lastCompleted === null
-      ? []
-      : [
-          gauge(
-            'backup_last_success_timestamp_seconds',
-            'Time of the newest complete backup; absent before the first.',
-            lastCompleted / 1000,
-          ),
-        ]),
+    ...backupMetrics(node.image().backups.lastCompleted),
     counter('journal_rounds_total', 'Journal rounds, each one write and one sync.', storage.journalRounds),
     gauge('journal_bytes', 'Journal bytes written since the last checkpoint.', storage.journalBytes),
     counter('failed_replicas_total', 'Replicas whose logs failed, since the node started.', node.failed.total),

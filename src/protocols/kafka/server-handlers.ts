@@ -65,6 +65,7 @@ import { importHandlers } from './handlers/import.ts';
 import { queueHandlers } from './handlers/queues/index.ts';
 import { restoreHandlers } from './handlers/restore.ts';
 import { schemaRegistryHandler } from './handlers/schema-registry.ts';
+import type { TopicAdminOptions } from './handlers/topic-admin.ts';
 import { servePeers } from './peer-handlers.ts';
 import type { ApiHandler } from './server/index.ts';
 import type { Rpc } from '../../replication/rpc/index.ts';
@@ -129,6 +130,16 @@ function autoCreates(image: MetadataImage, { node, autoCreateTopics }: NodeConfi
   return set === null ? autoCreateTopics : set === 'true';
 }
 
+/** Requests that copy data from or to another place: mirrors, backups and restores. */
+function copyHandlers(by: ServedBy, admin: TopicAdminOptions): readonly ApiHandler[] {
+  return [
+    ...importHandlers(by.broker, admin),
+    ...restoreHandlers(admin, by.coordinators.groups, by.security),
+    ...mirrorHandlers(by.mirrors),
+    ...backupHandlers(by.backups),
+  ];
+}
+
 /** @param responseBytesLeft what an answer should keep to, as memory is now */
 export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: () => number): readonly ApiHandler[] {
   const { broker, commands, config, queues, routing, fencedError, sessionMemory } = by;
@@ -174,16 +185,13 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     describeQuorumHandler(by.quorum),
     markers,
     ...reassignmentHandlers(admin),
-    ...importHandlers(broker, admin),
-    ...restoreHandlers(admin, groups, by.security),
     ...saslHandlers(),
     ...aclHandlers(admin, by.security.authorizer.enabled),
     ...scramCredentialHandlers(admin, by.security.crypto),
     ...membershipHandlers(admin),
     ...clientQuotaHandlers(admin),
     schemaRegistryHandler(by.schemas),
-    ...mirrorHandlers(by.mirrors),
-    ...backupHandlers(by.backups),
+    ...copyHandlers(by, admin),
     ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft, sessionMemory }, by.messages),
     ...groupHandlers(groups, transactions),
     ...shareHandlers(broker, groups, by.shares, fetchLimits, by.security),

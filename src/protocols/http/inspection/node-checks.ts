@@ -219,7 +219,7 @@ function backups(node: ObservedNode): readonly Result[] {
   );
   if (lastCompleted === null) return running;
   const hours = (node.options.ports.clock.wallNow() - lastCompleted) / 3_600_000;
-  const message = `the last successful backup is of ${new Date(lastCompleted).toISOString()}`;
+  const message = `the last successful backup is ${Math.max(0, hours).toFixed(1)} hours old`;
   return [
     ...running,
     graded(hours > BACKUP_WARNING_HOURS, false, message, 'run `flotilla backup create`, and check its timer'),
