@@ -31,35 +31,6 @@ function histogram(
   ];
 }
 
-function clientMetrics(node: ObservedNode): readonly MetricSample[] {
-  const { throttled } = node.security.quotas;
-  const { requests, responses } = node.clients;
-  return [
-    gauge('connections', 'Client connections.', node.server.connections),
-    counter('connections_refused_total', 'Connections rejected at the connection limit.', node.server.refused),
-    counter('throttled_requests_total', 'Requests that waited for a quota.', throttled.count),
-    counter('throttled_seconds_total', 'Time that requests waited for quotas.', throttled.milliseconds / 1000),
-    gauge('request_bytes', 'Request bytes buffered for clients.', requests.bytes),
-    gauge('request_waiting_connections', 'Connections paused because the request buffer is full.', requests.waiting),
-    gauge('response_bytes', 'Response bytes buffered for clients.', responses.queued),
-    counter(
-      'response_shortages_total',
-      'Times that requests waited because the response buffer was full.',
-      responses.shortages,
-    ),
-    counter(
-      'stuck_connections_total',
-      'Slow connections closed while the response buffer was full.',
-      node.clients.stuckClosed,
-    ),
-  ];
-}
-
-function backupMetrics(lastCompleted: number | null): readonly MetricSample[] {
-  const help = 'Time of the newest complete backup; absent before the first.';
-  return lastCompleted === null ? [] : [gauge('backup_last_success_timestamp_seconds', help, lastCompleted / 1000)];
-}
-
 export function nodeMetrics(
   node: ObservedNode,
   status: ClusterStatusView,
@@ -110,6 +81,41 @@ export function nodeMetrics(
       'fenced_brokers',
       'Registered brokers that are fenced.',
       status.brokers.filter(({ fenced }) => fenced).length,
+    ),
+  ];
+}
+
+function clientMetrics(node: ObservedNode): readonly MetricSample[] {
+  const { throttled } = node.security.quotas;
+  const { requests, responses } = node.clients;
+  return [
+    gauge('connections', 'Client connections.', node.server.connections),
+    counter('connections_refused_total', 'Connections rejected at the connection limit.', node.server.refused),
+    counter('throttled_requests_total', 'Requests that waited for a quota.', throttled.count),
+    counter('throttled_seconds_total', 'Time that requests waited for quotas.', throttled.milliseconds / 1000),
+    gauge('request_bytes', 'Request bytes buffered for clients.', requests.bytes),
+    gauge('request_waiting_connections', 'Connections paused because the request buffer is full.', requests.waiting),
+    gauge('response_bytes', 'Response bytes buffered for clients.', responses.queued),
+    counter(
+      'response_shortages_total',
+      'Times that requests waited because the response buffer was full.',
+      responses.shortages,
+    ),
+    counter(
+      'stuck_connections_total',
+      'Slow connections closed while the response buffer was full.',
+      node.clients.stuckClosed,
+    ),
+  ];
+}
+
+function backupMetrics(lastCompleted: number | null): readonly MetricSample[] {
+  if (lastCompleted === null) return [];
+  return [
+    gauge(
+      'backup_last_success_timestamp_seconds',
+      'Time of the newest complete backup; absent before the first.',
+      lastCompleted / 1000,
     ),
   ];
 }
