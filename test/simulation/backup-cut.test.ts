@@ -200,7 +200,7 @@ it('shows the last successful backup in a metric and in doctor', async () => {
   ];
   expect(shown()).toEqual([]);
   await cluster.wait(client.any(API_TABLE.backupEnd.schema, { backupId: 'old', completed: 1000 }));
-  expect(shown()).toEqual([1, 'warning: the last successful backup is of 1970-01-01T00:00:01.000Z']);
+  expect(shown()).toEqual([1, expect.stringMatching(/^warning: the last successful backup is \d{6}\.\d hours old$/)]);
   const session = await begin();
   expect(shown()).toContain('ok: a backup is running; retention and compaction wait for it');
   await cluster.wait(session.end('completed'));
