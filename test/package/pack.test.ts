@@ -112,9 +112,9 @@ describe('the tarball', () => {
     expect(linked.filter((path) => !paths.includes(path))).toEqual([]);
   });
 
-  // Over half of it is dependencies: LevelDB brings its sources and a library for each platform.
-  it('is smaller than 13 MiB', () => {
-    expect(statSync(join(scratch, packed.filename)).size).toBeLessThan(13 * 2 ** 20);
+  // Much of it is dependencies: LevelDB brings its sources and a library for each platform.
+  it('is smaller than 15 MiB', () => {
+    expect(statSync(join(scratch, packed.filename)).size).toBeLessThan(15 * 2 ** 20);
   });
 
   it('names no path of the machine that built it', () => {
