@@ -65,7 +65,12 @@ describe('the command line', () => {
     for (const { group, leaf } of leaves) {
       const options = leaf.options.map(({ long }) => long);
       expect(leaf.description(), `${group} ${leaf.name()}`).not.toBe('');
-      if (!local.includes(group) && !['config describe', 'cluster recover'].includes(`${group} ${leaf.name()}`)) {
+      if (
+        !local.includes(group) &&
+        !['config describe', 'cluster recover', 'backup list', 'backup verify', 'backup prune'].includes(
+          `${group} ${leaf.name()}`,
+        )
+      ) {
         expect(options, `${group} ${leaf.name()}`).toEqual(
           expect.arrayContaining(['--bootstrap', '--output', '--timeout']),
         );
