@@ -76,24 +76,6 @@ rule('a client that does not log in is closed', ['login', 'simulated deadlines']
   await cluster.until(() => silent.wire.closed && slow.wire.closed, DEADLINE_MS, 'both are closed');
 });
 
-rule('a queue that is being restored refuses messages at once', [], async (driver) => {
-  const name = `${rig.queue}-restored`;
-  const importing = { owner: { kind: 'restore', name } } as const;
-  const configs = [{ key: 'queue.mode', value: 'queue' }];
-  const topic = { name, partitions: 1, replicationFactor: 1, assignments: null, configs, internal: false, importing };
-  await rig.wait(
-    cluster
-      .node(1)
-      .node.commands()
-      .submit({ kind: 'create-topics', topics: [topic], validateOnly: false }, 5000),
-  );
-  await cluster.until(() => Boolean(cluster.replica(1, name, 0)?.leading), 5000, 'a leader');
-  const client = await rig.logIn(driver, 'admin');
-  const began = cluster.world.now();
-  expect(await rig.wait(orClosed(client.publish(name, 'x')))).not.toBe(true);
-  expect([cluster.replica(1, name, 0).logEnd, cluster.world.now() - began < 500]).toEqual([0, true]);
-});
-
 rule('a request that stays incomplete is closed', ['simulated deadlines'], async (driver) => {
   const client = await rig.logIn(driver);
   publishPartly(client, 20_000);
@@ -407,4 +389,22 @@ it('small HTTP publishes without a content-length run together under a quota', a
   const unlimited = await timeOfPublishes();
   await rig.setQuota('user', 'alice', 'producer_byte_rate', 10 << 20);
   expect(await timeOfPublishes()).toBeLessThan(3 * unlimited);
+});
+
+rule('a queue that is being restored refuses messages at once', [], async (driver) => {
+  const name = `${rig.queue}-restored`;
+  const importing = { owner: { kind: 'restore', name } } as const;
+  const configs = [{ key: 'queue.mode', value: 'queue' }];
+  const topic = { name, partitions: 1, replicationFactor: 1, assignments: null, configs, internal: false, importing };
+  await rig.wait(
+    cluster
+      .node(1)
+      .node.commands()
+      .submit({ kind: 'create-topics', topics: [topic], validateOnly: false }, 5000),
+  );
+  await cluster.until(() => Boolean(cluster.replica(1, name, 0)?.leading), 5000, 'a leader');
+  const client = await rig.logIn(driver, 'admin');
+  const began = cluster.world.now();
+  expect(await rig.wait(orClosed(client.publish(name, 'x')))).not.toBe(true);
+  expect([cluster.replica(1, name, 0).logEnd, cluster.world.now() - began < 500]).toEqual([0, true]);
 });
