@@ -92,8 +92,8 @@ export type {
   MirrorState,
   MirrorStatus,
   MirrorSummary,
+  MirrorTopicStatus,
   NewMirror,
 } from './mirror-admin.ts';
-export type { MirrorTopicStatus } from './mirror-admin.ts';
 export { ImportAdmin, importingTopics } from './import-admin.ts';
 export type { ImportedPartition, ImportedRun, ImportingTopic, NewImportedTopic } from './import-admin.ts';

@@ -1,6 +1,7 @@
 /** Finds mirrors that do not copy, and topics that a restore has left read-only. */
 import { ClientError, importingTopics, MirrorAdmin } from '../client/index.ts';
 import type { KafkaClient, MirrorStatus, MirrorTopicStatus } from '../client/index.ts';
+import { finding } from './cluster-checks.ts';
 import type { CheckContext } from './consumer-checks.ts';
 import { counted } from './finding.ts';
 import type { Finding } from './finding.ts';
@@ -17,30 +18,33 @@ export function topicLag({ error, partitions }: MirrorTopicStatus): {
   };
 }
 
-function finding(severity: Finding['severity'], message: string, fix: string | null = null): Finding {
-  return { check: 'mirrors', severity, node: null, message, fix };
-}
-
 function checkMirror({ name, state, error, waitingFor, lag, topics, failedTopics }: MirrorStatus): Finding {
   const see = `\`flotilla mirror status ${name}\``;
   const resume = `\`flotilla mirror resume ${name}\``;
   const [failed] = failedTopics;
   if (failed !== undefined) {
     const message = `mirror ${name} has stopped copying ${counted(failedTopics.length, 'topic')}; ${failed.topic}: ${failed.error}`;
-    return finding('error', message, `see ${see}, remove the cause, and run ${resume}`);
+    return finding('mirrors', 'error', message, `see ${see}, remove the cause, and run ${resume}`);
   }
   if (state === 'paused')
-    return finding('warning', `mirror ${name} is paused`, `run ${resume} before the source's retention overtakes it`);
+    return finding(
+      'mirrors',
+      'warning',
+      `mirror ${name} is paused`,
+      `run ${resume} before the source's retention overtakes it`,
+    );
   const retried = error ?? topics.map((topic) => topicLag(topic).error).find((each) => each !== null);
   if (retried !== undefined)
-    return finding('warning', `mirror ${name} is retrying: ${retried}`, `check the source, and see ${see}`);
+    return finding('mirrors', 'warning', `mirror ${name} is retrying: ${retried}`, `check the source, and see ${see}`);
   if (state === 'promoting')
     return finding(
+      'mirrors',
       'warning',
       `the promotion of mirror ${name} is waiting for ${waitingFor ?? 'the controller'}`,
       `stop the source's clients, or cancel it with ${resume}`,
     );
   return finding(
+    'mirrors',
     'ok',
     `mirror ${name} is copying ${counted(topics.length, 'topic')}${lag === null ? '' : `, ${counted(lag, 'offset')} behind`}`,
   );
@@ -62,19 +66,22 @@ async function checkRestores(context: CheckContext): Promise<readonly Finding[]>
   return [...new Set(restoring.map(({ owner }) => owner.name))].map((id) => {
     const names = restoring.filter(({ owner }) => owner.name === id).map(({ topic }) => topic);
     const message = `restore ${id} has not finished: ${counted(names.length, 'topic')} cannot be used, such as ${names[0]}`;
-    return {
-      ...finding(
-        'warning',
-        message,
-        `if it was interrupted, repeat it, or run \`flotilla backup abort-restore ${id}\``,
-      ),
-      check: 'restores',
-    };
+    return finding(
+      'restores',
+      'warning',
+      message,
+      `if it was interrupted, repeat it, or run \`flotilla backup abort-restore ${id}\``,
+    );
   });
 }
 
 function unchecked(subject: string, { message }: Error): Finding {
-  return finding('warning', `cannot check ${subject}: ${message}`, 'fix the other problems, or raise --timeout');
+  return finding(
+    'mirrors',
+    'warning',
+    `cannot check ${subject}: ${message}`,
+    'fix the other problems, or raise --timeout',
+  );
 }
 
 async function checkEachMirror(context: CheckContext): Promise<readonly Finding[]> {

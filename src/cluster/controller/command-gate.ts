@@ -211,10 +211,7 @@ const mirrorChange = union<MirrorChange>({
   'topic-failure': object({ version: natural, topicId: name, failure: name }),
 });
 
-const setting =
-  (shape: Shape): Shape =>
-  (value, path) =>
-    nullable(shape)(value ?? null, path);
+const setting = (shape: Shape): Shape => optional(nullable(shape));
 const schemaOperation = union<SchemaOperation>({
   read: object({}),
   register: object({
