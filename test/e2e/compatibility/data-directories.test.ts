@@ -18,6 +18,8 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     const hasQueues = archive.includes('-queues-');
     cluster.servesAllProtocols = hasQueues;
     await cluster.startAll(CURRENT_BUILD);
+    // kafkajs fails a transaction whose coordinator moves before the commit.
+    await cluster.succeeding(CURRENT_BUILD)('config set cluster auto.leader.rebalance.enable=false');
     await verifySample(cluster.brokers);
     const featureLevel = Number(archive.split('-')[1]);
     if (featureLevel >= 2) await verifyLevel2Sample(cluster.brokers);
