@@ -198,6 +198,7 @@ class NodeConnection implements Connection {
 export class NodeNetwork implements Network {
   readonly #warn: (message: string) => void;
   readonly #resolver: NameResolver;
+  readonly #bind: typeof listenTcp;
   #expected: { bytes: number; readonly arrived: () => void } | null = null;
   readonly #count = (bytes: number): void => {
     if (this.#expected === null) return;
@@ -209,7 +210,8 @@ export class NodeNetwork implements Network {
   };
 
   /** @param warn told of slow or failed name lookups, and of failures to accept a connection (out of file handles) */
-  constructor(warn: (message: string) => void) {
+  constructor(warn: (message: string) => void, bind = listenTcp) {
+    this.#bind = bind;
     this.#warn = warn;
     this.#resolver = new NameResolver(warn);
   }
@@ -237,7 +239,7 @@ export class NodeNetwork implements Network {
       const connection = new NodeConnection(socket, this.#count, subject);
       connection.attach(accept(connection));
     });
-    return listenTcp(host, port, acceptor, this.#warn);
+    return this.#bind(host, port, acceptor, this.#warn);
   }
 
   connect(
@@ -297,9 +299,15 @@ export function listenTcp(
   port: number,
   acceptor: SocketAcceptor,
   warn: (line: string) => void,
+  pauseOnConnect = false,
 ): Promise<Listener> {
   return new Promise((resolve, reject) => {
-    const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS });
+    const server = createServer({
+      pauseOnConnect,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: KEEP_ALIVE_MS,
+    });
     server.on('connection', (socket) => acceptor.take(socket));
     server.once('error', (error) => reject(listenError(error, `${host}:${port}`)));
     server.listen({ host, port, backlog: BACKLOG }, () => {
