@@ -1,4 +1,5 @@
 /** The directory store on the real file system. */
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,6 +28,14 @@ describe('the directory store', () => {
       (name) => statSync(join(folder, name)).mode & 0o777,
     );
     expect(new Set(modes)).toEqual(new Set([0o700, 0o600]));
+  });
+
+  it('stores objects of any size whole when they are written at the same time', async () => {
+    const store = new DirectoryStore(join(folder, 'large'));
+    const objects = [0, 2 ** 20, 2 ** 20 + 1, 3 * 2 ** 20].map((size) => randomBytes(size));
+    await Promise.all(objects.map((bytes, index) => store.put(`chunks/aa/${index}`, bytes)));
+    for (const [index, bytes] of objects.entries())
+      expect((await store.get(`chunks/aa/${index}`))?.equals(bytes)).toBe(true);
   });
 
   it('names the cause of a failed write, and leaves no temporary file', async () => {

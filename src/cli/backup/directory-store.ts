@@ -1,14 +1,20 @@
 /** A `BackupStore` in a local directory. An object is written to `tmp/`, synced and renamed. Only the owner can read it. */
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { BackupError, TEMPORARY_FOLDER } from '../../backup/index.ts';
 import type { BackupStore, StoredObject } from '../../backup/index.ts';
+
+/** The directory may share a disk with a node, whose journal sync waits for all the data that is being synced here. */
+const SYNC_BYTES = 1024 * 1024;
 
 export class DirectoryStore implements BackupStore {
   readonly location: string;
   /** Directories that exist and whose entries are synced. */
   readonly #directories = new Map<string, Promise<void>>();
+  /** Settles when the last large write has ended. */
+  #largeWrites: Promise<unknown> = Promise.resolve();
 
   /** @param location an absolute path, created on the first write */
   constructor(location: string) {
@@ -28,8 +34,7 @@ export class DirectoryStore implements BackupStore {
       const file = await open(temporary, 'wx', 0o600);
       try {
         try {
-          await file.writeFile(bytes);
-          await file.datasync();
+          await this.#writeSynced(file, bytes);
         } finally {
           await file.close();
         }
@@ -53,6 +58,14 @@ export class DirectoryStore implements BackupStore {
       // A manifest must not reappear after a power loss when its chunks are gone.
       if (!key.startsWith('chunks/')) await syncDirectory(dirname(path)).catch(nullIfMissing);
     });
+  }
+
+  /** Large objects are written one at a time. Small ones, such as locks, do not wait for them. */
+  #writeSynced(file: FileHandle, bytes: Buffer): Promise<void> {
+    if (bytes.length <= SYNC_BYTES) return writeInSlices(file, bytes);
+    const written = this.#largeWrites.then(() => writeInSlices(file, bytes));
+    this.#largeWrites = Promise.allSettled([written]);
+    return written;
   }
 
   async #walk(folder: string): Promise<readonly StoredObject[]> {
@@ -96,6 +109,13 @@ export class DirectoryStore implements BackupStore {
       const message = `cannot ${verb} ${key} in ${this.location}: ${error.message}`;
       throw new BackupError('store', message, 'check the path, its permissions and the free space', { cause: error });
     }
+  }
+}
+
+async function writeInSlices(file: FileHandle, bytes: Buffer): Promise<void> {
+  for (let at = 0; at === 0 || at < bytes.length; at += SYNC_BYTES) {
+    await file.writeFile(bytes.subarray(at, at + SYNC_BYTES));
+    await file.datasync();
   }
 }
 
