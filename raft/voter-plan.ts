@@ -4,12 +4,14 @@
  * - A voter is added only when it has caught up (thesis 4.2.1).
  * - A node with a new directory takes two steps: the old directory is removed, then the new one is added. Swapping both
  *   at once would allow two disjoint majorities if the old directory returned.
+ * - A voter that shares a machine with another takes the same two steps, so that one machine never has two votes. Only the
+ *   sole voter is replaced by adding first: both are then needed for a majority.
  * - Additions come before removals, and the leader is removed last.
  * - No step is taken unless a majority of the resulting voters has caught up.
  */
 import type { Voter } from './batch-position.ts';
 import { committedInTerm } from './commit.ts';
-import type { Millis, Offset } from './ids.ts';
+import type { Millis, NodeId, Offset } from './ids.ts';
 import { changeInProgress } from './membership.ts';
 import { type CoreState, isSelf, votersOf } from './state.ts';
 import { includesVoter } from './voters.ts';
@@ -43,17 +45,31 @@ export function isCaughtUp(state: CoreState, voter: Voter, round: CatchUpRound):
 }
 
 /** The voters after the next step towards `target`. Null when no step is needed, or none is safe yet. */
-export function nextVoters(state: CoreState, target: readonly Voter[], round: CatchUpRound): readonly Voter[] | null {
+export function nextVoters(
+  state: CoreState,
+  target: readonly Voter[],
+  round: CatchUpRound,
+  machineOf: (node: NodeId) => NodeId = (node) => node,
+): readonly Voter[] | null {
   const voters = votersOf(state) ?? [];
   const ready = (voter: Voter): boolean => isCaughtUp(state, voter, round);
   const without = (voter: Voter): readonly Voter[] => voters.filter(({ node }) => node !== voter.node);
   const joining = target.filter((voter) => !includesVoter(voters, voter) && ready(voter));
-  const leaving = voters.length > target.length ? voters.filter((voter) => !hasNode(target, voter)) : [];
+  const siblingsOf = ({ node }: Voter): readonly Voter[] =>
+    voters.filter((other) => other.node !== node && machineOf(other.node) === machineOf(node));
+  const sharesMachine = voters.some((voter) => siblingsOf(voter).length > 0);
+  const mayAdd = (voter: Voter): boolean =>
+    !sharesMachine && (siblingsOf(voter).length === 0 || (voters.length === 1 && target.length === 1));
+  // One machine at a time is without its vote.
+  const replaced =
+    voters.length < target.length ? [] : joining.flatMap(siblingsOf).filter((voter) => !hasNode(target, voter));
+  const leaving =
+    voters.length > target.length || sharesMachine ? voters.filter((voter) => !hasNode(target, voter)) : [];
   const rank = (voter: Voter): number => Number(ready(voter)) + Number(isSelf(state, voter));
   const steps = [
-    ...joining.filter((voter) => !hasNode(voters, voter)).map((voter) => [...voters, voter]),
+    ...joining.filter((voter) => !hasNode(voters, voter) && mayAdd(voter)).map((voter) => [...voters, voter]),
     ...joining.filter((voter) => hasNode(voters, voter)).map(without),
-    ...leaving.sort((left, right) => rank(left) - rank(right)).map(without),
+    ...[replaced, leaving].flatMap((group) => group.sort((left, right) => rank(left) - rank(right)).map(without)),
   ];
   return steps.find((next) => 2 * next.filter(ready).length > next.length) ?? null;
 }

@@ -104,7 +104,7 @@ export class DurableCopies {
       : Math.min(minInsyncReplicas(image, topic, record), this.#least.get(group) ?? record.replicas.length);
     this.judged += 1;
     const holders = this.#cluster.numbers().filter((node) => this.#platter(node).held(group) > offset);
-    if (holders.length >= least) return;
+    if (new Set(holders.map((node) => this.#cluster.firstWorker(node))).size >= least) return;
     const ends = record.replicas.map((node) => `${node}:${this.#platter(node).held(group)}`).join(' ');
     violated(
       'P10',

@@ -6,6 +6,7 @@
  *   P8  ISR and ELR of images                       P3  the ISR that a leader counts with covers the one that metadata knows
  *   P11 who is heard keeps its number, see `living-names.ts`
  *   L9 P12 P13  who may go, serve, and lead with a loss, see `handovers.ts`
+ *   P14 a machine counts once, see `failure-domains.ts`
  *   P7  who came back with less than it had before is in no ISR before it has caught up
  */
 import { METADATA_GROUP } from '../../raft/index.ts';
@@ -20,6 +21,7 @@ import { compareTerms } from './committed-logs.ts';
 import type { CommittedLogs } from './committed-logs.ts';
 import { judgeMaximalIsr } from './copies.ts';
 import type { DurableCopies } from './durable-copies.ts';
+import { judgeImageDomains } from './failure-domains.ts';
 import { Handovers } from './handovers.ts';
 import { LivingNames } from './living-names.ts';
 import type { Restarts } from './restarts.ts';
@@ -61,6 +63,7 @@ export class ImageChecks {
     this.#names.check(this.newest, image);
     if (this.newest !== null) this.handovers.check({ before: this.newest, after: image });
     this.newest = image;
+    judgeImageDomains(this.#options.cluster, image);
     for (const topic of image.topicsById.values()) {
       for (const record of topic.partitions) {
         this.#noteUnclean(topic, record);

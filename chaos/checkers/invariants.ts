@@ -35,6 +35,7 @@ import { OrderlyStops } from './orderly-stops.ts';
 import { QueueLogs } from './queue-logs.ts';
 import { Restarts } from './restarts.ts';
 import { StableOffsets } from './stable-offsets.ts';
+import { judgeVoterDomains } from './failure-domains.ts';
 import { VoterChanges } from './voter-changes.ts';
 import { WholeDisks } from './whole-disks.ts';
 
@@ -314,7 +315,10 @@ export class Invariants {
     }
     // A replica whose log has failed votes for nobody.
     else if (!seen.failed) this.#ballots.note(name, replica);
-    if (core.config.policy === 'quorum' && !seen.failed) this.#voterChanges.note(name, replica);
+    if (core.config.policy === 'quorum' && !seen.failed) {
+      this.#voterChanges.note(name, replica);
+      judgeVoterDomains(this.#cluster, name, replica);
+    }
     if (replica.group === METADATA_GROUP) this.#metadataLogs.note(replica);
     if (seen.highWatermark === highWatermark && seen.term === term && seen.led === leads) return;
     if (leads && (!seen.led || seen.term !== term)) this.#checkLeader(number, name, replica);

@@ -10,7 +10,7 @@
  * Faults act on machines (`kill`, `powerLoss`, `pause`, `disk`) and on the network; a node that has died stays dead until
  * `start`. What a crash leaves is what the simulated disk says. Time moves only inside `run`, `wait` and `until`.
  */
-import { assert } from '../../raft/index.ts';
+import { assert, nodeId } from '../../raft/index.ts';
 import { KafkaClient, parseAddress } from '../../src/client/index.ts';
 import type { Address, ClientOptions } from '../../src/client/index.ts';
 import { nodeConfig, readSettings } from '../../src/config/index.ts';
@@ -31,7 +31,7 @@ import { withSizes } from './small-sizes.ts';
 import type { Sizes } from './small-sizes.ts';
 
 export interface SimClusterOptions extends SimNodesOptions {
-  /** How many of them elect the controller: the first ones; default all. */
+  /** How many of them elect the controller: the first ones; default one for each machine. */
   readonly voters?: number;
   /** `key=value` of node settings, for all nodes. */
   readonly settings?: readonly string[];
@@ -114,7 +114,7 @@ export class SimCluster extends SimNodes {
 
   #read(number: number, more: readonly string[]): NodeConfig | string {
     const voters = this.numbers()
-      .slice(0, this.#options.voters ?? this.#options.nodes)
+      .slice(0, this.#options.voters ?? this.machineCount)
       .map((each) => `${each}@${this.host(each)}:9192`);
     const flags = [
       `node.id=${number}`,
@@ -131,7 +131,8 @@ export class SimCluster extends SimNodes {
     if (result.kind === 'invalid') return result.problems.join('; ');
     const { config } = result;
     const segmentBytes = this.#options.segmentBytes ?? config.topics.segmentBytes;
-    return withSizes({ ...config, topics: { ...config.topics, segmentBytes } }, this.#options.sizes ?? {});
+    const machine = nodeId(this.firstWorker(number));
+    return withSizes({ ...config, machine, topics: { ...config.topics, segmentBytes } }, this.#options.sizes ?? {});
   }
 
   /** Ports of a machine of its own, for a client. */

@@ -19,6 +19,11 @@ export interface GroupRequest {
 export interface SimNodesOptions {
   readonly seed: string | number;
   readonly nodes: number;
+  /**
+   * How many of the nodes are workers of one machine; default 1. Of 6 nodes with 2 workers, 1 and 4, 2 and 5, and 3 and 6 share a
+   * machine. Each still has its own simulated process, disk and address.
+   */
+  readonly workers?: number | undefined;
   /** Keep every event as text. */
   readonly record?: boolean;
   /**
@@ -44,13 +49,18 @@ export abstract class SimNodes {
   onEnd: ((node: number) => void) | null = null;
   /** Called when a node has stopped because it was told to. */
   onStopped: ((node: number) => void) | null = null;
+  /** Called for a worker that lost power because another one of its machine was made to. */
+  onSharedPowerLoss: ((node: number) => void) | null = null;
   readonly #numbers: readonly number[];
   /** By number. */
   readonly #machines: Machine[] = [];
   readonly #firstMachine: number;
+  /** Failure domains: the nodes, unless they are workers. */
+  readonly machineCount: number;
 
   constructor(options: SimNodesOptions) {
     this.#numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
+    this.machineCount = Math.ceil(options.nodes / (options.workers ?? 1));
     this.world = options.beside?.world ?? new World({ seed: options.seed, record: options.record ?? false });
     this.name = options.beside?.name ?? null;
     this.#firstMachine = this.world.machines().length;
@@ -81,6 +91,16 @@ export abstract class SimNodes {
   /** 1, 2, … */
   numbers(): readonly number[] {
     return this.#numbers;
+  }
+
+  /** The id of the node's failure domain. */
+  firstWorker(number: number): number {
+    return ((number - 1) % this.machineCount) + 1;
+  }
+
+  /** The nodes of the failure domain of `number`, itself included. */
+  workersWith(number: number): readonly number[] {
+    return this.#numbers.filter((other) => this.firstWorker(other) === this.firstWorker(number));
   }
 
   /** The name of the node's machine, which is also its address. */
@@ -115,9 +135,13 @@ export abstract class SimNodes {
     this.forget(number);
   }
 
+  /** Hits every worker of the node's machine. */
   powerLoss(number: number, mode?: CrashMode): void {
-    this.machine(number).powerLoss(mode);
-    this.forget(number);
+    for (const worker of this.workersWith(number)) {
+      this.machine(worker).powerLoss(mode);
+      this.forget(worker);
+      if (worker !== number) this.onSharedPowerLoss?.(worker);
+    }
   }
 
   /** Undoes every fault of network, disks and clocks. Dead nodes stay dead. The network heals for all clusters in the world. */

@@ -2,7 +2,7 @@
  * How much may be lost at once (docs/internals/invariants.md), computed from what is, not from what nodes say:
  *
  *   lossy    a power loss took unsynced data of acknowledged records, or a replica is damaged: until the node is in sync again
- *            everywhere. Fewer at once than any topic's `min.insync.replicas`.
+ *            everywhere. On fewer machines at once than any topic's `min.insync.replicas`.
  *   wiped    its disk was replaced, or a log that votes damaged, and its vote with it: until it votes everywhere with a new disk.
  *            Fewer than half of the voters that nobody has asked to remove.
  *
@@ -129,7 +129,7 @@ export class Budget {
 
   /** Its unsynced data may be lost now; counted as lost from now on. */
   mayLosePower(node: number): boolean {
-    return this.#isFlushed() || this.#count(node, () => false);
+    return this.#isFlushed() || this.#count(this.#cluster.workersWith(node), () => false);
   }
 
   /** Every topic has all that it acknowledged on disk. */
@@ -145,14 +145,16 @@ export class Budget {
   maySpoil(node: number, isThere: () => boolean = () => false): boolean {
     // A power loss leaves something to be led on with; damage need not.
     if (!this.#leavesCopies(node) && !this.#mayOverdraw()) return false;
-    return this.#count(node, isThere);
+    return this.#count([node], isThere);
   }
 
-  #count(node: number, isThere: () => boolean): boolean {
-    if (!this.#wouldBear(node) && !this.#mayOverdraw()) return false;
-    const earlier = this.#lossy.get(node)?.isThere ?? ((): boolean => false);
-    const before = this.#cluster.node(node)?.node.options.incarnation ?? null;
-    this.#lossy.set(node, { before, isThere: () => earlier() || isThere() });
+  #count(nodes: readonly number[], isThere: () => boolean): boolean {
+    if (!this.#wouldBear(nodes) && !this.#mayOverdraw()) return false;
+    for (const node of nodes) {
+      const earlier = this.#lossy.get(node)?.isThere ?? ((): boolean => false);
+      const before = this.#cluster.node(node)?.node.options.incarnation ?? null;
+      this.#lossy.set(node, { before, isThere: () => earlier() || isThere() });
+    }
     return true;
   }
 
@@ -184,15 +186,16 @@ export class Budget {
     return true;
   }
 
-  #wouldBear(node: number): boolean {
+  #wouldBear(nodes: readonly number[]): boolean {
     const image = this.#image();
     if (image === null) return false;
-    const lossy = new Set([...this.lossy, node]);
+    const lossy = new Set([...this.lossy, ...nodes]);
+    const machines = new Set([...lossy].map((node) => this.#cluster.firstWorker(node)));
     return [...image.topicsById.values()].every((topic) =>
       topic.partitions.every((partition) =>
         this.#options.fragile.has(topic.name)
           ? this.#leavesWhole(partition, lossy)
-          : lossy.size < minInsyncReplicas(image, topic, partition),
+          : machines.size < minInsyncReplicas(image, topic, partition),
       ),
     );
   }

@@ -162,6 +162,7 @@ function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
   const stage = new Stage({
     seed,
     nodes,
+    workers: shape.workers,
     voters,
     settings,
     segmentBytes,

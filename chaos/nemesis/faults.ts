@@ -12,6 +12,7 @@ import { DISK_FAULTS } from './disk-faults.ts';
 import type { FaultContext } from './harm.ts';
 import { IN_SYNC_RECIPES } from './in-sync-recipes.ts';
 import { LIFE_FAULTS } from './life-faults.ts';
+import { MACHINE_FAULTS } from './machine-faults.ts';
 import { NETWORK_FAULTS } from './network-faults.ts';
 import { PROCESS_FAULTS } from './process-faults.ts';
 import { RECIPES } from './recipes.ts';
@@ -28,6 +29,7 @@ export const FAMILIES = {
   deceit: DECEIT_FAULTS,
   clock: CLOCK_FAULTS,
   voters: VOTER_FAULTS,
+  machines: MACHINE_FAULTS,
 } as const;
 
 type Families = typeof FAMILIES;
@@ -46,6 +48,7 @@ export const FAULTS: Readonly<Record<FaultName, (context: FaultContext) => void>
   ...DECEIT_FAULTS,
   ...CLOCK_FAULTS,
   ...VOTER_FAULTS,
+  ...MACHINE_FAULTS,
 };
 
 export const FAULT_NAMES = Object.keys(FAULTS) as readonly FaultName[];

@@ -68,6 +68,9 @@ export class Nemesis<
     const { cluster, shape, random } = this.#parts;
     cluster.onEnd = (node) => this.#onEnd(node);
     cluster.onStopped = (node) => this.#after(this.#isOver ? 1 : duration(random, 20, 3000), () => this.#start(node));
+    cluster.onSharedPowerLoss = (node) => {
+      if (!this.#isOver) this.#context.restart(node, duration(random, 50, 4000));
+    };
     const since = cluster.world.now();
     // Without faults a storm is for the users alone, who are busy then.
     for (const { from, until } of shape.faults.length > 0 ? shape.storms : [])

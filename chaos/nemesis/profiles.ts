@@ -14,6 +14,7 @@
  * | queues       | the default faults, always with the queue workload                                                   |
  * | adapters     | always with the adapter workload; faults of processes, networks and disks                            |
  * | jobs         | like adapters, with only the scenarios of the job features                                           |
+ * | machines     | three machines of two workers: power losses take a machine, replicas move between its workers        |
  * | beyond       | more damage at once than the promise bears: nothing is lost in silence, and nobody is given wrong records |
  */
 import type { WorkloadShape } from '../workload/index.ts';
@@ -130,6 +131,11 @@ export const PROFILES = {
   queues: { faults: ALL, always: [], workload: {} },
   adapters: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
   jobs: { faults: ADAPTER_FAULTS, always: ['stop'], workload: {} },
+  machines: {
+    faults: [...ADAPTER_FAULTS, ...namesOf('machines'), 'change-voters', 'crash-loop', 'out-of-memory'],
+    always: ['power-loss', 'kill'],
+    workload: { moves: true, phases: { kind: 'always-busy' } },
+  },
   upgrade: { faults: ['stop', 'rolling-restart', 'kill', 'slow-network'], always: ['rolling-restart'], workload: {} },
 } as const satisfies Readonly<Record<string, Profile>>;
 

@@ -29,6 +29,8 @@ export interface Storm {
 export interface CampaignShape {
   readonly profile: ProfileName;
   readonly nodes: number;
+  /** How many of the nodes share a machine. Absent: none do. */
+  readonly workers?: number;
   /** The first ones elect the controller. */
   readonly voters: number;
   readonly flush: FlushPolicy;
@@ -171,18 +173,36 @@ function drawCalm(random: Random): number {
   return CALM.least * (CALM.most / CALM.least) ** random.fraction();
 }
 
+function clusterOf(
+  random: Random,
+  { profile, nodes: asked, shape = {} }: ShapeOptions,
+): Record<'nodes' | 'voters' | 'workers' | 'machines', number> {
+  const drawn = drawNodes(random);
+  const workers = shape.workers ?? (profile === 'machines' ? 2 : 1);
+  const fixed = shape.nodes ?? asked ?? (workers > 1 ? 3 * workers : undefined);
+  const nodes = fixed ?? drawn.nodes;
+  const machines = Math.ceil(nodes / workers);
+  return {
+    nodes,
+    workers,
+    machines,
+    voters: shape.voters ?? (fixed === undefined ? drawn.voters : votersOf(machines)),
+  };
+}
+
 export function drawShape(random: Random, options: ShapeOptions): CampaignShape {
   const { profile = 'default', shape = {}, milliseconds } = options;
-  const drawn = drawNodes(random.fork('nodes'));
-  const nodes = shape.nodes ?? options.nodes ?? drawn.nodes;
-  const voters =
-    shape.voters ?? (options.nodes === undefined && shape.nodes === undefined ? drawn.voters : votersOf(nodes));
+  const { nodes, voters, workers, machines } = clusterOf(random.fork('nodes'), options);
   const { workload: { queues: _, ...fixed } = {}, adapters: fixedAdapters, ...rest } = shape;
   const drawsQueues = runsQueues(random.fork('runs queues'), options);
   const hasAdapters = runsAdapters(random.fork('runs adapters'), options, drawsQueues);
   const hasQueues = drawsQueues && (!hasAdapters || shape.workload?.queues !== undefined);
-  const work = hasAdapters ? besideAdapters(random.fork('beside adapters'), nodes) : PROFILES[profile].workload;
-  const plain = drawWorkload(random.fork('workload'), nodes, { ...work, ...fixed });
+  const work = hasAdapters ? besideAdapters(random.fork('beside adapters'), machines) : PROFILES[profile].workload;
+  const plain = drawWorkload(random.fork('workload'), machines, {
+    ...work,
+    ...(workers > 1 && { moves: true }),
+    ...fixed,
+  });
   const faultProfile = hasAdapters && profile === 'default' ? 'adapters' : profile;
   const usesEngine = hasQueues || hasAdapters;
   const workload = hasQueues ? withQueues(random.fork('queues'), plain, shape) : plain;
@@ -193,7 +213,8 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     stormMs === null ? drawStorms(random.fork('storms'), calmOf(nodes, timeouts, workload)) : oneStorm(stormMs);
   const onlyJobs = profile === 'jobs';
   const isChosen = onlyJobs || fixedAdapters?.scenarios !== undefined;
-  const mayUpgrade = shape.storms === undefined && (!hasQueues || profile === 'upgrade') && !isChosen;
+  // Workers need the newest feature level.
+  const mayUpgrade = shape.storms === undefined && workers === 1 && (!hasQueues || profile === 'upgrade') && !isChosen;
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
   const isUpgraded = typeof (shape.upgradeAt === undefined ? upgradeAt : shape.upgradeAt) === 'number';
   return {
@@ -214,6 +235,7 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     ...time,
     ...rest,
     nodes,
+    ...(workers > 1 && { workers }),
     voters,
     // These checks write to every topic, which a full queue refuses.
     leftOut: hasAdapters ? 'nobody' : (shape.leftOut ?? drawLeftOut(random.fork('left out'), voters)),
@@ -231,6 +253,7 @@ function runsAdapters(random: Random, { profile = 'default', shape = {} }: Shape
   if (profile === 'adapters' || profile === 'jobs') return true;
   const isFixed = [shape.storms, shape.workload, shape.upgradeAt, shape.leftOut].some((part) => part !== undefined);
   if (isFixed || hasQueues) return false;
+  if (profile === 'machines') return random.below(4) === 0;
   return (profile === 'default' && random.below(2) === 0) || (profile === 'upgrade' && random.below(3) === 0);
 }
 
@@ -268,7 +291,9 @@ function runsQueues(random: Random, { profile = 'default', shape }: ShapeOptions
   if (shape?.storms !== undefined) return false;
   if (profile === 'queues') return true;
   return (
-    (profile === 'default' || profile === 'upgrade') && typeof shape?.upgradeAt !== 'number' && random.below(4) === 0
+    ['default', 'upgrade', 'machines'].includes(profile) &&
+    typeof shape?.upgradeAt !== 'number' &&
+    random.below(4) === 0
   );
 }
 

@@ -73,8 +73,13 @@ export async function restoreVoters(cluster: SimCluster, count: number, patience
     const states = [image.assignedVoters.includes(nodeId(node)), hasVote(image, image.voters, nodeId(node))];
     return states.includes(node > count);
   };
+  const next = (): number | undefined => {
+    const wrong = cluster.numbers().filter(isWrong);
+    // A machine has one vote, so its first worker can be added only after the one that holds it is removed.
+    return wrong.find((node) => !cluster.workersWith(node).some((other) => other > node && wrong.includes(other)));
+  };
   await cluster.run(DELAYED_MS);
-  for (let node = cluster.numbers().find(isWrong); node !== undefined; node = cluster.numbers().find(isWrong)) {
+  for (let node = next(); node !== undefined; node = next()) {
     if (cluster.world.now() > deadline) violated('L7', `voter ${node} cannot be ${node > count ? 'removed' : 'added'}`);
     await cluster.wait(requestVoterChange(cluster, node, node <= count));
     await cluster.run(250);

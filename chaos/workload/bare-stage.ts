@@ -79,6 +79,11 @@ export abstract class BareStage<Home extends WorkloadHome = WorkloadHome> {
   /** How many nodes the cluster has. */
   abstract get nodes(): number;
 
+  /** The nodes of each machine. */
+  get machines(): readonly (readonly number[])[] {
+    return Array.from({ length: this.nodes }, (_, index) => [index + 1]);
+  }
+
   /** What the user of that name draws from. */
   abstract random(name: string): Random;
 
@@ -93,7 +98,7 @@ export abstract class BareStage<Home extends WorkloadHome = WorkloadHome> {
 
   /** Creates a topic, one partition on three replicas unless told otherwise. */
   async topic(name: string, shape: Partial<Omit<NewTopic, 'name'>> = {}): Promise<void> {
-    const topic = { partitions: 1, replicationFactor: Math.min(3, this.nodes), configs: {}, ...shape };
+    const topic = { partitions: 1, replicationFactor: Math.min(3, this.machines.length), configs: {}, ...shape };
     const placed = topic.assignments === undefined ? {} : { partitions: null, replicationFactor: null };
     await this.wait(this.admin.createTopic({ name, ...topic, ...placed }));
     this.topics.push(name);

@@ -9,7 +9,8 @@ import type { WorkloadHome } from './workload-home.ts';
 
 export interface PartitionMoverOptions extends PacedUserOptions {
   readonly random: Random;
-  readonly nodes: number;
+  /** The nodes of each machine. */
+  readonly machines: readonly (readonly number[])[];
   /** Topics to leave alone. */
   readonly excluded: ReadonlySet<string>;
   /** Bytes per second; above what the writers produce. */
@@ -55,8 +56,12 @@ export class PartitionMover extends PacedUser {
   }
 
   #drawNodes(count: number): readonly number[] {
-    const { random, nodes } = this.#options;
-    const left = Array.from({ length: nodes }, (_, index) => index + 1);
-    return Array.from({ length: Math.min(count, nodes) }).flatMap(() => left.splice(random.below(left.length), 1));
+    const { random, machines } = this.#options;
+    const hasWorkers = machines.some((workers) => workers.length > 1);
+    // Some targets ignore the machines. The controller must refuse those that name two workers of one.
+    const left = hasWorkers && random.below(8) === 0 ? machines.flat().map((node) => [node]) : [...machines];
+    return Array.from({ length: Math.min(count, machines.length) })
+      .flatMap(() => left.splice(random.below(left.length), 1))
+      .flatMap((workers) => workers[workers.length > 1 ? random.below(workers.length) : 0] ?? []);
   }
 }

@@ -53,6 +53,11 @@ export class Stage extends BareStage<SimCluster> {
     return this.cluster.numbers().length;
   }
 
+  override get machines(): readonly (readonly number[])[] {
+    const { cluster } = this;
+    return Array.from({ length: cluster.machineCount }, (_, index) => cluster.workersWith(index + 1));
+  }
+
   override random(name: string): Random {
     return this.cluster.world.random.fork(name);
   }

@@ -138,7 +138,7 @@ async function makeTopic(
     ...(unclean ? { 'unclean.leader.election.enable': 'true' } : {}),
     ...more,
   };
-  const replicationFactor = Math.min(replicas, stage.nodes);
+  const replicationFactor = Math.min(replicas, stage.machines.length);
   await stage.topic(name, { partitions, replicationFactor, configs });
 }
 
@@ -243,7 +243,7 @@ function startMetadataClients({ stage, shape, pace, random }: Start): void {
     const worker = new MetadataClient(cluster, metadata, {
       name,
       topics: PASSING,
-      replicasMax: Math.min(5, stage.nodes),
+      replicasMax: Math.min(5, stage.machines.length),
       random: random(name),
       pace,
       everyMs: looks ? 40 : 150,
@@ -302,7 +302,7 @@ function startPatientClients({ stage, shape, pace, random }: Start): void {
 function startMover({ stage, shape, pace, random }: Start, otherTraffic: number): void {
   if (!shape.moves) return;
   const limits = {
-    nodes: stage.nodes,
+    machines: stage.machines,
     excluded: stage.history.fragile,
     throttle: 50_000 + 200 * shape.padding + otherTraffic,
   };

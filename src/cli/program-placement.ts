@@ -43,11 +43,13 @@ export function placementCommands(program: Command, on: On, common: (command: Co
     .option('--cancel', 'cancel all of them');
   on(moves, async (context, _args, options) => (await load()).listMoves(context, options));
   on(
-    moveOptions(add('cluster', 'rebalance', 'spread replicas evenly over racks and nodes')),
+    moveOptions(add('cluster', 'rebalance', 'spread replicas evenly over racks, machines and workers')),
     async (context, _args, options) => (await load()).rebalance(context, options),
   );
   const onNode = (name: string, description: string): Command =>
-    moveOptions(add('node', name, description)).argument('<id>', 'node id', wholeNumber('<id>', 0, INT32_MAX));
+    moveOptions(add('node', name, description))
+      .argument('<id>', 'node id', wholeNumber('<id>', 0, INT32_MAX))
+      .option('--machine', 'include all workers of its machine');
   const drain = onNode('drain', 'move all replicas off a node and keep new ones away').option(
     '--cancel',
     'cancel the moves and let the node take replicas again',

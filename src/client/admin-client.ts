@@ -31,6 +31,8 @@ export interface ClusterDescription {
     readonly node: number;
     readonly kafka: Address;
     readonly rack: string | null;
+    /** Present for a worker that is not the first of its machine: the node id of that first one. */
+    readonly machine?: number;
     readonly fenced: boolean;
   }[];
 }
@@ -129,10 +131,11 @@ export class AdminClient {
       includeFencedBrokers: options.fenced ?? false,
     });
     this.#refuseUnlessOk(answer.errorCode, 'describe cluster', answer.errorMessage);
-    const brokers = answer.brokers.map(({ brokerId, host, port, rack, isFenced }) => ({
+    const brokers = answer.brokers.map(({ brokerId, host, port, rack, isFenced, machineId }) => ({
       node: brokerId,
       kafka: { host, port },
       rack,
+      ...(machineId >= 0 && { machine: machineId }),
       fenced: isFenced,
     }));
     return { clusterId: answer.clusterId, controller: answer.controllerId < 0 ? null : answer.controllerId, brokers };

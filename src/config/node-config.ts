@@ -23,6 +23,8 @@ export interface VoterAddress {
 
 export interface NodeConfig extends NodePorts {
   readonly node: NodeId;
+  /** The node id of the first worker of this node's machine. Nodes of one machine are one failure domain. */
+  readonly machine: NodeId;
   readonly dataDirectory: string;
   readonly rebuildOnDamage: boolean;
   readonly clusterId: string | null;
@@ -289,6 +291,7 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
     kind: 'config',
     config: {
       node,
+      machine: node,
       rebuildOnDamage: settings['data.rebuild.on.damage'] === true,
       dataDirectory: text('data.dir') ?? '',
       clusterId: text('cluster.id'),

@@ -347,6 +347,12 @@ export namespace flotilla {
             /** Register listeners. */
             listeners: flotilla.controller.Listener.$Properties[];
 
+            /** Register hasMachine. */
+            hasMachine: boolean;
+
+            /** Register machine. */
+            machine: number;
+
             /**
              * Encodes the specified Register message. Does not implicitly {@link flotilla.controller.Register.verify|verify} messages.
              * @param message Register message or plain object to encode
@@ -409,6 +415,12 @@ export namespace flotilla {
 
                 /** Register listeners */
                 listeners?: (flotilla.controller.Listener.$Properties[]|null);
+
+                /** Register hasMachine */
+                hasMachine?: (boolean|null);
+
+                /** Register machine */
+                machine?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

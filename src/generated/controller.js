@@ -460,6 +460,8 @@ export const flotilla = $root.flotilla = (() => {
             Register.prototype.minLevel = 0;
             Register.prototype.maxLevel = 0;
             Register.prototype.listeners = $util.emptyArray;
+            Register.prototype.hasMachine = false;
+            Register.prototype.machine = 0;
             Register.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -496,6 +498,10 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.listeners != null && message.listeners.length)
                     for (let i = 0; i < message.listeners.length; ++i)
                         $root.flotilla.controller.Listener.encode(message.listeners[i], writer.uint32(/* id 13, wireType 2 =*/106).fork(), _depth + 1).ldelim();
+                if (message.hasMachine != null && $Object.hasOwnProperty.call(message, "hasMachine") && message.hasMachine !== false)
+                    writer.uint32(/* id 14, wireType 0 =*/112).bool(message.hasMachine);
+                if (message.machine != null && $Object.hasOwnProperty.call(message, "machine") && message.machine !== 0)
+                    writer.uint32(/* id 15, wireType 0 =*/120).uint32(message.machine);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -631,6 +637,24 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.listeners && message.listeners.length))
                                 message.listeners = [];
                             message.listeners.push($root.flotilla.controller.Listener.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 14: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasMachine = value;
+                            else
+                                delete message.hasMachine;
+                            continue;
+                        }
+                    case 15: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.machine = value;
+                            else
+                                delete message.machine;
                             continue;
                         }
                     }

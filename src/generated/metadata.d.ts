@@ -720,6 +720,12 @@ export namespace flotilla {
             /** BrokerRegistered listeners. */
             listeners: flotilla.metadata.Listener.$Properties[];
 
+            /** BrokerRegistered hasMachine. */
+            hasMachine: boolean;
+
+            /** BrokerRegistered machine. */
+            machine: number;
+
             /**
              * Encodes the specified BrokerRegistered message. Does not implicitly {@link flotilla.metadata.BrokerRegistered.verify|verify} messages.
              * @param message BrokerRegistered message or plain object to encode
@@ -767,6 +773,12 @@ export namespace flotilla {
 
                 /** BrokerRegistered listeners */
                 listeners?: (flotilla.metadata.Listener.$Properties[]|null);
+
+                /** BrokerRegistered hasMachine */
+                hasMachine?: (boolean|null);
+
+                /** BrokerRegistered machine */
+                machine?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -993,6 +993,8 @@ export const flotilla = $root.flotilla = (() => {
             BrokerRegistered.prototype.hasRack = false;
             BrokerRegistered.prototype.rack = "";
             BrokerRegistered.prototype.listeners = $util.emptyArray;
+            BrokerRegistered.prototype.hasMachine = false;
+            BrokerRegistered.prototype.machine = 0;
             BrokerRegistered.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1017,6 +1019,10 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.listeners != null && message.listeners.length)
                     for (let i = 0; i < message.listeners.length; ++i)
                         $root.flotilla.metadata.Listener.encode(message.listeners[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.hasMachine != null && $Object.hasOwnProperty.call(message, "hasMachine") && message.hasMachine !== false)
+                    writer.uint32(/* id 9, wireType 0 =*/72).bool(message.hasMachine);
+                if (message.machine != null && $Object.hasOwnProperty.call(message, "machine") && message.machine !== 0)
+                    writer.uint32(/* id 10, wireType 0 =*/80).uint32(message.machine);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1106,6 +1112,24 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.listeners && message.listeners.length))
                                 message.listeners = [];
                             message.listeners.push($root.flotilla.metadata.Listener.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hasMachine = value;
+                            else
+                                delete message.hasMachine;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.machine = value;
+                            else
+                                delete message.machine;
                             continue;
                         }
                     }

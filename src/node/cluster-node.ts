@@ -380,6 +380,7 @@ export class ClusterNode implements NodeServices {
         found: () => this.#found.replicas(),
         persistIncarnation: (kind, life) => store.setIncarnation(kind, life),
         appliedEnd: () => this.image().end,
+        featureLevel: () => (this.image().clusterId === null ? null : this.image().featureLevel),
         ready: () => this.hosting.opening === 0,
         space: {
           isLow: () => isLowOnSpace(store, config.limits.freeBytesMin, this.hosting.all()),

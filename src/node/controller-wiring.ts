@@ -5,7 +5,7 @@ import type { Store } from '../../storage/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { BrokerLife, ContactOf, Controller, RegisterBroker } from '../cluster/controller/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
-import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
+import { FeatureLevel, THIS_SOFTWARE } from '../platform/feature-level/index.ts';
 import { DEFAULT_LISTENER } from '../cluster/metadata/index.ts';
 
 const PARTITIONS_PER_COMMAND_MAX = 100_000;
@@ -46,6 +46,11 @@ export function registration(
     admin: config.admin.advertised,
     rack: config.rack,
     levels: THIS_SOFTWARE,
+    // An older controller would drop `machine`, but it does refuse a node that needs a higher level.
+    ...(config.machine !== config.node && {
+      machine: config.machine,
+      levels: { ...THIS_SOFTWARE, minLevel: FeatureLevel.V3 },
+    }),
     knownIncarnations: [store.standing.registered, ...store.standing.attempted].filter((known) => known !== null),
   };
 }

@@ -3,12 +3,21 @@
  * metadata group, the replica set for a partition. It keeps no durable state, so a new leader resumes where the last one
  * stopped. See docs/internals/membership.md.
  */
-import { committedVoters, currentRound, isCaughtUp, millis, nextVoters, sameVoters } from '../../raft/index.ts';
+import {
+  committedVoters,
+  currentRound,
+  includesVoter,
+  isCaughtUp,
+  millis,
+  nextVoters,
+  sameVoters,
+} from '../../raft/index.ts';
 import type { CatchUpRound, NodeId, Voter } from '../../raft/index.ts';
 import type { Clock, Timer } from '../../storage/index.ts';
 import type { BrokerLife, ControllerClient, ReportQuorumVoters } from '../cluster/controller/index.ts';
 import {
   liveVoters,
+  machineOf,
   partitionVoters,
   targetVoters,
   intendedReplicas,
@@ -136,11 +145,12 @@ export class VoterReconciler {
   }
 
   #step({ name, replica, target, record }: LedGroup, round: CatchUpRound): void {
-    const voters = nextVoters(replica.core, target, round);
+    const voters = nextVoters(replica.core, target, round, (node) => machineOf(this.#ports.image(), node));
     if (voters === null) return;
     if (record !== null && voters.every(({ node }) => node !== this.#ports.self.node)) {
       // A partition's leader hands over first, so that its pending writes complete. Its successor removes it.
-      const successor = target.find((voter) => isCaughtUp(replica.core, voter, round));
+      const staying = target.filter((voter) => includesVoter(voters, voter));
+      const successor = [...staying, ...voters].find((voter) => isCaughtUp(replica.core, voter, round));
       if (successor !== undefined) replica.input({ kind: 'transfer', to: successor.node });
       return;
     }

@@ -66,7 +66,7 @@ it('refuses what it cannot mirror, at creation and later', async () => {
   await expect(rig.create({ bootstrap: ['user:secret@node1:9092'] })).rejects.toThrow(/must be host:port\)$/);
   await expect(rig.create({ topics: '(' })).rejects.toThrow('not a valid RE2 expression');
   await expect(rig.create({ name: 'a b' })).rejects.toThrow('a mirror name');
-  await expect(rig.create({ replicationFactor: 2 })).rejects.toThrow('above the 1 nodes');
+  await expect(rig.create({ replicationFactor: 2 })).rejects.toThrow('above the 1 machines');
   await expect(rig.create({ tls: { ca: 'ca.pem' } })).rejects.toThrow('must be a PEM file');
   await expect(rig.wait(rig.mirrors.pause('m'))).rejects.toMatchObject({ code: 'RESOURCE_NOT_FOUND' });
   expect(await rig.wait(rig.mirrors.list())).toEqual([]);

@@ -1,7 +1,13 @@
 /** The placement and replacement commands against a simulated cluster. */
 import { expect, it } from 'vitest';
-import { replaceNode } from '../../src/cli/commands/membership.ts';
-import { changeReplicationFactor, decommissionNode, drainNode, rebalance } from '../../src/cli/commands/placement.ts';
+import { replaceNode, toleranceFacts } from '../../src/cli/commands/membership.ts';
+import {
+  changeReplicationFactor,
+  decommissionNode,
+  drainNode,
+  movePartition,
+  rebalance,
+} from '../../src/cli/commands/placement.ts';
 import { AdminClient } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
 import { tell } from './story.ts';
@@ -70,5 +76,57 @@ it('decommissions a replacement that died before it regained its vote', async ()
     expect(await run(replaceNode, 1, {})).toContain('the metadata quorum would lose its majority');
     expect(await run(decommissionNode, 3, {})).toMatchObject({ unregistered: true });
     expect(cluster.image().assignedVoters).toEqual([1, 2]);
+  });
+});
+
+it('drains and refills workers on three machines with three replicas, and counts machines', async () => {
+  await tell({ nodes: 6, workers: 2 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { partitions: 6, replicationFactor: 3 });
+    await stage.topic('q', { partitions: 2, replicationFactor: 3, configs: { replication: 'quorum' } });
+    const writer = stage.writer({ topic: 't', idempotent: true, everyMs: 200 }).start();
+    const run = commandRunner(cluster);
+    const count = (holds) =>
+      cluster.numbers().map(
+        (node) =>
+          cluster
+            .image()
+            .topicsByName.get('t')
+            .partitions.filter((each) => holds(each, node)).length,
+      );
+    const spread = () =>
+      [
+        count(({ replicas }, node) => replicas.includes(node)),
+        count(({ replicas }, node) => replicas[0] === node),
+      ].join(' ');
+    expect(spread()).toBe('3,3,3,3,3,3 1,1,1,1,1,1');
+    expect(await run(drainNode, 4, { machine: true })).toContain('no other machine can take');
+    expect(await run(changeReplicationFactor, 't', 4, {})).toContain('exceeds the 3 available machines');
+    expect(await run(movePartition, { topic: 't', partition: 0 }, { to: [1, 4, 2] })).toContain(
+      'both workers of machine 1',
+    );
+    for (const node of [4, 5, 6]) expect(await run(drainNode, node, {})).toMatchObject({ state: 'completed' });
+    expect(spread()).toBe('6,6,6,0,0,0 2,2,2,0,0,0');
+    for (const node of [4, 5, 6]) await run(drainNode, node, { cancel: true });
+    await cluster.run(100);
+    await run(rebalance, {});
+    expect(spread()).toBe('3,3,3,3,3,3 1,1,1,1,1,1');
+    const survives = () => toleranceFacts(new NodeView(cluster.node(1).node, () => true).status())[0][1];
+    expect(survives()).toBe('1 more machine failure');
+    cluster.powerLoss(3);
+    await cluster.until(() => [3, 6].every((node) => cluster.node(1).node.image().brokers.get(node).fenced), 10_000, 'fenced');
+    expect(survives()).toBe('0 more machine failures');
+    await stage.end();
+    expect(writer.acked).toBeGreaterThan(5);
+  });
+});
+
+it('decommissions all workers of a machine', async () => {
+  await tell({ nodes: 4, workers: 2 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[2], [4]] });
+    expect(await commandRunner(cluster)(decommissionNode, 4, { machine: true })).toMatchObject({ state: 'completed' });
+    expect([0, 1].map((index) => cluster.record('t', index).replicas)).toEqual([[1], [3]]);
+    expect(cluster.image().assignedVoters).toEqual([1]);
   });
 });

@@ -7,7 +7,7 @@
  * Every step can be repeated, and the cluster itself records how far it has come.
  */
 import { Buffer } from 'node:buffer';
-import { findCoordinator, ImportAdmin, importingTopics } from '../../client/index.ts';
+import { AdminClient, findCoordinator, ImportAdmin, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
 import { applyRecords, collisionKey, decodeImage, metadataClock, queueMode } from '../../cluster/metadata/index.ts';
@@ -142,11 +142,14 @@ async function readImage(repository: Repository, manifest: Manifest): Promise<Me
 async function describeTarget(client: KafkaClient, mayHaveUsedIds: boolean): Promise<Target> {
   await client.refresh([]);
   const importing = await importingTopics(client);
-  const { clusterId, brokers, topics: known } = await client.retry(() => client.refresh(null));
+  const { clusterId, topics: known } = await client.retry(() => client.refresh(null));
   const topics = new Map([...known].map(([name, { id }]) => [name, { id, restoredBy: null as string | null }]));
   for (const { topic, topicId, owner } of importing)
     topics.set(topic, { id: topicId, restoredBy: owner.kind === 'restore' ? owner.name : null });
-  return { clusterId, nodes: brokers.size, topics, mayHaveUsedIds };
+  const { brokers } = await new AdminClient(client).describeCluster();
+  // Only one worker of a machine can hold a replica.
+  const nodes = new Set(brokers.map(({ node, machine = node }) => machine)).size;
+  return { clusterId, nodes, topics, mayHaveUsedIds };
 }
 
 async function write(

@@ -14,7 +14,7 @@ import { show } from '../context.ts';
 import { CliError, cliErrorOf, EXIT } from '../exit-code.ts';
 import { bytesText, counted, facts, table } from '../output.ts';
 import type { Shown } from '../output.ts';
-import { toleranceFacts } from './membership.ts';
+import { hasWorkers, toleranceFacts } from './membership.ts';
 import { requirePartition } from './partition.ts';
 import { featureLevelText, versionText } from './cluster-upgrade.ts';
 
@@ -79,9 +79,22 @@ function namesText({ count, first }: BoundedList<PartitionName>): string {
 
 /** The table of a status: nodes, then what is wrong. */
 export function statusTable(status: SeenStatus): string {
-  const headers = ['node', 'roles', 'state', 'kafka', 'admin', 'leaders', 'replicas', 'metadata lag', 'version'];
+  const ifWorkers = <Cell>(cell: Cell): readonly Cell[] => (hasWorkers(status) ? [cell] : []);
+  const headers = [
+    'node',
+    ...ifWorkers('machine'),
+    'roles',
+    'state',
+    'kafka',
+    'admin',
+    'leaders',
+    'replicas',
+    'metadata lag',
+    'version',
+  ];
   const rows = status.brokers.map((broker) => [
     broker.node,
+    ...ifWorkers(broker.machine ?? broker.node),
     broker.roles.join(','),
     brokerState(broker),
     broker.kafka,

@@ -10,11 +10,18 @@ import { counted, facts, listing } from '../output.ts';
 
 const POLL_MS = 250;
 
-export function toleranceFacts({ membership }: ClusterStatusView): readonly (readonly [string, string])[] {
+export function hasWorkers({ brokers }: ClusterStatusView): boolean {
+  return brokers.some(({ node, machine = node }) => machine !== node);
+}
+
+export function toleranceFacts(status: ClusterStatusView): readonly (readonly [string, string])[] {
+  const { membership } = status;
   if (membership === undefined) return [];
   const { toleratedFailures, limitedBy } = membership;
   const limit = limitedBy === null ? '' : ` (limited by ${limitedBy.topic}-${limitedBy.partition})`;
-  return [['survives', `${counted(toleratedFailures, 'more node failure')}${limit}`]];
+  return [
+    ['survives', `${counted(toleratedFailures, `more ${hasWorkers(status) ? 'machine' : 'node'} failure`)}${limit}`],
+  ];
 }
 
 export async function changeVoter(context: CliContext, change: 'add' | 'remove', node: number): Promise<void> {
@@ -104,13 +111,17 @@ function requireReplaceable({ membership, featureLevel, controller }: ClusterSta
 
 function remainingStep({ membership, brokers }: ClusterStatusView, node: number, oldDirectory: string): string | null {
   const member = membership?.nodes.find((each) => each.node === node);
-  if (member === undefined || member.directory === oldDirectory) {
+  if (membership === undefined || member === undefined || member.directory === oldDirectory) {
     const reason = member?.irreplaceable ?? null;
     return reason === null ? 'waiting for the new node to register' : `keep the old data for now: ${reason}`;
   }
-  if (member.replicasBehind > 0) return `${counted(member.replicasBehind, 'replica')} catching up`;
-  if (membership?.pendingVoters.includes(node) === true) return 'waiting for its vote';
-  return brokers.some((broker) => broker.node === node && broker.fenced) ? 'waiting for it to serve' : null;
+  // The data directory of a machine's first worker holds those of the others.
+  const workers = brokers.filter((each) => each.node === node || each.machine === node);
+  const isWorker = (id: number): boolean => workers.some((each) => each.node === id);
+  const behind = membership.nodes.reduce((sum, each) => sum + (isWorker(each.node) ? each.replicasBehind : 0), 0);
+  if (behind > 0) return `${counted(behind, 'replica')} catching up`;
+  if (membership.pendingVoters.some(isWorker)) return 'waiting for its vote';
+  return workers.some(({ fenced }) => fenced) ? 'waiting for it to serve' : null;
 }
 
 /** The node that answered so far may be the one that is being replaced. */

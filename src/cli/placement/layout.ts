@@ -4,7 +4,7 @@ import type { NodeAvailability } from '../../cluster/metadata/index.ts';
 import { readPlacement } from '../../operations/index.ts';
 import type { Placement } from '../../operations/index.ts';
 import type { ClusterAccess } from '../cluster-access.ts';
-import type { PlanNode } from './planner.ts';
+import type { WorkerNode } from './machine-planner.ts';
 
 export { readPlacement } from '../../operations/index.ts';
 export type { PlacedPartition, Placement } from '../../operations/index.ts';
@@ -15,11 +15,16 @@ export interface PartitionName {
 }
 
 export interface Layout extends Placement {
-  readonly nodes: readonly (PlanNode & { readonly availability: NodeAvailability })[];
+  readonly nodes: readonly (WorkerNode & { readonly availability: NodeAvailability })[];
 }
 
 export function nameOf({ topic, partition }: PartitionName): string {
   return `${topic}-${partition}`;
+}
+
+/** A node that is not registered counts as a machine of its own. */
+export function machineIn({ nodes }: Layout, node: number): number {
+  return nodes.find((each) => each.node === node)?.machine ?? node;
 }
 
 export async function readLayout(access: ClusterAccess): Promise<Layout> {
@@ -32,9 +37,9 @@ export async function readLayout(access: ClusterAccess): Promise<Layout> {
   };
   const nodes = brokers
     .toSorted((a, b) => a.node - b.node)
-    .map(async ({ node, rack }) => {
+    .map(async ({ node, machine = node, rack }) => {
       const availability = await availabilityOf(node);
-      return { node, rack, availability, eligible: availability === 'available' };
+      return { node, machine, rack, availability, eligible: availability === 'available' };
     });
   return { ...placement, nodes: await Promise.all(nodes) };
 }

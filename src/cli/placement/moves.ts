@@ -6,7 +6,7 @@ import { invalidTarget, REASSIGNMENT_RATE } from '../../cluster/metadata/index.t
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { bytesText, counted, table } from '../output.ts';
-import { nameOf } from './layout.ts';
+import { machineIn, nameOf } from './layout.ts';
 import type { Layout, PartitionName, PlacedPartition } from './layout.ts';
 import { followMoves } from './progress.ts';
 import type { Move } from './progress.ts';
@@ -45,16 +45,17 @@ export async function checkedMoves(
   await new ReassignmentAdmin(context.access.kafka).alter([]);
   const configs = new Map<string, readonly ConfigEntry[]>();
   const keys = ['min.insync.replicas', 'replication'];
-  const free = new Map(
-    [...layout.disks].map(([node, disk]) => [node, disk === null || disk.freeBytes < 0 ? Infinity : disk.freeBytes]),
-  );
+  // By machine, because its workers share a disk.
+  const free = new Map<number, number>();
+  for (const [node, disk] of layout.disks)
+    if (disk !== null && disk.freeBytes >= 0) free.set(machineIn(layout, node), disk.freeBytes);
   const moves: Move[] = [];
   for (const [name, { topic, target }] of new Map(targets.map((each) => [nameOf(each), each]))) {
     const own =
       configs.get(topic) ?? (await context.access.admin.describeConfigs({ kind: 'topic', name: topic }, { keys }));
     configs.set(topic, own);
     const partition = present(layout.partitions.get(name), name);
-    const reason = whyUnsafe(layout, partition, target, own) ?? reserveSpace(free, partition, target);
+    const reason = whyUnsafe(layout, partition, target, own) ?? reserveSpace(layout, free, partition, target);
     if (reason !== null) throw new CliError(EXIT.data, `cannot move ${name} to ${target.join(',')}: ${reason}`);
     moves.push(moveOf(partition, target));
   }
@@ -62,7 +63,7 @@ export async function checkedMoves(
 }
 
 function whyUnsafe(
-  { nodes }: Layout,
+  layout: Layout,
   partition: PlacedPartition,
   target: readonly number[],
   configs: readonly ConfigEntry[],
@@ -74,20 +75,23 @@ function whyUnsafe(
     hasLeader: partition.leader !== null,
     isQuorum: configs.some(({ value }) => value === 'quorum'),
     configuredMinimum: minimum === undefined ? null : Number(minimum.value),
-    availability: (node: number) => nodes.find((each) => each.node === node)?.availability ?? 'unregistered',
+    availability: (node: number) => layout.nodes.find((each) => each.node === node)?.availability ?? 'unregistered',
+    machineOf: (node: number) => machineIn(layout, node),
   };
   return invalidTarget(facts, target);
 }
 
 function reserveSpace(
+  layout: Layout,
   free: Map<number, number>,
   { hosts, bytes }: PlacedPartition,
   target: readonly number[],
 ): string | null {
   for (const node of target.filter((each) => !hosts.includes(each))) {
-    const left = free.get(node) ?? Infinity;
+    const machine = machineIn(layout, node);
+    const left = free.get(machine) ?? Infinity;
     if (bytes > left) return `it needs ${bytesText(bytes)}, and node ${node} would have ${bytesText(left)} free`;
-    free.set(node, left - bytes);
+    free.set(machine, left - bytes);
   }
   return null;
 }

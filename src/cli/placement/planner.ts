@@ -1,5 +1,6 @@
 /**
- * Plans replica placement. In order of priority: each partition spans as many racks as it can, each topic is spread evenly,
+ * Plans replica placement over nodes that fail independently; `machine-planner.ts` applies it to workers.
+ * In order of priority: each partition spans as many racks as it can, each topic is spread evenly,
  * and all nodes hold equally many replicas. Where several moves would do, the smallest partition moves.
  */
 import { present } from '../../../raft/index.ts';
@@ -17,6 +18,8 @@ export interface PlanPartition {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
   readonly bytes: number;
+  /** A rebalance counts it, but does not move it. */
+  readonly pinned?: boolean;
 }
 
 export interface Planned extends PlanPartition {
@@ -38,12 +41,6 @@ export class Planner {
     this.#racks = new Map(nodes.map(({ node, rack }) => [node, rack]));
     this.partitions = partitions.map((each) => ({ ...each, target: each.replicas })).sort((a, b) => a.bytes - b.bytes);
     for (const each of this.partitions) this.#tally(each, 1);
-  }
-
-  changes(): readonly Planned[] {
-    return this.partitions
-      .filter(({ replicas, target }) => replicas.join() !== target.join())
-      .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
   }
 
   /** Replaces the replica on `node`. False if no node can take it. */
@@ -113,7 +110,8 @@ export class Planner {
     return false;
   }
 
-  #mayMove({ topic, target }: Planned, from: number, to: number): boolean {
+  #mayMove({ topic, target, pinned }: Planned, from: number, to: number): boolean {
+    if (pinned === true) return false;
     if (target.includes(to) || !target.includes(from) || this.#count(topic, from) <= this.#count(topic, to))
       return false;
     const rest = without(target, from);
@@ -186,12 +184,12 @@ function without(nodes: readonly number[], node: number): readonly number[] {
   return nodes.filter((each) => each !== node);
 }
 
-function replaced(nodes: readonly number[], from: number, to: number): readonly number[] {
+export function replaced(nodes: readonly number[], from: number, to: number): readonly number[] {
   return nodes.map((each) => (each === from ? to : each));
 }
 
 /** Ranks are compared element by element. */
-function lowest(nodes: readonly number[], rankOf: (node: number) => readonly number[]): number | undefined {
+export function lowest(nodes: readonly number[], rankOf: (node: number) => readonly number[]): number | undefined {
   return nodes
     .map((node) => ({ node, rank: rankOf(node) }))
     .sort((a, b) => a.rank.reduce((order, value, at) => order || value - (b.rank[at] ?? 0), 0))[0]?.node;

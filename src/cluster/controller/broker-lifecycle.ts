@@ -18,6 +18,8 @@ import type { Clock, Timer } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { BrokerHeartbeat, FoundReplica, Outcome, RegisterBroker } from './command.ts';
 import type { ControllerClient } from './controller-client.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { workersNeedLevel } from './machine-rules.ts';
 import type { Refusal } from './refusal.ts';
 
 export type LifecycleState = 'starting' | 'registering' | 'fenced' | 'serving' | 'leaving' | 'stopped' | 'superseded';
@@ -41,6 +43,8 @@ export interface BrokerLifecyclePorts {
   readonly persistIncarnation: (kind: 'attempted' | 'registered', incarnation: Incarnation) => Promise<void>;
   /** One past the last metadata record applied here. */
   readonly appliedEnd: () => Offset;
+  /** The cluster's feature level. Null until this node has applied the first metadata. */
+  readonly featureLevel: () => number | null;
   /** True when this node can serve (listeners are up). */
   readonly ready: () => boolean;
   /** Asked for each heartbeat. */
@@ -159,6 +163,7 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { registration, client, found, sink, persistIncarnation } = this.#ports;
+    if (!this.#mayRegister()) return;
     const command: RegisterBroker = { kind: 'register-broker', ...registration, found: found() };
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');
     if (!this.#running || outcome.kind !== 'answer') return;
@@ -171,6 +176,18 @@ export class BrokerLifecycle {
     this.#refused = null;
     await persistIncarnation('registered', registration.incarnation);
     if (this.#running) this.#become('fenced');
+  }
+
+  /** The first release checks no levels, and its controller would register a worker without its machine. */
+  #mayRegister(): boolean {
+    const { registration, featureLevel, sink } = this.#ports;
+    if (registration.machine === undefined) return true;
+    const level = featureLevel();
+    if (level === null || level >= FeatureLevel.V3) return level !== null;
+    const { message } = workersNeedLevel(registration.node, level);
+    if (message !== this.#refused) sink.log('warn', 'worker is waiting to register', { message });
+    this.#refused = message;
+    return false;
   }
 
   async #heartbeat(): Promise<void> {

@@ -52,6 +52,8 @@ export interface RegisterBroker extends BrokerLife {
   readonly peer: Endpoint;
   readonly admin: Endpoint;
   readonly rack: string | null;
+  /** The first worker of its machine. Absent: the node itself. Needs feature level 3. */
+  readonly machine?: NodeId;
   /** Must include the cluster's feature level. */
   readonly levels: LevelRange;
   /**

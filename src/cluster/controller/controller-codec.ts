@@ -86,6 +86,7 @@ function encodeRegister(command: RegisterBroker): Uint8Array {
     admin: { ...admin },
     hasRack: rack !== null,
     rack,
+    ...(command.machine !== undefined && { hasMachine: true }),
     knownIncarnations: [...knownIncarnations],
     found: found.map((each) => ({ ...each })),
   }).finish();
@@ -110,6 +111,7 @@ function readRegister(message: flotilla.controller.Register.$Properties): Regist
     peer: readEndpoint(message.peer),
     admin: readEndpoint(message.admin),
     rack: message.hasRack === true ? (message.rack ?? '') : null,
+    ...(message.hasMachine === true && { machine: nodeId(message.machine ?? 0) }),
     levels: readLevelRange(message),
     knownIncarnations: (message.knownIncarnations ?? []).map((each) => incarnation(each)),
     found: (message.found ?? []).map((each) => ({

@@ -20,6 +20,7 @@ import type { Answers, BrokerHeartbeat, BrokerLife, RegisterBroker, UnregisterBr
 import type { Decision, DecisionContext } from './decision.ts';
 import { isLive } from './election.ts';
 import { hasRestarted } from './log-comparison.ts';
+import { refuseMachine } from './machine-rules.ts';
 import { partitionChange } from './partition-change.ts';
 import type { PartitionTarget } from './partition-change.ts';
 import { refusal } from './refusal.ts';
@@ -34,7 +35,8 @@ export function decideRegisterBroker(
   const { kind: _kind, knownIncarnations: _known, levels: _levels, found, ...life } = command;
   const before = image.brokers.get(command.node);
   if (before !== undefined && before.incarnation === command.incarnation) return { records: [], answer: done(null) };
-  const refused = refuseLevels(image, command) ?? refuseRegistration(before, command, context);
+  const refused =
+    refuseMachine(image, command) ?? refuseLevels(image, command) ?? refuseRegistration(before, command, context);
   if (refused !== null) return { records: [], answer: { kind: 'refused', refusal: refused } };
   // A node that was forgotten, too, may come back with another disk: nothing proves that what it was eligible for is there.
   const own = before !== undefined && isOwnDirectory(before, command);

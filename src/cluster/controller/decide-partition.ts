@@ -26,6 +26,7 @@ import { partitionChange, topicFlush } from './partition-change.ts';
 import type { Facts } from './partition-change.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
+import { workerHandover } from './worker-move.ts';
 
 export function decideAlterPartition(
   image: MetadataImage,
@@ -62,6 +63,8 @@ function alter(facts: Facts, life: BrokerLife, proposal: IsrProposal): Partition
   // A leader that leaves the ISR wants to be replaced.
   const successors = isr.includes(life.node) ? isr : isr.filter((node) => isLive(facts.image.brokers.get(node)));
   if (successors.length === 0) return refusal('ineligible-replica', 'no ISR member can take over from the leader');
+  const handover = workerHandover(facts, topic, partition, isr, proposal.expelled);
+  if (handover !== null) return handover;
   const change = partitionChange(facts, topic, partition, { isr, lost: proposal.expelled, always: true });
   return present(change, 'a record for an accepted proposal');
 }

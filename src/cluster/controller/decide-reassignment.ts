@@ -12,6 +12,7 @@ import {
   integerOf,
   invalidTarget,
   isCordoned,
+  machineOf,
   minInsyncReplicas,
   reachesTarget,
   reassigningPartitions,
@@ -103,6 +104,7 @@ function targetOf(
     isQuorum: partition.replication === 'quorum',
     configuredMinimum: minimum === null ? null : integerOf(minimum),
     availability: (node: number) => availabilityOf(image, node),
+    machineOf: (node: number) => (node < 0 ? node : machineOf(image, nodeId(node))),
   };
   const invalid = invalidTarget(facts, replicas);
   return invalid === null ? replicas.map(nodeId) : refusal('invalid-replica-assignment', invalid);

@@ -9,6 +9,7 @@ import {
   brokerConfig,
   collisionKey,
   integerOf,
+  countMachines,
   invalidQueueConfigs,
   invalidTopicConfig,
   invalidTopicName,
@@ -212,7 +213,7 @@ function assign(
 
 /** Voters count before they have registered: the first topics are made while a cluster comes up. */
 function defaultReplicas(image: MetadataImage, { internal }: NewTopic, { defaults }: DecisionContext): number {
-  const usual = Math.min(REPLICAS_MAX, Math.max(image.assignedVoters.length || defaults.voters, image.brokers.size));
+  const usual = Math.min(REPLICAS_MAX, Math.max(image.assignedVoters.length || defaults.voters, countMachines(image)));
   const configured = clusterDefault(image, 'default.replication.factor', defaults.replicationFactor ?? usual);
   // Many Kafka configuration files set default.replication.factor=1, which Kafka does not apply to internal topics.
   return internal ? Math.max(usual, configured) : configured;

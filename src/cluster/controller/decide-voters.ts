@@ -1,13 +1,14 @@
 /** Decides which nodes should vote in the metadata group, and records the voters of quorum partitions. */
 import type { NodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import { hasVote, liveVoters, majorityOf, targetVoters } from '../metadata/index.ts';
+import { hasVote, liveVoters, machineOf, majorityOf, siblingIn, targetVoters } from '../metadata/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { ChangeVoter, ItemResult, ReportQuorumVoters } from './command.ts';
 import { decideReports, reportedPartition } from './decide-reports.ts';
 import type { Decision } from './decision.ts';
 import { isLive } from './election.ts';
+import { votingNodes } from './machine-rules.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
 
@@ -37,6 +38,12 @@ function refuseAdd(image: MetadataImage, { node, directory }: ChangeVoter): Refu
     return refusal('invalid-voter-key', `node ${node} has directory id ${broker.directory}, not ${directory}`);
   if (image.assignedVoters.includes(node) && hasVote(image, image.voters, node))
     return refusal('duplicate-voter', `node ${node} is already a voter`);
+  const sibling = siblingIn(image, votingNodes(image), node);
+  if (sibling !== undefined)
+    return refusal(
+      'unsafe-change',
+      `node ${sibling} already votes for machine ${machineOf(image, node)}; choose a node of another machine`,
+    );
   return isLive(broker) ? null : refusal('unsafe-change', `node ${node} is not serving; start it and retry`);
 }
 

@@ -11,7 +11,7 @@
  */
 import { present, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
-import { minInsyncReplicas, topicConfigFlag, topicConfig } from '../metadata/index.ts';
+import { minInsyncReplicas, topicConfigFlag, topicConfig, withoutSiblings } from '../metadata/index.ts';
 import type { LossyReplica, MetadataImage, Partition, Topic, Leadership, PartitionChanged } from '../metadata/index.ts';
 import type { FlushPolicy } from '../../../storage/index.ts';
 import { electLeader } from './election.ts';
@@ -61,7 +61,8 @@ export function partitionChange(
     lossy: lossyAfter(partition, target),
   };
   const elected = electLeader(before, image.brokers, { ...defaultRules(facts, topic), ...target.rules });
-  const after = afterElection(before, elected, min);
+  const sets = afterElection(before, elected, min);
+  const after = partition.reassignment === undefined ? sets : withoutSiblings(image, sets, elected?.leader ?? null);
   const leadership = leadershipAfter(image, partition, elected, target.newTerm === true);
   const change: PartitionChanged = {
     kind: 'partition-changed',

@@ -2,18 +2,20 @@
  * Where the replicas of new partitions go.
  *
  * ```
- *  per partition: the nodes with the fewest replicas of this topic, then on fewest racks twice, then of all topics, then by lot
- *  then: who of them is first (leads): leads are evened out over the nodes by moving them along chains of partitions
+ *  per partition: the machines with the fewest replicas of this topic, then on fewest racks twice, then of all topics, then by lot
+ *  then: who of them is first (leads): leads are evened out over the machines by moving them along chains of partitions
+ *  then: which worker of each machine: the one with the fewest leads for a leader, with the fewest replicas for a follower
  * ```
  *
- * Without racks, replicas of one topic differ by at most one between nodes, and so do leads. With at least as many racks
- * as replicas, no two replicas of a partition share a rack. Pure: the lot is drawn from the given Random.
+ * Without racks, replicas of one topic differ by at most one between machines and between the workers of a machine, and so do
+ * leads. No two replicas of a partition share a machine, nor a rack if there are enough racks. Pure: the lot is drawn from the given Random.
  */
 import { assert, present } from '../../../raft/index.ts';
 import type { NodeId, Random } from '../../../raft/index.ts';
 
 export interface PlacementNode {
   readonly node: NodeId;
+  readonly machine: NodeId;
   readonly rack: string | null;
   /** Replicas and leads that the node has, of this topic and of all topics. */
   readonly topicReplicas: number;
@@ -24,15 +26,20 @@ export interface PlacementNode {
   readonly standby: boolean;
 }
 
+type Worker = { -readonly [Key in keyof PlacementNode]: PlacementNode[Key] };
+
+/** A machine. */
 interface Slot {
+  /** The sums over its workers before this placement. */
   readonly info: PlacementNode;
+  readonly workers: readonly Worker[];
   topicReplicas: number;
   replicas: number;
   seconds: number;
   lot: number;
 }
 
-/** Replicas of each new partition, in order of preference. `replicationFactor` ≤ nodes; at least one node is no standby. */
+/** Replicas of each new partition, in order of preference. `replicationFactor` ≤ machines; at least one node is no standby. */
 export function placePartitions(
   nodes: readonly PlacementNode[],
   partitions: number,
@@ -40,21 +47,56 @@ export function placePartitions(
   random: Random,
 ): readonly (readonly NodeId[])[] {
   assert(replicationFactor >= 1, () => `replication factor is ${replicationFactor}`);
-  assert(replicationFactor <= nodes.length, () => `replication factor ${replicationFactor} over ${nodes.length} nodes`);
+  const slots = machinesOf(nodes);
+  assert(
+    replicationFactor <= slots.length,
+    () => `replication factor ${replicationFactor} over ${slots.length} machines`,
+  );
   assert(
     nodes.some((node) => !node.standby),
     'no node serves',
   );
-  const slots = nodes.map((info): Slot => ({
-    info,
-    topicReplicas: info.topicReplicas,
-    replicas: info.replicas,
-    seconds: 0,
-    lot: 0,
-  }));
   const sets = Array.from({ length: partitions }, () => chooseSet(slots, replicationFactor, random));
   const leads = spreadLeads(sets, slots);
-  return sets.map((set, index) => orderSet(set, present(leads[index], 'a lead')));
+  // All leaders first, so that the followers can even out the replica counts.
+  const leaders = leads.map((slot) => takeWorker(slot, true));
+  return sets.map((set, index) => [
+    present(leaders[index], 'a leader'),
+    ...followersOf(set, present(leads[index], 'a lead')).map((slot) => takeWorker(slot, false)),
+  ]);
+}
+
+function machinesOf(nodes: readonly PlacementNode[]): readonly Slot[] {
+  const machines = new Map<NodeId, Worker[]>();
+  for (const node of nodes) machines.set(node.machine, [...(machines.get(node.machine) ?? []), { ...node }]);
+  return [...machines.values()].map((workers): Slot => {
+    const info = workers.reduce<PlacementNode>(
+      (sum, worker) => ({
+        ...worker,
+        topicReplicas: sum.topicReplicas + worker.topicReplicas,
+        topicLeads: sum.topicLeads + worker.topicLeads,
+        replicas: sum.replicas + worker.replicas,
+        leads: sum.leads + worker.leads,
+        standby: sum.standby && worker.standby,
+      }),
+      { ...present(workers[0], 'a worker'), topicReplicas: 0, topicLeads: 0, replicas: 0, leads: 0 },
+    );
+    return { info, workers, topicReplicas: info.topicReplicas, replicas: info.replicas, seconds: 0, lot: 0 };
+  });
+}
+
+function takeWorker({ workers }: Slot, leads: boolean): NodeId {
+  const order = (a: Worker, b: Worker): number =>
+    Number(a.standby) - Number(b.standby) ||
+    (leads ? a.topicLeads - b.topicLeads || a.leads - b.leads : 0) ||
+    a.topicReplicas - b.topicReplicas ||
+    a.replicas - b.replicas;
+  const worker = workers.reduce((best, each) => (order(each, best) < 0 ? each : best));
+  worker.topicReplicas += 1;
+  worker.replicas += 1;
+  worker.topicLeads += Number(leads);
+  worker.leads += Number(leads);
+  return worker.node;
 }
 
 function chooseSet(slots: readonly Slot[], size: number, random: Random): readonly Slot[] {
@@ -143,12 +185,12 @@ function follow(
   return true;
 }
 
-/** Leader first; then whoever was second least often, so that a dead leader's load spreads too; standbys last. */
-function orderSet(set: readonly Slot[], leader: Slot): readonly NodeId[] {
+/** First whoever was second least often, so that a dead leader's load spreads too; standbys last. */
+function followersOf(set: readonly Slot[], leader: Slot): readonly Slot[] {
   const rest = set
     .filter((slot) => slot !== leader)
     .toSorted((a, b) => Number(a.info.standby) - Number(b.info.standby) || a.seconds - b.seconds || a.lot - b.lot);
   const [second] = rest;
   if (second !== undefined) second.seconds += 1;
-  return [leader, ...rest].map((slot) => slot.info.node);
+  return rest;
 }

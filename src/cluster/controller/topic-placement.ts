@@ -3,14 +3,14 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { NodeId, Random } from '../../../raft/index.ts';
-import type { MetadataImage, Partition, Replication, MetadataRecord } from '../metadata/index.ts';
+import type { Broker, MetadataImage, Partition, Replication, MetadataRecord } from '../metadata/index.ts';
 import { term } from '../../../raft/index.ts';
 import { isLive } from './election.ts';
 import { placePartitions } from './placement.ts';
 import type { PlacementNode } from './placement.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
-import { isCordoned } from '../metadata/index.ts';
+import { countMachines, isCordoned, machineOf, sharedMachine, siblingIn } from '../metadata/index.ts';
 
 export type Assignments = readonly (readonly NodeId[])[];
 /** Replicas and leads of each node over all topics. A command adds to it while it creates. */
@@ -37,14 +37,16 @@ export function place(
   replicationFactor: number,
   random: Random,
 ): Assignments | Refusal {
-  const registered = [...image.brokers.values()].toSorted((a, b) => a.node - b.node);
-  const uncordoned = registered.filter(({ node }) => !isCordoned(image, node));
-  // Drained nodes are a last resort: an internal topic must be creatable at any time.
-  const brokers = uncordoned.length >= replicationFactor && uncordoned.some(isLive) ? uncordoned : registered;
+  const brokers = candidates(image, replicationFactor);
+  const machines = machinesAmong(image, brokers);
   const serving = brokers.filter((broker) => isLive(broker)).length;
-  if (replicationFactor > brokers.length || serving === 0) {
+  if (replicationFactor > machines || serving === 0) {
     const counts = `${brokers.length} registered, ${serving} available`;
-    const message = `Unable to replicate the partition ${replicationFactor} time(s): too few brokers (${counts})`;
+    const lack =
+      machines < brokers.length && serving > 0
+        ? `machines (${machines}; workers of one machine count once)`
+        : `brokers (${counts})`;
+    const message = `Unable to replicate the partition ${replicationFactor} time(s): too few ${lack}`;
     return refusal('invalid-replication-factor', message);
   }
   const own: Load = new Map();
@@ -54,6 +56,7 @@ export function place(
   );
   const nodes = brokers.map((broker): PlacementNode => ({
     node: broker.node,
+    machine: machineOf(image, broker.node),
     rack: broker.rack,
     topicReplicas: own.get(broker.node)?.replicas ?? 0,
     topicLeads: own.get(broker.node)?.leads ?? 0,
@@ -62,6 +65,22 @@ export function place(
     standby: !isLive(broker),
   }));
   return placePartitions(nodes, partitions, replicationFactor, random);
+}
+
+/** Drained nodes are a last resort: an internal topic must be creatable at any time. */
+function candidates(image: MetadataImage, replicationFactor: number): readonly Broker[] {
+  const registered = [...image.brokers.values()].toSorted((a, b) => a.node - b.node);
+  const uncordoned = registered.filter(({ node }) => !isCordoned(image, node));
+  const serving = uncordoned.filter(isLive).map(({ node }) => node);
+  if (machinesAmong(image, uncordoned) >= replicationFactor && serving.length > 0) return uncordoned;
+  return registered.filter(({ node }) => !isCordoned(image, node) || siblingIn(image, serving, node) === undefined);
+}
+
+function machinesAmong(image: MetadataImage, brokers: readonly Broker[]): number {
+  return countMachines(
+    image,
+    brokers.map(({ node }) => node),
+  );
 }
 
 /** Null when the operator's assignments can be used; all must have `replicationFactor` replicas unless that is null. */
@@ -84,6 +103,8 @@ function invalidReplicas(image: MetadataImage, replicas: readonly NodeId[], size
   if (new Set(replicas).size !== replicas.length) return `names a broker twice (${replicas.join(', ')})`;
   const unknown = replicas.find((node) => !image.brokers.has(node));
   if (unknown !== undefined) return `broker ${unknown} is not registered`;
+  const shared = sharedMachine(replicas, (node) => machineOf(image, node));
+  if (shared !== null) return `${shared}; choose one node per machine`;
   if (!replicas.some((node) => isLive(image.brokers.get(node))))
     return `none of its brokers is available (${replicas.join(', ')})`;
   return null;

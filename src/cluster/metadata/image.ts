@@ -34,6 +34,8 @@ export interface Broker {
   readonly peer: Endpoint;
   readonly admin: Endpoint;
   readonly rack: string | null;
+  /** The first worker of its machine. Absent: the node itself. Needs feature level 3. */
+  readonly machine?: NodeId;
   /** Registered but not to be used: leads nothing, is in no ISR, is not shown to clients. */
   readonly fenced: boolean;
   /** In controlled shutdown: gets no new leaderships. */

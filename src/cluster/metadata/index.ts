@@ -40,6 +40,7 @@ export { PersistentMap } from './persistent-map.ts';
 export { topicChanges, TopicChanges } from './topic-changes.ts';
 export type { TopicChange } from './topic-changes.ts';
 export type { ReportedVoters } from './image.ts';
+export { countMachines, machineOf, sharedMachine, siblingIn, withoutSiblings } from './machines.ts';
 export { hasVote, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
 export { controllerTolerance, countingReplicas, partitionTolerance, whyIrreplaceable } from './redundancy.ts';
 export type { Reassignment } from './image.ts';

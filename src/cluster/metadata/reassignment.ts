@@ -1,6 +1,7 @@
 /** Reassignments in the metadata image, and the rules for a new target. See docs/internals/reassignment.md. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
+import { sharedMachine } from './machines.ts';
 
 /** The replicas that are being added do not count until the reassignment completes. */
 export function replicationFactorOf({ replicas, reassignment }: Pick<Partition, 'replicas' | 'reassignment'>): number {
@@ -67,6 +68,7 @@ export interface TargetFacts {
   /** `min.insync.replicas`, if it is set for the topic or the cluster. */
   readonly configuredMinimum: number | null;
   readonly availability: (node: number) => NodeAvailability;
+  readonly machineOf: (node: number) => number;
 }
 
 /** Why the partition cannot move to `target`. Null if it can. */
@@ -74,6 +76,8 @@ export function invalidTarget(facts: TargetFacts, target: readonly number[]): st
   const { replicas, availability } = facts;
   if (target.length === 0) return 'the replica list is empty';
   if (new Set(target).size < target.length) return 'the replica list names a node twice';
+  const shared = sharedMachine(target, facts.machineOf);
+  if (shared !== null) return `${shared}; choose one node per machine`;
   const added = target.filter((node) => !replicas.includes(node));
   for (const node of added) {
     const state = availability(node);

@@ -28,7 +28,7 @@ export function isAllowedAtLevel(record: MetadataRecord, level: number): boolean
   if (kind === 'subscription-set' || kind === 'account-set' || kind === 'permission-set')
     return level >= FeatureLevel.V3;
   if (kind === 'import-finished' || 'importing' in record) return level >= FeatureLevel.V3;
-  if (kind === 'backups-set') return level >= FeatureLevel.V3;
+  if (kind === 'backups-set' || 'machine' in record) return level >= FeatureLevel.V3;
   if (kind === 'mirror-set' || kind === 'mirror-topic-set') return level >= FeatureLevel.V3;
   if (kind === 'schema-changed') return level >= FeatureLevel.V3;
   if (kind === 'routing-changed' && isLevel3Kind(record.change)) return level >= FeatureLevel.V3;

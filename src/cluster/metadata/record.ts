@@ -67,6 +67,7 @@ export type MetadataRecord =
       readonly peer: Endpoint;
       readonly admin: Endpoint;
       readonly rack: string | null;
+      readonly machine?: NodeId;
     }
   | { readonly kind: 'broker-fenced'; readonly node: NodeId; readonly incarnation: Incarnation }
   | { readonly kind: 'broker-unfenced'; readonly node: NodeId; readonly incarnation: Incarnation }

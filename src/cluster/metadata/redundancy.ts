@@ -1,4 +1,7 @@
-/** How many nodes the cluster can lose, and whether it can lose a particular one. */
+/**
+ * How many machines the cluster can lose, and whether it can lose a particular node. An ISR or a set of voters has one worker
+ * of a machine, so counting its members counts machines.
+ */
 import type { NodeId, Voter } from '../../../raft/index.ts';
 import { minInsyncReplicas } from './effective-config.ts';
 import type { MetadataImage, Partition, Topic } from './image.ts';
@@ -9,12 +12,12 @@ export function countingReplicas(image: MetadataImage, partition: Partition): re
   return partition.replication === 'isr' ? partition.isr : liveVoters(image, partitionVoters(partition));
 }
 
-/** Further node failures after which a controller can still be elected. */
+/** Further machine failures after which a controller can still be elected. */
 export function controllerTolerance(image: MetadataImage): number {
   return Math.max(0, liveVoters(image, image.voters).length - majorityOf(image.voters));
 }
 
-/** Further node failures after which the partition still accepts acks=all writes. */
+/** Further machine failures after which the partition still accepts acks=all writes. */
 export function partitionTolerance(image: MetadataImage, topic: Topic, partition: Partition): number {
   const needed =
     partition.replication === 'isr'
@@ -23,8 +26,13 @@ export function partitionTolerance(image: MetadataImage, topic: Topic, partition
   return Math.max(0, countingReplicas(image, partition).length - needed);
 }
 
-/** Why the data directory of `node` cannot be discarded now. Null if it can. */
+/** Why the data directory of `node` cannot be discarded now. Null if it can. A first worker's directory holds the others' too. */
 export function whyIrreplaceable(image: MetadataImage, node: NodeId): string | null {
+  const others = [...image.brokers.values()].filter(({ machine }) => machine === node).map((worker) => worker.node);
+  return [node, ...others].reduce<string | null>((reason, each) => reason ?? whyNeeded(image, each), null);
+}
+
+function whyNeeded(image: MetadataImage, node: NodeId): string | null {
   if (losesMajority(image, image.voters, node)) return 'the metadata quorum would lose its majority';
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {

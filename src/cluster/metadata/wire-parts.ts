@@ -82,6 +82,7 @@ export function writeRegistered(broker: Omit<BrokerRegistered, 'kind'>): Registe
     admin: broker.admin,
     hasRack: broker.rack !== null,
     rack: broker.rack,
+    ...(broker.machine !== undefined && { hasMachine: true, machine: broker.machine }),
   };
 }
 
@@ -95,6 +96,7 @@ export function readRegistered(message: RegisteredMessage): BrokerRegistered {
     peer: readEndpoint(message.peer),
     admin: readEndpoint(message.admin),
     rack: message.hasRack === true ? (message.rack ?? '') : null,
+    ...(message.hasMachine === true && { machine: nodeId(message.machine ?? 0) }),
   };
 }
 

@@ -61,13 +61,24 @@ function ClusterMap({ cluster }: { cluster: Cluster }): VNode {
   return <NodeMap nodes={nodes} linkOf={(one, other) => linkOf(cluster, one, other)} />;
 }
 
+function hasWorkers({ nodes }: Cluster): boolean {
+  return nodes.some(({ node, machine }) => node !== machine);
+}
+
 function Nodes({ cluster }: { cluster: Cluster }): VNode {
   return (
     <Table
       rows={cluster.nodes}
       keyOf={({ node }) => node}
       columns={[
-        { title: 'Node', cell: ({ node }) => <b>{node}</b> },
+        {
+          title: 'Node',
+          cell: ({ node, machine }) => (
+            <>
+              <b>{node}</b> {hasWorkers(cluster) && <Badge>machine {machine}</Badge>}
+            </>
+          ),
+        },
         { title: 'State', cell: (node) => <Badge tone={stateOf(node)[1]}>{stateOf(node)[0]}</Badge> },
         { title: 'Role', cell: ({ roles }) => roles.at(-1) },
         {
@@ -145,7 +156,7 @@ function Overview({ cluster }: { cluster: Cluster }): VNode {
           label="Nodes up"
           value={`${up} of ${nodes.length}`}
           tone={up < nodes.length ? 'warn' : 'plain'}
-          note={`tolerates ${counted(Math.max(0, toleratedFailures), 'failure')}`}
+          note={`tolerates ${counted(Math.max(0, toleratedFailures), hasWorkers(cluster) ? 'machine failure' : 'failure')}`}
         />
         <Stat
           label="Controller"

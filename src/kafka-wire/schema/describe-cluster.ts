@@ -29,6 +29,8 @@ export const describeCluster = {
       port: 'int32',
       rack: 'string? = null',
       isFenced: 'bool 2+',
+      // Flotilla's own, far above Kafka's tags. Sent only for a worker that is not the first of its machine.
+      machineId: 'int32 tag 10000 = -1',
     }),
     clusterAuthorizedOperations: 'int32 = -2147483648',
   },

@@ -3,7 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import { parseAddress } from '../../client/index.ts';
 import { kafkaErrorOf, noAnswer, refuseNewMirror } from '../../cluster/controller/index.ts';
 import type { MirrorChange } from '../../cluster/controller/index.ts';
-import { MIRROR_LIMITS } from '../../cluster/metadata/index.ts';
+import { countMachines, MIRROR_LIMITS } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Mirror, MirrorSettings } from '../../cluster/metadata/index.ts';
 import { errorCode } from '../../kafka-wire/index.ts';
 import type { MirrorHost, MirrorRequests, MirrorResult } from '../service.ts';
@@ -84,9 +84,9 @@ async function setMirror(host: MirrorHost, request: SetRequest): Promise<MirrorR
 
 async function create(host: MirrorHost, source: Source, mirror: Mirror): Promise<MirrorResult> {
   const { name, settings } = mirror;
-  const nodes = host.image().brokers.size;
-  if ((settings.replicationFactor ?? 0) > nodes)
-    return invalid(`the replication factor ${settings.replicationFactor} is above the ${nodes} nodes`);
+  const machines = countMachines(host.image());
+  if ((settings.replicationFactor ?? 0) > machines)
+    return invalid(`the replication factor ${settings.replicationFactor} is above the ${machines} machines`);
   const { changes } = await discover(source, host.image(), mirror);
   const refused = changes.flatMap((change) =>
     change.kind === 'topic-problem' ? [`topic ${change.topic}: ${change.problem}`] : [],

@@ -49,6 +49,8 @@ export interface BrokerStatus {
   /** `host:port` of the admin server. */
   readonly admin: string;
   readonly rack: string | null;
+  /** The node id of the first worker of its machine. Absent in responses of older releases. */
+  readonly machine?: number;
   /** Version and supported feature levels at its last handshake with the answering node; null if there was none. */
   readonly software: Software | null;
   /** Identity of the life of its process, as text. */
@@ -67,7 +69,7 @@ export interface PartitionName {
 }
 
 export interface MembershipView {
-  /** Further node failures, in the worst case, after which there is a controller and every partition accepts acks=all. */
+  /** Further machine failures, in the worst case, after which there is a controller and every partition accepts acks=all. */
   readonly toleratedFailures: number;
   /** A partition that sets this limit. Null: the metadata quorum does. */
   readonly limitedBy: PartitionName | null;

@@ -73,7 +73,7 @@ export function nodeMetrics(
     gauge('disk_free_bytes', 'Free space for the data directory at the last check.', storage.freeBytes ?? Number.NaN),
     gauge(
       'tolerated_failures',
-      'Further node failures that the cluster can survive.',
+      'Further machine failures that the cluster can survive.',
       status.membership?.toleratedFailures ?? 0,
     ),
     gauge('open_files', 'Segment files open.', storage.openFiles),

@@ -341,6 +341,7 @@ export class NodeView implements AdminView {
       peer: formatAddress(broker.peer),
       admin: formatAddress(broker.admin),
       rack: broker.rack,
+      machine: broker.machine ?? broker.node,
       software: this.#node.versions.softwareOf(broker.node),
       incarnation: broker.incarnation,
       metadataLag: metadata === null || !leads ? null : own ? 0 : lagOf(metadata, peer),

@@ -10,6 +10,7 @@ const RUNS = { seed: 7, numRuns: 150 };
 function node(id: number, change: Partial<PlacementNode> = {}): PlacementNode {
   return {
     node: nodeId(id),
+    machine: nodeId(id),
     rack: null,
     topicReplicas: 0,
     topicLeads: 0,
@@ -87,6 +88,32 @@ describe('placement', () => {
             ),
           ),
         ).toBeLessThanOrEqual(1);
+      }),
+      RUNS,
+    );
+  });
+
+  it('gives every partition distinct machines, and is even over them and over the workers of each', () => {
+    const machines = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 4 });
+    fc.assert(
+      fc.property(shape, machines, fc.integer({ min: 1, max: 3 }), ({ partitions, seed }, sizes, factor) => {
+        const workers = sizes.map((size, id) =>
+          nodesOf(size, (at) => ({ node: nodeId(id + 10 * at), machine: nodeId(id) })),
+        );
+        const wanted = Math.min(factor, sizes.length);
+        const placed = placePartitions(workers.flat(), partitions, wanted, seededRandom(seed));
+        for (const replicas of placed) expect(new Set(replicas.map((id) => id % 10)).size).toBe(wanted);
+        for (const named of [placed.flat(), placed.map((replicas) => replicas[0] ?? -1)]) {
+          expect(
+            spread(
+              count(
+                nodesOf(sizes.length),
+                named.map((id) => id % 10),
+              ),
+            ),
+          ).toBeLessThanOrEqual(1);
+          for (const own of workers) expect(spread(count(own, named))).toBeLessThanOrEqual(1);
+        }
       }),
       RUNS,
     );

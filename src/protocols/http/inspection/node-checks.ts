@@ -1,5 +1,5 @@
 /** The checks of `flotilla doctor` that a node runs on itself. docs/troubleshooting.md lists the thresholds. */
-import { topicConfigFlag } from '../../../cluster/metadata/index.ts';
+import { countMachines, topicConfigFlag } from '../../../cluster/metadata/index.ts';
 import { openListeners } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
@@ -140,12 +140,12 @@ function topicSettings(node: ObservedNode): readonly Result[] {
           ),
         ];
   };
-  const nodes = image.brokers.size;
+  const machines = countMachines(image);
   return [
     ...rule(
-      ({ replicas }) => replicas === 1 && nodes > 1,
+      ({ replicas }) => replicas === 1 && machines > 1,
       'one replica, so a disk failure loses the data',
-      `--replication-factor ${Math.min(3, nodes)}`,
+      `--replication-factor ${Math.min(3, machines)}`,
     ),
     ...rule(
       ({ replicas, minIsr }) => replicas >= 3 && minIsr === 1,
@@ -176,7 +176,7 @@ function voterCount(node: ObservedNode): readonly Result[] {
   return [
     warning(
       `the metadata quorum has ${length} of the 3 voters needed to survive a failure`,
-      'start more nodes and run `flotilla cluster voters add ID`',
+      'start nodes on more machines and run `flotilla cluster voters add ID`',
     ),
   ];
 }

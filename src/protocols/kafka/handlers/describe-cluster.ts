@@ -23,12 +23,13 @@ export function describeClusterHandler(broker: BrokerView, controller: () => Nod
     }
     const brokers = brokersOn(image, context.listener?.name)
       .filter(({ fenced }) => !fenced || request.includeFencedBrokers)
-      .map(({ node, kafka, rack, fenced }) => ({
+      .map(({ node, kafka, rack, fenced, machine }) => ({
         brokerId: node,
         host: kafka.host,
         port: kafka.port,
         rack,
         isFenced: fenced,
+        ...(machine !== undefined && { machineId: machine }),
       }));
     return respond({
       errorCode: 0,

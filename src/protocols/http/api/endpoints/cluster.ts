@@ -40,7 +40,7 @@ const cluster = endpoint({
     const status = view.status();
     const { clusterId, controller, metadataTerm, metadataEnd, verdict, reasons, topics, partitions } = status;
     const nodes = status.brokers.map(
-      ({ node: id, roles, fenced, leaving, kafka, admin, rack, software, leaders, replicas }) => {
+      ({ node: id, roles, fenced, leaving, kafka, admin, rack, machine = id, software, leaders, replicas }) => {
         const live = reports.get(id) ?? null;
         return {
           node: id,
@@ -50,6 +50,7 @@ const cluster = endpoint({
           kafka,
           admin,
           rack,
+          machine,
           version: software?.version ?? null,
           leaders,
           replicas,

@@ -44,6 +44,7 @@ export const Cluster = Type.Object({
       kafka: Type.String(),
       admin: Type.String(),
       rack: nullable(Type.String()),
+      machine: Type.Integer({ description: 'The node id of the first worker of its machine.' }),
       version: nullable(Type.String()),
       leaders: Count,
       replicas: Count,

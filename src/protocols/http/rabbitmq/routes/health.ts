@@ -1,5 +1,11 @@
 /** The health checks. Each responds with 200, or with 503 and the reason. */
-import { countingReplicas, partitionTolerance, whyIrreplaceable } from '../../../../cluster/metadata/index.ts';
+import {
+  countingReplicas,
+  countMachines,
+  machineOf,
+  partitionTolerance,
+  whyIrreplaceable,
+} from '../../../../cluster/metadata/index.ts';
 import type { Partition, Topic } from '../../../../cluster/metadata/index.ts';
 import { isoTime } from '../../../../message/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
@@ -103,14 +109,16 @@ async function queuesWhere(
 
 async function quorumCritical(call: ManagementCall): Promise<HttpAnswer> {
   const image = call.node.image();
-  const self = call.node.options.config.node;
-  if (image.brokers.size === 1) return passed({ reason: 'single node cluster' });
-  if (whyIrreplaceable(image, self) === null) return passed();
+  // Any worker may get this request, and all of them stop together.
+  const { machine } = call.node.options.config;
+  if (countMachines(image) === 1) return passed({ reason: 'single node cluster' });
+  if (whyIrreplaceable(image, machine) === null) return passed();
   const queues = await queuesWhere(
     call,
     undefined,
     (topic, partition) =>
-      countingReplicas(image, partition).includes(self) && partitionTolerance(image, topic, partition) === 0,
+      countingReplicas(image, partition).some((node) => machineOf(image, node) === machine) &&
+      partitionTolerance(image, topic, partition) === 0,
   );
   return failed('stopping this node would make the metadata quorum or a partition unavailable', { queues });
 }

@@ -1,0 +1,56 @@
+/** Clusters whose machines have several workers. Of N machines, machine m has the nodes m, m + N, … */
+import { expect, it } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import { startUpgrader } from '../../chaos/workload/index.ts';
+import { ReassignmentAdmin } from '../../src/client/index.ts';
+import { tell } from './story.ts';
+
+it('registers a worker only once the cluster is at feature level 3', async () => {
+  const cluster = new SimCluster({ seed: 1, nodes: 2, workers: 2, settings: ['feature.level.initial=2'] });
+  cluster.startDead();
+  await cluster.until(() => cluster.isReady(1), 10_000, 'the first worker');
+  await cluster.run(1000);
+  expect([...cluster.image().brokers.keys()]).toEqual([1]);
+  startUpgrader(cluster, 0);
+  await cluster.untilReady();
+  expect(cluster.image().brokers.get(2).machine).toBe(1);
+});
+
+it.each(['isr', 'quorum'])(
+  'moves one and two %s replicas between the workers of their machines',
+  async (replication) => {
+    await tell({ nodes: 4, workers: 2 }, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', { assignments: [[1]], configs: { replication } });
+      const writer = stage.writer({ topic: 't', idempotent: true, everyMs: 100 }).start();
+      const moves = new ReassignmentAdmin(cluster.client('mover'));
+      for (const target of [[3], [1, 2], [3, 4], [1]]) {
+        expect(await cluster.wait(moves.alter([{ topic: 't', partition: 0, target }]))).toEqual([]);
+        await cluster.until(
+          () => !cluster.record('t', 0).reassignment && `${cluster.record('t', 0).replicas}` === `${target}`,
+          30_000,
+          `t-0 on ${target}`,
+        );
+      }
+      await stage.end();
+      expect(writer.acked).toBeGreaterThan(5);
+    });
+  },
+);
+
+it('hands all leaderships of a stopping machine to other machines', async () => {
+  await tell({ nodes: 6, workers: 2 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { partitions: 6, replicationFactor: 3 });
+    const own = cluster
+      .image()
+      .topicsByName.get('t')
+      .partitions.filter(({ leader }) => [1, 4].includes(leader));
+    expect(own.map(({ leader }) => leader).sort()).toEqual([1, 4]);
+    await cluster.wait(Promise.all([cluster.stop(1), cluster.stop(4)]));
+    for (const { index, leaderTerm } of own) {
+      expect([2, 3, 5, 6]).toContain(cluster.leader('t', index));
+      expect(cluster.record('t', index).leaderTerm).toBe(leaderTerm + 1);
+    }
+  });
+});
