@@ -4,12 +4,12 @@
  *   unit         test/<room>/**          pure or on simulated ports, without isolation (the product has no module state)
  *   scripts      test/raft/*script*      golden scripts of the replication core; `UPDATE=1` rewrites them
  *   properties   *.property.test.ts      fast-check, fixed seed
- *   simulation   test/simulation/**      whole clusters under virtual time, test/chaos/workload too
+ *   simulation   test/simulation/**      whole clusters under virtual time
  *   tools        tidy, arrows, lint      the tree itself
  *   e2e          test/e2e/**             real processes, one file after the other
  *   browser      test/e2e/console/**     the console in Chromium; not part of `npm run check`, which needs no browser
  *   package      test/package/**         the tarball
- *   campaigns    two files               the chaos suite's own tests that run whole campaigns
+ *   campaigns    listed below            the chaos suite's own tests that run whole clusters or campaigns
  *
  * With `TEST_BUILD=1`, as under `npm run check`, tests import the product from dist/lib. Node then loads it directly. Through vitest,
  * each module is transformed first and each use of an import is a getter call, which together double the CPU time of a simulation.
@@ -38,11 +38,15 @@ const importFromBuild: Plugin = {
 const scripts = ['test/raft/*script*.test.ts', 'test/raft/scripts/**/*.test.ts'];
 const tools = ['test/tidy.test.ts', 'test/arrows.test.ts', 'test/tools/**/*.test.ts'];
 const properties = ['test/**/*.property.test.ts'];
-const simulation = ['test/simulation/**/*.test.ts', 'test/chaos/workload/**/*.test.ts'];
+const simulation = ['test/simulation/**/*.test.ts'];
 const processes = ['test/e2e/**/*.test.ts'];
 const browser = ['test/e2e/console/**/*.test.ts'];
 const tarball = ['test/package/**/*.test.ts'];
-const campaigns = ['test/simulation/campaign.test.ts', 'test/package/canaries.test.ts'];
+const campaigns = [
+  'test/simulation/campaign.test.ts',
+  'test/package/canaries.test.ts',
+  'test/chaos/workload/**/*.test.ts',
+];
 // Threads cannot take V8 flags.
 const shared = {
   pool: 'forks',
@@ -67,12 +71,20 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: [...scripts, ...tools, ...properties, ...simulation, ...processes, ...tarball],
+          exclude: [...scripts, ...tools, ...properties, ...simulation, ...processes, ...tarball, ...campaigns],
           ...shared,
         },
       },
       { test: { name: 'scripts', include: scripts, ...shared } },
-      { test: { name: 'properties', include: properties, exclude: simulation, ...shared, testTimeout: 120_000 } },
+      {
+        test: {
+          name: 'properties',
+          include: properties,
+          exclude: [...simulation, ...campaigns],
+          ...shared,
+          testTimeout: 120_000,
+        },
+      },
       { test: { name: 'simulation', include: simulation, exclude: campaigns, ...shared, testTimeout: 240_000 } },
       { test: { name: 'tools', include: tools, ...shared, testTimeout: 60_000 } },
       { test: { name: 'e2e', include: processes, exclude: browser, ...real, testTimeout: 120_000 } },

@@ -61,6 +61,11 @@ const stages = [
 const totals = { passed: 0, failed: 0 };
 const seconds = (since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
+/** With NODE_EXTRA_CA_CERTS, every Node process parses certificates as it starts. Only the tarball's installation needs them. */
+function environmentOf(step) {
+  return step.projects?.includes('package') ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+}
+
 /** Runs a step's process; output is kept and shown only on failure, unless `alone`. */
 function run(step, alone) {
   const summary = join(scratch, `${step.name.replaceAll(' ', '-')}.json`);
@@ -72,7 +77,7 @@ function run(step, alone) {
     const child = spawn(process.execPath, [step.script, ...args], {
       cwd: root,
       // tsc and the linter's type checker are Go programs. Collecting garbage less often saves them CPU time.
-      env: { GOGC: '400', ...process.env, TEST_BUILD: '1', TEST_SUMMARY: summary },
+      env: { GOGC: '400', ...environmentOf(step), TEST_BUILD: '1', TEST_SUMMARY: summary },
       stdio: alone ? 'inherit' : ['ignore', 'pipe', 'pipe'],
     });
     if (step.nice > 0) setPriority(child.pid, Math.min(19, getPriority() + step.nice));
