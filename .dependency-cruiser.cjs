@@ -127,11 +127,11 @@ const forbidden = [
   {
     name: 'real-ports-only-at-the-edge',
     comment:
-      'only src/{node,log}/real-ports.ts, src/node/node-main.ts, src/client/connect.ts and the CLI construct real ports; everybody else is handed ports.',
+      'only src/{node,log}/real-ports.ts, the *-main.ts of src/node, src/client/connect.ts and the CLI construct real ports; everybody else is handed ports.',
     from: {
       path: rooms,
       pathNot: [
-        '^src/(platform/runtime/|cli/|client/connect\\.ts$|node/(real-ports|node-main)\\.ts$)',
+        '^src/(platform/runtime/|cli/|client/connect\\.ts$|node/(real-ports|node-main|workers/\\w+-main)\\.ts$)',
         '^src/log/real-ports\\.ts$',
         '^storage/level-key-value\\.ts$',
       ],

@@ -42,7 +42,12 @@ export type {
 } from './store.ts';
 export { CompactionStopped, PLAIN_LIFE, PLAIN_LOG } from './replica-log.ts';
 export { isSystemEntry, listData } from './system-entries.ts';
-export { quarantineDirectory, QUEUE_INDEX_DIRECTORY, QUEUE_TRACE_DIRECTORY } from './data/data-directory.ts';
+export {
+  quarantineDirectory,
+  QUEUE_INDEX_DIRECTORY,
+  QUEUE_TRACE_DIRECTORY,
+  WORKERS_DIRECTORY,
+} from './data/data-directory.ts';
 export { SnapshotFiles } from './data/snapshot-files.ts';
 export { openStore } from './data/open.ts';
 export { describeFailure, lastingFailure } from './log-failure.ts';

@@ -22,6 +22,7 @@ WORKDIR /var/lib/flotilla
 VOLUME /var/lib/flotilla
 ENV FLOTILLA_DATA_DIR=/var/lib/flotilla/data
 ENV FLOTILLA_HOST=0.0.0.0
+# With FLOTILLA_WORKERS, each further worker uses the next port after each of these.
 EXPOSE 9092 9192 9644
 # With FLOTILLA_PROTOCOLS: AMQP, RocketMQ, RocketMQ gRPC, STOMP, beanstalkd, RabbitMQ's management API, the schema registry.
 EXPOSE 5672 9876 8081 61613 11300 15672 18081

@@ -96,6 +96,9 @@ spec:
             # Besides Kafka's: a list of amqp, rocketmq, stomp and beanstalk, or all.
             - name: FLOTILLA_PROTOCOLS
               value: none
+            # One for each requested core, with at least 512Mi each. See docs/workers.md before you lower it.
+            - name: FLOTILLA_WORKERS
+              value: '1'
             - name: FLOTILLA_VOTERS
               value: 0@flotilla-0.$(DOMAIN):9192,1@flotilla-1.$(DOMAIN):9192,2@flotilla-2.$(DOMAIN):9192
           ports:

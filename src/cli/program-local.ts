@@ -1,7 +1,7 @@
 /** The commands of this machine: up, down, node, and the tools that need no cluster (wire, log, chaos). */
 import { Command } from 'commander';
 import type { RecoverOptions } from './commands/cluster-recover.ts';
-import { CliError } from './exit-code.ts';
+import { CliError, EXIT } from './exit-code.ts';
 import { choice, gather, wholeNumber } from './option-values.ts';
 import type { Format } from './output.ts';
 import { withOutput } from './program-shared.ts';
@@ -15,6 +15,7 @@ const PORT_MAX = 64_000;
 
 interface UpFlags {
   readonly nodes?: number;
+  readonly workers?: string;
   readonly basePort?: number;
   readonly data?: string;
   readonly temp?: boolean;
@@ -47,6 +48,7 @@ function upArguments(flags: UpFlags, settings: readonly string[]): readonly stri
 function upCommand(setExitCode: SetExitCode): Command {
   return withOutput(new Command('up').description('start a local cluster'))
     .option('-n, --nodes <count>', 'number of nodes (default 3)', wholeNumber('--nodes', 1, 32))
+    .option('--workers <count>', 'worker processes of each node (default 1)')
     .option(
       '--base-port <port>',
       'first Kafka port, or 0 for free ports (default 9092); peer ports start 100 higher, admin ports 552 higher',
@@ -73,7 +75,8 @@ function upCommand(setExitCode: SetExitCode): Command {
     )
     .action(async (flags: UpFlags) => {
       const protocols = flags.protocols === undefined ? [] : [`protocols=${flags.protocols}`];
-      const settings = [...(flags.config ?? []), ...(flags.set ?? []), ...protocols];
+      const workers = flags.workers === undefined ? [] : [`workers=${flags.workers}`];
+      const settings = [...(flags.config ?? []), ...(flags.set ?? []), ...protocols, ...workers];
       if (flags.detach === true) {
         const { upDetached } = await import('./commands/local.ts');
         const { data, temp, output: format } = flags;
@@ -87,9 +90,22 @@ function upCommand(setExitCode: SetExitCode): Command {
         );
       }
       const { up } = await import('./commands/up.ts');
-      const { output: format, config: _config, set: _set, detach: _detach, protocols: _protocols, ...rest } = flags;
+      const {
+        output: format,
+        config: _config,
+        set: _set,
+        detach: _detach,
+        protocols: _protocols,
+        workers: _workers,
+        ...rest
+      } = flags;
       setExitCode(await up({ ...rest, format, config: settings }));
     });
+}
+
+function workerCount(text: string): string {
+  if (text === 'auto' || /^[1-9]\d*$/.test(text)) return text;
+  throw new CliError(EXIT.usage, `--workers: "${text}" is neither a positive whole number nor auto`);
 }
 
 function nodeCommand(setExitCode: SetExitCode): Command {
@@ -101,20 +117,28 @@ function nodeCommand(setExitCode: SetExitCode): Command {
       gather,
     )
     .option('-X, --set <key=value>', 'set a node setting (repeatable)', gather)
+    .option('--workers <count>', 'number of worker processes, or auto for one per core (default 1)', workerCount)
     .addHelpText(
       'after',
-      '\nExamples:\n  $ flotilla node --config node1.yaml\n  $ flotilla node -X node.id=1 -X data.dir=./data\n  $ flotilla node start 2',
+      '\nExamples:\n  $ flotilla node --config node1.yaml\n  $ flotilla node --config node1.yaml --workers auto\n  $ flotilla node -X node.id=1 -X data.dir=./data\n  $ flotilla node start 2',
     )
-    .action(async (flags: { readonly config?: readonly string[]; readonly set?: readonly string[] }) => {
-      const args = [
-        ...(flags.config ?? []).flatMap((text) => ['--config', text]),
-        ...(flags.set ?? []).flatMap((text) => ['-X', text]),
-      ];
-      // The node's own program, in this process.
-      process.argv.splice(2, process.argv.length, ...args);
-      await import('../node/entry/index.ts');
-      await new Promise(() => undefined);
-    });
+    .action(
+      async (flags: {
+        readonly config?: readonly string[];
+        readonly set?: readonly string[];
+        readonly workers?: string;
+      }) => {
+        const args = [
+          ...(flags.config ?? []).flatMap((text) => ['--config', text]),
+          ...(flags.set ?? []).flatMap((text) => ['-X', text]),
+          ...(flags.workers === undefined ? [] : ['-X', `workers=${flags.workers}`]),
+        ];
+        // The node's own program, in this process.
+        process.argv.splice(2, process.argv.length, ...args);
+        await import('../node/entry/index.ts');
+        await new Promise(() => undefined);
+      },
+    );
   withOutput(
     node
       .command('start')

@@ -21,4 +21,13 @@ export {
 } from './protocols.ts';
 export type { AdapterName, ProtocolName } from './protocols.ts';
 export { isLoopback, openListeners } from './open-listeners.ts';
+export {
+  autoWorkerCount,
+  CLUSTER_NODES_MAX,
+  workerDirectory,
+  workerNodeId,
+  workerProblems,
+  workerSettings,
+} from './workers.ts';
+export type { WorkerPlan } from './workers.ts';
 export { adminRequiresLogin } from './admin-access.ts';

@@ -9,6 +9,8 @@ export type SettingKind =
       readonly least: number;
       readonly most: number;
       readonly unit: 'ms' | 'bytes' | 'count' | 'port' | 'id';
+      /** A word that is allowed instead of a number. */
+      readonly or?: string;
     }
   | { readonly kind: 'text'; readonly allowed: string }
   | { readonly kind: 'choice'; readonly choices: readonly string[] }
@@ -38,7 +40,7 @@ const UNIT_HINTS = {
 export function describeAllowed(kind: SettingKind): string {
   switch (kind.kind) {
     case 'whole':
-      return `a whole number from ${kind.least} to ${kind.most}${UNIT_HINTS[kind.unit]}`;
+      return `a whole number from ${kind.least} to ${kind.most}${UNIT_HINTS[kind.unit]}${kind.or === undefined ? '' : `, or ${kind.or}`}`;
     case 'text':
       return kind.allowed;
     case 'choice':
@@ -68,6 +70,7 @@ export function parseSetting(
   const refused = { reason: describeAllowed(kind) };
   switch (kind.kind) {
     case 'whole': {
+      if (text === kind.or) return { value: text };
       const value = wholeOf(text, kind.unit);
       return Number.isSafeInteger(value) && value >= kind.least && value <= kind.most ? { value } : refused;
     }

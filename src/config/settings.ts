@@ -9,7 +9,12 @@ import { PROTOCOL_SETTINGS } from './protocols.ts';
 import { SECURITY_SETTINGS } from './security-settings.ts';
 
 const ms = (least: number, most: number): SettingKind => ({ kind: 'whole', least, most, unit: 'ms' });
-const bytes = (least: number, most: number): SettingKind => ({ kind: 'whole', least, most, unit: 'bytes' });
+const bytes = (least: number, most: number): Extract<SettingKind, { kind: 'whole' }> => ({
+  kind: 'whole',
+  least,
+  most,
+  unit: 'bytes',
+});
 const count = (least: number, most: number): SettingKind => ({ kind: 'whole', least, most, unit: 'count' });
 const port: SettingKind = { kind: 'whole', least: 1, most: 65535, unit: 'port' };
 const host: SettingKind = { kind: 'text', allowed: 'a host name or address' };
@@ -27,6 +32,16 @@ export const SETTINGS = {
     kind: { kind: 'text', allowed: 'a path' },
     default: null,
     doc: 'Directory where this node stores its data.',
+  },
+  workers: {
+    kind: { kind: 'whole', least: 1, most: 64, unit: 'count', or: 'auto' },
+    default: '1',
+    doc: 'Number of worker processes. auto starts one per core, within the CPU and memory limits.',
+  },
+  'worker.port.step': {
+    kind: count(1, 10_000),
+    default: '1',
+    doc: 'Distance between the Kafka, peer and admin ports of consecutive workers.',
   },
   'cluster.id': {
     kind: { kind: 'text', allowed: 'the cluster id shown by `flotilla cluster status`' },

@@ -1,8 +1,10 @@
 /** Puts together what a node serves over HTTP: the status routes, and on first use the APIs and the console. */
 import { Buffer } from 'node:buffer';
+import type { MetricSample } from '../platform/metrics/index.ts';
 import type * as Api from '../protocols/http/api/index.ts';
 import {
   adminRoutes,
+  currentMetrics,
   Inspection,
   lazyApi,
   NodeView,
@@ -14,21 +16,25 @@ import type { HttpPorts } from '../protocols/http/index.ts';
 import type { ClusterNode } from './cluster-node.ts';
 import { loadAmqpMessages } from './protocol-servers.ts';
 
+type ReadMetrics = () => Promise<readonly MetricSample[]>;
+
 export interface AdminPortOptions extends Pick<Api.ApiOptions, 'faultController' | 'readConsoleFile'> {
   readonly isReady: () => boolean;
+  /** Replaces the node's own metrics at /metrics. */
+  readonly machineMetrics?: ReadMetrics | undefined;
   readonly openFileLimit: () => number;
   readonly loadApi: () => Promise<typeof Api>;
 }
 
 export function httpPorts(
   node: ClusterNode,
-  { isReady, openFileLimit, loadApi, ...given }: AdminPortOptions,
-): HttpPorts {
+  { isReady, machineMetrics, openFileLimit, loadApi, ...given }: AdminPortOptions,
+): HttpPorts & { readonly ownMetrics: ReadMetrics } {
   const { config } = node.options;
   const view = new NodeView(node, isReady);
   const inspection = new Inspection(node, view, openFileLimit);
   const status = serveRoutes(
-    adminRoutes(view, { inspection, acceptLoss: (topic, index) => node.losses.accept(topic, index) }),
+    adminRoutes(view, { inspection, acceptLoss: (topic, index) => node.losses.accept(topic, index) }, machineMetrics),
     node,
   );
   const options: Api.ApiOptions = {
@@ -45,5 +51,6 @@ export function httpPorts(
     admin: trackConnections(node.clients, config.adminApi === 'off' ? status : api.admin),
     management: trackConnections(node.clients, api.management),
     schemaRegistry: trackConnections(node.clients, api.schemaRegistry),
+    ownMetrics: () => currentMetrics(view),
   };
 }

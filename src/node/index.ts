@@ -5,6 +5,7 @@ export { listenRefusal } from './listen-refusal.ts';
 export { startNode } from './start-node.ts';
 export type { RunningNode, StartRefused, StartResult } from './start-node.ts';
 export { tellOtherVoters, tellWaiting } from './tell-voters.ts';
-export { recoverQuorum } from './recover-quorum.ts';
+export { existingWorkers } from './workers/existing-workers.ts';
+export { recoverMachine, recoverQuorum } from './recover-quorum.ts';
 export type { RecoveryReport } from './recover-quorum.ts';
 export type { FaultEndpoint, FaultModule, FaultPlugin, FaultTarget, NodeLaunch } from './fault-plugin.ts';

@@ -7,8 +7,13 @@
  * Started by `up` it has an IPC channel: it reports `ready`, `refused` and warnings there, leaves Ctrl-C to its parent,
  * and shuts down when the parent is gone (`--stay`: lives on). What is not needed to serve is loaded after that: winston, and yaml only for
  * a file. Ends with 0 after SIGTERM, 64 for bad usage, 78 for configuration and environment, 65 for data.
+ *
+ * With `workers` above 1 it becomes the supervisor (`workers/`), and each worker is `node.js --worker`.
  */
+import { existsSync } from 'node:fs';
+import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
+import { WORKERS_DIRECTORY } from '../../storage/index.ts';
 import {
   isHttpProtocol,
   MANAGEMENT,
@@ -19,7 +24,7 @@ import {
   readSettings,
   segmentFilesMax,
 } from '../config/index.ts';
-import type { NodeConfig, Settings } from '../config/index.ts';
+import type { NodeConfig, ReadSettings, Settings } from '../config/index.ts';
 import { ListenError } from '../platform/ports/index.ts';
 import type { HttpAnswerer, Listener, LogFields, LogLevel, LogSink, Ports } from '../platform/ports/index.ts';
 import {
@@ -38,24 +43,15 @@ import {
 import { persistRebalances } from '../coordinators/groups/index.ts';
 import { httpPorts } from './admin-port.ts';
 import { listenRefusal } from './listen-refusal.ts';
+import { CONFIG, DATA, refuse, report, shutdownOnSignals, USAGE } from './node-process.ts';
 import { realPorts } from './real-ports.ts';
 import type { RealPorts } from './real-ports.ts';
 import { startNode } from './start-node.ts';
 import type { RunningNode } from './start-node.ts';
 import { tellOtherVoters, tellWaiting } from './tell-voters.ts';
+import { WORKER_FLAG } from './workers/messages.ts';
+import type { WorkerLink } from './workers/worker-main.ts';
 import type { NodeTls } from '../platform/runtime/index.ts';
-
-/** What `up` is told. */
-type Report =
-  | {
-      readonly kind: 'ready';
-      readonly clusterId: string;
-      readonly controller: number | null;
-      readonly kafkaPort: number;
-      readonly adminPort: number;
-    }
-  | { readonly kind: 'refused'; readonly exitCode: number; readonly message: string; readonly next: string }
-  | { readonly kind: 'log'; readonly level: LogLevel; readonly message: string; readonly fields: LogFields };
 
 /** What a node of a test cluster does differently. The production entry, `entry/index.ts`, passes none. */
 export interface NodeHooks {
@@ -70,25 +66,6 @@ export interface NodeHooks {
 }
 
 const WAITING_TOLD_MS = 5000;
-const USAGE = 64;
-const DATA = 65;
-const CONFIG = 78;
-
-function report(message: Report): void {
-  if (process.connected) process.send?.(message, undefined, {}, () => undefined);
-}
-
-/** Ends the process with a message for people, or for the parent to show. With `real`, it is queued after the pending log lines. */
-function refuse(exitCode: number, message: string, next: string, real?: RealPorts): never {
-  const writeError = (text: string): void =>
-    real === undefined ? void process.stderr.write(text) : real.log.writeText(text);
-  if (process.send === undefined) writeError(`flotilla: ${message}\n${next === '' ? '' : `${next}\n`}`);
-  else {
-    writeError(`${JSON.stringify({ level: 'error', message, next })}\n`);
-    report({ kind: 'refused', exitCode, message, next });
-  }
-  process.exit(exitCode);
-}
 
 interface Arguments {
   readonly files: readonly string[];
@@ -120,7 +97,7 @@ interface Configured {
   readonly warnings: readonly string[];
 }
 
-async function configure({ files, flags }: Arguments): Promise<Configured> {
+async function readConfiguration({ files, flags }: Arguments): Promise<ReadSettings> {
   const parsed = (
     await Promise.all(
       files.map((name) => (/\.properties$/i.test(name) ? readPropertiesFile(name) : readYamlFile(name))),
@@ -133,7 +110,11 @@ async function configure({ files, flags }: Arguments): Promise<Configured> {
       `bad configuration:\n  ${read.problems.join('\n  ')}`,
       'list all settings with `flotilla config describe`',
     );
-  const made = nodeConfig({ ...read, settings: await withBootstrapPassword(read.settings) });
+  return { ...read, settings: await withBootstrapPassword(read.settings) };
+}
+
+function configure(read: ReadSettings): Configured {
+  const made = nodeConfig(read);
   if (made.kind === 'invalid') return refuse(CONFIG, `bad configuration:\n  ${made.problems.join('\n  ')}`, '');
   const dataDirectory = absolutePath(made.config.dataDirectory);
   const limits = { ...made.config.limits, openFilesMax: segmentFilesMax(made.config.limits, openFileLimit()) };
@@ -210,15 +191,21 @@ class ReportingLog implements LogSink {
   }
 }
 
-function openPorts({ settings }: Configured): RealPorts & { readonly ports: Ports } {
+function openPorts({ settings }: Configured, link: WorkerLink | null): RealPorts {
   const level = settings['log.level'];
   const format = settings['log.format'];
-  const real = realPorts({
-    level: level === 'error' || level === 'warn' || level === 'debug' ? level : 'info',
-    format: format === 'human' || format === 'json' ? format : 'auto',
-  });
+  const real = realPorts(
+    {
+      level: level === 'error' || level === 'warn' || level === 'debug' ? level : 'info',
+      format: format === 'human' || format === 'json' ? format : 'auto',
+    },
+    link === null ? undefined : { index: link.start.worker, bind: link.bind },
+  );
   if (process.send === undefined) return real;
-  return { ...real, ports: { ...real.ports, log: new ReportingLog(real.ports.log, {}) } };
+  return {
+    ...real,
+    ports: { ...real.ports, log: new ReportingLog(real.ports.log, link === null ? {} : { worker: link.start.worker }) },
+  };
 }
 
 /** @param name of the port, in its settings */
@@ -237,35 +224,6 @@ async function openHttp(
     const { message, next } = listenRefusal(error, `${name}.port`);
     return refuse(CONFIG, message, next, real);
   }
-}
-
-/** The whole cluster stops: nobody is left to move leaderships to, and no majority to write it down. */
-const STOP_ALL = 'SIGUSR2';
-
-/** Shuts down once, whatever the reason; a second signal of the same kind ends the process at once. */
-function shutdownOnSignals(real: RealPorts, stay: boolean, alone: () => void, stop: () => Promise<void>): void {
-  let stopping = false;
-  const shutdown = (why: string): void => {
-    if (stopping) {
-      if (process.send === undefined) process.exit(130);
-      return;
-    }
-    stopping = true;
-    real.ports.log.log('info', 'controlled shutdown', { why });
-    void stop().then(() => {
-      process.exit(0);
-    });
-  };
-  process.on('SIGTERM', () => shutdown('SIGTERM'));
-  process.on(STOP_ALL, () => {
-    alone();
-    shutdown('the whole cluster stops');
-  });
-  // On a terminal Ctrl-C reaches the whole group: `up` decides for its nodes.
-  process.on('SIGINT', () => {
-    if (!process.connected) shutdown('SIGINT');
-  });
-  if (!stay) process.on('disconnect', () => shutdown('the parent has gone'));
 }
 
 /** Says whom the start waits for, until it has ended; then, whether it counted on other voters than there are. */
@@ -295,12 +253,67 @@ function afterStart(config: NodeConfig, real: RealPorts): void {
 }
 
 export async function runNode(hooks: NodeHooks = {}): Promise<void> {
+  if (process.argv[2] === WORKER_FLAG) return runWorker();
   const given = readArguments(process.argv.slice(2));
-  const read = await configure(given);
-  const config = hooks.config?.(read.config) ?? read.config;
-  const configured = { ...read, config };
-  const real = openPorts(configured);
+  const read = await readConfiguration(given);
+  const own = configure(read);
+  const config = hooks.config?.(own.config) ?? own.config;
+  const configured = { ...own, config };
+  const real = openPorts(configured, null);
   logAdjustments(configured, real.ports.log);
+  if (read.settings.workers !== 1 || existsSync(`${config.dataDirectory}/${WORKERS_DIRECTORY}`)) {
+    const { planWorkers, superviseWorkers } = await import('./workers/supervisor-main.ts');
+    const plan = await planWorkers({ read, config, real });
+    if (plan.count > 1) return superviseWorkers({ read, config, real }, plan, given.stay);
+  }
+  return serve(configured, real, { hooks, stay: given.stay, link: null });
+}
+
+async function runWorker(): Promise<void> {
+  const link = await (await import('./workers/worker-main.ts')).connectToSupervisor();
+  const own = configure(link.start.read);
+  const configured = { ...own, config: { ...own.config, machine: nodeId(link.start.machine) } };
+  const real = openPorts(configured, link);
+  link.log = real.ports.log;
+  return serve(configured, real, { hooks: {}, stay: false, link });
+}
+
+interface Role {
+  readonly hooks: NodeHooks;
+  readonly stay: boolean;
+  /** Null: the node has no supervisor. */
+  readonly link: WorkerLink | null;
+}
+
+/** Worker 0 serves the HTTP protocols, whose sessions and rates live in one process. Its admin port speaks for all workers. */
+async function openHttpPorts(
+  served: Parameters<typeof openHttp>[0],
+  { hooks, link }: Role,
+  log: LogSink,
+  isReady: () => boolean,
+): Promise<readonly Listener[]> {
+  const { node } = served.running;
+  const { config } = node.options;
+  const isFirst = config.machine === config.node;
+  const machine = isFirst ? link : null;
+  const { admin, management, schemaRegistry, ownMetrics } = httpPorts(node, {
+    isReady: () => isReady() && machine?.isMachineReady !== false,
+    machineMetrics: machine?.machineMetrics.bind(machine),
+    openFileLimit,
+    faultController: hooks.faultController ?? null,
+    loadApi: () => import('../protocols/http/api/index.ts'),
+    readConsoleFile: (name) => readPackageFile(`console/${name}`, log),
+  });
+  const listeners = [await openHttp(served, 'admin', config.admin, hooks.http?.(admin) ?? admin)];
+  for (const port of config.protocols.filter(({ name }) => isFirst && isHttpProtocol(name)))
+    listeners.push(await openHttp(served, port.name, port, port.name === MANAGEMENT ? management : schemaRegistry));
+  link?.onOpened(node, ownMetrics);
+  return listeners;
+}
+
+async function serve(configured: Configured, real: RealPorts, role: Role): Promise<void> {
+  const { config } = configured;
+  const { hooks, stay, link } = role;
   const tls = await openTls(configured, real);
   const ports = hooks.ports?.(real.ports, config) ?? real.ports;
   const servesGrpc = config.protocols.some(({ name }) => name === 'rocketmq.grpc');
@@ -311,26 +324,10 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   hooks.onStarted?.(running);
   const saveRebalances = persistRebalances(running.node.coordinators.groups.rebalances, config.dataDirectory, ports);
   let ready = false;
-  const {
-    admin: answer,
-    management,
-    schemaRegistry,
-  } = httpPorts(running.node, {
-    isReady: () => ready,
-    openFileLimit,
-    faultController: hooks.faultController ?? null,
-    loadApi: () => import('../protocols/http/api/index.ts'),
-    readConsoleFile: (name) => readPackageFile(`console/${name}`, ports.log),
-  });
-  const admin = await openHttp({ real, tls, running }, 'admin', config.admin, hooks.http?.(answer) ?? answer);
-  const listeners = [admin];
-  for (const port of config.protocols.filter(({ name }) => isHttpProtocol(name)))
-    listeners.push(
-      await openHttp({ real, tls, running }, port.name, port, port.name === MANAGEMENT ? management : schemaRegistry),
-    );
+  const listeners = await openHttpPorts({ real, tls, running }, role, ports.log, () => ready);
   shutdownOnSignals(
     real,
-    given.stay,
+    stay,
     () => running.node.lifecycle.stop(),
     async () => {
       await Promise.all([saveRebalances(), running.stop()]);
@@ -353,7 +350,8 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
     clusterId: running.node.image().clusterId ?? '',
     controller: running.node.metadataLeader,
     kafkaPort: running.node.kafkaPort,
-    adminPort: admin.port,
+    adminPort: listeners[0]?.port ?? 0,
   });
+  void link?.admitWorkers(running.node);
   afterStart(config, real);
 }

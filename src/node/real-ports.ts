@@ -16,7 +16,7 @@ import {
   nodeRandom,
   NodeWorker,
 } from '../platform/runtime/index.ts';
-import type { NodeLogOptions } from '../platform/runtime/index.ts';
+import type { listenTcp, NodeLogOptions } from '../platform/runtime/index.ts';
 
 export interface RealPorts {
   readonly ports: Ports;
@@ -26,12 +26,16 @@ export interface RealPorts {
 }
 
 /** @param log where and how lines are written */
-export function realPorts(log: NodeLogOptions): RealPorts {
-  const sink = NodeLog.open(log);
+export function realPorts(
+  log: NodeLogOptions,
+  worker?: { readonly index: number; readonly bind: typeof listenTcp },
+): RealPorts {
+  const output = NodeLog.open(log);
+  const sink = worker === undefined ? output : output.child({ worker: worker.index });
   const host = new NodeHost((code, reason) => {
     sink.log('error', 'node exiting', { code, reason });
   });
-  const network = new NodeNetwork((message) => sink.log('warn', message));
+  const network = new NodeNetwork((message) => sink.log('warn', message), worker?.bind);
   const clock = new NodeClock();
   return {
     ports: {
@@ -48,7 +52,7 @@ export function realPorts(log: NodeLogOptions): RealPorts {
       cron: new NodeCron(),
       crypto: new NodeCrypto(),
     },
-    log: sink,
+    log: output,
     network,
   };
 }

@@ -61,6 +61,42 @@ export async function recoverQuorum(
   return result;
 }
 
+/** For all workers of a machine. None is changed unless all can be. */
+export async function recoverMachine(
+  workers: readonly NodeConfig[],
+  ports: Ports,
+  request: RecoveryRequest,
+): Promise<RecoveryReport | StartRefused> {
+  if (request.apply && workers.length > 1) {
+    const trial = await recoverMachine(workers, ports, { ...request, apply: false });
+    if ('kind' in trial) return trial;
+  }
+  const reports: RecoveryReport[] = [];
+  for (const config of workers) {
+    const report = await recoverQuorum(config, ports, request);
+    if ('kind' in report) return report;
+    reports.push(report);
+  }
+  const distinct = <Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] => [
+    ...new Map(items.map((item) => [keyOf(item), item])).values(),
+  ];
+  return {
+    applied: request.apply,
+    lostNodes: distinct(
+      reports.flatMap((each) => each.lostNodes),
+      String,
+    ),
+    quorums: distinct(
+      reports.flatMap((each) => each.quorums),
+      ({ log }) => log,
+    ),
+    atRisk: distinct(
+      reports.flatMap((each) => each.atRisk),
+      ({ topic, partition, risk }) => `${topic} ${partition} ${risk}`,
+    ),
+  };
+}
+
 async function recoverStore(
   store: Store,
   ports: Ports,

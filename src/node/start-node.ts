@@ -85,7 +85,7 @@ export async function startNode(config: NodeConfig, ports: Ports): Promise<Start
   const options = storeOptions(config, ports);
   const opened = await openStore(options);
   const started = await startOn(config, ports, opened);
-  const hasPeers = config.voters.length !== 1 || config.voters[0]?.node !== config.node;
+  const hasPeers = config.voters.length !== 1 || config.voters[0]?.node !== config.machine;
   if (!config.rebuildOnDamage || !hasPeers) return started;
   const reason = await damageAtStart(opened, started);
   if (reason === null) return started;

@@ -78,13 +78,15 @@ export class VoterDiscovery {
   }
 
   async #poll(seed: Seed): Promise<void> {
-    const { clock, log } = this.#options.ports;
+    const { config, ports } = this.#options;
+    const { clock, log } = ports;
     const found = await this.#ask(seed);
     if (this.#stopped) return;
     if (typeof found !== 'string') {
       for (const { node, peer } of found) this.#addresses.set(node, peer);
       this.#onChange();
-    } else if (found !== seed.failure) {
+    } else if (found !== seed.failure && config.machine === config.node) {
+      // Further workers stay silent: they may be waiting for worker 0, which starts with them.
       seed.failure = found;
       log.log('warn', 'cannot join yet: join must name the peer port of a running node', {
         address: formatAddress(seed.endpoint),

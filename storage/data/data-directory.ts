@@ -31,7 +31,9 @@ export interface OpenedDirectory extends VerifiedMeta {
 export const QUEUE_INDEX_DIRECTORY = 'queue-index';
 /** Also disposable, and created with the first traced message. */
 export const QUEUE_TRACE_DIRECTORY = 'queue-trace';
-const OWN = ['meta', 'journal', 'logs', QUEUE_INDEX_DIRECTORY, QUEUE_TRACE_DIRECTORY];
+/** Holds the data directories of the machine's further workers. Created from feature level 3. */
+export const WORKERS_DIRECTORY = 'workers';
+const OWN = ['meta', 'journal', 'logs', QUEUE_INDEX_DIRECTORY, QUEUE_TRACE_DIRECTORY, WORKERS_DIRECTORY];
 
 export function metaPath(directory: string): string {
   return `${directory}/meta`;

@@ -25,6 +25,20 @@ function plan(options: Partial<PlanOptions> = {}, before: Parameters<typeof plan
   );
 }
 
+describe('workers', () => {
+  it('take turns with the ports of the nodes, and leave nodes without workers as they were', () => {
+    const cluster = plan({ settings: ['workers=2'] });
+    expect(nodeArguments(cluster, cluster.nodes[0])).toContain('worker.port.step=3');
+    expect(nodeArguments(plan(), plan().nodes[0]).join()).not.toContain('worker');
+  });
+
+  it('are refused if their ports would collide, or if their number is left to each node', () => {
+    const before = plan({ nodes: 1, basePort: 0, freePorts: [12_001, 12_002, 12_003] });
+    expect(() => plan({ settings: ['workers=2'] }, before)).toThrow('port 12002 would be used twice');
+    expect(() => plan({ settings: ['workers=auto'] })).toThrow('a whole number from 1 to 16');
+  });
+});
+
 describe('a node that is started again', () => {
   const running = (count: number, alive: readonly number[]): ReturnType<typeof plan> => {
     const cluster = plan({ nodes: count });

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeId } from '../../../raft/index.ts';
-import { nodeConfig, readSettings } from '../../config/index.ts';
-import { recoverQuorum } from '../../node/index.ts';
+import { nodeConfig, readSettings, workerDirectory, workerNodeId } from '../../config/index.ts';
+import { existingWorkers, recoverMachine } from '../../node/index.ts';
 import type { RecoveryReport } from '../../node/index.ts';
 import { realPorts } from '../../node/real-ports.ts';
 import { absolutePath } from '../../platform/runtime/index.ts';
@@ -39,7 +39,14 @@ export async function clusterRecover(options: RecoverOptions): Promise<CliError 
   if (made.kind === 'invalid') return new CliError(EXIT.usage, made.problems.join('; '));
   const { ports } = realPorts({ level: 'warn', format: 'human' });
   const survivors = [...new Set(options.survivors)].sort((left, right) => left - right).map((node) => nodeId(node));
-  const result = await recoverQuorum(made.config, ports, { survivors, apply: options.acceptLoss === true });
+  const workers = await existingWorkers(ports.disk, directory);
+  if ('kind' in workers) return new CliError(workers.exitCode, workers.message, workers.next);
+  const configs = [0, ...workers].map((worker) => ({
+    ...made.config,
+    node: workerNodeId(options.node, worker),
+    dataDirectory: workerDirectory(directory, worker),
+  }));
+  const result = await recoverMachine(configs, ports, { survivors, apply: options.acceptLoss === true });
   if ('kind' in result) return new CliError(result.exitCode, result.message, result.next);
   process.stdout.write(await render({ value: result, table: () => asTyped(reportText(result)) }, options.output));
   return null;

@@ -16,7 +16,7 @@ import { addressOf, adminUrl, kafkaAddress, readStoppedCluster, rememberStarted 
 import type { LocalCluster } from '../local-cluster.ts';
 import { asTyped, PROGRAM, render, table } from '../output.ts';
 import type { Format } from '../output.ts';
-import { freePortsNeeded, plaintextPorts, planCluster, settingValue } from '../up/cluster-plan.ts';
+import { freePortsNeeded, plaintextPorts, planCluster, settingValue, workersPerNode } from '../up/cluster-plan.ts';
 import type { FaultEndpoint, FaultPlugin } from '../../node/index.ts';
 import { loadFaultPlugin, removeFaultEndpoint } from '../up/faults.ts';
 import { isOwned, serveOwner } from '../up/owner.ts';
@@ -143,7 +143,14 @@ async function plan(options: UpOptions, dataDir: string): Promise<LocalCluster> 
     { nodes: options.nodes, basePort: options.basePort, settings: options.config ?? [] },
     before,
   );
-  const free = count > 0 ? (await reservePorts(count, '127.0.0.1', nodeRandom())).ports : [];
+  const workers = workersPerNode([...(before?.settings ?? []), ...(options.config ?? [])]);
+  if (workers > 1 && options.chaos === true)
+    throw new CliError(
+      EXIT.usage,
+      '--chaos cannot inject faults into a node with several workers',
+      'omit --chaos or --workers',
+    );
+  const free = count > 0 ? (await reservePorts(count, '127.0.0.1', nodeRandom(), workers)).ports : [];
   return planCluster(
     {
       nodes: options.nodes,

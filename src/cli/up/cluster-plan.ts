@@ -38,6 +38,8 @@ export interface PlanOptions {
 
 export const DEFAULT_NODES = 3;
 export const DEFAULT_BASE_PORT = 9092;
+/** Of each node. `--base-port 0` finds no longer runs of free ports. */
+const WORKERS_MAX = 16;
 const PEER_DISTANCE = 100;
 const ADMIN_DISTANCE = 552;
 /** Settings that `up` gives each node itself. */
@@ -70,6 +72,37 @@ function mergedSettings(before: readonly string[], after: readonly string[]): re
 
 export function settingValue(settings: readonly string[], key: string): string | null {
   return settings.findLast((setting) => keyOf(setting) === key)?.slice(key.length + 1) ?? null;
+}
+
+/** `auto` is refused: every node would take all cores of this machine. */
+export function workersPerNode(settings: readonly string[]): number {
+  const text = settingValue(settings, 'workers') ?? process.env['FLOTILLA_WORKERS'] ?? '1';
+  if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= WORKERS_MAX) return Number(text);
+  throw new CliError(EXIT.usage, `workers is "${text}"; up takes a whole number from 1 to ${WORKERS_MAX}`);
+}
+
+/** The nodes' ports are consecutive, so their workers take turns. Freely chosen ports leave room behind each instead. */
+function workerPortStep(cluster: LocalCluster): number {
+  return basePortOf(undefined, cluster) === 0 ? 1 : cluster.nodes.length;
+}
+
+function checkWorkerPorts(cluster: LocalCluster): void {
+  const workers = workersPerNode(cluster.settings);
+  if (workers === 1) return;
+  const step = Number(settingValue(cluster.settings, 'worker.port.step') ?? workerPortStep(cluster));
+  const ports = cluster.nodes.flatMap(({ kafkaPort, peerPort, adminPort, protocolPorts = {} }) => [
+    ...Object.values(protocolPorts),
+    ...[kafkaPort, peerPort, adminPort].flatMap((first) =>
+      Array.from({ length: workers }, (_, worker) => first + worker * step),
+    ),
+  ]);
+  const twice = ports.find((port, at) => ports.indexOf(port) !== at);
+  if (twice !== undefined)
+    throw new CliError(
+      EXIT.config,
+      `with ${workers} workers for each node, port ${twice} would be used twice`,
+      'pass --base-port 0 to choose new ports, or use fewer workers',
+    );
 }
 
 function portsOf(
@@ -151,6 +184,7 @@ export function plaintextPorts(cluster: LocalCluster): readonly string[] {
 
 function checkSettings(cluster: LocalCluster): LocalCluster {
   const plaintext = plaintextPorts(cluster);
+  checkWorkerPorts(cluster);
   if (cluster.requireTls !== true || plaintext.length === 0) return cluster;
   throw new CliError(
     EXIT.config,
@@ -234,6 +268,7 @@ function settingsOf(cluster: LocalCluster, node: LocalNode): readonly string[] {
       // A port that follows another takes its mode, which may be mutual.
       .filter((name) => cluster.secure === true && name in ports && !((followedProtocol(name) ?? '') in ports))
       .map((name) => `${name}.tls=true`),
+    ...(workersPerNode(cluster.settings) > 1 ? [`worker.port.step=${workerPortStep(cluster)}`] : []),
     ...cluster.settings.map((setting) => setting.replaceAll('{id}', String(node.id))),
     ...own,
   ];

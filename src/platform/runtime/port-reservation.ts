@@ -16,8 +16,11 @@ export interface PortReservation {
   readonly release: () => void;
 }
 
-/** Rejects when too few ports are free. The reservation keeps no process alive. */
-export async function reservePorts(count: number, host: string, random: Random): Promise<PortReservation> {
+/**
+ * Rejects when too few ports are free. The reservation keeps no process alive.
+ * @param width each port is the first of so many consecutive free ones; less than a block
+ */
+export async function reservePorts(count: number, host: string, random: Random, width = 1): Promise<PortReservation> {
   const locks: Server[] = [];
   const ports: number[] = [];
   const release = (): void => {
@@ -29,8 +32,12 @@ export async function reservePorts(count: number, host: string, random: Random):
     const lock = await tryListen(first, '127.0.0.1');
     if (lock === null) continue;
     locks.push(lock.unref());
-    for (let port = first + 1; port < first + BLOCK && ports.length < count; port += 1)
-      if (await isFree(port, host)) ports.push(port);
+    for (let port = first + 1, run = 0; port < first + BLOCK && ports.length < count; port += 1) {
+      run = (await isFree(port, host)) ? run + 1 : 0;
+      if (run < width) continue;
+      ports.push(port + 1 - width);
+      run = 0;
+    }
   }
   if (ports.length === count) return { ports, release };
   release();

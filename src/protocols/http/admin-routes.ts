@@ -2,14 +2,25 @@
 import type { HttpAnswer } from '../../platform/ports/index.ts';
 import type { AdminActions, AdminView } from './admin-view.ts';
 import { PROMETHEUS_TYPE, prometheusText } from '../../platform/metrics/index.ts';
+import type { MetricSample } from '../../platform/metrics/index.ts';
 import { failure, get, json, onCluster, onTopic } from './route.ts';
 import type { Route, RouteCall } from './route.ts';
 
-export function adminRoutes(view: AdminView, actions: AdminActions): readonly Route[] {
+/** @param samples what /metrics shows */
+export function adminRoutes(
+  view: AdminView,
+  actions: AdminActions,
+  samples = (): Promise<readonly MetricSample[]> => currentMetrics(view),
+): readonly Route[] {
+  const metrics = async (): Promise<HttpAnswer> => ({
+    status: 200,
+    contentType: PROMETHEUS_TYPE,
+    body: prometheusText(await samples()),
+  });
   return [
     get('/healthz', 'public', () => health(view.unhealthy(), 'ok')),
     get('/readyz', 'public', () => health(view.ready() ? null : 'not ready', 'ready')),
-    { ...get('/metrics', onCluster('describe'), () => metrics(view)), anyHost: true },
+    { ...get('/metrics', onCluster('describe'), metrics), anyHost: true },
     get('/v1/status', onCluster('describe'), () => json(view.status())),
     get('/v1/quorum', onCluster('describe'), () => json(view.quorum())),
     get('/v1/brokers', onCluster('describe'), () => json(view.status().brokers)),
@@ -42,9 +53,9 @@ function health(problem: string | null, ok: string): HttpAnswer {
   return { status: problem === null ? 200 : 503, contentType: 'text/plain; charset=utf-8', body: `${problem ?? ok}\n` };
 }
 
-async function metrics(view: AdminView): Promise<HttpAnswer> {
+export async function currentMetrics(view: AdminView): Promise<readonly MetricSample[]> {
   await view.refreshMetrics?.();
-  return { status: 200, contentType: PROMETHEUS_TYPE, body: prometheusText(view.metrics()) };
+  return view.metrics();
 }
 
 function topics(view: AdminView, call: RouteCall): HttpAnswer {

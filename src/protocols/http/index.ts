@@ -11,7 +11,7 @@ export type {
   QuorumView,
   SettingView,
 } from './admin-view.ts';
-export { adminRoutes } from './admin-routes.ts';
+export { adminRoutes, currentMetrics } from './admin-routes.ts';
 export { serveRoutes } from './admin-server.ts';
 export { NodeView } from './node-view.ts';
 export { Inspection } from './inspection/inspection.ts';

@@ -1,0 +1,66 @@
+/**
+ * Hands the connections of the shared ports to the workers, round-robin for each port. A worker gets its next connection
+ * only after it has confirmed the last, so a stalled worker holds up one client at most.
+ */
+export interface Closable {
+  destroy(): void;
+}
+
+export class ConnectionDispatcher<Socket extends Closable> {
+  readonly #count: number;
+  readonly #waitingMax: number;
+  readonly #send: (worker: number, port: number, socket: Socket) => void;
+  readonly #available = new Set<number>();
+  readonly #unconfirmed = new Map<number, Socket>();
+  /** By port, the worker whose turn it is. */
+  readonly #turns = new Map<number, number>();
+  readonly #waiting: { readonly port: number; readonly socket: Socket }[] = [];
+
+  /** @param send gives the worker a duplicate of the socket */
+  constructor(count: number, waitingMax: number, send: (worker: number, port: number, socket: Socket) => void) {
+    this.#count = count;
+    this.#waitingMax = waitingMax;
+    this.#send = send;
+  }
+
+  accept(port: number, socket: Socket): void {
+    if (this.#waiting.length >= this.#waitingMax) return socket.destroy();
+    this.#waiting.push({ port, socket });
+    this.#dispatch();
+  }
+
+  /** The worker has its last connection, or never will. */
+  settle(worker: number, isAvailable: boolean): void {
+    this.#unconfirmed.get(worker)?.destroy();
+    this.#unconfirmed.delete(worker);
+    if (isAvailable) this.#available.add(worker);
+    else this.#available.delete(worker);
+    this.#dispatch();
+  }
+
+  onAvailable(worker: number): void {
+    this.#available.add(worker);
+    this.#dispatch();
+  }
+
+  #dispatch(): void {
+    // The clients should try another machine.
+    if (this.#available.size === 0) for (const { socket } of this.#waiting.splice(0)) socket.destroy();
+    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+      const worker = this.#idleWorker(this.#turns.get(next.port) ?? 0);
+      if (worker === null) return;
+      this.#waiting.shift();
+      this.#turns.set(next.port, worker + 1);
+      this.#unconfirmed.set(worker, next.socket);
+      this.#send(worker, next.port, next.socket);
+    }
+  }
+
+  #idleWorker(first: number): number | null {
+    for (let step = 0; step < this.#count; step += 1) {
+      const worker = (first + step) % this.#count;
+      if (this.#available.has(worker) && !this.#unconfirmed.has(worker)) return worker;
+    }
+    return null;
+  }
+}
