@@ -379,7 +379,7 @@ export class ClusterNode implements NodeServices {
         sink: ports.log,
         found: () => this.#found.replicas(),
         persistIncarnation: (kind, life) => store.setIncarnation(kind, life),
-        appliedEnd: () => this.image().end,
+        image: () => this.image(),
         featureLevel: () => (this.image().clusterId === null ? null : this.image().featureLevel),
         ready: () => this.hosting.opening === 0,
         space: {

@@ -13,9 +13,10 @@
  * "registered" once confirmed: after a restart the directory can prove that it is this node's own (docs/internals/controller.md).
  */
 import { millis } from '../../../raft/index.ts';
-import type { Incarnation, Millis, NodeId, Offset } from '../../../raft/index.ts';
+import type { Incarnation, Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
+import type { MetadataImage } from '../metadata/index.ts';
 import type { BrokerHeartbeat, FoundReplica, Outcome, RegisterBroker } from './command.ts';
 import type { ControllerClient } from './controller-client.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
@@ -41,8 +42,8 @@ export interface BrokerLifecyclePorts {
   readonly found: () => readonly FoundReplica[];
   /** Durable before it resolves (`Store.setIncarnation`). */
   readonly persistIncarnation: (kind: 'attempted' | 'registered', incarnation: Incarnation) => Promise<void>;
-  /** One past the last metadata record applied here. */
-  readonly appliedEnd: () => Offset;
+  /** The metadata applied here. */
+  readonly image: () => MetadataImage;
   /** The cluster's feature level. Null until this node has applied the first metadata. */
   readonly featureLevel: () => number | null;
   /** True when this node can serve (listeners are up). */
@@ -65,13 +66,24 @@ export interface BrokerLifecycleSettings {
 /** The longest eager interval is 2 to this power times the first. */
 const IDLE_ROUNDS_MAX = 3;
 
+/**
+ * Whether the controller may be waiting to hear that `after` was applied: it is new, or a registration, a reassignment or a controlled
+ * shutdown is under way. The next regular heartbeat reports other changes, of which temporary queues can make hundreds a second.
+ */
+function isAwaited(before: MetadataImage | null, after: MetadataImage): boolean {
+  if (before?.term !== after.term || before.brokers !== after.brokers || before.topicsById !== after.topicsById)
+    return true;
+  return [...after.brokers.values()].some(({ leaving, fenced }) => leaving && !fenced);
+}
+
 export class BrokerLifecycle {
   readonly #ports: BrokerLifecyclePorts;
   readonly #settings: BrokerLifecycleSettings;
   #state: LifecycleState = 'starting';
   #wantsShutdown = false;
   #running = false;
-  #reportedEnd = -1;
+  /** What the last answered heartbeat reported. */
+  #reported: MetadataImage | null = null;
   #heardAt = Number.NEGATIVE_INFINITY;
   /** Why the last registration was refused; it is then tried less often. */
   #refused: string | null = null;
@@ -105,9 +117,9 @@ export class BrokerLifecycle {
     void this.#run();
   }
 
-  /** Metadata was applied, or readiness changed: the controller hears of it soon. */
+  /** Metadata was applied, or readiness changed: the controller hears of it soon, if it may be waiting for that. */
   onApplied(): void {
-    if (this.#state === 'serving' && this.#ports.appliedEnd() === this.#reportedEnd) return;
+    if (!this.#isEager()) return;
     this.#idleRounds = 0;
     this.#wakeWithin(this.#settings.eagerInterval);
   }
@@ -138,6 +150,11 @@ export class BrokerLifecycle {
     this.#running = false;
     if (this.#state !== 'superseded') this.#become('stopped');
     this.#wakeWithin(millis(0));
+  }
+
+  #isEager(): boolean {
+    const image = this.#ports.image();
+    return this.#state !== 'serving' || (image.end !== this.#reported?.end && isAwaited(this.#reported, image));
   }
 
   #become(state: LifecycleState): void {
@@ -191,14 +208,14 @@ export class BrokerLifecycle {
   }
 
   async #heartbeat(): Promise<void> {
-    const { registration, client, clock, appliedEnd, ready } = this.#ports;
+    const { registration, client, clock, image, ready } = this.#ports;
     const { node, incarnation } = registration;
-    const applied = appliedEnd();
+    const applied = image();
     const command: BrokerHeartbeat = {
       kind: 'broker-heartbeat',
       node,
       incarnation,
-      appliedEnd: applied,
+      appliedEnd: applied.end,
       wantsUnfence: ready(),
       wantsShutdown: this.#wantsShutdown,
       ...(this.#ports.space?.isLow() === true && { lowOnSpace: true }),
@@ -207,7 +224,7 @@ export class BrokerLifecycle {
     const began = clock.now();
     const outcome = await client.ask(command, this.#settings.requestTimeout, 'repeatable');
     if (!this.#running) return;
-    if (outcome.kind === 'answer') this.#reportedEnd = applied;
+    if (outcome.kind === 'answer') this.#reported = applied;
     this.#onHeartbeatOutcome(command, outcome, began);
   }
 
@@ -233,8 +250,7 @@ export class BrokerLifecycle {
 
   async #pause(): Promise<void> {
     const { clock } = this.#ports;
-    const waiting = this.#state !== 'serving' || this.#ports.appliedEnd() !== this.#reportedEnd;
-    const eager = this.#refused === null && (waiting || this.#wantsShutdown);
+    const eager = this.#refused === null && (this.#isEager() || this.#wantsShutdown);
     const { eagerInterval, heartbeatInterval } = this.#settings;
     // Whoever waits for others, maybe for long, asks less and less often.
     const delay = eager ? Math.min(heartbeatInterval, eagerInterval * 2 ** this.#idleRounds) : heartbeatInterval;

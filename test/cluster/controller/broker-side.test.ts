@@ -1,6 +1,6 @@
 /** The broker's side: finding the controller, retrying, coalescing ISR proposals, and a broker's whole life. */
 import { describe, expect, it } from 'vitest';
-import { incarnation, millis, nodeId, offset, term } from '../../../raft/index.ts';
+import { incarnation, millis, nodeId, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { BrokerLifecycle, ControllerClient } from '../../../src/cluster/controller/index.ts';
 import type {
@@ -193,7 +193,7 @@ class BrokerRig {
           this.persisted.push(`${kind} ${each}`);
           return Promise.resolve();
         },
-        appliedEnd: () => offset(this.scene.image.end),
+        image: () => this.scene.image,
         ready: () => this.ready,
         onState: (state) => this.states.push(state),
       },
@@ -263,6 +263,25 @@ describe("a broker's life", () => {
     rig.lifecycle.onApplied();
     await rig.clock.advance(60);
     expect(rig.heartbeats).toBe(before + 1);
+  });
+
+  it('reports a routing change early only while a node is shutting down', async () => {
+    const rig = new BrokerRig();
+    rig.lifecycle.start();
+    await rig.clock.advance(600);
+    const heartbeatsAfter = async (command: Command): Promise<number> => {
+      const before = rig.heartbeats;
+      rig.scene.run(command);
+      rig.lifecycle.onApplied();
+      await rig.clock.advance(60);
+      return rig.heartbeats - before;
+    };
+    expect(await heartbeatsAfter({ kind: 'change-routing', change: { kind: 'create-vhost', vhost: 'a' } })).toBe(0);
+    const leaver = { node: nodeId(1), incarnation: rig.scene.lifeOf(1), appliedEnd: rig.scene.image.end };
+    expect(
+      await heartbeatsAfter({ kind: 'broker-heartbeat', ...leaver, wantsUnfence: true, wantsShutdown: true }),
+    ).toBe(1);
+    expect(await heartbeatsAfter({ kind: 'change-routing', change: { kind: 'create-vhost', vhost: 'b' } })).toBe(1);
   });
 
   it('serves again after it was fenced by mistake', async () => {
