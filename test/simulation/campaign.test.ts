@@ -69,6 +69,32 @@ describe('the mirror profile', () => {
   });
 });
 
+describe('the machines profile', () => {
+  it('cuts the power of both workers of a machine, and repeats the run from its decisions', async () => {
+    const fixed = {
+      adapters: null,
+      flush: 'always',
+      pace: 300,
+      leftOut: 'nobody',
+      workload: { ...quietWorkload(3), writers: 1, moves: true },
+    } as const;
+    const first = await passingCampaign({
+      seed: 1,
+      profile: 'machines',
+      faults: ['power-loss'],
+      milliseconds: 2000,
+      shape: fixed,
+    });
+    const { shape, decisions, hash } = first;
+    expect(shape).toMatchObject({ nodes: 6, workers: 2, voters: 3 });
+    const nodesOf = (wanted: string): number[] =>
+      decisions.flatMap((each) => (each.kind === wanted && 'node' in each ? [each.node] : []));
+    const [hit = 0] = nodesOf('power-loss');
+    expect(nodesOf('start')).toEqual(expect.arrayContaining([hit, ((hit + 2) % 6) + 1]));
+    expect(await campaign({ seed: 1, shape, decisions })).toMatchObject({ hash, misfits: [] });
+  });
+});
+
 describe('the backup profile', () => {
   it('restores queues and transactions, and repeats the run from its decisions', async () => {
     const first = await playSeed({ seed: '2', profile: 'backup', milliseconds: 1500 });

@@ -1,6 +1,6 @@
 /** Turns an accepted routing change into records. The topics and configs that it implies change in the same batch. */
 import type { NodeId } from '../../../raft/index.ts';
-import { isCordoned } from '../metadata/index.ts';
+import { isCordoned, siblingIn } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
@@ -98,13 +98,15 @@ function queueRecords(
     : [...replaced, ...records];
 }
 
-/** A node that is not among the replicas replaces one in its own rack, so the spread over racks stays. */
+/** A node that is not among the replicas replaces the one on its machine, or else one in its rack, so the spread stays. */
 function withLeader(image: MetadataImage, record: MetadataRecord, leader: NodeId | undefined): MetadataRecord {
   const broker = leader === undefined ? undefined : image.brokers.get(leader);
   if (record.kind !== 'partition-created' || broker?.fenced !== false || broker.leaving) return record;
   const { topicId, partition, replicas, replication } = record;
   const { node, rack } = broker;
-  const replaced = replicas.includes(node) ? node : replicas.find((each) => image.brokers.get(each)?.rack === rack);
+  const replaced = replicas.includes(node)
+    ? node
+    : (siblingIn(image, replicas, node) ?? replicas.find((each) => image.brokers.get(each)?.rack === rack));
   if (replaced === undefined || isCordoned(image, node)) return record;
   return partitionCreated(
     image,

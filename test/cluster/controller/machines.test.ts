@@ -92,6 +92,26 @@ describe('placement', () => {
       expect(refusal.message).toContain('nodes 1 and 11 are both workers of machine 1');
   });
 
+  it('keeps the replicas of a queue apart when the declaring worker leads it', () => {
+    const scene = cluster();
+    for (const [at, leader] of [1, 2, 3, 11, 12, 13].entries()) {
+      const name = `q${at}`;
+      const queue = {
+        vhost: '/',
+        name,
+        topic: name,
+        durable: true,
+        autoDelete: false,
+        arguments: {},
+        configs: {},
+        home: null,
+      };
+      scene.run({ kind: 'change-routing', change: { kind: 'declare-queue', queue }, leader });
+      const { replicas } = scene.partition(name);
+      expect([replicas[0], replicas.map((node) => node % 10).sort()]).toEqual([leader, [1, 2, 3]]);
+    }
+  });
+
   it('does not discard the directory of a machine that one of its workers needs', () => {
     const scene = cluster();
     scene.topic('t', [11]);
