@@ -1,8 +1,8 @@
 /** Dispatches HTTP requests: finds the route, checks Host and Origin, authenticates, authorizes, and audits changes. */
-import { assert } from '../../../raft/index.ts';
 import { adminRequiresLogin, isLoopback } from '../../config/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/index.ts';
+import { pathOf, queryOf, RouteTable, segmentsOf } from '../../platform/routes/index.ts';
 import { ANONYMOUS, callerOf } from '../../security/index.ts';
 import type { Caller, Login, Security } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
@@ -15,7 +15,6 @@ import { foreignSite } from './site-check.ts';
 import type { SiteRules } from './site-check.ts';
 
 const TARGET_LENGTH_MAX = 2048;
-const INDEX = /^\d{1,9}$/;
 
 interface Access {
   readonly security: Security;
@@ -37,8 +36,9 @@ export function serveRoutes(
   const { admin, listeners } = options.config;
   const site = siteRules(options.config, admin);
   const access = { security, site, requiresLogin: adminRequiresLogin(listeners), findSession };
+  const table = new RouteTable(routes);
   return (request) => {
-    const match = findRoute(routes, request);
+    const match = findRoute(table, request);
     if (!('route' in match)) return match;
     if (match.route.requires !== 'public') return serveProtected(access, request, match);
     const caller = callerOf(ANONYMOUS, request.remote);
@@ -51,47 +51,15 @@ export function siteRules({ listeners, adminAllowedHosts }: NodeConfig, port: No
   return { ownHosts, allowedHosts: adminAllowedHosts, loopback: isLoopback(port.host) };
 }
 
-function findRoute(routes: readonly Route[], { method, target }: HttpRequest): Match | HttpAnswer {
-  const segments = target.length > TARGET_LENGTH_MAX ? null : segmentsOf(target);
-  if (segments === null) return failure(400, 'bad path');
-  const atPath = routes.filter(({ path }) => matchesPath(path.split('/').slice(1), segments));
-  const wanted = method === 'HEAD' ? 'GET' : method;
-  const route = atPath.find((each) => each.method === wanted);
-  if (route === undefined) {
-    const isUnknown = atPath.length === 0 && (wanted === 'GET' || segments[0] === 'api');
-    if (isUnknown) return failure(404, 'no such path');
-    const allowed = (atPath.length === 0 ? ['GET'] : atPath.map((each) => each.method)).join(', ');
-    return failure(405, `only ${allowed} is allowed`, { allow: allowed.replace('GET', 'GET, HEAD') });
-  }
-  const param = (name: string): string => {
-    const value = segments[route.path.split('/').indexOf(`:${name}`) - 1];
-    assert(value !== undefined, () => `${route.path} has no parameter ${name}`);
-    return value;
-  };
-  return { route, input: { param, query: new URLSearchParams(target.replace(/^[^?]*/, '')) } };
-}
-
-/** Null if the path cannot be decoded. */
-function segmentsOf(target: string): readonly string[] | null {
-  const path = target.split('?', 1)[0] ?? '';
-  try {
-    return path
-      .split('/')
-      .filter((part) => part !== '')
-      .map((part) => decodeURIComponent(part));
-  } catch (error) {
-    if (error instanceof URIError) return null;
-    throw error;
-  }
-}
-
-function matchesPath(pattern: readonly string[], segments: readonly string[]): boolean {
-  return (
-    pattern.length === segments.length &&
-    pattern.every((part, at) =>
-      part === ':index' ? INDEX.test(segments[at] ?? '') : part.startsWith(':') || part === segments[at],
-    )
-  );
+function findRoute(table: RouteTable<Route>, { method, target }: HttpRequest): Match | HttpAnswer {
+  const segments = target.length > TARGET_LENGTH_MAX ? undefined : segmentsOf(target)?.filter((part) => part !== '');
+  if (segments === undefined) return failure(400, 'bad path');
+  const found = table.find(method, segments);
+  if (found.route !== null) return { route: found.route, input: { param: found.param, query: queryOf(target) } };
+  const isUnknown = found.allowed.length === 0 && (method === 'GET' || method === 'HEAD' || segments[0] === 'api');
+  if (isUnknown) return failure(404, 'no such path');
+  const allowed = found.allowed.join(', ') || 'GET';
+  return failure(405, `only ${allowed} is allowed`, { allow: allowed.replace('GET', 'GET, HEAD') });
 }
 
 async function serveProtected(access: Access, request: TrackedRequest, match: Match): Promise<HttpAnswer> {
@@ -106,7 +74,7 @@ async function serveProtected(access: Access, request: TrackedRequest, match: Ma
   if (route.confirm !== undefined && request.headers['flotilla-confirm'] !== route.confirm)
     return failure(400, `the header flotilla-confirm: ${route.confirm} is missing`);
   if (route.method !== 'GET' && route.unaudited !== true)
-    audit.change(caller, nameOf(route), { path: request.target.split('?', 1)[0] ?? '' });
+    audit.change(caller, nameOf(route), { path: pathOf(request.target) });
   return route.respond({
     ...input,
     request,

@@ -1,7 +1,7 @@
 /** The schema registry's API: finds the route, authorizes and reports errors. A node loads this bundle on first use. */
-import { present } from '../../../raft/index.ts';
 import { GLOBAL } from '../../cluster/metadata/schemas/index.ts';
 import type { JobWorker, Ports } from '../../platform/ports/index.ts';
+import { queryOf, RouteTable, segmentsOf } from '../../platform/routes/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Security } from '../../security/index.ts';
 import { RegistryError } from '../client/index.ts';
@@ -38,16 +38,16 @@ export const REGISTRY_ROUTES: readonly RegistryRoute[] = [
 
 const TARGET_LENGTH_MAX = 8192;
 const UNSUPPORTED_PARAMETERS = ['findTags', 'ruleType', 'referenceFormat', 'resourceType', 'recursive'];
-const TABLE = REGISTRY_ROUTES.map((each) => ({ route: each, pattern: segmentsOf(each.path) }));
+const TABLE = new RouteTable(REGISTRY_ROUTES);
 
 export function createRegistry(node: RegistryNode): SchemaService {
   const { authorizer, audit } = node.security;
   const services = { store: new SchemaStore(node), parser: new SchemaParser(node.ports, node.worker) };
   const serve = async (caller: Caller, request: RegistryRequest): Promise<RegistryResponse> => {
-    const { route: found, params, query } = findRoute(request);
+    const { route: found, param, query } = findRoute(request);
     const name = `schema registry ${found.method} ${found.path}`;
     const access = new RequestAccess(authorizer, caller, name);
-    const subject = params.has('subject') ? readSubject(params.get('subject')) : GLOBAL;
+    const subject = found.path.includes('/:subject') ? readSubject(param('subject')) : GLOBAL;
     if (found.requires === 'administrator') authorize(access, 'alter', GLOBAL);
     else if (found.requires !== 'filtered') authorize(access, found.requires, subject);
     const result = await found.handle({
@@ -56,7 +56,7 @@ export function createRegistry(node: RegistryNode): SchemaService {
       subject,
       query,
       body: parseBody(request.body),
-      param: (key) => present(params.get(key), `the parameter ${key}`),
+      param,
       audit: () => audit.change(caller, name, { path: request.target }),
     });
     return { status: 200, body: typeof result === 'string' ? result : JSON.stringify(result) };
@@ -71,39 +71,22 @@ export function createRegistry(node: RegistryNode): SchemaService {
   return { serve: (caller, request) => serve(caller, request).then(undefined, report) };
 }
 
-/** The path is split before it is decoded, because a subject may contain a slash. */
-function segmentsOf(path: string): readonly string[] {
-  try {
-    return path
-      .replace(/^\/+|\/$/g, '')
-      .split('/')
-      .map(decodeURIComponent);
-  } catch (error) {
-    throw error instanceof URIError ? failure('bad-request', 'the path is not percent-encoded UTF-8') : error;
-  }
-}
-
 function findRoute({ method, target }: RegistryRequest): {
   readonly route: RegistryRoute;
-  readonly params: ReadonlyMap<string, string>;
+  readonly param: (name: string) => string;
   readonly query: URLSearchParams;
 } {
   if (target.length > TARGET_LENGTH_MAX)
     throw failure('bad-request', `the path and query exceed ${TARGET_LENGTH_MAX} characters`);
-  const segments = segmentsOf(target.split('?', 1)[0] ?? '');
-  const atPath = TABLE.filter(
-    ({ pattern }) =>
-      pattern.length === segments.length && pattern.every((part, at) => part.startsWith(':') || part === segments[at]),
-  );
-  const found = atPath.find((each) => each.route.method === (method === 'HEAD' ? 'GET' : method));
-  if (atPath.length === 0) throw failure('no-route', 'HTTP 404 Not Found');
-  if (found === undefined)
-    throw failure('wrong-method', `only ${atPath.map((each) => each.route.method).join(', ')} is allowed`);
-  const query = new URLSearchParams(target.replace(/^[^?]*/, ''));
+  const segments = segmentsOf(target.replace(/^\/+/, '/'));
+  if (segments === null) throw failure('bad-request', 'the path is not percent-encoded UTF-8');
+  const found = TABLE.find(method, segments);
+  if (found.route === null)
+    throw found.allowed.length === 0
+      ? failure('no-route', 'HTTP 404 Not Found')
+      : failure('wrong-method', `only ${found.allowed.join(', ')} is allowed`);
+  const query = queryOf(target);
   for (const name of UNSUPPORTED_PARAMETERS)
     if (!['', 'false'].includes(query.get(name) ?? '')) throw unsupported(`the parameter ${name}`);
-  const params = found.pattern.flatMap((part, at) =>
-    part.startsWith(':') ? [[part.slice(1), segments[at] ?? ''] as const] : [],
-  );
-  return { route: found.route, params: new Map(params), query };
+  return { ...found, query };
 }

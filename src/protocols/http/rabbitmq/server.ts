@@ -1,9 +1,9 @@
 /** Serves RabbitMQ's management API: checks Host and Origin, authenticates, finds the route, authorizes and reports errors. */
 import { Buffer } from 'node:buffer';
-import { assert } from '../../../../raft/index.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { MANAGEMENT } from '../../../config/index.ts';
 import type { HttpAnswer } from '../../../platform/ports/index.ts';
+import { pathOf, queryOf, RouteTable, segmentsOf } from '../../../platform/routes/index.ts';
 import { ANONYMOUS, callerOf } from '../../../security/index.ts';
 import type { Caller } from '../../../security/index.ts';
 import { accessRefusal, siteRules } from '../admin-server.ts';
@@ -23,7 +23,7 @@ import type { ManagementRoute, ManagementServices } from './route.ts';
 import { MANAGEMENT_ROUTES } from './routes/index.ts';
 import { unsupportedRoute } from './unsupported.ts';
 
-const TABLE = MANAGEMENT_ROUTES.map((route) => ({ route, pattern: `api${route.path}`.split('/') }));
+const TABLE = new RouteTable(MANAGEMENT_ROUTES, '/api');
 const TOO_MANY_LISTS = 'this node is sending too many long lists; retry, or ask for one page at a time';
 const RETRY = { 'retry-after': '1' };
 const HEADERS: Readonly<Record<number, HttpAnswer['headers']>> = {
@@ -57,7 +57,7 @@ export function managementApi(services: ManagementServices): TrackedAnswerer {
     const name = `${route.method} /api${route.path}`;
     const refusal = accessRefusal(node.security, caller, name, route.requires, input);
     if (refusal !== null) throw managementErrorOf(refusal);
-    if (route.audited === true) node.security.audit.change(caller, name, { path: pathOf(request) });
+    if (route.audited === true) node.security.audit.change(caller, name, { path: pathOf(request.target) });
     const release = slots.take(caller);
     if (release === null) throw new ManagementError(429, 'too_many_requests', slots.refusal);
     const allows: RouteCall['allows'] = (...permission) => node.security.authorizer.allows(caller, ...permission);
@@ -101,36 +101,14 @@ async function serve(route: ManagementRoute, services: ManagementServices, call:
   }
 }
 
-function pathOf({ target }: TrackedRequest): string {
-  return target.split('?', 1)[0] ?? '';
-}
-
-/** The path is split before it is decoded, because the default virtual host is `%2F`. An empty segment names the default exchange. */
-function segmentsOf(path: string): readonly string[] {
-  try {
-    return path.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent);
-  } catch (error) {
-    throw error instanceof URIError ? badRequest('the path is not percent-encoded UTF-8') : error;
-  }
-}
-
-function findRoute(request: TrackedRequest): { route: ManagementRoute; input: RouteInput } | HttpAnswer {
-  const segments = segmentsOf(pathOf(request));
-  const atPath = TABLE.filter(
-    ({ pattern }) =>
-      pattern.length === segments.length && pattern.every((part, at) => part.startsWith(':') || part === segments[at]),
-  );
-  const found = atPath.find(({ route }) => route.method === (request.method === 'HEAD' ? 'GET' : request.method));
-  if (found === undefined) {
-    const refusal = unsupportedRoute(request.method, segments);
-    if (refusal !== null || atPath.length === 0) throw refusal ?? notFound();
-    const allow = [...new Set(atPath.map(({ route }) => route.method))].join(', ').replace('GET', 'GET, HEAD');
-    return reply({ error: 'method_not_allowed', reason: `only ${allow} is allowed` }, 405, { allow });
-  }
-  const param = (name: string): string => {
-    const value = segments[found.pattern.indexOf(`:${name}`)];
-    assert(value !== undefined, () => `${found.route.path} has no parameter ${name}`);
-    return value;
-  };
-  return { route: found.route, input: { param, query: new URLSearchParams(request.target.replace(/^[^?]*/, '')) } };
+function findRoute({ method, target }: TrackedRequest): { route: ManagementRoute; input: RouteInput } | HttpAnswer {
+  // The default virtual host is `%2F`, and an empty segment names the default exchange.
+  const segments = segmentsOf(target);
+  if (segments === null) throw badRequest('the path is not percent-encoded UTF-8');
+  const found = TABLE.find(method, segments);
+  if (found.route !== null) return { route: found.route, input: { param: found.param, query: queryOf(target) } };
+  const refusal = unsupportedRoute(method, segments);
+  if (refusal !== null || found.allowed.length === 0) throw refusal ?? notFound();
+  const allow = found.allowed.join(', ').replace('GET', 'GET, HEAD');
+  return reply({ error: 'method_not_allowed', reason: `only ${allow} is allowed` }, 405, { allow });
 }
