@@ -22,6 +22,7 @@ import {
 import type { ConfigDefinition, MetadataImage, ConfigScope, MetadataRecord } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { AlterConfigs, Answers, ConfigChange, ConfigResource, ItemResult } from './command.ts';
+import { configChanges } from './config-changes.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { partitionChange } from './partition-change.ts';
 import { refusal } from './refusal.ts';
@@ -78,7 +79,7 @@ function alterResource(image: MetadataImage, change: ResourceChange): readonly M
     (target.scope.kind === 'topic' ? invalidQueueConfigs(after) : null) ??
     queueConfigsAboveLevel(after, image.featureLevel);
   if (conflict !== null) return refusal('invalid-config', conflict);
-  const records = differences(target, after);
+  const records = configChanges(target.scope, target.configs, after);
   return refuseMirrored(image, target.scope, records) ?? records;
 }
 
@@ -169,15 +170,6 @@ function editedList(now: string, operation: 'append' | 'subtract', value: string
       ? [...parts, ...named.filter((each) => !parts.includes(each))]
       : parts.filter((each) => !named.includes(each));
   return edited.join(',');
-}
-
-function differences(target: Target, after: ReadonlyMap<string, string>): readonly MetadataRecord[] {
-  const { scope, configs } = target;
-  const records: MetadataRecord[] = [];
-  for (const key of configs.keys()) if (!after.has(key)) records.push({ kind: 'config-removed', scope, key });
-  for (const [key, value] of after)
-    if (configs.get(key) !== value) records.push({ kind: 'config-set', scope, key, value });
-  return records;
 }
 
 const REACHING = ['min.insync.replicas', 'unclean.leader.election.enable', 'flush'];

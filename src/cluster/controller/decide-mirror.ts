@@ -21,6 +21,7 @@ import type {
 } from '../metadata/index.ts';
 import { done } from './command.ts';
 import type { Answers } from './command.ts';
+import { configChanges } from './config-changes.ts';
 import { finishImportRecords } from './decide-import.ts';
 import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics } from './decide-topic.ts';
 import type { Decision, DecisionContext } from './decision.ts';
@@ -263,16 +264,11 @@ function updateCopy(
 }
 
 function configRecords({ settings }: Mirror, copy: Topic, { configs }: SourceTopic): Records | string {
-  const scope = { kind: 'topic', topicId: copy.id } as const;
   const wanted = new Map(configs.map(({ key, value }) => [key, value]));
   const invalid =
     configs.map(({ key, value }) => invalidTopicConfig(key, value)).find((each) => each !== null) ??
     invalidQueueConfigs(wanted);
   if (invalid !== null) return invalid;
-  const removed = [...copy.configs.keys()].filter((key) => isMirroredConfig(settings, key) && !wanted.has(key));
-  const changed = configs.filter(({ key, value }) => copy.configs.get(key) !== value);
-  return [
-    ...removed.map((key) => ({ kind: 'config-removed', scope, key }) as const),
-    ...changed.map(({ key, value }) => ({ kind: 'config-set', scope, key, value }) as const),
-  ];
+  const mirrored = [...copy.configs].filter(([key]) => isMirroredConfig(settings, key) || wanted.has(key));
+  return configChanges({ kind: 'topic', topicId: copy.id }, new Map(mirrored), wanted);
 }
