@@ -1,7 +1,7 @@
 /** Finds consumer groups that have an old backlog and commit no progress while they are observed. */
 import { groupLag } from '../client/index.ts';
 import type { GroupAdmin } from '../client/index.ts';
-import { counted } from './finding.ts';
+import { counted, unchecked } from './finding.ts';
 import type { Finding } from './finding.ts';
 import type { OperationContext } from './operation-context.ts';
 
@@ -27,10 +27,6 @@ function warning(message: string, fix: string): Finding {
   return { check: 'consumers', severity: 'warning', node: null, message, fix };
 }
 
-function unchecked(subject: string, reason: string): Finding {
-  return warning(`cannot check ${subject}: ${reason}`, 'fix the other problems, or raise --timeout');
-}
-
 async function backlogOf({ access }: CheckContext, group: string, stuckAfter: number) {
   const description = await access.groups.describe(group);
   const lags = await groupLag(access.kafka, description, { timeoutMs: access.leaderTimeoutMs });
@@ -45,7 +41,7 @@ async function checkProgress(
   { group, state, members, old }: Backlog,
 ): Promise<readonly Finding[]> {
   const commits = await context.attempt(context.access.groups.offsets(group));
-  if (commits instanceof Error) return [unchecked(`group ${group}`, commits.message)];
+  if (commits instanceof Error) return [unchecked('consumers', `group ${group}`, commits.message)];
   const current = new Map(commits.map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]));
   const stuck = old.filter(({ topic, partition, offset }) => (current.get(`${topic}-${partition}`) ?? null) === offset);
   const [worst] = stuck.toSorted((left, right) => (right.lagSeconds ?? 0) - (left.lagSeconds ?? 0));
@@ -73,17 +69,19 @@ export async function checkConsumers(
   { stuckAfter, observe }: StuckLimits,
 ): Promise<readonly Finding[]> {
   const groups = await context.attempt(context.access.groups.list());
-  if (groups instanceof Error) return [unchecked('consumer groups', groups.message)];
+  if (groups instanceof Error) return [unchecked('consumers', 'consumer groups', groups.message)];
   const findings: Finding[] = [];
   const backlogs: Backlog[] = [];
   const queue = groups.filter(({ group }) => !group.startsWith(COPY_GROUP_PREFIX)).values();
   const worker = async (): Promise<void> => {
     for (const { group } of queue) {
       const backlog = await context.attempt(backlogOf(context, group, stuckAfter));
-      if (backlog instanceof Error) findings.push(unchecked(`group ${group}`, backlog.message));
+      if (backlog instanceof Error) findings.push(unchecked('consumers', `group ${group}`, backlog.message));
       else if (backlog.old.length > 0) backlogs.push(backlog);
       else if (backlog.unavailable > 0)
-        findings.push(unchecked(`group ${group}`, `${counted(backlog.unavailable, 'partition')} unavailable`));
+        findings.push(
+          unchecked('consumers', `group ${group}`, `${counted(backlog.unavailable, 'partition')} unavailable`),
+        );
     }
   };
   await Promise.all(Array.from({ length: CONCURRENT_GROUPS }, worker));

@@ -12,3 +12,9 @@ export interface Finding {
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
+
+/** The finding of a check that could not get its facts. */
+export function unchecked(check: string, subject: string, reason: string): Finding {
+  const fix = 'fix the other problems, or raise --timeout';
+  return { check, severity: 'warning', node: null, message: `cannot check ${subject}: ${reason}`, fix };
+}

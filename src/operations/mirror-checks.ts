@@ -3,7 +3,7 @@ import { ClientError, importingTopics, MirrorAdmin } from '../client/index.ts';
 import type { KafkaClient, MirrorStatus, MirrorTopicStatus } from '../client/index.ts';
 import { finding } from './cluster-checks.ts';
 import type { CheckContext } from './consumer-checks.ts';
-import { counted } from './finding.ts';
+import { counted, unchecked } from './finding.ts';
 import type { Finding } from './finding.ts';
 
 /** The lag is null unless it is known for every partition. */
@@ -61,7 +61,7 @@ function visibleMirrors(kafka: KafkaClient): ReturnType<MirrorAdmin['list']> {
 
 async function checkRestores(context: CheckContext): Promise<readonly Finding[]> {
   const topics = await context.attempt(importingTopics(context.access.kafka));
-  if (topics instanceof Error) return [{ ...unchecked('read-only topics', topics), check: 'restores' }];
+  if (topics instanceof Error) return [unchecked('restores', 'read-only topics', topics.message)];
   const restoring = topics.filter(({ owner }) => owner.kind === 'restore');
   return [...new Set(restoring.map(({ owner }) => owner.name))].map((id) => {
     const names = restoring.filter(({ owner }) => owner.name === id).map(({ topic }) => topic);
@@ -75,19 +75,10 @@ async function checkRestores(context: CheckContext): Promise<readonly Finding[]>
   });
 }
 
-function unchecked(subject: string, { message }: Error): Finding {
-  return finding(
-    'mirrors',
-    'warning',
-    `cannot check ${subject}: ${message}`,
-    'fix the other problems, or raise --timeout',
-  );
-}
-
 async function checkEachMirror(context: CheckContext): Promise<readonly Finding[]> {
   const { kafka } = context.access;
   const mirrors = await context.attempt(visibleMirrors(kafka));
-  if (mirrors instanceof Error) return [unchecked('mirrors', mirrors)];
+  if (mirrors instanceof Error) return [unchecked('mirrors', 'mirrors', mirrors.message)];
   const checks = mirrors
     .filter(({ state }) => state !== 'promoted')
     .map(async ({ name }) => {
@@ -95,7 +86,7 @@ async function checkEachMirror(context: CheckContext): Promise<readonly Finding[
       const client = kafka.fork();
       const status = await context.attempt(new MirrorAdmin(client).status(name));
       client.close();
-      return status instanceof Error ? unchecked(`mirror ${name}`, status) : checkMirror(status);
+      return status instanceof Error ? unchecked('mirrors', `mirror ${name}`, status.message) : checkMirror(status);
     });
   return Promise.all(checks);
 }

@@ -3,7 +3,7 @@ import { QueueAdmin } from '../client/index.ts';
 import type { QueueDescription, SubscriptionCounts } from '../client/index.ts';
 import type { CheckContext, StuckLimits } from './consumer-checks.ts';
 import { deadLetterQueuesAmong } from './dead-letter-queues.ts';
-import { counted } from './finding.ts';
+import { counted, unchecked } from './finding.ts';
 import type { Finding } from './finding.ts';
 import { queueLabel, queueNames } from './queue-names.ts';
 
@@ -93,20 +93,18 @@ function limited(findings: readonly Finding[]): readonly Finding[] {
   return [...findings.slice(0, FINDINGS_MAX), more];
 }
 
-const UNCHECKED_FIX = 'fix the other problems, or raise --timeout';
-
 /** Reports nothing in a cluster without queues. */
 export async function checkQueues(context: CheckContext, limits: StuckLimits): Promise<readonly Finding[]> {
   const admin = new QueueAdmin(context.access.kafka);
   const first = await context.attempt(admin.list());
-  if (first instanceof Error) return [warning(`cannot check queues: ${first.message}`, UNCHECKED_FIX)];
+  if (first instanceof Error) return [unchecked('backlogs', 'queues', first.message)];
   const suspects = readingsOf(first).filter((reading) => CHECKS.some((check) => check.isSuspect(reading, limits)));
   if (suspects.length > 0) {
     context.note(`observing ${counted(suspects.length, 'queue')} for ${limits.observe} s`);
     await context.access.kafka.sleep(limits.observe * 1000);
   }
   const second = suspects.length === 0 ? first : await context.attempt(admin.list());
-  if (second instanceof Error) return [warning(`cannot check queues: ${second.message}`, UNCHECKED_FIX)];
+  if (second instanceof Error) return [unchecked('backlogs', 'queues', second.message)];
   const earlier = new Map(suspects.map((reading) => [keyOf(reading), reading]));
   const readings = readingsOf(second);
   const findingsOf = (check: Check): readonly Finding[] =>
@@ -116,10 +114,10 @@ export async function checkQueues(context: CheckContext, limits: StuckLimits): P
       const problem = check.problem(before.counts, reading, limits);
       return problem === null ? [] : [warning(`${nameOf(reading)}: ${problem}`, check.fix(reading))];
     });
-  const unchecked = second.flatMap(({ name, problem }) =>
-    problem === null ? [] : [warning(`cannot check ${queueLabel(queueNames(name))}: ${problem}`, UNCHECKED_FIX)],
+  const unread = second.flatMap(({ name, problem }) =>
+    problem === null ? [] : [unchecked('backlogs', queueLabel(queueNames(name)), problem)],
   );
-  const findings = [...CHECKS.map(findingsOf), unchecked].flatMap(limited);
+  const findings = [...CHECKS.map(findingsOf), unread].flatMap(limited);
   if (findings.length > 0 || second.length === 0) return findings;
   return [
     {
