@@ -454,8 +454,10 @@ export class ClientConnection implements ConnectionInfo {
       if (this.#next === null) {
         if (session.isBusy?.() === true || !(account.mayDecode || this.isGone)) return;
         this.#next = session.read();
-        this.#isWaiting = this.#next !== null;
-        if (this.#next === null || this.#cause !== null) return;
+        if (this.#cause !== null) return;
+        // The start of a large publish makes the session wait for its quota, so that no more of it is received.
+        this.#isWaiting = this.#next !== null || session.isBusy?.() === true;
+        if (this.#next === null) return;
         this.#requestAt = null;
         account.received(this.#bufferedBytes);
       }

@@ -84,7 +84,7 @@ class Pool {
   #grantOverdraft(waiting: readonly RequestAccount[]): void {
     const firsts = new Map<string, RequestAccount>();
     for (const account of waiting)
-      if (!firsts.has(account.client) && account.partialBytes > 0 && this.waiting.has(account))
+      if (!firsts.has(account.client) && account.needsOverdraft && this.waiting.has(account))
         firsts.set(account.client, account);
     const served = new Set(this.#served.filter((client) => firsts.has(client)));
     const next = [...firsts.keys()].find((client) => !served.has(client)) ?? [...served][0];
@@ -155,6 +155,11 @@ export class RequestAccount {
     );
   }
 
+  /** A throttled connection is not read, so it would only keep the others waiting. */
+  get needsOverdraft(): boolean {
+    return this.partialBytes > 0 && this.owner.isThrottled?.() !== true;
+  }
+
   /** False: the pool is full, and what is buffered already must wait too, because it grows when it is decoded. */
   get mayDecode(): boolean {
     const pool = this.#largeBytes > 0 ? this.#memory.large : this.#pool;
@@ -170,6 +175,8 @@ export class RequestAccount {
     if (pool !== this.#pool) this.#dropPartial();
     this.#pool = pool;
     this.#setPartial(bytes);
+    // It waits for something else, such as its quota, and holds little more than its read-ahead. Others can use its turn.
+    if (pool.overdrawnBy === this && bytes < FREE_BYTES && !this.needsOverdraft) this.#endOverdraft();
     if (pool.admits(this)) {
       pool.waiting.delete(this);
       return true;
@@ -230,6 +237,10 @@ export class RequestAccount {
   #dropPartial(): void {
     this.#setPartial(0);
     this.#pool.waiting.delete(this);
+    this.#endOverdraft();
+  }
+
+  #endOverdraft(): void {
     if (this.#pool.overdrawnBy === this) this.#pool.overdrawnBy = null;
     this.#pool.changed();
   }

@@ -35,6 +35,7 @@ function node(options = {}) {
                   .trim(),
           start: (line) => client.mayStart && client.started.push(client.onStart?.(line) ?? line) > 0,
           sizeOf: (line) => line.length,
+          isBusy: () => client.isBusy?.() === true,
           waitsForBudget: () => client.waitsForBudget === true,
           onHangUp: () => undefined,
           onBlocked: (isBlocked) => client.events.push(`blocked ${isBlocked}`),
@@ -155,6 +156,42 @@ it.each([
     order.push(next);
   }
   expect(order.slice(0, 3)).toEqual([0, 20, 1]);
+});
+
+/** Starts a request of another user that does not fit, and returns whether it may be finished at once. */
+async function othersMayOverdraw({ clock, connect }) {
+  const other = connect('User:b');
+  other.send('x'.repeat(110 * KIB));
+  await clock.advance(1);
+  return !other.socket.paused;
+}
+
+it('takes the overdraft from a connection that starts to wait, and holds only its read-ahead', async () => {
+  const rig = node({ memory: { requests: 200 * KIB } });
+  const holder = rig.connect();
+  holder.send('x'.repeat(110 * KIB));
+  await rig.clock.advance(1);
+  expect(holder.events).toEqual(['blocked true', 'blocked false']);
+  holder.isBusy = () => true;
+  holder.send('x');
+  expect(await othersMayOverdraw(rig)).toBe(true);
+});
+
+it('gives no overdraft to a throttled connection', async () => {
+  const rig = node({ memory: { requests: 200 * KIB } });
+  const throttled = rig.connect();
+  [throttled.isBusy, throttled.connection.meter] = [() => true, { isWaiting: true }];
+  throttled.send('x'.repeat(240 * KIB));
+  await rig.clock.advance(1);
+  expect(await othersMayOverdraw(rig)).toBe(true);
+});
+
+it('pauses as soon as the bytes that it has decoded make the session busy', () => {
+  const { clients, connect } = node();
+  const client = connect();
+  client.isBusy = vi.fn().mockReturnValueOnce(false).mockReturnValue(true);
+  client.send('x'.repeat(64 * KIB));
+  expect([client.socket.paused, clients.requests.bytes]).toEqual([true, 0]);
 });
 
 it('bounds requests that do not announce their size', async () => {

@@ -100,7 +100,7 @@ export class StompConnection implements Session<Frame | Refusal> {
     if (this.#isBusy || this.#state === 'finishing') return true;
     const expected = this.expectedBytes();
     const estimate = expected > 0 ? undefined : this.#reader.bodyBytesMax;
-    return this.#admission?.prepay(expected || this.#reader.scanned, estimate) === false;
+    return this.#admission?.prepay(expected || this.#reader.scanned + this.#reader.heldBytes, estimate) === false;
   }
 
   partialBytes(): number {

@@ -1,6 +1,6 @@
 /**
  * The rules that hold on every port. Each case runs against every protocol of `src/config/protocols.ts`, Kafka and HTTP.
- * A new protocol needs only a driver in `drivers.ts`.
+ * A new protocol needs only a driver in `drivers.ts`. The cases share a node, and must pass in any order (`--sequence.shuffle`).
  */
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { PROTOCOLS } from '../../../src/config/index.ts';
@@ -74,6 +74,14 @@ rule('a client that does not log in is closed', ['login', 'simulated deadlines']
   slow.tap.allowance = 6;
   void orClosed(slow.logIn('alice', passwordOf('alice')));
   await cluster.until(() => silent.wire.closed && slow.wire.closed, DEADLINE_MS, 'both are closed');
+});
+
+rule('a queue that is being restored refuses messages at once', [], async (driver) => {
+  const name = await rig.otherQueue({ owner: { kind: 'restore', name: 'r' } });
+  const client = await rig.logIn(driver, 'admin');
+  const began = cluster.world.now();
+  expect(await rig.wait(orClosed(client.publish(name, 'x')))).not.toBe(true);
+  expect([cluster.replica(1, name, 0).logEnd, cluster.world.now() - began < 500]).toEqual([0, true]);
 });
 
 rule('a request that stays incomplete is closed', ['simulated deadlines'], async (driver) => {
@@ -239,6 +247,21 @@ rule('throttled publishers of large messages wait, and do not fill the request m
   expect(cluster.world.now() - began).toSatisfy((elapsed) => elapsed > 15_000 && elapsed < 25_000);
 });
 
+rule('a publisher that is throttled while the request memory is full keeps nobody waiting', [], async (driver) => {
+  const clients = [await rig.logIn(driver), await rig.logIn(driver), await rig.logIn(driver)];
+  const [filler, other] = [await rig.logIn(DRIVERS[0], 'admin'), await rig.logIn(DRIVERS[0], 'admin', OTHER_HOST)];
+  await rig.setQuota('user', 'alice', 'producer_byte_rate', 1000);
+  await rig.wait(clients[0].publish(rig.queue, 'x'.repeat(30_000)));
+  publishPartly(filler, MEMORY_BYTES / 2 - 1000);
+  await cluster.run(50);
+  for (const client of clients) void orClosed(client.publish(rig.queue, 'x'.repeat(200 << 10)));
+  await cluster.run(50);
+  const began = cluster.world.now();
+  expect(await rig.wait(other.publish(rig.queue, 'x'.repeat(200 << 10)))).toBe(true);
+  expect(cluster.world.now() - began).toBeLessThan(500);
+  expect(clients.map(({ wire }) => wire.closed)).toEqual([false, false, false]);
+});
+
 rule('consumer_byte_rate slows down a consumer', [], async (driver) => {
   await rig.setQuota('user', 'alice', 'consumer_byte_rate', 10_000);
   const bodies = await rig.consume(await rig.logIn(driver));
@@ -361,8 +384,8 @@ it.each([
   if (take !== null) take(client);
   else await rig.wait(client.wire.logIn({ login: 'alice', passcode: passwordOf('alice'), 'client-id': 'mine' }));
   await rig.setQuota('user', 'alice', 'producer_byte_rate', 100);
-  await cluster.wait(rig.queues.declare('elsewhere'));
-  for (let sent = 0; sent < 3; sent += 1) void orClosed(client.publish('elsewhere', 'x'.repeat(10_000)));
+  const elsewhere = await rig.otherQueue();
+  for (let sent = 0; sent < 3; sent += 1) void orClosed(client.publish(elsewhere, 'x'.repeat(10_000)));
   await cluster.run(100);
   client.wire.destroy();
   await cluster.until(() => rig.entriesOf(client).length === 0, 7000, 'it is closed');
@@ -389,22 +412,4 @@ it('small HTTP publishes without a content-length run together under a quota', a
   const unlimited = await timeOfPublishes();
   await rig.setQuota('user', 'alice', 'producer_byte_rate', 10 << 20);
   expect(await timeOfPublishes()).toBeLessThan(3 * unlimited);
-});
-
-rule('a queue that is being restored refuses messages at once', [], async (driver) => {
-  const name = `${rig.queue}-restored`;
-  const importing = { owner: { kind: 'restore', name } } as const;
-  const configs = [{ key: 'queue.mode', value: 'queue' }];
-  const topic = { name, partitions: 1, replicationFactor: 1, assignments: null, configs, internal: false, importing };
-  await rig.wait(
-    cluster
-      .node(1)
-      .node.commands()
-      .submit({ kind: 'create-topics', topics: [topic], validateOnly: false }, 5000),
-  );
-  await cluster.until(() => Boolean(cluster.replica(1, name, 0)?.leading), 5000, 'a leader');
-  const client = await rig.logIn(driver, 'admin');
-  const began = cluster.world.now();
-  expect(await rig.wait(orClosed(client.publish(name, 'x')))).not.toBe(true);
-  expect([cluster.replica(1, name, 0).logEnd, cluster.world.now() - began < 500]).toEqual([0, true]);
 });

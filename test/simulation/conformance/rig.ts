@@ -1,6 +1,7 @@
 /** One secured node that serves every protocol, and clients whose connection a test can watch and cut. */
 import { expect } from 'vitest';
 import { ConnectionClosed, HTTP_PORT, HttpClient, serveHttp } from '../../../chaos/wire/index.ts';
+import type { TopicImport } from '../../../src/cluster/controller/decide-import.ts';
 import { isHttpProtocol, PROTOCOLS } from '../../../src/config/index.ts';
 import type { Connection, Network } from '../../../src/platform/ports/index.ts';
 import { acl, passwordOf, SaslCluster } from '../../security/sasl-cluster.ts';
@@ -110,6 +111,20 @@ export class Rig {
   /** The queue service, as `admin`. */
   get queues() {
     return this.node.queues.as({ principal: 'User:admin', host: '127.0.0.1' }, 'test');
+  }
+
+  /** Creates a second queue, which lasts until the end of the test. */
+  async otherQueue(importing?: TopicImport): Promise<string> {
+    const name = `${this.queue}-other`;
+    const configs = [{ key: 'queue.mode', value: 'queue' }];
+    const topic = { name, partitions: 1, replicationFactor: 1, assignments: null, configs, internal: false, importing };
+    const command = { kind: 'create-topics', topics: [topic], validateOnly: false } as const;
+    await this.cluster.wait(this.node.commands().submit(command, 5000));
+    await this.cluster.until(() => Boolean(this.cluster.replica(1, name, 0)?.leading), 5000, 'a leader');
+    this.#undo.push(() =>
+      this.#asAdmin(() => this.cluster.asAdmin('deleteTopics', { topics: [{ name }], timeoutMs: 5000 })),
+    );
+    return name;
   }
 
   async fill(count: number, bytes = 1): Promise<void> {
