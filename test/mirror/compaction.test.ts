@@ -1,7 +1,9 @@
 /** A mirror that the source's compaction may have overtaken stops, and one that it cannot have overtaken does not. */
 import { expect, it } from 'vitest';
 import { Producer } from '../../src/client/index.ts';
-import { MirrorRig } from './mirror-rig.ts';
+import { CompactionGuard } from '../../src/mirror/engine/compaction-guard.ts';
+import { buildBatch } from '../../storage/batch/index.ts';
+import { MirrorRig, Side } from './mirror-rig.ts';
 
 const RETENTION_MS = 8000;
 
@@ -94,4 +96,35 @@ it.each([
   await rig.run(pauseMs);
   await rig.wait(rig.mirrors.resume('m'));
   expect((await rig.until(({ lag }) => lag === 0)).topics).toMatchObject([{ error }]);
+});
+
+it('does not take the filler batches of a source that is itself a copy for compaction', async () => {
+  const first = await MirrorRig.start();
+  const third = first.target.cluster.neighbor('third', { nodes: 1 });
+  await third.startAll();
+  const second = new MirrorRig(first.target, new Side(third));
+  await first.source.topic('t', { configs: { replication: 'quorum', 'delete.retention.ms': '500' } });
+  await first.source.write('t', ['a']);
+  for (const rig of [first, second]) await rig.create().then(() => rig.caughtUp());
+  await second.wait(second.mirrors.pause('m'));
+  // The election takes an offset, which the first copy fills.
+  await first.wait(first.source.cluster.stop(1));
+  await first.source.cluster.startAll();
+  await first.source.write('t', ['b']);
+  await first.run(1000);
+  await first.caughtUp();
+  await second.wait(second.mirrors.resume('m'));
+  expect((await second.until(({ lag, failedTopics }) => lag === 0 || failedTopics.length > 0)).failedTopics).toEqual(
+    [],
+  );
+  expect(await second.target.read('t')).toEqual(['2:a', '4:b']);
+});
+
+it.each([
+  ['a timestamp', { maxTimestamp: 5 }],
+  ['a delete horizon', { baseTimestamp: 5, hasDeleteHorizon: true }],
+  ['a producer', { producer: { id: 1, epoch: 0, baseSequence: 0 } }],
+])('takes an empty batch with %s for compaction', (_name, header) => {
+  const emptied = Buffer.from(buildBatch({ records: [], lastOffsetDelta: 0, ...header }));
+  expect(new CompactionGuard(0).refusal(emptied, 0, 1)).toContain('the source compacted');
 });

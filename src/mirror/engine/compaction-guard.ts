@@ -47,10 +47,11 @@ export class CompactionGuard {
   refusal(records: Buffer, from: number, wallNow: number): string | null {
     if (wallNow < this.safeUntil) return null;
     let end = from;
-    for (const { baseOffset, lastOffsetDelta, recordCount } of wholeBatches(records)) {
+    for (const header of wholeBatches(records)) {
+      const { baseOffset, lastOffsetDelta, recordCount } = header;
       const batchEnd = baseOffset + lastOffsetDelta + 1;
       if (batchEnd <= end) continue;
-      if (baseOffset > end || recordCount <= lastOffsetDelta)
+      if (baseOffset > end || (recordCount <= lastOffsetDelta && !isFiller(header)))
         return (
           `the source compacted records from offset ${end} on while the copy was behind for longer than delete.retention.ms, ` +
           'so tombstones or transaction markers may be missing; delete the copy to mirror the topic again'
@@ -59,6 +60,11 @@ export class CompactionGuard {
     }
     return null;
   }
+}
+
+/** An import wrote it in place of offsets that the source never held. A batch that compaction has emptied keeps these fields. */
+function isFiller({ recordCount, producerId, baseTimestamp, maxTimestamp }: BatchHeader): boolean {
+  return recordCount === 0 && producerId === -1 && baseTimestamp === -1 && maxTimestamp === -1;
 }
 
 /** It stops at a damaged batch or an old format, which the import then refuses. */
