@@ -75,6 +75,7 @@ it('creates, pauses, promotes and deletes a mirror from the command line', async
 
 it.each([
   ['unknown', 'm', 'deleted mirror m'],
+  ['unknown', 'typo', 'unknown mirror'],
   ['not-controller', 'typo', 'unknown mirror'],
 ])('repeats a deletion whose first outcome is %s', async (kind, name, expected) => {
   const rig = await start();

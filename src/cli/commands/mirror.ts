@@ -230,15 +230,15 @@ export async function deleteMirror(
   name: string,
   { deleteTopics = false }: { readonly deleteTopics?: boolean },
 ): Promise<void> {
-  let mayBeDeleted = false;
-  await ask(context, name, async (admin) => {
-    const [result] = await Promise.allSettled([admin.delete(name, { deleteTopics })]);
-    if (result.status === 'fulfilled') return;
-    const error: unknown = result.reason;
-    if (!(error instanceof ClientError)) throw error;
-    if (mayBeDeleted && error.code === 'RESOURCE_NOT_FOUND') return;
-    mayBeDeleted ||= error.code !== 'NOT_CONTROLLER';
-    throw error;
+  const existed = (await listAll(context)).some((mirror) => mirror.name === name);
+  let attempts = 0;
+  await ask(context, name, (admin) => {
+    attempts += 1;
+    return admin.delete(name, { deleteTopics }).then(undefined, (error: unknown) => {
+      // An earlier attempt has deleted it, but its response was lost.
+      const isGone = error instanceof ClientError && error.code === 'RESOURCE_NOT_FOUND';
+      if (!(isGone && existed && attempts > 1)) throw error;
+    });
   });
   await show(context, { value: { name, deleted: true }, table: () => `deleted mirror ${name}` });
 }
