@@ -99,7 +99,9 @@ it('restores records, offsets and share state into a smaller cluster, and decide
     const { nextProducerId } = stage.cluster.image();
 
     const target = await backup.replacement(ONE);
-    const report = await backup.restore(target);
+    await expect(backup.restore(target)).rejects.toThrow('replication=quorum cannot be restored: raft');
+    const report = await backup.restore(target, { configs: new Map([['replication', 'isr']]) });
+    expect(target.cluster.image().topicsByName.get('emptied').configs.has('replication')).toBe(false);
     expect(report.warnings).toEqual([
       'emptied, raft, t: the replication factor is 1 instead of 3',
       'raft: min.insync.replicas is 1 instead of the default',

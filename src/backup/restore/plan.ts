@@ -107,6 +107,7 @@ export function planRestore(input: PlanInput): RestorePlan {
       chosen.delete(each);
   const needsEmpty = full && ![...target.topics.values()].some(({ restoredBy }) => restoredBy === name);
   refuseExisting(target, name, [...(needsEmpty ? target.topics : chosen).keys()], needsEmpty);
+  refuseQuorum(chosen, selection);
   const logs = new Map(manifest.partitions.map((each) => [`${each.topicId} ${each.index}`, each]));
   // Forwarding, deduplication and half messages refer to topic ids, but a cluster must never use one twice.
   const keepsIds = full && target.clusterId !== manifest.clusterId && !target.mayHaveUsedIds;
@@ -206,6 +207,19 @@ function refuseExisting(target: Target, restore: string, names: readonly string[
       );
 }
 
+/** An importing topic cannot hold elections, and `replication` is fixed at creation. So the operator must accept the change. */
+function refuseQuorum(chosen: ReadonlyMap<string, Topic>, selection: RestoreSelection): void {
+  const names = [...chosen.values()].flatMap(({ name, configs }) =>
+    configs.get('replication') === 'quorum' ? name : [],
+  );
+  if (names.length > 0 && selection.configs?.get('replication') !== 'isr')
+    throw new BackupError(
+      'refused',
+      `replication=quorum cannot be restored: ${someOf(names)}`,
+      'add --config replication=isr: these topics then get flush=always and a majority as min.insync.replicas',
+    );
+}
+
 function planTopic(
   input: PlanInput,
   logs: ReadonlyMap<string, PartitionBackup>,
@@ -239,6 +253,7 @@ function fitConfigs(
   if (source.internal && name !== source.name)
     configs.set('queue.forward.topic', name.slice(DELAY_TOPIC_PREFIX.length));
   for (const [key, value] of source.internal ? [] : (selection.configs ?? [])) {
+    if (key === 'replication' && value === 'isr') continue;
     configs.set(key, value);
     const invalid =
       key === 'queue.mode' || key === 'replication'

@@ -47,7 +47,7 @@ function* topicWarnings(
   const [minimum, before] = [configs, source.configs].map((each) => each.get('min.insync.replicas'));
   if (minimum !== before) yield `min.insync.replicas is ${minimum} instead of ${before ?? 'the default'}`;
   if (source.configs.get('replication') === 'quorum')
-    yield 'replication=quorum becomes replication=isr with flush=always';
+    yield `replication=quorum becomes replication=isr with flush=${configs.get('flush')}`;
   if (source.importing !== undefined)
     yield `it was still being written by a ${source.importing.kind}, and comes back as an ordinary topic with what it had`;
   if (topic.id !== source.id && queueMode(source) !== null && !source.internal)
