@@ -1,9 +1,11 @@
 /** JSON with a depth limit and exact 64-bit integers, which `JSON.parse` would round. */
-import { checkDepth } from './limits.ts';
+import { checkDepth, stepBudget } from './limits.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[[\]{}]|\s+/g;
+const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/.source;
+const STRING_OR_NUMBER = new RegExp(`${STRING}|-?\\d[\\d.eE+-]*`, 'g');
+const STRING_OR_SPACE = new RegExp(`(${STRING})|\\s+`, 'g');
 const LARGE_INTEGER = /^-?\d{16,20}$/;
 
 export function isObject(value: unknown): value is JsonObject {
@@ -15,15 +17,30 @@ export function member(object: JsonObject, name: string): unknown {
   return Object.hasOwn(object, name) ? object[name] : undefined;
 }
 
+/** A parsed value can take a hundred times the memory of its text, so the limits are checked first. True: it has white space. */
+function checkSize(text: string): boolean {
+  const budget = stepBudget('reading the JSON');
+  let [depth, isInString, hasSpace] = [0, false, false];
+  for (let at = 0; at < text.length; at += 1) {
+    const character = text.charAt(at);
+    if (character === '"') isInString = !isInString;
+    else if (character === '\\') at += 1;
+    else if (isInString) continue;
+    else if (character === ',') budget.spend();
+    else if (character === '{' || character === '[') {
+      budget.spend();
+      checkDepth((depth += 1));
+    } else if (character === '}' || character === ']') depth -= 1;
+    else hasSpace ||= character <= ' ';
+  }
+  return hasSpace;
+}
+
 /** Checks the text and removes its white space. */
 export function compactJson(text: string): string {
+  const hasSpace = checkSize(text);
   JSON.parse(text);
-  let depth = 0;
-  return text.replaceAll(TOKENS, (token) => {
-    if (token === '{' || token === '[') checkDepth((depth += 1));
-    else if (token === '}' || token === ']') depth -= 1;
-    return token.trim();
-  });
+  return hasSpace ? text.replaceAll(STRING_OR_SPACE, '$1') : text;
 }
 
 /** `exact` has the shape of `value`, with the digits of each large integer as a string. */
@@ -38,7 +55,7 @@ function withBigInts(value: unknown, exact: unknown): unknown {
 
 /** The text with each integer that a double cannot hold in quotes. */
 export function quoteLargeIntegers(compact: string): string {
-  return compact.replaceAll(TOKENS, (token) =>
+  return compact.replaceAll(STRING_OR_NUMBER, (token) =>
     LARGE_INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token,
   );
 }

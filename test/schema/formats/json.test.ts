@@ -101,6 +101,19 @@ describe('JSON Schema records', () => {
     expect(reasonOf(parsed('JSON', doubling(INTEGER)).encode('1'))).toContain('too many steps');
     expect(reasons(INTEGER, doubling({ type: 'number' }))).toContain('cannot be judged');
   });
+
+  it.each([
+    ['too many steps', `[${'1,'.repeat(1_000_000)}`],
+    ['nested more than 100 levels', '['.repeat(101)],
+    ['too many characters', ' '.repeat(2 ** 24 + 1)],
+  ])('refuses a record for "%s" before it is parsed', (reason, text) => {
+    expect(reasonOf(parsed('JSON', {}).decode(Buffer.from(text)))).toContain(reason);
+  });
+
+  it('does not count or change what is inside a string', () => {
+    const text = JSON.stringify(['\\', `" ${'[ '.repeat(101)}`]);
+    expect(parsed('JSON', {}).decode(Buffer.from(` ${text.replace(',', ' ,\n')}`))).toEqual({ ok: true, value: text });
+  });
 });
 
 describe('JSON Schema compatibility', () => {

@@ -1,6 +1,7 @@
 /** The JSON Schema format. A reference's name is the URI that a `$ref` uses. Records are JSON text, validated only when written. */
 import { Buffer, isUtf8 } from 'node:buffer';
 import { compactJson, parseJson, sortedEntries, stringifyJson } from '../json-text.ts';
+import { Budget, FORMAT_LIMITS } from '../limits.ts';
 import type { FormatSchema, SchemaSource } from '../schema.ts';
 import { JsonComparison } from './compatibility.ts';
 import type { SchemaNode } from './node.ts';
@@ -35,6 +36,8 @@ export class JsonSchema implements FormatSchema {
 
   decode(payload: Buffer): string {
     if (!isUtf8(payload)) throw new Error('the record is not valid UTF-8');
-    return compactJson(payload.toString());
+    const text = payload.toString();
+    new Budget(FORMAT_LIMITS.decodedLength, 'the decoded record has too many characters').spend(text.length);
+    return compactJson(text);
   }
 }
