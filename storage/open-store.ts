@@ -37,6 +37,8 @@ export interface StoreLimits {
   /** Bytes of recent batches kept in memory over all logs, and per log. */
   readonly tailBytesMax: number;
   readonly tailBytesPerLogMax: number;
+  /** Above this many bytes over all logs, batches also leave memory by age. Default: they do not. */
+  readonly tailBytesRetained?: number;
   /** Free bytes on the disk below which appends are refused (failure kind `full`, cleared when space returns). */
   readonly freeBytesMin: number;
   /** flush=interval: time between two syncs. */

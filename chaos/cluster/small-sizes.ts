@@ -10,6 +10,7 @@ const SMALLEST = {
   coordinatorRewrite: 256,
   coordinatorRewriteBatch: 64,
   journalReference: 64,
+  tailRetained: 1024,
   peerFrame: 256,
   peerQueue: 65_536,
   connectionRequests: 1024,

@@ -10,6 +10,8 @@ export interface Thresholds {
   readonly coordinatorRewriteBatch: number;
   /** From this size on, a batch is not copied into the journal. */
   readonly journalReference: number;
+  /** Above this size of all tails, old batches expire. */
+  readonly tailRetained: number;
   /** A peer frame of this size takes no further item. */
   readonly peerFrame: number;
   /** Batches queued for one peer. At least `peerFrame`. */

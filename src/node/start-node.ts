@@ -39,6 +39,7 @@ export type StartResult = { readonly kind: 'running'; readonly running: RunningN
 
 /** Journal and checkpoint limits relate: a checkpoint needs room to run while appends go on. */
 const TAIL_SHARE = 4;
+const TAIL_RETAINED_BYTES = 4 << 20;
 /**
  * With hundreds of partitions most batches come alone: one write for those of a twentieth of a second, not one for each
  * (measured with 200 partitions at 3,300 batches/s: a tenth of the nodes' CPU; one record in flight: 0.1 ms of 1.2).
@@ -46,6 +47,13 @@ const TAIL_SHARE = 4;
 const SEGMENT_LAG_MS = 50;
 /** Below this size, a second copy in the journal is cheaper than a second sync. */
 const REFERENCE_BYTES_MIN = 256 * 1024;
+
+/** An operator who sets the size of the cache gets all of it. */
+function tailRetained({ settings }: NodeConfig): number {
+  return settings.some(({ key, place }) => key === 'tail.max.bytes' && place !== 'default')
+    ? Infinity
+    : TAIL_RETAINED_BYTES;
+}
 
 function storeOptions(config: NodeConfig, ports: Ports): StoreOptions {
   const { limits } = config;
@@ -65,6 +73,7 @@ function storeOptions(config: NodeConfig, ports: Ports): StoreOptions {
       openFilesMax: limits.openFilesMax,
       tailBytesMax: tail,
       tailBytesPerLogMax: Math.ceil(tail / TAIL_SHARE),
+      tailBytesRetained: config.thresholds?.tailRetained ?? tailRetained(config),
       freeBytesMin: limits.freeBytesMin,
       flushIntervalMs: config.flushInterval,
       segmentLagMs: SEGMENT_LAG_MS,

@@ -317,7 +317,7 @@ async function construct(
     disk,
     journal,
     keyValue: meta,
-    tails: new TailBudget(limits.tailBytesMax, limits.tailBytesPerLogMax),
+    tails: new TailBudget(clock, limits.tailBytesMax, limits.tailBytesPerLogMax, limits.tailBytesRetained),
     limits,
     ioErrorIsDamage: options.ioErrorIsDamage ?? true,
     checkpointer,

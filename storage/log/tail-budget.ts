@@ -1,18 +1,30 @@
 /**
  * The bytes that all tails of a node may hold together: the log that was written least recently gives first.
+ *
+ * Followers and consumers that keep up read a batch within milliseconds, and the page cache serves the others. So above
+ * `retainedBytes` a batch also expires after one to two {@link EXPIRY_INTERVAL}s, and the tails are only as large as the traffic needs.
  */
+import { millis } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import type { Clock } from '../clock.ts';
 import type { Tail } from './tail.ts';
+
+const EXPIRY_INTERVAL = millis(1000);
 
 /** One per store; limits in bytes. */
 export class TailBudget {
   readonly #bytesMax: number;
   readonly #bytesPerLogMax: number;
-  /** In order of their last append, least recent first. */
-  readonly #tails = new Set<Tail>();
+  readonly #retainedBytes: number;
+  readonly #clock: Clock;
+  /** The bytes that each has taken since the last expiry. In order of their last append, least recent first. */
+  readonly #tails = new Map<Tail, number>();
   #bytes = 0;
+  #isExpiring = false;
 
-  constructor(bytesMax: number, bytesPerLogMax: number) {
+  constructor(clock: Clock, bytesMax: number, bytesPerLogMax: number, retainedBytes: number = bytesMax) {
+    this.#clock = clock;
+    this.#retainedBytes = retainedBytes < bytesMax ? retainedBytes : Infinity;
     this.#bytesMax = bytesMax;
     this.#bytesPerLogMax = bytesPerLogMax;
   }
@@ -30,8 +42,10 @@ export class TailBudget {
   /** `tail` has taken `bytes` more. */
   grew(tail: Tail, bytes: number): void {
     this.#bytes += bytes;
+    const recent = this.#tails.get(tail) ?? 0;
     this.#tails.delete(tail);
-    this.#tails.add(tail);
+    this.#tails.set(tail, recent + bytes);
+    this.#expireLater();
   }
 
   /** `tail` has dropped `bytes`. */
@@ -43,7 +57,7 @@ export class TailBudget {
   trim(tail: Tail): void {
     while (tail.bytes > this.#bytesPerLogMax && tail.evictable) this.#bytes -= tail.evict();
     if (this.#bytes <= this.#bytesMax) return;
-    for (const oldest of this.#tails) {
+    for (const oldest of this.#tails.keys()) {
       while (this.#bytes > this.#bytesMax && oldest.evictable) this.#bytes -= oldest.evict();
       if (this.#bytes <= this.#bytesMax) return;
     }
@@ -58,5 +72,20 @@ export class TailBudget {
   /** The log of `tail` is closed. */
   forget(tail: Tail): void {
     if (this.#tails.delete(tail)) this.#bytes -= tail.bytes;
+  }
+
+  #expireLater(): void {
+    if (this.#isExpiring || this.#bytes <= this.#retainedBytes) return;
+    this.#isExpiring = true;
+    this.#clock.setTimer(EXPIRY_INTERVAL, () => this.#expire());
+  }
+
+  #expire(): void {
+    for (const [tail, recent] of this.#tails) {
+      while (this.#bytes > this.#retainedBytes && tail.bytes > recent && tail.evictable) this.#bytes -= tail.evict();
+      if (recent > 0) this.#tails.set(tail, 0);
+    }
+    this.#isExpiring = false;
+    this.#expireLater();
   }
 }

@@ -6,7 +6,7 @@ import { Tail } from '../../storage/log/tail.ts';
 import { change, makeBatch, StoreRig } from './store-rig.ts';
 
 it('does not count a closed log twice, whose compaction ends after it', () => {
-  const budget = new TailBudget(1000, 1000);
+  const budget = new TailBudget(new StoreRig('closed log').machine.clock, 1000, 1000);
   const tail = new Tail(offset(0));
   const batch = makeBatch(0, 1);
   tail.push(batch);
@@ -48,4 +48,27 @@ it('counts the objects of a small batch, not only its bytes', async () => {
   const limit = { end: 50, bytesMax: 1e6, atLeastOne: true };
   expect(log.read(40, limit)).not.toBeInstanceOf(Promise);
   expect(log.read(30, limit)).toBeInstanceOf(Promise);
+});
+
+it.each([
+  { tailBytesRetained: 20_000, expired: true },
+  { tailBytesRetained: 1 << 20, expired: false },
+])('batches above $tailBytesRetained retained bytes expire: $expired', async ({ tailBytesRetained, expired }) => {
+  const rig = new StoreRig('expiry');
+  const log = await rig.openLog(
+    await rig.open({ tailBytesMax: 1 << 20, tailBytesPerLogMax: 1 << 20, tailBytesRetained }),
+  );
+  const inMemory = (at) => !(log.read(at, { end: at + 1, bytesMax: 1e6, atLeastOne: true }) instanceof Promise);
+  const append = async (from) => {
+    for (let at = from; at < from + 10; at += 1)
+      await rig.persist(log, { append: [makeBatch(at, 1, { bytes: 5000 })] });
+  };
+  await append(0);
+  await rig.world.runFor(1100);
+  expect(inMemory(0)).toBe(true);
+  await append(10);
+  await rig.world.runFor(1000);
+  expect([0, 9, 10].map(inMemory)).toEqual([!expired, !expired, true]);
+  await rig.world.runFor(60_000);
+  expect([10, 16, 17, 19].map(inMemory)).toEqual([!expired, !expired, true, true]);
 });
