@@ -73,6 +73,16 @@ export function onLeaderTick(state: CoreState, leader: LeaderRole): void {
   checkQuorum(state, leader);
 }
 
+/** Heartbeats before they are due, to the followers that have nothing in flight. */
+export function sendHeartbeats(state: CoreState): void {
+  const { role } = state;
+  if (role.kind !== 'leader' || state.config.policy === 'isr') return;
+  for (const progress of role.progress.values()) {
+    const isIdle = progress.kind === 'replicate' && !progress.sending && progress.inflights.appends.length === 0;
+    if (isIdle && progress.next === state.log.end && progress.sentAt !== state.now) sendEmpty(state, role, progress);
+  }
+}
+
 /** The persist that opened the term is durable: now, and not before, followers hear of it, and have their time to catch up. */
 export function onOpened(state: CoreState, leader: LeaderRole): void {
   leader.openSequence = null;

@@ -48,6 +48,7 @@ import {
   onResign,
   onSnapshotAnswer,
   settleLeader,
+  sendHeartbeats,
 } from './step-leader.ts';
 import { onSuspect } from './suspicion.ts';
 import { onTransfer } from './transfer.ts';
@@ -155,7 +156,8 @@ function dispatch(state: CoreState, input: Input): void {
   const leader = role.kind === 'leader' ? role : null;
   switch (input.kind) {
     case 'tick':
-      return onTick(state);
+      onTick(state);
+      return input.heartbeat === true ? sendHeartbeats(state) : undefined;
     case 'receive':
       return onMessage(state, input.from, input.message, input.compactedEnd ?? state.log.start);
     case 'propose':

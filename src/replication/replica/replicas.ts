@@ -4,6 +4,9 @@
  *
  * Only replicas that announced a due instant are looked at by a tick; those that want none any more are forgotten
  * until they announce one again. Ticks are at least `TICK_LEAST` apart, whatever the replicas say.
+ *
+ * Quorum groups are never idle. While there is one, an aligned timer sends the heartbeats of all of them in the wake-up of the node's
+ * other periodic work. What is due only after its next run, such as an election timeout, needs no timer of its own.
  */
 import { METADATA_GROUP, millis } from '../../../raft/index.ts';
 import type { GroupId, Message, Millis, NodeId } from '../../../raft/index.ts';
@@ -26,6 +29,9 @@ export class Replicas {
   readonly #timed = new Set<Replica>();
   #timer: Timer | null = null;
   #timerDue = Number.POSITIVE_INFINITY;
+  #heartbeatTimer: Timer | null = null;
+  /** The latest time at which `#heartbeatTimer` fires. */
+  #heartbeatDue = Number.POSITIVE_INFINITY;
   #tickedAt = Number.NEGATIVE_INFINITY;
   #commitsPaused = false;
   #closed = false;
@@ -112,22 +118,43 @@ export class Replicas {
   noteDue(due: Millis, replica: Replica): void {
     if (this.#byGroup.get(replica.group) !== replica) return;
     this.#timed.add(replica);
-    const at = Math.max(due, this.#tickedAt + TICK_LEAST);
-    if (this.#closed || at >= this.#timerDue) return;
-    this.#timer?.cancel();
-    this.#timerDue = at;
-    this.#timer = this.#clock.setTimer(millis(Math.max(0, at - this.#clock.now())), () => this.#tick());
+    this.#scheduleHeartbeats(replica);
+    this.#tickAt(due);
   }
 
   close(): void {
     this.#closed = true;
     this.#timer?.cancel();
+    this.#heartbeatTimer?.cancel();
     for (const replica of this.#byGroup.values()) replica.close();
     this.#byGroup.clear();
     this.#timed.clear();
   }
 
-  #tick(): void {
+  #tickAt(due: number): void {
+    const at = Math.max(due, this.#tickedAt + TICK_LEAST);
+    if (this.#closed || at >= this.#timerDue || at >= this.#heartbeatDue) return;
+    this.#timer?.cancel();
+    this.#timerDue = at;
+    this.#timer = this.#clock.setTimer(millis(Math.max(0, at - this.#clock.now())), () => this.#tick(false));
+  }
+
+  #scheduleHeartbeats(replica: Replica): void {
+    if (this.#heartbeatTimer !== null || this.#closed || !isQuorum(replica)) return;
+    const { heartbeat } = replica.core.config;
+    this.#heartbeatDue = this.#clock.now() + heartbeat;
+    this.#heartbeatTimer = this.#clock.setTimer(heartbeat, () => this.#sendHeartbeats(), 'aligned');
+  }
+
+  #sendHeartbeats(): void {
+    this.#heartbeatTimer = null;
+    this.#heartbeatDue = Number.POSITIVE_INFINITY;
+    for (const replica of this.#timed) this.#scheduleHeartbeats(replica);
+    this.#timer?.cancel();
+    this.#tick(true);
+  }
+
+  #tick(withHeartbeats: boolean): void {
     const now = this.#clock.now();
     this.#tickedAt = now;
     // Replicas announce what they want next while they are ticked; one timer is set when all have been.
@@ -137,7 +164,8 @@ export class Replicas {
     this.#turns.together(() => {
       for (const replica of [...this.#timed]) {
         const due = replica.nextDue();
-        if (due !== null && due <= now) replica.input({ kind: 'tick' });
+        const heartbeat = withHeartbeats && isQuorum(replica) && replica.leads;
+        if (heartbeat || (due !== null && due <= now)) replica.input({ kind: 'tick', heartbeat });
       }
     });
     for (const replica of this.#timed) {
@@ -147,10 +175,12 @@ export class Replicas {
     }
     this.#timer = null;
     this.#timerDue = Number.POSITIVE_INFINITY;
-    if (next === Number.POSITIVE_INFINITY || this.#closed) return;
-    this.#timerDue = Math.max(next, now + TICK_LEAST);
-    this.#timer = this.#clock.setTimer(millis(this.#timerDue - now), () => this.#tick());
+    this.#tickAt(next);
   }
+}
+
+function isQuorum(replica: Replica): boolean {
+  return replica.core.config.policy === 'quorum';
 }
 
 function connectedInput(peer: PeerIdentity): Parameters<Replica['input']>[0] {

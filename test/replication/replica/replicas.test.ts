@@ -10,6 +10,7 @@ import { clientBatch, ReplicaRig } from './replica-rig.ts';
 function tickable(name: string, due: () => number | null, ticked: () => void): Replica {
   const fake: unknown = {
     group: groupId(name),
+    core: { config: { policy: 'isr' } },
     nextDue: due,
     input: ({ kind }: { kind: string }) => {
       if (kind === 'tick') ticked();
@@ -95,6 +96,39 @@ describe('replicas of a node', () => {
     await rig.clock.advance(10_000);
     expect(rig.nodes.map(({ replica }) => replica.nextDue())).toEqual([null, null, null]);
     expect(rig.clock.timers).toBe(0);
+  });
+
+  it('idle quorum groups send their heartbeats together, once in each interval, and need no other timer', async () => {
+    const clock = new TestClock();
+    const replicas = new Replicas(clock, new TurnQueue(clock));
+    const sent: number[] = [];
+    for (const name of ['a', 'b', 'c']) {
+      let due = clock.now() + 200;
+      const leader = tickable(
+        name,
+        () => due,
+        () => (sent.push(clock.now()), (due = clock.now() + 200)),
+      );
+      replicas.add(Object.assign(leader, { leads: true, core: { config: { policy: 'quorum', heartbeat: 200 } } }));
+      await clock.advance(70);
+    }
+    await clock.advance(400);
+    expect(sent).toEqual([200, 200, 200, 400, 400, 400, 600, 600, 600]);
+    expect(clock.timers).toBe(1);
+  });
+
+  it('a follower of a quorum group is ticked at its election timeout, not at the next heartbeat', async () => {
+    const clock = new TestClock();
+    const replicas = new Replicas(clock, new TurnQueue(clock));
+    const ticks: number[] = [];
+    const follower = tickable(
+      'follower',
+      () => (ticks.length === 0 ? 730 : null),
+      () => ticks.push(clock.now()),
+    );
+    replicas.add(Object.assign(follower, { leads: false, core: { config: { policy: 'quorum', heartbeat: 200 } } }));
+    await clock.advance(2000);
+    expect([ticks, clock.timers]).toEqual([[730], 0]);
   });
 
   it('a replica gets no tick before it was added, nor after it was removed', async () => {
