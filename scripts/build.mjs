@@ -173,7 +173,8 @@ async function buildBundles() {
     outdir: target,
     entryPoints: { winston: 'winston', yaml: 'yaml', re2js: 're2js', jose: 'jose', croner: 'croner' },
   });
-  for (const [name, entry] of Object.entries(entries)) await buildEntry(target, name, entry, plugins);
+  for (const [name, entry] of Object.entries(entries))
+    await buildEntry(target, name, entry, [...plugins, onlyUsedFiles]);
   await buildConsole(join(target, 'console'));
   writeFileSync(join(target, 'package.json'), '{"type":"commonjs"}\n');
 }

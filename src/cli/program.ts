@@ -325,6 +325,22 @@ function membershipCommands(program: Command, on: (command: Command, work: Work)
   );
 }
 
+function rootCommand(): Command {
+  return new Command('flotilla')
+    .description('A Raft-replicated message log that speaks the Kafka protocol')
+    .version(VERSION)
+    .showHelpAfterError('(see --help)')
+    .exitOverride();
+}
+
+/** Enough for `up`: defining all other commands would delay the start of its nodes by a third of this process's own start. */
+export function buildUpProgram(setExitCode: SetExitCode): Command {
+  const program = rootCommand();
+  for (const command of localCommands(setExitCode)) program.addCommand(command);
+  inheritExit(program);
+  return program;
+}
+
 /** The whole program; `setExitCode` hears of codes other than failures. */
 export function buildProgram(setExitCode: SetExitCode): Command {
   const on = (command: Command, given: Work): void => {
@@ -346,11 +362,7 @@ export function buildProgram(setExitCode: SetExitCode): Command {
       }
     });
   };
-  const program = new Command('flotilla')
-    .description('A Raft-replicated message log that speaks the Kafka protocol')
-    .version(VERSION)
-    .showHelpAfterError('(see --help)')
-    .exitOverride();
+  const program = rootCommand();
   const commands = [
     ...localCommands(setExitCode),
     topicCommands(on),

@@ -6,7 +6,7 @@
 import { CommanderError } from 'commander';
 import { CliError, EXIT, fileRefusal } from './exit-code.ts';
 import { asTyped, printableLines } from './output.ts';
-import { buildProgram } from './program.ts';
+import { buildProgram, buildUpProgram } from './program.ts';
 
 /** Commander ends with 1 for all bad usage; help and version are no failure. */
 function usageExit(error: CommanderError): number {
@@ -62,7 +62,7 @@ export async function runCli(args: readonly string[]): Promise<number> {
     // A program of its own, down to its help.
     if (args[0] === 'chaos') return await (await import('./commands/chaos.ts')).chaos(args.slice(1));
     if (args[0] === '__complete') return await printCompletions(args.slice(1));
-    await buildProgram((code) => {
+    await (args[0] === 'up' ? buildUpProgram : buildProgram)((code) => {
       exitCode = code;
     }).parseAsync([...args], { from: 'user' });
     return exitCode;
