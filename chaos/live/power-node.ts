@@ -73,7 +73,7 @@ function behindProxies(config: NodeConfig, { privatePorts = {} }: NodeStart): No
   return { ...config, admin: moved(config.admin), protocols: config.protocols.map(moved) };
 }
 
-function main(start: NodeStart): Promise<void> {
+function main(start: NodeStart): Promise<unknown> {
   const requests = new RequestFaults(start.claims ?? '', send);
   let node: Node | null = null;
   let maintained = Promise.resolve();

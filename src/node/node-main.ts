@@ -33,6 +33,7 @@ import {
   NodeHttp,
   openFileLimit,
   optimizeEarly,
+  processHeap,
   loadHttp2,
   loadTls,
   readPackageFile,
@@ -243,16 +244,20 @@ async function watchVoters({ node, ready }: RunningNode, { voters: configured, n
  * compiled, so they come last.
  */
 function afterStart(config: NodeConfig, real: RealPorts): void {
+  const { clock, host, log } = real.ports;
   setImmediate(
     () =>
       void real.log.load().then(() => {
-        keepHeapRoom(memoryBudget(config, real.ports.host).heapRoom);
-        optimizeEarly(real.network);
+        keepHeapRoom(memoryBudget(config, host).heapRoom, real.network, clock, processHeap(log));
+        optimizeEarly(real.network, clock);
       }),
   );
 }
 
-export async function runNode(hooks: NodeHooks = {}): Promise<void> {
+/** Which code a start has run. The code cache is made again until it covers each of them. */
+type StartPath = 'alone' | 'controller' | 'broker' | 'supervisor';
+
+export async function runNode(hooks: NodeHooks = {}): Promise<StartPath> {
   if (process.argv[2] === WORKER_FLAG) return runWorker();
   const given = readArguments(process.argv.slice(2));
   const read = await readConfiguration(given);
@@ -264,12 +269,12 @@ export async function runNode(hooks: NodeHooks = {}): Promise<void> {
   if (read.settings.workers !== 1 || existsSync(`${config.dataDirectory}/${WORKERS_DIRECTORY}`)) {
     const { planWorkers, superviseWorkers } = await import('./workers/supervisor-main.ts');
     const plan = await planWorkers({ read, config, real });
-    if (plan.count > 1) return superviseWorkers({ read, config, real }, plan, given.stay);
+    if (plan.count > 1) return superviseWorkers({ read, config, real }, plan, given.stay).then(() => 'supervisor');
   }
   return serve(configured, real, { hooks, stay: given.stay, link: null });
 }
 
-async function runWorker(): Promise<void> {
+async function runWorker(): Promise<StartPath> {
   const link = await (await import('./workers/worker-main.ts')).connectToSupervisor();
   const own = configure(link.start.read);
   const configured = { ...own, config: { ...own.config, machine: nodeId(link.start.machine) } };
@@ -311,7 +316,7 @@ async function openHttpPorts(
   return listeners;
 }
 
-async function serve(configured: Configured, real: RealPorts, role: Role): Promise<void> {
+async function serve(configured: Configured, real: RealPorts, role: Role): Promise<StartPath> {
   const { config } = configured;
   const { hooks, stay, link } = role;
   const tls = await openTls(configured, real);
@@ -354,4 +359,6 @@ async function serve(configured: Configured, real: RealPorts, role: Role): Promi
   });
   void link?.admitWorkers(running.node);
   afterStart(config, real);
+  if (config.voters.length === 1) return 'alone';
+  return running.node.metadataLeader === config.node ? 'controller' : 'broker';
 }

@@ -1,39 +1,92 @@
 /**
- * How far V8 lets the old generation grow before it collects it again.
+ * How far V8 lets the heap grow: far under a stream, which needs the room, and little otherwise.
  *
  *   live heap + external memory ──▶ limit = live × (1 + percent / 100)      V8 computes it after each full collection
  *
  * Batches are external memory, which counts for that limit, and a node's live heap is so small (10 MB) that V8's own
  * factor leaves room for about 15 MB of them: a stream causes one full collection per 15 MB, and these cost half of the
  * CPU (measured with 320 MB to each of three nodes: 51 to 87 collections a node, 10 to 12 CPU seconds per GB; with
- * {@link ROOM_BYTES} of room 9 collections, 8 seconds). The flags that set the first limit are read when the heap is
- * made, before any script runs; the growing factor is read after every collection, so a node can set it however it was
- * started. It follows the heap: the room stays the same, but is at least half of the heap.
+ * 128 MiB of room 9 collections, 8 seconds). Without a stream, that room only fills with garbage.
+ *
+ * The flags that set the first limit are read when the heap is made, before any script runs. The growing factors are read
+ * whenever a generation is resized, so a node can set them however it was started.
  */
-/** Room above the live heap when memory is ample. */
+import { millis } from '../../../raft/index.ts';
+import type { Clock, LogSink } from '../ports/index.ts';
+import { watchRate } from './arrivals.ts';
+import type { Arrivals } from './arrivals.ts';
+import { trimAllocator } from './trim-allocator.ts';
+
+/** Room above the live heap under a stream, when memory is ample. */
 const ROOM_BYTES = 128 << 20;
-const LOOK_MS = 10_000;
+const CALM_ROOM_BYTES = 16 << 20;
+/** A stream brings at least {@link STREAM_BYTES} in a second. It has ended after {@link CALM_AFTER_MS} below that rate. */
+const STREAM_BYTES = 4 << 20;
+const CALM_AFTER_MS = 4000;
+const CHECK_INTERVAL = millis(2000);
 /** Under this, a heap is one that has just started. */
 const LIVE_BYTES_MIN = 8 << 20;
 /** Left to itself, V8 lets a large heap grow up to fourfold. */
 const PERCENT_MIN = 50;
+/** A forced collection blocks the process for a time that grows with the heap. A larger heap waits for V8's incremental one. */
+const FORCED_COLLECTION_BYTES_MAX = 64 << 20;
 
 /** V8's `--heap-growing-percent` for a heap of so many bytes. */
 export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): number {
   return Math.max(PERCENT_MIN, Math.round((100 * roomBytes) / Math.max(liveBytes, LIVE_BYTES_MIN)));
 }
 
-/** Gives the heap of this process its room, now and as it grows. Keeps no process alive. */
-export function keepHeapRoom(roomBytes: number): void {
+export interface Heap {
+  usedBytes(): number;
+  setGrowingPercent(percent: number): void;
+  collect(): void;
+  /** Returns freed buffers to the operating system. */
+  release(): void;
+}
+
+export function processHeap(log: LogSink): Heap {
   // Loaded by who needs it: 2 ms of a start.
   const { getHeapStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8');
-  let set = -1;
-  const look = (): void => {
-    const percent = heapGrowingPercent(getHeapStatistics().used_heap_size, roomBytes);
-    if (percent === set) return;
-    set = percent;
-    setFlagsFromString(`--heap-growing-percent=${percent}`);
+  let gc: (() => void) | undefined;
+  return {
+    usedBytes: () => getHeapStatistics().used_heap_size,
+    setGrowingPercent: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
+    collect: () => {
+      if (gc === undefined) setFlagsFromString('--expose-gc');
+      gc ??= process.getBuiltinModule('node:vm').runInNewContext('gc') as () => void;
+      gc();
+    },
+    release: () => void trimAllocator(log),
   };
-  look();
-  setInterval(look, LOOK_MS).unref();
+}
+
+/** Gives the heap `roomBytes` of room during streams, and takes it back after them. Keeps no process alive. */
+export function keepHeapRoom(roomBytes: number, network: Arrivals, clock: Clock, heap: Heap): void {
+  let isStreaming = false;
+  let streamedAt = -Infinity;
+  let isReleaseDue = false;
+  let percent = -1;
+  const setRoom = (): void => {
+    const wanted = heapGrowingPercent(heap.usedBytes(), isStreaming ? roomBytes : Math.min(roomBytes, CALM_ROOM_BYTES));
+    if (wanted !== percent) heap.setGrowingPercent((percent = wanted));
+  };
+  const check = (): void => {
+    clock.setTimer(CHECK_INTERVAL, check, 'aligned');
+    // V8 frees the buffers on another thread, after the collection.
+    if (isReleaseDue) heap.release();
+    const hasEnded = isStreaming && clock.now() - streamedAt >= CALM_AFTER_MS;
+    isReleaseDue = hasEnded;
+    if (hasEnded) isStreaming = false;
+    setRoom();
+    // The limit of the stream holds until the next collection, which may be minutes away.
+    if (hasEnded && heap.usedBytes() <= FORCED_COLLECTION_BYTES_MAX) heap.collect();
+  };
+  watchRate(network, clock, STREAM_BYTES, () => {
+    streamedAt = clock.now();
+    if (isStreaming) return true;
+    isStreaming = true;
+    setRoom();
+    return true;
+  });
+  check();
 }

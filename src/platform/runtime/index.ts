@@ -1,7 +1,7 @@
 /** The real ports' face: for `src/node/real-ports.ts`, the command line and their tests, nobody else. */
 export { optimizeEarly } from './early-optimization.ts';
 export { freePorts, reservePorts } from './port-reservation.ts';
-export { keepHeapRoom, heapGrowingPercent } from './heap-growth.ts';
+export { keepHeapRoom, heapGrowingPercent, processHeap } from './heap-growth.ts';
 export { NodeClock } from './node-clock.ts';
 export { NodeHost } from './node-host.ts';
 export { NodeHttp } from './node-http.ts';

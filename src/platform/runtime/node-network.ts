@@ -199,14 +199,16 @@ export class NodeNetwork implements Network {
   readonly #warn: (message: string) => void;
   readonly #resolver: NameResolver;
   readonly #bind: typeof listenTcp;
-  #expected: { bytes: number; readonly arrived: () => void } | null = null;
+  readonly #expected = new Set<{ readonly at: number; readonly arrived: () => void }>();
+  #received = 0;
+  /** The lowest `at` in `#expected`. */
+  #nextAt = Infinity;
   readonly #count = (bytes: number): void => {
-    if (this.#expected === null) return;
-    this.#expected.bytes -= bytes;
-    if (this.#expected.bytes > 0) return;
-    const { arrived } = this.#expected;
-    this.#expected = null;
-    arrived();
+    this.#received += bytes;
+    if (this.#received < this.#nextAt) return;
+    for (const each of [...this.#expected])
+      if (each.at <= this.#received && this.#expected.delete(each)) each.arrived();
+    this.#nextAt = Math.min(...[...this.#expected].map(({ at }) => at));
   };
 
   /** @param warn told of slow or failed name lookups, and of failures to accept a connection (out of file handles) */
@@ -216,9 +218,11 @@ export class NodeNetwork implements Network {
     this.#resolver = new NameResolver(warn);
   }
 
-  /** Calls back once, when so many bytes have come in from now on, over all connections. One such wish at a time. */
+  /** Calls back once, when so many bytes have come in from now on, over all connections. */
   afterReceiving(bytes: number, arrived: () => void): void {
-    this.#expected = { bytes, arrived };
+    const at = this.#received + bytes;
+    this.#expected.add({ at, arrived });
+    this.#nextAt = Math.min(this.#nextAt, at);
   }
 
   /** This network with TLS. */

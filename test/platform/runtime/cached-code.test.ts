@@ -48,6 +48,20 @@ describe('a cached bundle', () => {
     expect(() => runCached(third, require)).toThrow('it throws');
   });
 
+  it('is cached when it has warmed up, and again only after a start that took another path', async () => {
+    const warming = join(folder, 'code-4.js');
+    writeFileSync(warming, `exports.warmedUp = Promise.resolve(require('path'));`);
+    const start = async (path: string): Promise<readonly unknown[]> => {
+      const { cached, exports } = runCached(warming, (() => path) as never);
+      await (exports as { warmedUp: Promise<string> }).warmedUp;
+      const cache = readFileSync(`${warming}.${process.version}-${process.arch}.cache`, 'latin1');
+      return [cached, cache.split('\n')[0]];
+    };
+    expect(await start('alone')).toEqual([false, 'alone']);
+    expect(await start('broker')).toEqual([true, 'alone broker']);
+    expect(await start('alone')).toEqual([true, 'alone broker']);
+  });
+
   it('runs where nothing may be written', () => {
     const closed = mkdtempSync(join(tmpdir(), 'flotilla-closed-'));
     writeFileSync(join(closed, 'code.js'), 'exports.answer = 7;');

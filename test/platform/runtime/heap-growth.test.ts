@@ -1,6 +1,7 @@
-/** The growing factor that gives a heap its room, for heaps of all sizes. */
+/** The growing factor that gives a heap its room, for heaps of all sizes, during streams and after them. */
 import { expect, it } from 'vitest';
-import { heapGrowingPercent } from '../../../src/platform/runtime/index.ts';
+import { heapGrowingPercent, keepHeapRoom } from '../../../src/platform/runtime/index.ts';
+import { TestClock } from '../../coordinators/groups/test-clock.ts';
 
 const MIB = 1 << 20;
 
@@ -21,4 +22,36 @@ it('a heap that has just started does not get a factor without bound', () => {
 
 it('a heap much larger than the room may grow by half', () => {
   expect(heapGrowingPercent(1024 * MIB)).toBe(50);
+});
+
+/** What is done to a heap of `usedMib` while 4 MiB arrive after each of the pauses, and in the minute after. */
+async function heapEvents(usedMib: number, pausesMs: readonly number[]): Promise<readonly (number | string)[]> {
+  const clock = new TestClock();
+  const events: (number | string)[] = [];
+  let arrive = (): void => undefined;
+  keepHeapRoom(128 * MIB, { afterReceiving: (_bytes, arrived) => (arrive = arrived) }, clock, {
+    usedBytes: () => usedMib * MIB,
+    setGrowingPercent: (percent) => events.push(percent),
+    release: () => events.push('release'),
+    collect: () => events.push('collect'),
+  });
+  for (const pause of pausesMs) {
+    await clock.advance(pause);
+    arrive();
+  }
+  await clock.advance(60_000);
+  return events;
+}
+
+it('gives a stream its room, and takes it back once when the stream has ended', async () => {
+  const stream = [30_000, ...Array.from({ length: 20 }, () => 500)];
+  expect(await heapEvents(16, stream)).toEqual([100, 800, 100, 'collect', 'release']);
+});
+
+it('gives light traffic no more room', async () => {
+  expect(await heapEvents(16, [3000, 3000, 3000])).toEqual([100]);
+});
+
+it('does not stop the process to collect a large heap', async () => {
+  expect(await heapEvents(128, [10, 10])).toEqual([50, 100, 50, 'release']);
 });
