@@ -4,6 +4,7 @@ import { isCordoned, siblingIn } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { affectedByPolicies, applyRouting, changeAboveLevel, queueConfigs } from '../metadata/routing/index.ts';
 import type { DeclaredQueue, RoutingChange } from '../metadata/routing/index.ts';
+import { configChanges } from './config-changes.ts';
 import { permissionRemovals } from './decide-accounts.ts';
 import { decideCreateTopics, delayTopicOf } from './decide-topic.ts';
 import { partitionCreated } from './topic-placement.ts';
@@ -125,12 +126,5 @@ function configRecords(
 ): readonly MetadataRecord[] {
   const topicId = topicIdOf(image, queue.topic);
   if (topicId === undefined) return [];
-  const scope = { kind: 'topic', topicId } as const;
-  const before = queueConfigs(image.routing, queue, image.featureLevel);
-  const set = [...after].filter(([key, value]) => before.get(key) !== value);
-  const removed = [...before.keys()].filter((key) => !after.has(key));
-  return [
-    ...set.map(([key, value]) => ({ kind: 'config-set', scope, key, value }) as const),
-    ...removed.map((key) => ({ kind: 'config-removed', scope, key }) as const),
-  ];
+  return configChanges({ kind: 'topic', topicId }, queueConfigs(image.routing, queue, image.featureLevel), after);
 }
