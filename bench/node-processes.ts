@@ -1,8 +1,10 @@
 /** What processes have used, as /proc says: CPU seconds (10 ms steps) and resident memory. Linux only. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 
 const TICKS_PER_SECOND = 100;
 const PAGE_BYTES = 4096;
+const SECTOR_BYTES = 512;
 
 /** User and system CPU seconds of all `pids` together; those that are gone count 0. NaN without any. */
 export function cpuSeconds(pids: readonly number[]): number {
@@ -23,7 +25,16 @@ function cpuOf(pid: number): number {
   return fields === null ? 0 : (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
-/** Bytes that all `pids` together have sent to the disk or dirtied in the page cache. */
+/** Syncs the file system of `path`, and returns the bytes that anyone has written to its device. NaN without a block device. */
+export function deviceWrittenBytes(path: string): number {
+  const { dev } = statSync(path);
+  const counters = `/sys/dev/block/${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 20) << 8)}/stat`;
+  if (!existsSync(counters)) return Number.NaN;
+  execFileSync('sync', ['-f', path]);
+  return Number(readFileSync(counters, 'utf8').trim().split(/\s+/)[6]) * SECTOR_BYTES;
+}
+
+/** Bytes that all `pids` together have dirtied in the page cache. With large folios, that is far more than reaches the disk. */
 export function writtenBytes(pids: readonly number[]): number {
   const of = (pid: number): number => Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
   return pids.reduce((sum, pid) => sum + of(pid), 0);

@@ -7,7 +7,7 @@ import type { BenchTarget } from '../bench-target.ts';
 import { Figures } from '../figure.ts';
 import { deliveryLatency } from './end-to-end.ts';
 import { ackLatency } from './latency.ts';
-import { catchUp, stream, warmMemory } from './stream.ts';
+import { catchUp, stream, warmMemory, WIDE } from './stream.ts';
 import type { Workload } from './workload.ts';
 
 const KIB_RECORDS = { valueBytes: 1024, partitions: 1 };
@@ -19,7 +19,7 @@ async function phases(bench: BenchTarget, figures: Figures, scale: number, singl
   const topic = await stream(bench, figures, KIB_RECORDS, 1e9 * scale, '1-KiB');
   await catchUp(bench, figures, topic, KIB_RECORDS.valueBytes, 'catch-up');
   await stream(bench, figures, { valueBytes: 100, partitions: 1 }, 3e8 * scale, '100-byte');
-  await stream(bench, figures, { valueBytes: 1024, partitions: 200 }, 4e8 * scale, '200-partition');
+  await stream(bench, figures, WIDE, 4e8 * scale, '200-partition');
   await ackLatency(bench, figures, 200 * scale, singleRecords * scale);
   await deliveryLatency(bench, figures, 1, Math.ceil(8 * scale));
 }

@@ -12,17 +12,22 @@ import { batchOf, fetchFrom, leaderOf, produceTo } from '../bench-cluster.ts';
 import { openTarget } from '../bench-target.ts';
 import type { BenchTarget } from '../bench-target.ts';
 import type { Figures } from '../figure.ts';
-import { residentBytes, Stretch, writtenBytes } from '../node-processes.ts';
+import { deviceWrittenBytes, residentBytes, Stretch } from '../node-processes.ts';
 import type { Workload } from './workload.ts';
 
 const IN_FLIGHT = 5;
-const BATCH_BYTES = 1_000_000;
+const REQUEST_BYTES = 1_000_000;
 const WARMING_BYTES = 3 * 1024 ** 3;
 
 interface Shape {
   readonly valueBytes: number;
   readonly partitions: number;
+  /** Default: one batch fills a request. */
+  readonly batchBytes?: number;
 }
+
+/** franz-go moves on to another partition every 64 KiB, so a request holds medium batches for many partitions. */
+export const WIDE: Shape = { valueBytes: 1024, partitions: 200, batchBytes: 64 * 1024 };
 
 /** Writes and removes a few gigabytes, so that the guest has its memory from the host. */
 export function warmMemory(): void {
@@ -41,46 +46,51 @@ export function warmMemory(): void {
 export async function stream(
   bench: BenchTarget,
   figures: Figures,
-  { valueBytes, partitions }: Shape,
+  { valueBytes, partitions, batchBytes = REQUEST_BYTES }: Shape,
   totalBytes: number,
   label: string,
 ): Promise<string> {
   const client = bench.client();
   const topic = await bench.topic(client, label, partitions);
-  const records = Math.max(1, Math.floor(BATCH_BYTES / (valueBytes + 10)));
+  const records = Math.max(1, Math.floor(batchBytes / (valueBytes + 10)));
   const batch = batchOf(records, valueBytes);
+  const perRequest = Math.floor(REQUEST_BYTES / batchBytes);
+  const all = Array.from({ length: partitions }, (_, partition) => ({ partition, records: batch }));
+  const leaders = [...new Set(all.map(({ partition }) => leaderOf(client, topic, partition)))];
+  const led = leaders.map((node) => all.filter(({ partition }) => leaderOf(client, topic, partition) === node));
   const send = (number: number): Promise<void> => {
-    const partition = number % partitions;
-    return produceTo(client, leaderOf(client, topic, partition), topic, [{ partition, records: batch }]);
+    const own = led[number % led.length] ?? [];
+    const first = Math.floor(number / led.length) * perRequest;
+    const batches = Array.from({ length: perRequest }, (_, index) => own[(first + index) % own.length] ?? []).flat();
+    return produceTo(client, leaderOf(client, topic, batches[0]?.partition ?? 0), topic, batches);
   };
-  const batches = Math.ceil(totalBytes / (records * valueBytes));
+  const requests = Math.ceil(totalBytes / (perRequest * records * valueBytes));
   for (let warm = 0; warm < 20; warm += 1) await send(warm);
   const times: number[] = [];
   let next = 0;
   const lane = async (): Promise<void> => {
-    while (next < batches) {
+    while (next < requests) {
       next += 1;
       const sent = performance.now();
       await send(next);
       times.push(performance.now() - sent);
     }
   };
+  const writtenBefore = deviceWrittenBytes(tmpdir());
   const stretch = new Stretch(bench.pids);
-  const writtenBefore = writtenBytes(bench.pids);
   await Promise.all(Array.from({ length: IN_FLIGHT * Math.min(partitions, 3) }, lane));
   const { seconds, nodesCpu, ownCpu, otherCores } = stretch.end();
-  const bytes = batches * records * valueBytes;
-  figures.add(`${label} records`, (batches * records) / seconds, '/s');
+  const bytes = requests * perRequest * records * valueBytes;
+  figures.add(`${label} records`, bytes / valueBytes / seconds, '/s');
   figures.add(`${label}`, bytes / seconds / 1e6, 'MB/s');
   figures.latencies(`${label} batch ack`, times);
   figures.add(`${label} server CPU`, nodesCpu / (bytes / 1e9), 's/GB');
   figures.add(`${label} client CPU`, ownCpu / (bytes / 1e9), 's/GB');
   figures.add(`${label} other work on the machine`, otherCores * 100, '% of a core');
-  figures.add(
-    `${label} disk writes per node`,
-    (writtenBytes(bench.pids) - writtenBefore) / bench.pids.length / bytes,
-    'bytes per byte',
-  );
+  if (bench.pids.length > 0) {
+    const written = (deviceWrittenBytes(tmpdir()) - writtenBefore) / bench.pids.length;
+    figures.add(`${label} disk writes per node`, written / bytes, 'bytes per byte');
+  }
   for (const [index, pid] of bench.pids.entries())
     figures.add(`${label} RSS of node ${index + 1}`, residentBytes(pid) / 2 ** 20, 'MiB');
   return topic;
@@ -152,6 +162,6 @@ export const stream100 = streamWorkload(
 );
 export const streamWide = streamWorkload(
   'stream-wide',
-  { valueBytes: 1024, partitions: 200 },
-  '1-KiB records, acks=all, RF 3, 200 partitions in turn',
+  WIDE,
+  '1-KiB records, acks=all, RF 3, 200 partitions in batches of 64 KiB',
 );
