@@ -45,7 +45,7 @@ export interface StoreLimits {
   readonly flushIntervalMs: number;
   /** flush=always: how long batches that the journal holds wait for others to go to their segment with; 0: end of the turn. */
   readonly segmentLagMs: number;
-  /** flush=always: a batch of at least this size is synced in its segment, and the journal gets only a reference. */
+  /** flush=always: in a journal round of this size, large batches are synced in their segments (`log/reference-policy.ts`). */
   readonly referenceBytesMin: number;
 }
 

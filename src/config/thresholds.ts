@@ -8,7 +8,7 @@ export interface Thresholds {
   /** A coordinator's log is rewritten only above this size. */
   readonly coordinatorRewrite: number;
   readonly coordinatorRewriteBatch: number;
-  /** From this size on, a batch is not copied into the journal. */
+  /** In a journal round of this size, large batches are not copied into the journal. */
   readonly journalReference: number;
   /** Above this size of all tails, old batches expire. */
   readonly tailRetained: number;

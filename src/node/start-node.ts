@@ -45,7 +45,7 @@ const TAIL_RETAINED_BYTES = 4 << 20;
  * (measured with 200 partitions at 3,300 batches/s: a tenth of the nodes' CPU; one record in flight: 0.1 ms of 1.2).
  */
 const SEGMENT_LAG_MS = 50;
-/** Below this size, a second copy in the journal is cheaper than a second sync. */
+/** In a round below this size, a second copy in the journal is cheaper than a second sync. */
 const REFERENCE_BYTES_MIN = 256 * 1024;
 
 /** An operator who sets the size of the cache gets all of it. */

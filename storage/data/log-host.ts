@@ -17,6 +17,7 @@ import type { Journal } from '../journal/journal.ts';
 import type { KeyValue } from '../key-value.ts';
 import type { HostedLog, LogEnvironment } from '../log/log-environment.ts';
 import { ReadAhead } from '../log/read-ahead.ts';
+import { ReferencePolicy } from '../log/reference-policy.ts';
 import type { TailBudget } from '../log/tail-budget.ts';
 import type { StoreLimits } from '../open-store.ts';
 import type { LogFailure } from '../replica-log.ts';
@@ -65,7 +66,7 @@ export class LogHost implements LogEnvironment {
   readonly journal: Journal;
   readonly tails: TailBudget;
   readonly readAhead = new ReadAhead();
-  referenceBytesMin = Number.POSITIVE_INFINITY;
+  readonly referencePolicy: ReferencePolicy;
   readonly #options: LogHostOptions;
   #touched = new Set<HostedLog>();
   #isScheduled = false;
@@ -85,6 +86,8 @@ export class LogHost implements LogEnvironment {
     this.clock = options.clock;
     this.journal = options.journal;
     this.tails = options.tails;
+    const { journal, clock, disk } = options;
+    this.referencePolicy = new ReferencePolicy({ journal, clock, syncLatency: disk.syncLatency });
   }
 
   get quarantine(): LogEnvironment['quarantine'] {
@@ -105,7 +108,7 @@ export class LogHost implements LogEnvironment {
 
   /** The directory is durably marked with this format. */
   useFormat(formatVersion: number): void {
-    if (formatVersion >= REFERENCES_FORMAT) this.referenceBytesMin = this.#options.limits.referenceBytesMin;
+    if (formatVersion >= REFERENCES_FORMAT) this.referencePolicy.roundBytesMin = this.#options.limits.referenceBytesMin;
   }
 
   keyValue(): KeyValue {

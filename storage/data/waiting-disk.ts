@@ -10,6 +10,7 @@ import { millis } from '../../raft/index.ts';
 import type { Clock } from '../clock.ts';
 import { DiskError } from '../disk.ts';
 import type { DirectoryEntry, Disk, DiskFile, OpenMode } from '../disk.ts';
+import type { LatencyHistogram } from '../latency-histogram.ts';
 
 const AGAIN_MS = millis(100);
 /** A wait of so long is told. */
@@ -24,6 +25,7 @@ export interface WaitingDiskHooks {
 
 /** One per store. */
 export class WaitingDisk implements Disk {
+  readonly syncLatency?: LatencyHistogram;
   readonly #disk: Disk;
   readonly #clock: Clock;
   /** Null: refusals are passed on. */
@@ -32,6 +34,7 @@ export class WaitingDisk implements Disk {
   #isTold = false;
 
   constructor(disk: Disk, clock: Clock) {
+    if (disk.syncLatency !== undefined) this.syncLatency = disk.syncLatency;
     this.#disk = disk;
     this.#clock = clock;
   }

@@ -8,6 +8,7 @@ import type { GroupId, Offset } from '../../raft/index.ts';
 import type { LogFailure, LogSettings } from '../replica-log.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
 import type { ReadAhead } from './read-ahead.ts';
+import type { ReferencePolicy } from './reference-policy.ts';
 import type { TailBudget } from './tail-budget.ts';
 
 /** What the host must know of a log. */
@@ -45,8 +46,7 @@ export interface LogEnvironment {
   readonly keyValue: () => KeyValue;
   readonly tails: TailBudget;
   readonly readAhead: ReadAhead;
-  /** See `StoreLimits`. Infinite while the directory's format has no references. */
-  readonly referenceBytesMin: number;
+  readonly referencePolicy: Pick<ReferencePolicy, 'prefersSync'>;
   /** See `StoreOptions`. */
   readonly ioErrorIsDamage: boolean;
   /** See `data/quarantine.ts`. */

@@ -6,7 +6,7 @@
  *          └─▶ work ───▶ segments                                                       completed ─┴▶ settle ─▶ done, in order
  * ```
  * - always: done when the journal is durable. The segments follow, several batches in one write, through the page cache, and
- *   are synced by checkpoints; until then the tail has the bytes. Large batches go the other way round (`segment-references.ts`).
+ *   are synced by checkpoints; until then the tail has the bytes. Bulk data goes the other way round (`segment-references.ts`).
  * - os, interval: done when the segment write has returned, and the journal is durable with what it got of the change.
  *   A change with a sync barrier (`batch/sync-barrier.ts`) is done only when the segments are synced.
  * - A cut waits for its journal record before it touches the files; under os and interval it is synced, and the journal
@@ -103,10 +103,11 @@ export class LogPipeline {
     const isJournaled = flush === 'always';
     let sequence = 0;
     let isReferenced = false;
+    const prefersSync = isJournaled && this.#prefersSync(steps);
     for (const step of steps) {
       if (step.batch !== null && step.batch.position.base > step.end) this.#sawGap = true;
       if (step.batch === null) sequence = this.#journal(step);
-      else if (isJournaled && this.#mayReference(step.batch)) {
+      else if (prefersSync && this.#mayReference()) {
         isReferenced = true;
         sequence = this.#journal(step, true);
         this.#references.add(step.batch, sequence);
@@ -192,14 +193,20 @@ export class LogPipeline {
     });
   }
 
+  /** Batches behind one that waits for its sync to start share that sync for free. */
+  #prefersSync(steps: readonly LogStep[]): boolean {
+    let bytes = 0;
+    for (const { batch } of steps) bytes += batch?.bytes.length ?? 0;
+    return this.#references.needsSync || this.#options.environment.referencePolicy.prefersSync(bytes);
+  }
+
   /**
    * Recovery verifies referenced batches by their offsets, so the log must have no gaps. Other work in the queue may itself wait for
    * the journal.
    */
-  #mayReference({ bytes }: StoredBatch): boolean {
-    const { environment, group, set } = this.#options;
-    if (bytes.length < environment.referenceBytesMin || group === METADATA_GROUP) return false;
-    return !set.hasGaps && !this.#sawGap && this.#work.hasOnlyAppends;
+  #mayReference(): boolean {
+    const { group, set } = this.#options;
+    return group !== METADATA_GROUP && !set.hasGaps && !this.#sawGap && this.#work.hasOnlyAppends;
   }
 
   #pushWork(step: LogStep, sequence: number, isJournaled: boolean): void {

@@ -1,5 +1,5 @@
 /**
- * Writes large batches once under `flush=always`: the segment is synced, and the journal gets only a reference.
+ * Writes bulk data once under `flush=always`: the segment is synced, and the journal gets only a reference.
  *
  * ```
  *  journal.hold ─▶ segment write ─▶ segment sync ─▶ journal.resolve(reference)
@@ -33,6 +33,11 @@ export class SegmentReferences {
     this.#journal = journal;
     this.#set = set;
     this.#onError = onError;
+  }
+
+  /** A held batch is not written yet, so the sync that will cover it has not started. */
+  get needsSync(): boolean {
+    return this.#held.length > this.#written;
   }
 
   /** `sequence` is the batch's held journal record. */

@@ -1,5 +1,7 @@
 /** Large batches are synced in their segment, and the journal only refers to them. */
 import { describe, expect, it } from 'vitest';
+import { LatencyHistogram } from '../../storage/latency-histogram.ts';
+import { ReferencePolicy } from '../../storage/log/reference-policy.ts';
 import { SegmentReferences } from '../../storage/log/segment-references.ts';
 import { change, GROUP, makeBatch, OTHER, StoreRig } from './store-rig.ts';
 
@@ -116,6 +118,49 @@ describe('large batches', () => {
     await rig.run(store.deleteLog(GROUP));
     await rig.persist(other, { append: batches });
     expect(other.failure).toBeNull();
+  });
+});
+
+describe('medium batches', () => {
+  const medium = (base: number, bytes = 400) => makeBatch(base, 1, { bytes, fill: base + 1 });
+  const isCopied = (disk, batch) =>
+    Buffer.from(disk.cachedBytes('/data/journal/00000001.journal')).includes(batch.bytes);
+
+  it('are copied in a small round and referenced in a large one, like small ones that share their sync', async () => {
+    const { rig, store, log, disk } = await opened('medium');
+    const other = await rig.openLog(store, SMALL, OTHER);
+    const written = [medium(0), medium(1, 100), medium(2), medium(3, 100), medium(4, 100)];
+    await rig.persist(log, { append: [written[0]] });
+    other.persist(change({ append: [batches[0]] }), () => undefined);
+    for (const batch of written.slice(1, 3)) log.persist(change({ append: [batch] }), () => undefined);
+    for (const batch of written.slice(3)) await rig.persist(log, { append: [batch] });
+    expect(written.map((batch) => isCopied(disk, batch))).toEqual([true, true, false, false, true]);
+    rig.powerLoss('lose-all');
+    await expectAfterRestart(rig, written);
+  });
+
+  it('count together when they come in one change', async () => {
+    const { rig, log, disk } = await opened('together');
+    const written = Array.from({ length: 10 }, (_, base) => medium(base, 100));
+    await rig.persist(log, { append: written });
+    expect(written.filter((batch) => isCopied(disk, batch))).toEqual([]);
+    rig.powerLoss('lose-all');
+    await expectAfterRestart(rig, written);
+  });
+
+  it('must be larger while all recent syncs were slow', () => {
+    let now = 0;
+    const syncLatency = new LatencyHistogram();
+    const journal = { counters: { waitingBytes: 1 << 20 } };
+    const policy = new ReferencePolicy({ journal, clock: { now: () => now }, syncLatency });
+    policy.roundBytesMin = 256 << 10;
+    const leastAfter = (syncMs: number) => {
+      syncLatency.record(syncMs);
+      const least = [16, 32, 64, 128, 256].find((kib) => policy.prefersSync(kib << 10));
+      now += 30_000;
+      return least;
+    };
+    expect([20, 4, 0.2, 20, 20, 20].map(leastAfter)).toEqual([256, 128, 32, 32, 256, 256]);
   });
 });
 
