@@ -123,7 +123,10 @@ export class SimConnection implements Connection, PipeReader {
   }
 
   data(chunk: Buffer): void {
-    if (this.#state === 'open') this.#handler?.onData(chunk);
+    if (this.#state !== 'open') return;
+    const target = this.#handler?.readTarget?.() ?? null;
+    const fits = target !== null && chunk.length <= target.length;
+    this.#handler?.onData(fits ? target.subarray(0, chunk.copy(target)) : chunk);
   }
 
   /** The other side's end of stream: we end too. */

@@ -70,7 +70,7 @@ export class FrameReader {
       if (size > maxBytes) return { kind: 'refused', reason: 'oversized', size };
       this.#size = size;
     }
-    if (input.length < this.#size) return MORE;
+    if (!input.gather(this.#size)) return MORE;
     const bytes = input.take(this.#size);
     this.#size = null;
     return { kind: 'frame', bytes };

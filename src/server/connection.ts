@@ -219,6 +219,7 @@ export class ClientConnection implements ConnectionInfo {
     if (this.#cause !== null) session.onClose(this.#cause);
     return {
       onData: (chunk) => this.#onData(chunk),
+      readTarget: () => this.#readTarget(),
       onLeftover: (chunk) => {
         this.#onData(chunk);
         return !this.#isOutOfMemory;
@@ -398,6 +399,12 @@ export class ClientConnection implements ConnectionInfo {
     if (this.#session.onData === undefined) this.input.push(chunk);
     else this.#session.onData(chunk);
     this.advance();
+  }
+
+  #readTarget(): Buffer | null {
+    const { input } = this;
+    if (this.#cause !== null || this.#isPaused || !this.login.isAuthenticated || input.missingBytes === 0) return null;
+    return input.isAllocatedAhead || this.account.allocateAhead(input.missingBytes) ? input.allocateAhead() : null;
   }
 
   #onDrain(): void {

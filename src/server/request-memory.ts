@@ -2,6 +2,7 @@
  * Bounds the request bytes that all client connections hold together. A connection is not read while its pool is full.
  *
  * - Bytes count when they arrive, so announcing a large request reserves nothing.
+ * - While memory is ample, the rest of a large request is allocated ahead and read in place. That has a limit of its own.
  * - Large and ordinary requests have separate pools, and a connection that holds almost nothing is always read.
  * - A pool full of partial requests would never drain, so one connection at a time may overdraw it to finish its request.
  *   Clients take turns at that, so one with many connections does not keep the others waiting.
@@ -41,6 +42,8 @@ class Pool {
   overdrawnBy: RequestAccount | null = null;
   partialBytes = 0;
   completeBytes = 0;
+  /** Not part of `bytes`, so it never makes a connection wait. */
+  aheadBytes = 0;
   #wakeDue = false;
   /** The waiting clients that have had the overdraft, least recent first. */
   #served: string[] = [];
@@ -133,6 +136,8 @@ export class RequestAccount {
   #largeBytes = 0;
   /** Partial and complete requests. */
   bytes = 0;
+  /** Allocated for the request being received, before the bytes arrived. */
+  #ahead: { readonly pool: Pool; readonly bytes: number } | null = null;
   /** Requests that hold memory while the node works on them: the client is not the one who is slow. */
   running = 0;
   /** The value of `RequestMemory.checks` at its last progress. Reading the clock for each message would cost too much. */
@@ -187,8 +192,19 @@ export class RequestAccount {
     return false;
   }
 
+  /** Whether the missing `bytes` of the request being received may be allocated now. They count until it is complete. */
+  allocateAhead(bytes: number): boolean {
+    const pool = this.#pool;
+    if (bytes < FREE_BYTES || pool.bytes + pool.aheadBytes + bytes > pool.max / 2) return false;
+    this.#dropAhead();
+    this.#ahead = { pool, bytes };
+    pool.aheadBytes += bytes;
+    return true;
+  }
+
   /** A request is complete, and `left` bytes stay buffered. If that is much, the connection keeps its pool and overdraft. */
   received(left = 0): void {
+    this.#dropAhead();
     if (left > UNPAUSED_BYTES) this.#setPartial(left);
     else if (this.partialBytes > 0 || this.#pool.overdrawnBy === this) this.#dropPartial();
   }
@@ -216,6 +232,7 @@ export class RequestAccount {
   }
 
   close(): void {
+    this.#dropAhead();
     this.#dropPartial();
     this.#memory.accounts.delete(this);
   }
@@ -232,6 +249,12 @@ export class RequestAccount {
     this.#pool.partialBytes += bytes - this.partialBytes;
     this.bytes += bytes - this.partialBytes;
     this.partialBytes = bytes;
+  }
+
+  #dropAhead(): void {
+    if (this.#ahead === null) return;
+    this.#ahead.pool.aheadBytes -= this.#ahead.bytes;
+    this.#ahead = null;
   }
 
   #dropPartial(): void {

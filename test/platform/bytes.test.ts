@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { ChunkBuffer } from '../../src/platform/bytes/index.ts';
 
 const size = fc.oneof(fc.nat(4), fc.nat(3000));
-const step = fc.tuple(fc.constantFrom('push', 'push', 'peek', 'take', 'skip', 'indexOf'), size, fc.nat(255));
+const step = fc.tuple(fc.constantFrom('push', 'push', 'ahead', 'peek', 'take', 'skip', 'indexOf'), size, fc.nat(255));
 
 it('agrees with a single buffer', () => {
   const check = (steps) => {
@@ -13,8 +13,12 @@ it('agrees with a single buffer', () => {
     for (const [action, count, byte] of steps) {
       if (action === 'push') {
         const chunk = Buffer.from(Array.from({ length: count }, (_, index) => (byte + (index >> 6)) & 7));
-        input.push(chunk);
+        const room = input.isAllocatedAhead && byte > 100 ? input.allocateAhead() : null;
+        input.push(room?.length >= count ? room.subarray(0, chunk.copy(room)) : chunk);
         model = Buffer.concat([model, chunk]);
+      } else if (action === 'ahead') {
+        expect(input.gather(count)).toBe(model.length >= count);
+        if (input.missingBytes > 0) input.allocateAhead();
       } else if (action === 'indexOf') expect(input.indexOf(byte & 7, count)).toBe(model.indexOf(byte & 7, count));
       else if (action === 'skip') expect(input.skip(count)).toBe(Math.min(count, model.length));
       else expect(input[action](count).equals(model.subarray(0, count))).toBe(true);

@@ -354,3 +354,20 @@ it.each(['User:a', null])('does not blame %s for input that waits for the work b
   await clock.advance(10_000);
   expect(both.map(({ socket }) => socket.closed)).toContain('destroyed');
 });
+
+it('allocates the rest of a large request ahead only after the login, and within a limit of its own', () => {
+  const { clients, connect } = node({ memory: { requests: 4096 * KIB } });
+  const announce = (client) => {
+    client.send('a');
+    client.connection.input.gather(600 * KIB);
+    return client.handler.readTarget();
+  };
+  const [stranger, first, second, third] = [connect(null), connect(), connect(), connect()];
+  const [refused, target, over] = [stranger, first, second].map(announce);
+  expect([refused, target.length, over, clients.requests.bytes]).toEqual([null, 600 * KIB - 1, null, 3]);
+  first.handler.onData(target.fill('b').fill('\n', target.length - 1));
+  expect(first.started).toEqual([`a${'b'.repeat(600 * KIB - 2)}`]);
+  expect([first.handler.readTarget(), announce(second)?.length, announce(third)]).toEqual([null, 600 * KIB - 2, null]);
+  second.connection.close();
+  expect(third.handler.readTarget()).not.toBeNull();
+});

@@ -16,6 +16,11 @@ export type CloseReason = 'refused' | 'reset' | 'ended' | 'unreachable' | 'timeo
 export interface ConnectionHandler {
   /** Bytes came in. `chunk` is the receiver's to keep; its memory is never reused by the network. */
   onData(chunk: Buffer): void;
+  /**
+   * Where the next bytes belong: the missing part of a large frame. The network may read into it, and the next chunk is then a view
+   * of its start. Asked between two calls of `onData`.
+   */
+  readTarget?(): Buffer | null;
   /** The write queue has drained below its low mark after `write` answered false. */
   onDrain(): void;
   /** The other side will send no more. With this handler, a real connection stays open for writing until `end`. */

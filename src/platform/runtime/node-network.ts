@@ -16,6 +16,7 @@ import type {
   Listener,
   Network,
 } from '../ports/index.ts';
+import { readDirectly } from './direct-reads.ts';
 import { NameResolver } from './name-resolver.ts';
 import { acceptorOf, describeTlsError } from './socket-security.ts';
 import type { SocketAcceptor, SocketSecurity } from './socket-security.ts';
@@ -26,6 +27,8 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const END_TIMEOUT_MS = 5_000;
 const KEEP_ALIVE_MS = 10_000;
 const BACKLOG = 511;
+/** A read of this size may be a part of a large frame. */
+const LARGE_READ_BYTES = 32 * 1024;
 
 const reasons: ReadonlyMap<string, CloseReason> = new Map([
   ['ECONNREFUSED', 'refused'],
@@ -81,9 +84,14 @@ class NodeConnection implements Connection {
     const socket = this.#socket;
     let reason: CloseReason = 'ended';
     let tlsFailure: string | undefined;
+    let mayReadDirectly = handler.readTarget !== undefined;
     socket.on('data', (chunk: Buffer) => {
       this.#received(chunk.length);
       if (this.#local) return;
+      if (mayReadDirectly && chunk.length >= LARGE_READ_BYTES) {
+        mayReadDirectly = false;
+        setImmediate(readDirectly, socket, () => (this.#local ? null : (handler.readTarget?.() ?? null)));
+      }
       if (!this.#isBroken) handler.onData(chunk);
       else if (handler.onLeftover?.(chunk) === false) socket.destroy();
     });

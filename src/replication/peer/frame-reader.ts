@@ -2,12 +2,14 @@
  * Cuts a byte stream into frames.
  *
  * A frame that lies whole in one chunk is a part of that chunk; one that arrives in pieces is gathered in a buffer of
- * its own, allocated once its length is known to be allowed. Every byte is copied at most once. The CRC over length and
- * header is checked as soon as it is there: behind a wrong length a connection would wait for ever.
+ * its own, allocated once its length is known to be allowed. Every byte is copied at most once, and not at all if it was read
+ * into {@link FrameReader.missing}. The CRC over length and header is checked as soon as it is there: behind a wrong length a
+ * connection would wait for ever.
  *
  *   push(chunk), then next() until null; then the following chunk.
  */
 import { assert } from '../../../raft/index.ts';
+import { place } from '../../platform/bytes/index.ts';
 import { FrameError } from './frame-error.ts';
 import { checkedHead, FRAME_OVERHEAD_BYTES, LENGTH_BYTES } from './frame.ts';
 
@@ -31,6 +33,11 @@ export class FrameReader {
   /** Once the sender is known it may send longer ones. */
   allow(bytesMax: number): void {
     this.#bytesMax = bytesMax;
+  }
+
+  /** The part of the current frame that has not arrived. */
+  missing(): Buffer | null {
+    return this.#frame?.subarray(this.#frameFilled) ?? null;
   }
 
   /** Takes over `chunk`. */
@@ -96,7 +103,7 @@ export class FrameReader {
     const frame = this.#frame;
     if (frame === null) return null;
     const taken = this.#take(Math.min(frame.length - this.#frameFilled, this.#rest.length));
-    taken.copy(frame, this.#frameFilled);
+    place(taken, frame, this.#frameFilled);
     this.#frameFilled += taken.length;
     if (this.#frameFilled < frame.length) {
       if (!this.#headChecked) this.#headChecked = checkedHead(frame, this.#frameFilled) !== null;

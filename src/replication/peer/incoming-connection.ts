@@ -112,6 +112,10 @@ export class IncomingConnection implements ConnectionHandler {
     }
   }
 
+  readTarget(): Buffer | null {
+    return this.#reader.missing();
+  }
+
   onDrain(): void {}
 
   onClose(_reason: CloseReason): void {
