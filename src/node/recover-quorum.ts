@@ -4,6 +4,9 @@
  * Each quorum log that has lost its majority gets a voters entry that names only survivors. The entry's term is the log's
  * last term plus a constant. That keeps the order of the survivors' logs, so an ordinary election picks among them, and it
  * puts the new history above every term that clients have seen.
+ *
+ * All surviving workers of a machine become voters of the metadata, because any of them may have the longest log. The elected
+ * leader then removes those that the metadata does not assign.
  */
 import { byteCount, includesVoter, millis, offset, term } from '../../raft/index.ts';
 import type { NodeId, Term, Voter } from '../../raft/index.ts';
@@ -77,23 +80,16 @@ export async function recoverMachine(
     if ('kind' in report) return report;
     reports.push(report);
   }
-  const distinct = <Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] => [
-    ...new Map(items.map((item) => [keyOf(item), item])).values(),
-  ];
+  const quorums = new Map<string, RecoveryReport['quorums'][number]>();
+  for (const each of reports.flatMap((report) => report.quorums))
+    if (each.logEnd >= (quorums.get(each.log)?.logEnd ?? 0)) quorums.set(each.log, each);
+  const atRisk = new Map(reports.flatMap((report) => report.atRisk).map((each) => [JSON.stringify(each), each]));
+  const lostNodes = new Set(reports.flatMap((report) => report.lostNodes));
   return {
     applied: request.apply,
-    lostNodes: distinct(
-      reports.flatMap((each) => each.lostNodes),
-      String,
-    ),
-    quorums: distinct(
-      reports.flatMap((each) => each.quorums),
-      ({ log }) => log,
-    ),
-    atRisk: distinct(
-      reports.flatMap((each) => each.atRisk),
-      ({ topic, partition, risk }) => `${topic} ${partition} ${risk}`,
-    ),
+    lostNodes: [...lostNodes],
+    quorums: [...quorums.values()],
+    atRisk: [...atRisk.values()],
   };
 }
 

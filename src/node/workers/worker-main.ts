@@ -26,6 +26,8 @@ export class WorkerLink {
   log: LogSink | null = null;
   readonly #acceptors = new Map<number, Parameters<typeof listenTcp>[2]>();
   #node: ClusterNode | null = null;
+  /** Confirming a connection as it arrives, not at the `confirm` behind it, saves a round trip. */
+  #hasConfirmed = false;
   #ownMetrics: () => Promise<readonly MetricSample[]> = () => Promise.resolve([]);
   readonly #scrapes: ((samples: readonly MetricSample[]) => void)[] = [];
 
@@ -76,10 +78,13 @@ export class WorkerLink {
         const acceptor = this.#acceptors.get(message.port);
         if (acceptor === undefined) socket?.destroy();
         else if (socket !== undefined) acceptor.take(socket);
-        return;
+        this.#hasConfirmed = true;
+        return this.#confirm();
       }
       case 'confirm':
-        return this.#confirm();
+        if (!this.#hasConfirmed) this.#confirm();
+        this.#hasConfirmed = false;
+        return;
       case 'read-metrics':
         return void this.#ownMetrics().then((samples) => send({ kind: 'metrics', samples }));
       case 'gathered':
