@@ -1,5 +1,5 @@
 /**
- * `npm run task -- workers:speed [--workers 2 --megabytes 1500 --rounds 3 --load kafka|amqp]`: how the workers of one machine split
+ * `npm run task -- workers:speed [--workers 2 --megabytes 800 --rounds 3 --load kafka|amqp]`: how the workers of one machine split
  * the CPU, and their CPU per byte against a single process. The two configurations take turns. Linux only.
  *
  * kafka: 1-KiB records in batches of 1 MB to 4 partitions per worker, one replica, synced.
@@ -16,7 +16,8 @@ import { cpuSeconds, residentBytes } from './node-processes.ts';
 const VALUE_BYTES = 1024;
 const BATCH_RECORDS = 967;
 const AMQP_WINDOW = 200;
-const WARM_UP_SHARE = 0.3;
+/** Reuses the page cache. On a virtual machine, the first use of a page can cost more than the broker's own work on it. */
+const RETENTION = ['log.segment.bytes=32MiB', 'log.retention.bytes=32MiB', 'log.retention.check.interval.ms=500'];
 
 const { values } = parseArgs({
   options: {
@@ -28,7 +29,8 @@ const { values } = parseArgs({
 });
 if (values.load !== 'kafka' && values.load !== 'amqp') throw new Error('--load is kafka or amqp');
 const workers = Number(values.workers);
-const bytes = 1e6 * Number(values.megabytes ?? (values.load === 'kafka' ? 1500 : 80));
+if (!(workers >= 2 && workers <= 16)) throw new Error('--workers is from 2 to 16');
+const bytes = 1e6 * Number(values.megabytes ?? (values.load === 'kafka' ? 800 : 60));
 /** Partitions or queues. Both configurations get the same load. */
 const lanes = Array.from({ length: 4 * workers }, (_, lane) => lane);
 
@@ -82,41 +84,55 @@ async function drive(load: Load, total: number): Promise<number> {
   return steps * lanes.length * load.stepBytes;
 }
 
+interface Subject {
+  readonly count: number;
+  readonly machine: WorkerMachine;
+  readonly load: Load;
+}
+
+/** Every worker warms up with one round's bytes, because each process compiles its own code. */
+async function prepare(machine: WorkerMachine, count: number): Promise<Subject> {
+  await machine.start(count, values.load === 'amqp' ? ['protocols=amqp'] : RETENTION);
+  const load = await (values.load === 'amqp' ? amqpLoad : kafkaLoad)(machine);
+  await drive(load, count * bytes);
+  return { count, machine, load };
+}
+
 /** `spread`: how much more CPU the busiest worker used than the idlest. */
-async function measure(count: number): Promise<{ readonly cpuPerGb: number; readonly spread: number }> {
-  const machine = await WorkerMachine.create();
-  try {
-    await machine.start(count, values.load === 'amqp' ? ['protocols=amqp'] : []);
-    const load = await (values.load === 'amqp' ? amqpLoad : kafkaLoad)(machine);
-    await drive(load, WARM_UP_SHARE * bytes);
-    const pids = [machine.pid, ...machine.workerPids];
-    const [before, started] = [pids.map((pid) => cpuSeconds([pid])), performance.now()];
-    const sent = await drive(load, bytes);
-    const rate = sent / 1000 / (performance.now() - started);
-    const used = pids.map((pid, at) => cpuSeconds([pid]) - (before[at] ?? 0));
-    const cpuPerGb = used.reduce((sum, each) => sum + each) / (sent / 1e9);
-    const processes = pids.map((pid, at) => {
-      const name = count === 1 ? 'node' : at === 0 ? 'supervisor' : `worker ${at - 1}`;
-      return `${name} ${used[at]?.toFixed(2)} s, ${(residentBytes(pid) / 2 ** 20).toFixed(0)} MiB`;
-    });
-    console.log(
-      `--workers ${count}: ${rate.toFixed(0)} MB/s, ${cpuPerGb.toFixed(2)} CPU s/GB (${processes.join('; ')})`,
-    );
-    await load.close();
-    return { cpuPerGb, spread: Math.max(...used.slice(1)) / Math.min(...used.slice(1)) - 1 };
-  } finally {
-    await machine.remove();
-  }
+async function measure({
+  count,
+  machine,
+  load,
+}: Subject): Promise<{ readonly cpuPerGb: number; readonly spread: number }> {
+  const pids = [machine.pid, ...machine.workerPids];
+  const [before, started] = [pids.map((pid) => cpuSeconds([pid])), performance.now()];
+  const sent = await drive(load, bytes);
+  const rate = sent / 1000 / (performance.now() - started);
+  const used = pids.map((pid, at) => cpuSeconds([pid]) - (before[at] ?? 0));
+  const cpuPerGb = used.reduce((sum, each) => sum + each) / (sent / 1e9);
+  const processes = pids.map((pid, at) => {
+    const name = count === 1 ? 'node' : at === 0 ? 'supervisor' : `worker ${at - 1}`;
+    return `${name} ${used[at]?.toFixed(2)} s, ${(residentBytes(pid) / 2 ** 20).toFixed(0)} MiB`;
+  });
+  console.log(`--workers ${count}: ${rate.toFixed(0)} MB/s, ${cpuPerGb.toFixed(2)} CPU s/GB (${processes.join('; ')})`);
+  return { cpuPerGb, spread: Math.max(...used.slice(1)) / Math.min(...used.slice(1)) - 1 };
 }
 
 const median = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
-const costs: number[] = [];
-const spreads: number[] = [];
-for (let round = 0; round < Number(values.rounds); round += 1) {
-  const [one, many] = [await measure(1), await measure(workers)];
-  costs.push(many.cpuPerGb / one.cpuPerGb);
-  spreads.push(many.spread);
+const machines = [await WorkerMachine.create(), await WorkerMachine.create()] as const;
+try {
+  const [single, several] = [await prepare(machines[0], 1), await prepare(machines[1], workers)];
+  const costs: number[] = [];
+  const spreads: number[] = [];
+  for (let round = 0; round < Number(values.rounds); round += 1) {
+    const [one, many] = [await measure(single), await measure(several)];
+    costs.push(many.cpuPerGb / one.cpuPerGb);
+    spreads.push(many.spread);
+  }
+  console.log(`CPU per byte: ${median(costs).toFixed(2)} times that of one process (median of ${costs.length})`);
+  console.log(`the busiest worker used ${(100 * median(spreads)).toFixed(0)}% more CPU than the idlest`);
+  await Promise.all([single.load.close(), several.load.close()]);
+} finally {
+  await Promise.all(machines.map((machine) => machine.remove()));
 }
-console.log(`CPU per byte: ${median(costs).toFixed(2)} times that of one process (median of ${costs.length})`);
-console.log(`the busiest worker used ${(100 * median(spreads)).toFixed(0)}% more CPU than the idlest`);
