@@ -1,4 +1,4 @@
-/** Finds the workers that a data directory holds. */
+/** Finds the workers whose directories lie in a data directory, for the supervisor and for offline commands. */
 import { DiskError, listData, orDiskError, WORKERS_DIRECTORY } from '../../../storage/index.ts';
 import type { Disk } from '../../../storage/index.ts';
 import { SETTINGS } from '../../config/index.ts';

@@ -1,4 +1,4 @@
-/** A worker's side of the channel to its supervisor. */
+/** A worker's side of the channel to its supervisor: its settings, the connections of shared ports, metrics and readiness. */
 import type { Socket } from 'node:net';
 import { nodeId } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
