@@ -42,8 +42,8 @@ export class Channel {
   constructor(shared: ConnectionContext, id: number, session: Session) {
     this.session = session;
     this.#context = {
-      ...shared,
       id,
+      ...shared,
       session,
       memory: new MemoryCharge(shared.connection),
       fail: (error, cause) => this.#fail(error, cause),

@@ -404,8 +404,8 @@ export class AmqpConnection implements Session<Command> {
     connection.meter = admission;
     connection.limits.idleMs = Infinity;
     const context: ConnectionContext = {
-      ...this.#server,
       connection,
+      ...this.#server,
       output: this.#output,
       admission,
       reader: {

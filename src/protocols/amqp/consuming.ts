@@ -129,9 +129,9 @@ export class Consuming {
     let consumer: ChannelConsumer | null = null;
     const { options, ignored } = parsed;
     const started = await session.consume(queue, {
+      credit: 0,
       ...options,
       prefetch: noAck ? Infinity : this.#prefetch,
-      credit: 0,
       exclusive,
       onDeliveries: (deliveries) => consumer && this.#deliver(consumer, deliveries),
       onRevoked: (receipts) => this.#onRevoked(receipts),

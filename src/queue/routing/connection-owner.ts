@@ -23,7 +23,7 @@ export class ConnectionOwner implements Owner, Client {
     this.principal = parts.principal;
     this.protocol = parts.protocol;
     this.#clients = clients;
-    this.#parts = { ...parts, vhost, owned: new Map() };
+    this.#parts = { vhost, owned: new Map(), ...parts };
     this.#onClosed = onClosed;
   }
 

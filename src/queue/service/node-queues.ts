@@ -76,9 +76,9 @@ export class NodeQueues implements QueueService {
   as(caller: Caller, request: string, holderPrefix = ''): Queues {
     const { authorizer, audit } = this.#security;
     const parts: ServiceParts = {
+      audit: (operation, topic) => audit.change(caller, request, { change: `${operation} queue ${topic}` }),
       ...this.#parts,
       newHolder: () => holderPrefix + this.#parts.newHolder(),
-      audit: (operation, topic) => audit.change(caller, request, { change: `${operation} queue ${topic}` }),
     };
     return new CallerQueues(parts, new RequestAccess(authorizer, caller, request));
   }
@@ -86,7 +86,8 @@ export class NodeQueues implements QueueService {
   onImage(image: MetadataImage): void {
     const seen = this.#seen;
     this.#seen = image;
-    this.publisher.onImage(image);
+    if (seen?.topicsById !== image.topicsById || seen.clusterConfigs !== image.clusterConfigs)
+      this.publisher.onImage(image);
     if (seen?.topicsById === image.topicsById && seen.security === image.security) return;
     this.leaders.onImage();
     const changed = new Set(topicChanges(seen, image).map(({ before, after }) => (after ?? before)?.name));

@@ -137,7 +137,8 @@ function readExchange(message: Part<'declareExchange'>): Exchange {
 function readQueue(message: Part<'declareQueue'>): DeclaredQueue {
   const { home } = message;
   return {
-    ...readName(message),
+    vhost: message.vhost ?? '',
+    name: message.name ?? '',
     topic: message.topic ?? '',
     durable: message.durable ?? false,
     autoDelete: message.autoDelete ?? false,

@@ -101,7 +101,10 @@ export function findExchange(table: RoutingTable, vhost: string, name: string): 
 }
 
 export function applyRouting(table: RoutingTable, change: RoutingChange): RoutingTable {
-  const draft = { ...table, version: table.version + 1 };
+  // Named one by one: V8 copies a copy of a copy slowly.
+  const { bytes, vhosts, parameters, exchanges, queues, bindings, bySource, byDestination } = table;
+  const version = table.version + 1;
+  const draft = { version, bytes, vhosts, parameters, exchanges, queues, bindings, bySource, byDestination };
   applyChange(draft, change);
   return draft;
 }
