@@ -15,7 +15,7 @@ import type { RunningCluster } from './bench-target.ts';
 import { Figures, figureTable } from './figure.ts';
 import type { Figure } from './figure.ts';
 import { amqp, amqpRate } from './workloads/amqp.ts';
-import { amqpScale } from './workloads/amqp-scale.ts';
+import { amqpScale, TEMPORARY_WORKLOADS } from './workloads/amqp-scale.ts';
 import { compaction, compactionOfAll } from './workloads/compaction.ts';
 import { COMPARISON_WORKLOADS } from './workloads/comparison.ts';
 import { endToEnd } from './workloads/end-to-end.ts';
@@ -40,7 +40,7 @@ import { IS_SECURE } from './secure.ts';
 /** These use only Kafka's protocol. */
 const KAFKA_WORKLOADS: readonly Workload[] = [latency, stream1024, stream100, streamWide, endToEnd, manyPartitions];
 const LONG_WORKLOADS: readonly Workload[] = [...ENDURANCE, scale, logSize];
-const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, ...COMPARISON_WORKLOADS, amqpRate];
+const ON_REQUEST: readonly Workload[] = [...LONG_WORKLOADS, ...COMPARISON_WORKLOADS, ...TEMPORARY_WORKLOADS, amqpRate];
 const ALL_WORKLOADS: readonly Workload[] = [
   start,
   idle,
@@ -58,6 +58,7 @@ const ALL_WORKLOADS: readonly Workload[] = [
   amqp,
   amqpRate,
   amqpScale,
+  ...TEMPORARY_WORKLOADS,
   ...LONG_WORKLOADS,
 ];
 const WORKLOADS = IS_SECURE ? [idle, ...KAFKA_WORKLOADS] : ALL_WORKLOADS;

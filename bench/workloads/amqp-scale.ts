@@ -9,7 +9,7 @@ import { connect } from 'amqplib';
 import type { ChannelModel, ConfirmChannel } from 'amqplib';
 import { startCluster } from '../../chaos/testing.ts';
 import type { RealCluster } from '../../chaos/testing.ts';
-import type { Figures } from '../figure.ts';
+import { Figures } from '../figure.ts';
 import { residentBytes, Stretch } from '../node-processes.ts';
 import type { Workload } from './workload.ts';
 
@@ -39,34 +39,55 @@ async function inBatches<Value>(count: number, work: (index: number) => Promise<
   return results;
 }
 
+interface Use {
+  /** With the opening of its connection. */
+  readonly totalMs: number;
+  readonly declaredMs: number;
+}
+
 /** As an RPC client without direct reply-to. Closing the connection deletes the queue and its binding. */
-async function useTemporaryQueue(cluster: RealCluster, index: number, publisher: ConfirmChannel): Promise<number> {
+async function useTemporaryQueue(
+  cluster: RealCluster,
+  index: number,
+  publisher: ConfirmChannel,
+  exchange: string,
+): Promise<Use> {
   const started = performance.now();
   const { connection, channel } = await open(cluster, index);
+  const connected = performance.now();
   const { queue } = await channel.assertQueue('', { exclusive: true });
-  await channel.bindQueue(queue, 'replies', queue);
+  if (exchange !== '') await channel.bindQueue(queue, exchange, queue);
   const received = new Promise(
     (resolve, reject) => void channel.consume(queue, resolve, { noAck: true }).catch(reject),
   );
-  publisher.publish('replies', queue, BODY);
+  publisher.publish(exchange, queue, BODY);
   await received;
   await connection.close();
-  return performance.now() - started;
+  return { totalMs: performance.now() - started, declaredMs: performance.now() - connected };
 }
 
-async function churn(cluster: RealCluster, seconds: number, figures: Figures): Promise<void> {
+/** With the default exchange, the queues get no binding. */
+async function churn(cluster: RealCluster, seconds: number, figures: Figures, exchange = 'replies'): Promise<void> {
   const { connection, channel } = await open(cluster, 0);
   await channel.assertExchange('replies', 'direct');
   const stretch = new Stretch(cluster.nodes.map(({ id }) => cluster.pid(id)));
   const start = performance.now();
-  const uses: Promise<number>[] = [];
+  const uses: Promise<Use>[] = [];
   for (let index = 0; index < seconds * TEMPORARY_PER_SECOND; index += 1) {
     const early = start + (index * 1000) / TEMPORARY_PER_SECOND - performance.now();
     if (early > 0) await sleep(early);
     await uses[index - TEMPORARY_PER_SECOND];
-    uses.push(useTemporaryQueue(cluster, index, channel));
+    uses.push(useTemporaryQueue(cluster, index, channel, exchange));
   }
-  figures.latencies('life of a temporary queue', await Promise.all(uses));
+  const times = await Promise.all(uses);
+  figures.latencies(
+    'life of a temporary queue',
+    times.map(({ totalMs }) => totalMs),
+  );
+  figures.latencies(
+    'from declaring to deleting',
+    times.map(({ declaredMs }) => declaredMs),
+  );
   const used = stretch.end();
   figures.add('temporary queues', uses.length / used.seconds, '/s');
   figures.add('server CPU', (used.nodesCpu / used.seconds) * 100, '% of a core');
@@ -147,3 +168,21 @@ export const amqpScale: Workload = {
     }
   },
 };
+
+function temporaryQueues(name: string, exchange: string): Workload {
+  return {
+    name,
+    about: `200 temporary queues a second, ${exchange === '' ? 'without' : 'with'} a binding, on a cluster that has nothing else`,
+    run: async (flush, figures, { quick }) => {
+      const cluster = await startCluster({ faults: false, settings: { flush }, protocols: 'amqp' });
+      try {
+        await churn(cluster, quick ? 10 : 30, new Figures('warm-up', flush, () => undefined), exchange);
+        await churn(cluster, quick ? 5 : 20, figures, exchange);
+      } finally {
+        await cluster.stop();
+      }
+    },
+  };
+}
+
+export const TEMPORARY_WORKLOADS = [temporaryQueues('amqp-temporary', 'replies'), temporaryQueues('amqp-reply', '')];

@@ -10,6 +10,7 @@ const RELEASED = [
   'rocketmq-pull rocketmq-extent rocketmq-at-time rocketmq-message rocketmq-search',
 ].flatMap((names) => names.split(' '));
 const ADDED = [
+  'routing-flush',
   'routing-read-stream',
   'routing-stream-counts',
   'history-bounds',

@@ -40,6 +40,7 @@ it('temporary queues and direct replies are reachable from every node, and end w
     await cluster.run(10);
     expect(bodies(replies.got)).toEqual(['reply']);
     await cluster.wait(owner.owner.close());
+    await cluster.wait(rig.node(3).routing.syncTable());
     expect([table(3).bytes, rig.node(2).routing.usage]).toEqual([
       0,
       {

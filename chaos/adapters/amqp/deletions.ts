@@ -154,3 +154,29 @@ export const exclusive = amqpScenario(async (context) => {
     await amqp.disconnect(amqp.user.pick('close', 'reset'));
   });
 });
+
+/** A server-named queue gets replies from any node as soon as it is declared or bound, whether its entry is in the table or not. */
+export const replies = amqpScenario(async (context) => {
+  const { ledger, health } = context;
+  const server = new AmqpUser(context, 'server');
+  const exchange = await server.exchange('replies', 'direct');
+  startRounds(context, 'caller', 150, async (amqp) => {
+    const since = ledger.now();
+    const [channel, own] = [await amqp.channel(), await server.channel()];
+    const declared = await channel.call('queue.declare', { queue: '', exclusive: true });
+    if (declared?.name !== 'queue.declare-ok') return own.close();
+    const queue = ledger.queue(declared.queue, { topic: null });
+    const address = { exchange: amqp.user.pick('', exchange), routingKey: queue.name };
+    const mayBeLost = (): boolean => !channel.isOpen || !health.isCalm(since, ledger.now());
+    if (address.exchange !== '') await channel.call('queue.bind', { queue: queue.name, ...address });
+    await channel.consume(queue, 2, (received) => channel.settle(received, 'ack'));
+    const sent = await burst(server, own, 2, () => ({ ...address, to: [queue] }));
+    await own.close();
+    await context.expect(
+      `the reply queue ${queue.name} has delivered its messages`,
+      () => mayBeLost() || sent.every((message) => message.outcome !== 'confirmed' || queue.isAcked(message)),
+    );
+    queue.remove('delete');
+    return amqp.disconnect(amqp.user.pick('close', 'reset'));
+  });
+});

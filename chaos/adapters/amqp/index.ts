@@ -1,6 +1,6 @@
 /** The AMQP scenarios, by name. */
 import type { Scenario } from '../scenario.ts';
-import { exclusive, inUse, recreate, rejectAndLeave } from './deletions.ts';
+import { exclusive, inUse, recreate, rejectAndLeave, replies } from './deletions.ts';
 import { hashed, refusedDeadLetters } from './exchanges.ts';
 import { lengthLimit, policies, priorities, retryLoop, zeroTtl } from './limits.ts';
 import { bindings, deadLetterTargets, delayed } from './routing.ts';
@@ -19,6 +19,7 @@ export const AMQP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'amqp-reject-and-leave': rejectAndLeave,
   'amqp-in-use': inUse,
   'amqp-exclusive': atLevel2(exclusive),
+  'amqp-replies': atLevel2(replies),
   'amqp-bindings': atLevel2(bindings),
   'amqp-delayed': atLevel2(delayed),
   'amqp-hashed': hashed,

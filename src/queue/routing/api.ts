@@ -22,6 +22,8 @@ export interface RoutingService {
    * bound to the exchange directly. Not authorized.
    */
   deadLetterTargets(topic: string): readonly string[] | null;
+  /** Call before listing queues or bindings: nodes add and remove reply queues late. A node gets 1 s to respond. */
+  syncTable(): Promise<void>;
   /** In the same order; null for a queue that is gone. `unavailable` if any is unknown. Needs feature level 3. Not authorized. */
   statistics(queues: readonly RoutedQueueInfo[]): Promise<RoutingResult<readonly (QueueStatistics | null)[]>>;
   /** The holder name of each partition's single active consumer. Null if the queue serves all its consumers. Not authorized. */

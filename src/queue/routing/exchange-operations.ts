@@ -5,6 +5,7 @@ import type { ExchangeType, RoutingChange } from '../../cluster/metadata/routing
 import { OK } from '../service/index.ts';
 import type { QueueError } from '../service/index.ts';
 import { denied, deniedCreation, deniedRedeclaration } from '../service/denials.ts';
+import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
 import type { BindingDeclaration, ExchangeDeclaration } from './api.ts';
 import { DELAYED_TOPIC, exchangeResource } from './names.ts';
 import type { CallerParts, OwnerParts } from './parts.ts';
@@ -81,7 +82,13 @@ export async function declareExchange(parts: OwnerParts, declaration: ExchangeDe
 export async function deleteExchange(parts: OwnerParts, name: string, ifUnused: boolean): Promise<RoutingResult> {
   const resource = resourceOf(parts, name);
   const change = { kind: 'delete-exchange', vhost: parts.vhost, name } as const;
-  return denied(parts.access, 'delete', resource) ?? applyAudited(parts, change, `delete ${resource}`, { ifUnused });
+  const denial = denied(parts.access, 'delete', resource);
+  if (denial !== null) return denial;
+  const apply = (): Promise<RoutingResult> => applyAudited(parts, change, `delete ${resource}`, { ifUnused });
+  const result = await apply();
+  if (result.kind === 'ok' || result.code !== 'conflict') return result;
+  // Its bindings may be those of queues that have ended.
+  return (await parts.temporaries.deferred.syncAll(REQUEST_TIMEOUT_MS)) ? apply() : result;
 }
 
 /** Any client may have a server-named queue. With RabbitMQ's permissions, filling it from an exchange needs all three on its name. */
@@ -108,5 +115,12 @@ export async function changeBinding(
       : (refuseAccess(parts, destination, 'bind') ?? deniedTap(parts, from, destination)));
   const binding = { vhost: parts.vhost, source, destination, topic, routingKey, arguments: given };
   const isTemporary = topic !== null && parts.owned.has(destination);
-  return refusal ?? applyAudited(parts, { kind, binding }, isTemporary ? null : `${kind} ${to} to ${from}`);
+  if (refusal !== null) return refusal;
+  const apply = (): Promise<RoutingResult> =>
+    applyAudited(parts, { kind, binding }, isTemporary ? null : `${kind} ${to} to ${from}`);
+  // A deferred entry leaves just before the binding, so that one commit takes both. A retry can let the binding overtake it.
+  const owned = isTemporary && kind === 'bind' ? parts.owned.get(destination) : undefined;
+  const added = owned && parts.temporaries.deferred.addNow(owned);
+  const result = await apply();
+  return added !== undefined && result.kind === 'error' && result.code === 'not-found' ? added.then(apply) : result;
 }

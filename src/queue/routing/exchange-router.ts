@@ -47,7 +47,8 @@ export function exchangeRouter(parts: NodeParts): ExchangeRouter {
     const rerouted = reroute(parts, source, message, carried);
     if (rerouted === null) return null;
     const { targets, headers, priority, keepUnrouted = false } = rerouted;
-    const temporary = targets.filter((target) => target.temporary !== null);
+    // A dead letter that must not be lost waits until the table shows that its target exists.
+    const temporary = targets.filter((target) => target.temporary !== null && !(keepUnrouted && target.isUnlisted));
     return {
       topics: targets.filter((target) => target.temporary === null).map(({ topic }) => topic),
       keepUnrouted,

@@ -21,6 +21,17 @@ export function replyNode(name: string): number | null {
   return node === undefined ? null : Number(node);
 }
 
+/** A random name for a queue. With `node`, the name also says where the queue lives. */
+export function generatedName(crypto: Pick<CryptoPort, 'randomBytes'>, node?: number): string {
+  return `amq.gen-${crypto.randomBytes(16).toString('base64url')}${node === undefined ? '' : `-${node}`}`;
+}
+
+/** The node in a generated name. Null if there is none. Clients cannot choose such a name. */
+export function homeNode(name: string): number | null {
+  const node = /^amq\.gen-[\w-]{22}-(\d{1,10})$/.exec(name)?.[1];
+  return node === undefined ? null : Number(node);
+}
+
 /** What publishing to `name` through the default exchange is authorized on. */
 export function queueResource(crypto: Hasher, vhost: string, name: string): string {
   return topicOfQueue(crypto, vhost, replyNode(name) === null ? name : DIRECT_REPLY);

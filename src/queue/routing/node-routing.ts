@@ -26,6 +26,8 @@ import { TableWriter } from './table-writer.ts';
 import { TemporaryDeadLetters } from './temporary-dead-letters.ts';
 import { TemporaryQueues } from './temporary-queues.ts';
 
+const SYNC_TIMEOUT_MS = 1000;
+
 export class NodeRouting implements RoutingService {
   /** For the forwarder. */
   readonly router: ExchangeRouter;
@@ -79,6 +81,10 @@ export class NodeRouting implements RoutingService {
     return this.#parts.routes.deadLetterTargets(topic);
   }
 
+  async syncTable(): Promise<void> {
+    await this.#parts.temporaries.deferred.syncAll(SYNC_TIMEOUT_MS);
+  }
+
   statistics(queues: readonly RoutedQueueInfo[]): ReturnType<RoutingService['statistics']> {
     return readStatistics(this.#parts, queues);
   }
@@ -86,8 +92,8 @@ export class NodeRouting implements RoutingService {
   as(caller: Caller, request: string, protocol = request): Routing {
     const { security, queues, onIgnored } = this.#parts.context;
     const parts: CallerParts = {
-      ...this.#parts,
       principal: caller.principal,
+      ...this.#parts,
       protocol,
       access: new RequestAccess(security.authorizer, caller, request),
       queues: queues.as(caller, request, ROUTED_HOLDER),
@@ -127,6 +133,7 @@ export class NodeRouting implements RoutingService {
 
   close(): void {
     this.#abandoned.close();
+    this.#parts.temporaries.deferred.close();
     this.#parts.streams.close();
     this.#parts.lease.keepAlive(false);
   }

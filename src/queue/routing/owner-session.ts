@@ -1,4 +1,5 @@
 /** One session of an owner. It orders its calls after its own writes, and keeps the consumers that it must close. */
+import type { NodeId } from '../../../raft/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import * as table from '../../cluster/metadata/routing/index.ts';
 import { DURATION_MAX_MS } from '../../message/index.ts';
@@ -9,7 +10,7 @@ import { denied } from '../service/denials.ts';
 import { REQUEST_TIMEOUT_MS, timedOut } from '../service/relay/router.ts';
 import type * as api from './api.ts';
 import { changeBinding, checkExchange, declareExchange, deleteExchange, deniedSource } from './exchange-operations.ts';
-import { DIRECT_REPLY } from './names.ts';
+import { DIRECT_REPLY, homeNode } from './names.ts';
 import type { OwnerParts } from './parts.ts';
 import { Presence } from './presence.ts';
 import {
@@ -72,26 +73,26 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   }
 
   async declareQueue(queue: api.QueueDeclaration): Promise<RoutingResult<api.QueueStatus>> {
-    const result = await this.#ordered(() => declareQueue(this.#parts, queue));
+    const result = await this.#ordered(() => this.#withEntry(queue.name, () => declareQueue(this.#parts, queue)));
     if (result.kind === 'ok') this.#reportIgnored(result.value.name, queue.arguments ?? {});
     return result;
   }
 
   checkQueue(name: string): Promise<RoutingResult<api.QueueStatus>> {
-    return this.#ordered(() => checkQueue(this.#parts, name));
+    return this.#onQueue(name, () => checkQueue(this.#parts, name));
   }
 
   deleteQueue(name: string, options: api.DeleteQueueOptions = {}): Promise<RoutingResult<number>> {
-    return this.#ordered(() => deleteQueue(this.#parts, name, options));
+    return this.#onQueue(name, () => deleteQueue(this.#parts, name, options));
   }
 
   purge(queue: string): Promise<RoutingResult<number>> {
-    return this.#ordered(() => purgeQueue(this.#parts, queue));
+    return this.#onQueue(queue, () => purgeQueue(this.#parts, queue));
   }
 
   async bind(binding: api.BindingDeclaration): Promise<RoutingResult> {
     const { context, ignore, vhost } = this.#parts;
-    const result = await this.#ordered(() => changeBinding(this.#parts, 'bind', binding));
+    const result = await this.#onQueue(binding.destination, () => changeBinding(this.#parts, 'bind', binding));
     const source = table.findExchange(context.image().routing, vhost, binding.source);
     if (result.kind === 'ok' && source !== undefined)
       ignore(
@@ -104,7 +105,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   }
 
   unbind(binding: api.BindingDeclaration): Promise<RoutingResult> {
-    return this.#ordered(() => changeBinding(this.#parts, 'unbind', binding));
+    return this.#onQueue(binding.destination, () => changeBinding(this.#parts, 'unbind', binding));
   }
 
   async flush(): Promise<void> {
@@ -115,7 +116,7 @@ export class OwnerSession extends SessionPublishes implements api.Session {
 
   traitsOf(name: string): api.QueueTraits {
     const { routing, topicsByName } = this.#parts.context.image();
-    const queue = routing.queues.get(topicOf(this.#parts, name));
+    const queue = this.#entryOf(name);
     if (queue === undefined) return { ...PLAIN_TRAITS, isTemporary: name === DIRECT_REPLY };
     const isQuorum = table.isQuorum(queue.arguments);
     const hasDefaultLock =
@@ -131,11 +132,11 @@ export class OwnerSession extends SessionPublishes implements api.Session {
   }
 
   consume(queue: string, options: api.ConsumeOptions): Promise<RoutingResult<api.QueueConsumer>> {
-    return this.#ordered(() => this.#consume(queue, options));
+    return this.#onQueue(queue, () => this.#consume(queue, options));
   }
 
   get(queue: string, options: api.LockOptions = {}): Promise<RoutingResult<api.Fetched | null>> {
-    return this.#ordered(() => this.#get(queue, options));
+    return this.#onQueue(queue, () => this.#get(queue, options));
   }
 
   async close(): Promise<void> {
@@ -153,10 +154,27 @@ export class OwnerSession extends SessionPublishes implements api.Session {
     return this.#closed ? CLOSED : call();
   }
 
+  #onQueue<Value>(name: string, call: () => Promise<RoutingResult<Value>>): Promise<RoutingResult<Value>> {
+    return this.#ordered(() => (this.#parts.owned.has(name) ? call() : this.#withEntry(name, call)));
+  }
+
+  /** Calls `call` once the table tells whether the queue exists. */
+  async #withEntry<Value>(name: string, call: () => Promise<RoutingResult<Value>>): Promise<RoutingResult<Value>> {
+    const node = homeNode(name) as NodeId | null;
+    if (node !== null && !(await this.#parts.temporaries.deferred.sync(node, REQUEST_TIMEOUT_MS)))
+      return timedOut(REQUEST_TIMEOUT_MS, `node ${node} did not tell whether queue '${name}' exists`);
+    return this.#closed ? CLOSED : call();
+  }
+
+  #entryOf(name: string): table.DeclaredQueue | undefined {
+    const { context, owned } = this.#parts;
+    return context.image().routing.queues.get(topicOf(this.#parts, name)) ?? owned.get(name)?.entry;
+  }
+
   #reportIgnored(name: string, given: table.Arguments): void {
     const { context, ignore, vhost } = this.#parts;
     const { routing, featureLevel } = context.image();
-    const queue = routing.queues.get(topicOf(this.#parts, name));
+    const queue = this.#entryOf(name);
     const ignored =
       queue === undefined
         ? table.ignoredForeignArguments(given)

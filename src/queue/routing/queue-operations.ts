@@ -13,7 +13,7 @@ import { denied, deniedCreation, deniedRedeclaration } from '../service/denials.
 import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } from './api.ts';
 import { IN_USE, NOT_EMPTY } from './deletion-check.ts';
 import type { Conditions } from './deletion-check.ts';
-import { DIRECT_REPLY, exchangeResource, queueResource, replyNode, topicOfQueue } from './names.ts';
+import { DIRECT_REPLY, exchangeResource, generatedName, queueResource, replyNode, topicOfQueue } from './names.ts';
 import type { OwnerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
@@ -38,6 +38,7 @@ export function selectorOf(text: string | undefined): RoutingResult<Filter | nul
 /** A queue whose declaration is under way is not the owner's yet: the name may be another queue's. */
 function ownedQueue({ owned, context }: OwnerParts, name: string): OwnedQueue | undefined {
   const queue = owned.get(name);
+  if (queue?.isDeferred === true) return queue;
   const home = queue && context.image().routing.queues.get(queue.entry.topic)?.home;
   return queue && home && homeInstance(home) === homeInstance(queue.entry.home) ? queue : undefined;
 }
@@ -153,6 +154,7 @@ async function declareTemporary(
     existing ??
     parts.temporaries.create(entry, filter.value, {
       serverNamed: declaration.name === '',
+      isDeferred: false,
       siblings: parts.owned,
       access: parts.access,
     });
@@ -201,14 +203,25 @@ function withDefaultType(parts: OwnerParts, name: string, declaration: QueueDecl
   return applies && !topicsByName.has(topicOf(parts, name)) ? { 'x-queue-type': defaultQueueType, ...given } : given;
 }
 
-export async function declareQueue(
+/** Null if the entry of this queue cannot be deferred. */
+function declareDeferred(
   parts: OwnerParts,
+  entry: DeclaredQueue,
   declaration: QueueDeclaration,
-): Promise<RoutingResult<QueueStatus>> {
+): RoutingResult<QueueStatus> | null {
+  const { temporaries, owned: siblings, access } = parts;
+  const filter = selectorOf(declaration.selector);
+  if (filter.kind === 'error' || !temporaries.deferred.accepts(entry, access)) return null;
+  const refusal = refuseDeclaration(parts, entry, declaration);
+  if (refusal !== null) return refusal;
+  temporaries.create(entry, filter.value, { serverNamed: true, isDeferred: true, siblings, access }).queue.touch();
+  return ok({ name: entry.name, ...NO_COUNTS });
+}
+
+function entryOf(parts: OwnerParts, name: string, declaration: QueueDeclaration): DeclaredQueue {
   const { durable = true, autoDelete = false, configs = {} } = declaration;
-  const name = declaration.name || `amq.gen-${parts.context.ports.crypto.randomBytes(16).toString('base64url')}`;
   const given = withDefaultType(parts, name, declaration);
-  const entry = {
+  return {
     vhost: parts.vhost,
     name,
     topic: topicOf(parts, name),
@@ -218,6 +231,19 @@ export async function declareQueue(
     configs,
     home: null,
   };
+}
+
+export async function declareQueue(
+  parts: OwnerParts,
+  declaration: QueueDeclaration,
+): Promise<RoutingResult<QueueStatus>> {
+  const { self, ports } = parts.context;
+  const deferred =
+    declaration.name === '' && declaration.exclusive === true
+      ? declareDeferred(parts, entryOf(parts, generatedName(ports.crypto, self), declaration), declaration)
+      : null;
+  if (deferred !== null) return deferred;
+  const entry = entryOf(parts, declaration.name || generatedName(ports.crypto), declaration);
   for (let attempt = 1; ; attempt += 1) {
     const result = await declareOnce(parts, entry, declaration);
     if (
@@ -263,6 +289,8 @@ async function remove(
     const applied = await parts.writer.apply({ kind: 'delete-queue', topic }, { instance });
     return applied.kind === 'ok' ? ok(null) : applied;
   };
+  if (found.kind === 'temporary' && found.owned.isDeferred)
+    return parts.temporaries.delete(found.owned).then(() => ok(null));
   if (found.kind === 'temporary') {
     const { entry } = found.owned;
     // It ends in the same step as the check, before its entry is removed.

@@ -102,7 +102,8 @@ export class RoutedPublisher {
   /** For copies whose publisher is not waiting, so a refusal can only be counted. */
   sendUnconfirmed(rerouted: Rerouted, payload: Payload): void {
     void this.#send(rerouted, payload, null).then((result) => {
-      if (isRefusal(result)) this.#local.totals.discard('undeliverable');
+      const isMissed = result.kind === 'error' && rerouted.targets.some(({ isUnlisted }) => isUnlisted);
+      if (isMissed || isRefusal(result)) this.#local.totals.discard('undeliverable');
     });
   }
 

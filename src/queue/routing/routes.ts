@@ -14,13 +14,15 @@ import { isServing } from './context.ts';
 import type { RoutingContext } from './context.ts';
 import { ROUTING_HEADERS } from './envelope.ts';
 import { ExchangeMatcher } from './exchange-matcher.ts';
-import { exchangeResource, queueResource, replyNode, topicOfQueue } from './names.ts';
+import { exchangeResource, homeNode, queueResource, replyNode, topicOfQueue } from './names.ts';
 
 export interface Target {
   readonly name: string;
   readonly topic: string;
   /** Null: a replicated queue or a plain topic. */
   readonly temporary: { readonly node: NodeId; readonly address: string } | null;
+  /** Only its name says where it is. It may not exist. */
+  readonly isUnlisted?: true;
   /** 0: the queue ignores priorities. */
   readonly priorityMax: number;
   /** Of a message that has no priority. Default 0. */
@@ -60,7 +62,7 @@ export function envelopeHeaders(exchange: string, routingKey: string): RecordHea
   return exchange === '' ? [key] : [textHeader(ROUTING_HEADERS.exchange, exchange), key];
 }
 
-/** A reply address is valid only in the virtual host that issued it. */
+/** The address of a queue whose name says its node. It is valid only in the virtual host that issued it. */
 export const replyKey = (vhost: string, address: string): string => `${vhost}\0${address}`;
 
 export class Routes {
@@ -193,8 +195,15 @@ export class Routes {
   }
 
   #named(vhost: string, name: string): Target | null {
-    const node = replyNode(name) as NodeId | null;
-    if (node === null) return this.target(topicOfQueue(this.#context.ports.crypto, vhost, name), name);
+    const replier = replyNode(name);
+    if (replier !== null) return this.#onNode(replier as NodeId, vhost, name);
+    const [topic, home] = [topicOfQueue(this.#context.ports.crypto, vhost, name), homeNode(name)];
+    if (home === null || this.#image.routing.queues.has(topic)) return this.target(topic, name);
+    const target = this.#onNode(home as NodeId, vhost, name);
+    return target && { isUnlisted: true, ...target, topic };
+  }
+
+  #onNode(node: NodeId, vhost: string, name: string): Target | null {
     const temporary = { node, address: replyKey(vhost, name) };
     return isServing(this.#image, node) ? { name, topic: name, temporary, priorityMax: 0 } : null;
   }

@@ -42,7 +42,16 @@ export class TableShares {
     this.#image = image;
   }
 
-  /** Runs `apply` unless the user has reached its share. Whoever may alter the cluster has no limit. */
+  /** Whoever may alter the cluster has no limit. */
+  admits(entry: Entry, access: RequestAccess): boolean {
+    if (access.user === null || access.allows('alter', 'cluster')) return true;
+    const { routing, brokers } = this.#image();
+    // Every other node may have as much under way.
+    const free = ROUTING_LIMITS.tableBytes - routing.bytes - this.#pending * brokers.size;
+    return !this.#users.exceeds(access.user, sizeOf(entry), free);
+  }
+
+  /** Runs `apply` unless the user has reached its share. */
   async charge<Value>(
     change: RoutingChange,
     access: RequestAccess,
@@ -51,12 +60,9 @@ export class TableShares {
     const { user } = access;
     const [entry, find] = addedBy(change) ?? [];
     if (user === null || !entry || !find || access.allows('alter', 'cluster')) return apply();
-    const { routing, brokers } = this.#image();
-    const before = find(routing);
+    if (!this.admits(entry, access)) return FULL;
+    const before = find(this.#image().routing);
     const bytes = sizeOf(entry);
-    // Every other node may have as much under way.
-    const free = ROUTING_LIMITS.tableBytes - routing.bytes - this.#pending * brokers.size;
-    if (this.#users.exceeds(user, bytes, free)) return FULL;
     this.#pending += bytes;
     this.#users.add(user, bytes);
     const result = await apply();

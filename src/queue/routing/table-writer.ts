@@ -19,6 +19,9 @@ import { TableShares } from './table-shares.ts';
 
 export type ChangeConditions = Omit<ChangeRouting, 'kind' | 'change'>;
 
+/** Where a change must have been applied before its call returns. */
+export type Reach = 'here' | 'everywhere';
+
 /** How often a wait for a node checks whether the node has been fenced. */
 const POLL_MS = 250;
 const NOT_APPLIED = queueError('unavailable', 'the change is committed, but has not reached every node');
@@ -45,37 +48,54 @@ export class TableWriter {
     conditions: ChangeConditions = {},
     access?: RequestAccess,
   ): Promise<RoutingResult<boolean>> {
-    const deadline = this.#context.ports.clock.now() + REQUEST_TIMEOUT_MS;
-    if (!(await this.#lease.whenCurrent())) return NO_CONTROLLER;
-    const command = { kind: 'change-routing', change, ...conditions } as const;
-    const verdict = judgeRouting(this.#context.image(), command);
-    if (typeof verdict !== 'string' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
-    if (change.kind === 'declare-queue') this.queueChurn.declared += 1;
-    if (verdict === 'unchanged')
-      return (await this.#confirm(this.#context.image().routing.version, deadline)) ? ok(false) : NOT_APPLIED;
-    const submit = (): Promise<RoutingResult<boolean>> => this.#submit(command, deadline);
-    const result = await (access === undefined ? submit() : this.shares.charge(change, access, submit));
+    const result = await this.write(change, conditions, access, 'everywhere', () => {
+      if (change.kind === 'declare-queue') this.queueChurn.declared += 1;
+    });
     const isChanged = result.kind === 'ok' && result.value;
     if (isChanged && change.kind === 'declare-queue') this.queueChurn.created += 1;
     if (isChanged && change.kind === 'delete-queue') this.queueChurn.deleted += 1;
     return result;
   }
 
-  async #submit(command: ChangeRouting, deadline: number): Promise<RoutingResult<boolean>> {
+  /** As `apply`, for a caller that keeps `queueChurn` itself. */
+  async write(
+    change: RoutingChange,
+    conditions: ChangeConditions,
+    access: RequestAccess | undefined,
+    reach: Reach,
+    onValid?: () => void,
+  ): Promise<RoutingResult<boolean>> {
+    const deadline = this.#context.ports.clock.now() + REQUEST_TIMEOUT_MS;
+    if (!(await this.#lease.whenCurrent())) return NO_CONTROLLER;
+    const command = { kind: 'change-routing', change, ...conditions } as const;
+    const verdict = judgeRouting(this.#context.image(), command);
+    if (typeof verdict !== 'string' && (verdict.code === 'invalid' || verdict.code === 'unsupported')) return verdict;
+    onValid?.();
+    if (verdict === 'unchanged')
+      return (await this.#confirm(this.#context.image().routing.version, reach, deadline)) ? ok(false) : NOT_APPLIED;
+    const submit = (): Promise<RoutingResult<boolean>> => this.#submit(command, reach, deadline);
+    return access === undefined ? submit() : this.shares.charge(change, access, submit);
+  }
+
+  async #submit(command: ChangeRouting, reach: Reach, deadline: number): Promise<RoutingResult<boolean>> {
     const { commands, ports } = this.#context;
     while (this.#hasTime(deadline)) {
       const outcome = await commands.submit(command, millis(deadline - ports.clock.now()));
       if (outcome.kind !== 'answer') await sleep(ports.clock, RETRY_MS);
       else if (outcome.answer.kind === 'error') return outcome.answer;
-      else return (await this.#confirm(outcome.answer.version, deadline)) ? ok(outcome.answer.changed) : NOT_APPLIED;
+      else
+        return (await this.#confirm(outcome.answer.version, reach, deadline))
+          ? ok(outcome.answer.changed)
+          : NOT_APPLIED;
     }
     return NO_CONTROLLER;
   }
 
-  async #confirm(version: number, deadline: number): Promise<boolean> {
+  async #confirm(version: number, reach: Reach, deadline: number): Promise<boolean> {
     const { image, self } = this.#context;
     if (version <= this.#confirmed) return true;
     if (!(await this.#applied(version, REQUEST_TIMEOUT_MS))) return false;
+    if (reach === 'here') return true;
     const others = [...image().brokers.keys()].filter((node) => node !== self);
     const applied = await Promise.all(others.map((node) => this.#waitFor(node, version, deadline)));
     if (applied.includes(false)) return false;

@@ -1,6 +1,6 @@
 /**
  * The temporary queues and direct reply addresses of this node. A queue exists here before its entry enters the routing table and
- * ends before the entry leaves it. Whichever of the two is left without the other is removed.
+ * ends before the entry leaves it. Whichever of the two is left without the other is removed, unless the entry is only deferred.
  */
 import type { NodeId } from '../../../raft/index.ts';
 import { homeInstance, notFound } from '../../cluster/controller/index.ts';
@@ -18,7 +18,8 @@ import { denied } from '../service/denials.ts';
 import type { QueueCounts, QueueStatistics } from './api.ts';
 import { RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
-import { DIRECT_REPLY, exchangeResource } from './names.ts';
+import { DeferredEntries } from './deferred-entries.ts';
+import { DIRECT_REPLY, exchangeResource, homeNode } from './names.ts';
 import type { Dying } from './rerouting.ts';
 import type { RoutingError } from './result.ts';
 import { replyKey } from './routes.ts';
@@ -32,6 +33,8 @@ export interface OwnedQueue {
   readonly queue: TemporaryQueue;
   /** The server chose its name, so its owner needs no ACL for it. */
   readonly serverNamed: boolean;
+  /** Its name says its node, and its entry is one of the {@link DeferredEntries}. */
+  readonly isDeferred: boolean;
   /** Its owner's queues, by name. */
   readonly siblings: Map<string, OwnedQueue>;
   readonly access: RequestAccess;
@@ -44,12 +47,17 @@ const COUNTS: StreamMethod<string, Result<QueueCounts>> = { name: 'routing-count
 
 export class TemporaryQueues {
   readonly totals = new TemporaryTotals();
+  readonly deferred: DeferredEntries;
   readonly #context: RoutingContext;
   readonly #writer: TableWriter;
   readonly #onDead: (dying: Dying, message: Kept) => void;
-  /** Both by address. */
+  /** All by address. */
   readonly #owned = new Map<string, OwnedQueue>();
   readonly #replies = new Map<string, TemporaryQueue>();
+  /** The second address of the queues with deferred entries. */
+  readonly #byName = new Map<string, TemporaryQueue>();
+  /** Queues that have ended, while their entry is still in this node's table. */
+  readonly #ended = new Set<string>();
   /** By owner. */
   readonly #deletions = new WeakMap<OwnedQueue['siblings'], Promise<void>>();
   #nextId = 0;
@@ -58,6 +66,7 @@ export class TemporaryQueues {
     this.#context = context;
     this.#writer = writer;
     this.#onDead = onDead;
+    this.deferred = new DeferredEntries(context, writer, (owned, error) => this.#end(owned, error));
     context.streams.serve(COUNTS, (address) => ok(this.#owned.get(address)?.queue.counts() ?? NO_COUNTS));
   }
 
@@ -65,16 +74,16 @@ export class TemporaryQueues {
     return this.#owned.size + this.#replies.size;
   }
 
-  /** The caller then declares its entry. */
+  /** The caller then declares its entry, unless that is deferred. */
   create(
     declared: DeclaredQueue,
     filter: Filter | null,
-    owner: Pick<OwnedQueue, 'serverNamed' | 'siblings' | 'access'>,
+    owner: Pick<OwnedQueue, 'serverNamed' | 'isDeferred' | 'siblings' | 'access'>,
   ): OwnedQueue {
     const { self: node, incarnation, image, ports } = this.#context;
     const entry = { ...declared, home: { node, incarnation, id: (this.#nextId += 1) } };
     const queue = new TemporaryQueue(
-      { ...entry, filter },
+      { filter, ...entry },
       {
         clock: ports.clock,
         totals: this.totals,
@@ -92,6 +101,12 @@ export class TemporaryQueues {
     const owned: OwnedQueue = { entry, queue, ...owner };
     this.#owned.set(homeInstance(entry.home), owned);
     owner.siblings.set(entry.name, owned);
+    if (!owned.isDeferred) return owned;
+    this.#byName.set(replyKey(entry.vhost, entry.name), queue);
+    queue.configure(queueSettings(image().routing, entry));
+    this.deferred.add(owned);
+    this.#writer.queueChurn.declared += 1;
+    this.#writer.queueChurn.created += 1;
     return owned;
   }
 
@@ -110,8 +125,12 @@ export class TemporaryQueues {
   }
 
   delete(owned: OwnedQueue, reason?: RoutingError): Promise<void> {
+    if (owned.isDeferred && !owned.queue.ended) this.#writer.queueChurn.deleted += 1;
     this.#end(owned, reason);
-    const deleted = this.#deleteEntry(owned.entry.topic, owned.entry.home);
+    const { topic, home } = owned.entry;
+    if (owned.isDeferred && this.#context.image().routing.queues.has(topic)) this.#ended.add(homeInstance(home));
+    const deleted = owned.isDeferred ? this.deferred.remove(owned) : this.#deleteEntry(topic, home);
+    if (deleted === undefined) return Promise.resolve();
     this.#deletions.set(
       owned.siblings,
       Promise.all([this.whenDeleted(owned.siblings), deleted]).then(() => undefined),
@@ -128,8 +147,9 @@ export class TemporaryQueues {
   readonly enqueue = (addresses: readonly string[], message: NewMessage): Result => {
     let result: Result | null = null;
     for (const address of addresses) {
-      const enqueued = (this.#owned.get(address)?.queue ?? this.#replies.get(address))?.enqueue(message);
-      if (enqueued === undefined) this.totals.discard('undeliverable');
+      const queue = this.#owned.get(address)?.queue ?? this.#replies.get(address) ?? this.#byName.get(address);
+      const enqueued = queue?.enqueue(message);
+      if (enqueued === undefined) this.#countMiss(address);
       else if (enqueued.kind === 'error' || result === null) result = enqueued;
     }
     return result ?? GONE;
@@ -153,12 +173,13 @@ export class TemporaryQueues {
         isHere(home) ? this.#owned.get(homeInstance(home)) : undefined,
       );
       if (was !== undefined && was !== is) this.#end(was);
+      if (isHere(old?.home)) this.#ended.delete(homeInstance(old.home));
       if (is !== undefined) is.queue.configure(queueSettings(table, is.entry));
-      else if (isHere(after?.home)) void this.#deleteEntry(after.topic, after.home);
+      else if (isHere(after?.home)) this.#removeStray(after, after.home);
     }
     if (before.vhosts !== table.vhosts)
-      for (const { entry, queue } of this.#owned.values())
-        if (table.queues.has(entry.topic)) queue.configure(queueSettings(table, entry));
+      for (const { entry, queue, isDeferred } of this.#owned.values())
+        if (isDeferred || table.queues.has(entry.topic)) queue.configure(queueSettings(table, entry));
     // A binding may commit after its permission has gone.
     for (const { after } of PersistentMap.changes(before.bindings, table.bindings)) {
       const home = table.queues.get(after?.topic ?? '')?.home;
@@ -183,9 +204,22 @@ export class TemporaryQueues {
     if (denial !== null) void this.delete(owned, denial);
   }
 
+  #removeStray({ name, topic }: DeclaredQueue, home: QueueHome): void {
+    if (homeNode(name) === null) return void this.#deleteEntry(topic, home);
+    this.#ended.add(homeInstance(home));
+    void this.deferred.removeNow(topic, home, 'here');
+  }
+
+  /** Had its entry not been deferred, the message would not have been sent here. */
+  #countMiss(address: string): void {
+    const isExpected = this.#ended.has(address) || homeNode(address.slice(address.indexOf('\0') + 1)) !== null;
+    if (!isExpected) this.totals.discard('undeliverable');
+  }
+
   #end(owned: OwnedQueue, reason?: RoutingError): void {
     const { entry, queue, siblings } = owned;
     this.#owned.delete(homeInstance(entry.home));
+    if (owned.isDeferred) this.#byName.delete(replyKey(entry.vhost, entry.name));
     if (siblings.get(entry.name) === owned) siblings.delete(entry.name);
     queue.end(reason ?? notFound('queue', entry.vhost, entry.name));
   }

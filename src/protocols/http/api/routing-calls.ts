@@ -10,6 +10,11 @@ export function routingOf(call: ApiCall): Routing {
   return call.node.routing.as(call.caller, requestName(call), 'http');
 }
 
+/** For a route that shows or limits queues or bindings. */
+export function withSyncedTable<Route extends { handle(call: Pick<ApiCall, 'node'>): unknown }>(route: Route): Route {
+  return { ...route, handle: (call) => call.node.routing.syncTable().then(() => route.handle(call)) };
+}
+
 export async function inSession<Value>(
   call: ApiCall,
   vhost: string,

@@ -8,7 +8,7 @@ import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
 import { valueOf } from '../queue-calls.ts';
-import { argumentsOf, inSession, routingOf } from '../routing-calls.ts';
+import { argumentsOf, inSession, routingOf, withSyncedTable } from '../routing-calls.ts';
 import * as schemas from '../schemas/index.ts';
 import { Done, input, Name, Page, Search } from '../schemas/index.ts';
 
@@ -211,8 +211,8 @@ const deletePolicy = endpoint({
 });
 
 export const ROUTING_ENDPOINTS = [
-  ...[listVhosts, createVhost, deleteVhost],
-  ...[listExchanges, createExchange, deleteExchange],
-  ...[listBindings, bind, unbind],
-  ...[listPolicies, setPolicy, deletePolicy],
+  ...[withSyncedTable(listVhosts), createVhost, deleteVhost],
+  ...[withSyncedTable(listExchanges), createExchange, deleteExchange],
+  ...[withSyncedTable(listBindings), bind, unbind],
+  ...[listPolicies, withSyncedTable(setPolicy), deletePolicy],
 ];
