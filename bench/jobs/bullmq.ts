@@ -14,6 +14,7 @@ const VERSION = '6.9.0';
 const PACKAGES = [`bullmq@${VERSION}`, 'ioredis@6.2.0'];
 
 interface BullQueue {
+  add(name: string, data: Email): Promise<unknown>;
   addBulk(jobs: readonly { name: string; data: Email }[]): Promise<{ id: string }[]>;
   getJob(id: string): Promise<{ returnvalue: unknown } | undefined>;
   getJobCountByTypes(...types: readonly string[]): Promise<number>;
@@ -63,6 +64,7 @@ export async function startBullMq(): Promise<JobSystem> {
       const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: !keepsResults } });
       queues.push(queue);
       return Promise.resolve({
+        send: (email) => queue.add('email', email),
         sendBulk: async (emails) =>
           (await queue.addBulk(emails.map((data) => ({ name: 'email', data })))).map(({ id }) => id),
         work(handler, concurrency) {

@@ -11,6 +11,7 @@ export async function startFlotilla(): Promise<JobSystem> {
     async queue(name, keepsResults) {
       const queue = await client.queue(name, { replicationFactor: 3, ...(keepsResults && { keepResults: '1h' }) });
       return {
+        send: (email) => queue.send(email),
         sendBulk: async (emails) =>
           (await queue.sendBulk(emails.map((value) => ({ value })))).map(({ id }) => id ?? ''),
         work(handler, concurrency) {

@@ -1,4 +1,4 @@
-/** What the comparison needs from a job queue: bulk sends, a worker, results and a count of unfinished jobs. */
+/** What the comparison needs from a job queue: sends, a worker, results and a count of unfinished jobs. */
 
 export interface Email {
   readonly to: string;
@@ -6,11 +6,18 @@ export interface Email {
   readonly number: number;
 }
 
+export const emailOf = (number: number): Email => ({
+  to: `user-${number}@example.org`,
+  subject: 'Your order has shipped',
+  number,
+});
+
 export interface Receipt {
   readonly delivered: number;
 }
 
 export interface JobQueue {
+  send(email: Email): Promise<unknown>;
   /** Resolves to the ids, once the jobs are synced to disk. */
   sendBulk(emails: readonly Email[]): Promise<readonly string[]>;
   /** Returns a function that stops the worker, and resolves once its jobs are recorded as finished. */

@@ -1,28 +1,30 @@
 /**
  * `npm run task -- jobs:speed [--jobs N] [--rounds N] [--concurrency N]`: jobs a second of Flotilla and of BullMQ, without and with
  * results. One process sends in bulks and runs one worker. A round lasts from the first send until the last job is recorded as finished.
+ * Then it times single jobs from send to handler, one after the other and with pauses. `--latency` runs only that part.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { Figures, figureTable, percentile, rounded } from '../figure.ts';
 import type { Figure } from '../figure.ts';
 import { startBullMq } from './bullmq.ts';
 import { startFlotilla } from './flotilla.ts';
-import type { Email, JobQueue, JobSystem } from './job-system.ts';
+import { emailOf } from './job-system.ts';
+import type { JobQueue, JobSystem } from './job-system.ts';
+import { jobLatencies } from './latency.ts';
 
 /** Sends in flight are so many bulks of so many jobs. */
 const [LANES, BULK] = [8, 500];
+/** Single jobs in a round, and the pause between them. */
+const SINGLE_JOBS = [
+  { name: 'one job', jobs: 3000, pauseMs: 0 },
+  { name: 'one job after 10 ms', jobs: 300, pauseMs: 10 },
+];
 
 interface Load {
   readonly jobs: number;
   readonly rounds: number;
   readonly concurrency: number;
 }
-
-const emailOf = (number: number): Email => ({
-  to: `user-${number}@example.org`,
-  subject: 'Your order has shipped',
-  number,
-});
 
 /** Resolves to the id of the first job. */
 async function sendAll(queue: JobQueue, jobs: number): Promise<string> {
@@ -64,6 +66,25 @@ async function jobsPerSecond(queue: JobQueue, { jobs, concurrency }: Load, keeps
   return jobs / seconds;
 }
 
+/** `values` has the rounds of each system. */
+function addMedians(
+  systems: readonly JobSystem[],
+  values: readonly number[][],
+  figures: Figures,
+  unit: string,
+  suffix = '',
+): void {
+  const medians = values.map((each) => percentile(each, 0.5));
+  for (const [index, { name }] of systems.entries())
+    figures.add(
+      name + suffix,
+      medians[index] ?? Number.NaN,
+      unit,
+      `median of ${values[index]?.map(rounded).join(', ')}`,
+    );
+  figures.add(`ratio${suffix}`, (medians[0] ?? Number.NaN) / (medians[1] ?? Number.NaN), 'x');
+}
+
 /** The systems take turns, so that a change in the machine's speed affects both. The first round is a warm-up. */
 async function compare(
   systems: readonly JobSystem[],
@@ -79,15 +100,32 @@ async function compare(
       console.error(`${system.name}, ${round === 0 ? 'warm-up' : `round ${round}`}: ${rounded(rate)} jobs/s`);
       if (round > 0) rates[index]?.push(rate);
     }
-  const medians = rates.map((each) => percentile(each, 0.5));
-  for (const [index, { name }] of systems.entries())
-    figures.add(name, medians[index] ?? Number.NaN, '/s', `median of ${rates[index]?.map(rounded).join(', ')}`);
-  figures.add('ratio', (medians[0] ?? Number.NaN) / (medians[1] ?? Number.NaN), 'x');
+  addMedians(systems, rates, figures, '/s');
+}
+
+async function compareLatency(
+  systems: readonly JobSystem[],
+  rounds: number,
+  { jobs, pauseMs }: (typeof SINGLE_JOBS)[number],
+  figures: Figures,
+): Promise<void> {
+  const times = systems.map((): number[][] => []);
+  for (let round = 0; round <= rounds; round += 1)
+    for (const [index, system] of systems.entries()) {
+      const measured = await jobLatencies(await system.queue(`single-${pauseMs}-${round}`, false), jobs, pauseMs);
+      if (round > 0) times[index]?.push(measured);
+    }
+  for (const percent of [50, 99]) {
+    const byRound = times.map((each) => each.map((round) => percentile(round, percent / 100)));
+    addMedians(systems, byRound, figures, 'ms', ` p${percent}`);
+  }
 }
 
 async function main(): Promise<number> {
   const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
-  const { values } = parseArgs({ options: { jobs: option(100_000), rounds: option(3), concurrency: option(256) } });
+  const { values } = parseArgs({
+    options: { jobs: option(100_000), rounds: option(3), concurrency: option(256), latency: { type: 'boolean' } },
+  });
   const load = { jobs: Number(values.jobs), rounds: Number(values.rounds), concurrency: Number(values.concurrency) };
   if (!Object.values(load).every((value) => Number.isInteger(value) && value > 0)) {
     console.error('--jobs, --rounds and --concurrency must be positive integers');
@@ -97,10 +135,10 @@ async function main(): Promise<number> {
   const systems: JobSystem[] = [];
   try {
     for (const start of [startFlotilla, startBullMq]) systems.push(await start());
-    for (const keepsResults of [false, true]) {
-      const figures = new Figures(keepsResults ? 'with results' : 'no results', 'always', (figure) => all.push(figure));
-      await compare(systems, load, keepsResults, figures);
-    }
+    const figuresOf = (name: string): Figures => new Figures(name, 'always', (figure) => all.push(figure));
+    for (const keepsResults of values.latency === true ? [] : [false, true])
+      await compare(systems, load, keepsResults, figuresOf(keepsResults ? 'with results' : 'no results'));
+    for (const single of SINGLE_JOBS) await compareLatency(systems, load.rounds, single, figuresOf(single.name));
   } finally {
     for (const system of systems) await system.close();
   }
