@@ -23,4 +23,6 @@ export interface Clock {
   setTimer(delay: Millis, callback: () => void, timing?: 'aligned'): Timer;
   /** Calls `callback` once at the end of this turn of the event loop (after I/O callbacks): the place to coalesce work. */
   defer(callback: () => void): void;
+  /** The share of recent time in which the event loop was working instead of waiting for input, from 0 to 1. */
+  utilization?(): number;
 }

@@ -177,4 +177,9 @@ export class SimClock implements Clock {
   defer(callback: () => void): void {
     if (this.#life.alive) this.#life.schedule('defer', 0, callback);
   }
+
+  /** Work takes no simulated time. Idle and busy seconds alternate, so that runs reach what depends on either. */
+  utilization(): number {
+    return Math.floor(this.#clock.now() / 1000) % 2;
+  }
 }

@@ -42,16 +42,19 @@ class NodeTimer implements Timer {
   }
 }
 
-/** So often deferred work may defer more and still have it done before the event loop looks for input. */
-const GENERATIONS = 2;
+/** The least time over which the utilization is averaged. */
+const UTILIZATION_MS = 100;
 
 export class NodeClock implements Clock {
   #deferred: (() => void)[] = [];
+  /** What the first pass of this turn has deferred. */
+  #second: (() => void)[] = [];
   #isScheduled = false;
   /** The aligned timers that are due at each instant. */
   readonly #aligned = new Map<number, Set<() => void>>();
   /** The machine's monotonic time when `now` was 0. Processes on one machine align to the same instants. */
   readonly #origin = Number(process.hrtime.bigint()) / 1e6 - performance.now();
+  #sample = { at: 0, idleMs: 0, utilization: 0 };
 
   now(): Millis {
     return millis(performance.now());
@@ -68,6 +71,15 @@ export class NodeClock implements Clock {
   defer(callback: () => void): void {
     this.#deferred.push(callback);
     this.#schedule();
+  }
+
+  utilization(): number {
+    const at = performance.now();
+    const last = this.#sample;
+    if (at - last.at < UTILIZATION_MS) return last.utilization;
+    const idleMs = performance.eventLoopUtilization().idle;
+    this.#sample = { at, idleMs, utilization: 1 - (idleMs - last.idleMs) / (at - last.at) };
+    return this.#sample.utilization;
   }
 
   #setAligned(period: number, callback: () => void): Timer {
@@ -89,34 +101,47 @@ export class NodeClock implements Clock {
     return due;
   }
 
+  /**
+   * A turn ends with two passes: what was deferred, and what that deferred. No input comes between them, so a batch and its frame
+   * leave in one turn. Promise jobs do, because each pass is an immediate: a queue's acquisition is appended in one, and must be
+   * sent with its message. What promise jobs and the second pass defer waits for the next turn.
+   */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => this.#endTurn());
+    setImmediate(this.#runFirst);
+    setImmediate(this.#runSecond);
   }
 
-  /**
-   * One `setImmediate` for each would let the loop take in new input between a batch that is to be sent and its frame that
-   * is to be written: what was deferred is done, and what that deferred, but not without end.
-   */
-  #endTurn(): void {
-    let now: (() => void)[] = [];
-    let done = 0;
+  readonly #runFirst = (): void => {
+    const first = this.#deferred;
+    this.#deferred = [];
     try {
-      for (let generation = 0; generation < GENERATIONS && this.#deferred.length > 0; generation += 1) {
-        now = this.#deferred;
-        this.#deferred = [];
-        for (done = 0; done < now.length;) {
-          const callback = now[done];
-          done += 1;
-          callback?.();
-        }
-      }
+      this.#run(first);
+    } finally {
+      this.#second = this.#deferred;
+      this.#deferred = [];
+    }
+  };
+
+  readonly #runSecond = (): void => {
+    const second = this.#second;
+    this.#second = [];
+    try {
+      this.#run(second);
     } finally {
       this.#isScheduled = false;
-      // One that threw does not take the others with it.
-      if (done < now.length) this.#deferred = [...now.slice(done), ...this.#deferred];
       if (this.#deferred.length > 0) this.#schedule();
+    }
+  };
+
+  #run(callbacks: readonly (() => void)[]): void {
+    let done = 0;
+    try {
+      while (done < callbacks.length) callbacks[done++]?.();
+    } finally {
+      // One that threw does not take the others with it.
+      if (done < callbacks.length) this.#deferred = [...callbacks.slice(done), ...this.#deferred];
     }
   }
 }

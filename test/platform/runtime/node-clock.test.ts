@@ -80,6 +80,39 @@ test('what deferred work defers is done in the same turn, but not without end', 
   expect(order).toEqual(['first', 'second', 'loop', 'third']);
 });
 
+test('promise jobs of deferred work run before what it deferred, and what they defer waits for the next turn', async () => {
+  const clock = new NodeClock();
+  const order: string[] = [];
+  await new Promise<void>((resolve) => {
+    clock.defer(() => {
+      clock.defer(() => order.push('send'));
+      setImmediate(() => order.push('loop'));
+      void Promise.resolve().then(() => {
+        order.push('promise job');
+        clock.defer(() => {
+          order.push('next turn');
+          resolve();
+        });
+      });
+    });
+  });
+  expect(order).toEqual(['promise job', 'send', 'loop', 'next turn']);
+});
+
+test('the utilization is the busy share of the time since the last sample, which is at least 100 ms old', () => {
+  const clock = new NodeClock();
+  const at = (now: number, idle: number): number => {
+    vi.spyOn(performance, 'now').mockReturnValue(now);
+    vi.spyOn(performance, 'eventLoopUtilization').mockReturnValue({ idle, active: now - idle, utilization: 0 });
+    return clock.utilization();
+  };
+  try {
+    expect([at(1000, 750), at(1050, 750), at(1200, 800), at(2200, 1800)]).toEqual([0.25, 0.25, 0.75, 0]);
+  } finally {
+    vi.restoreAllMocks();
+  }
+});
+
 test('aligned timers with one period fire in one turn, unless cancelled', async () => {
   vi.useFakeTimers();
   try {
