@@ -191,6 +191,39 @@ it('a waiting consumer gets a relayed message in the round that commits it', () 
     expect(deliveredAt - (await cluster.wait(confirmedAt))).toBeLessThan(0.2);
   }));
 
+it('a busy node gathers small publishes behind a batch in flight, for at most 5 ms', () =>
+  story({ seed: '1' }, async ({ cluster, send, declare }) => {
+    const [leader, follower] = await declare({});
+    await cluster.wait(send(leader, ['first']));
+    const { node } = cluster.node(leader);
+    const { clock } = node.options.ports;
+    const partition = node.hosting.partition(node.image().topicsByName.get('jobs').id, 0);
+    /** How many of `texts` are in the log 1 ms and 7 ms after they were sent behind a batch that cannot commit. */
+    const appended = async (utilization: number, texts: string[]) => {
+      for (const wanted of [1 - utilization, utilization])
+        while (clock.utilization() !== wanted) await cluster.run(100);
+      cluster.machine(follower).pause();
+      const sent = [send(leader, ['ahead'])];
+      await cluster.run(1);
+      const before = partition.logEnd;
+      sent.push(send(leader, texts.slice(0, 1)));
+      await cluster.run(0.5);
+      sent.push(send(leader, texts.slice(1)));
+      await cluster.run(0.5);
+      const early = partition.logEnd - before;
+      await cluster.run(6);
+      const late = partition.logEnd - before;
+      cluster.machine(follower).resume();
+      const results = (await cluster.wait(Promise.all(sent))).flat();
+      expect(results.map(({ value }) => value.offset)).toEqual(results.map((_, index) => before - 1 + index));
+      return [early, late];
+    };
+    expect(await appended(0, numbers(2))).toEqual([2, 2]);
+    expect(await appended(1, numbers(2))).toEqual([0, 2]);
+    expect(await appended(1, numbers(32))).toEqual([32, 32]);
+    expect(await appended(1, ['small', 'x'.repeat(64 << 10)])).toEqual([2, 2]);
+  }));
+
 it.each([
   { mayLinger: false, records: 10 },
   { mayLinger: true, records: 3 },

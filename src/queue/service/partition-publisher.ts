@@ -21,6 +21,14 @@ import type { QueueError, Result } from './result.ts';
 
 /** A partition remembers five batches per producer. */
 const IN_FLIGHT_MAX = 5;
+/**
+ * Each batch costs a replication round on every replica. On a busy node, a small batch therefore waits for those in flight and gathers
+ * more messages meanwhile. With CPU to spare, overlapping rounds are faster.
+ */
+const GATHER_UTILIZATION = 0.5;
+const GATHER_COUNT = 32;
+const GATHER_BYTES = 64 << 10;
+const GATHER_MS = millis(5);
 const EPOCH_MAX = 32_767;
 const SEQUENCE_LIMIT = 2 ** 31;
 const ID_RETRY_MS = 100;
@@ -74,6 +82,8 @@ export class PartitionPublisher {
   #producer: { readonly id: number; readonly epoch: number } | 'requested' | null = null;
   #sequence = 0;
   #deadline: Timer | null = null;
+  /** Set while queued messages wait for the batches in flight. */
+  #gathering: Timer | null = null;
   #progressAt = 0;
   #reason = '';
 
@@ -95,7 +105,7 @@ export class PartitionPublisher {
     const mustCopy = timestamp - oldest.timestamp >= COPY_AFTER_MS && value !== null && value.length <= COPY_BYTES_MAX;
     this.#queued.push(mustCopy ? { ...record, value: new Uint8Array(value) } : record);
     if (this.#deadline === null) this.#watchDeadline();
-    if (this.#queued.length === 1) this.#context.turn.add(Phase.Requests, this.#flush);
+    if (this.#queued.length === 1 || this.#gathering !== null) this.#context.turn.add(Phase.Requests, this.#flush);
   }
 
   #isIdle(): boolean {
@@ -103,6 +113,21 @@ export class PartitionPublisher {
   }
 
   readonly #flush = (): void => {
+    if (this.#shouldGather())
+      this.#gathering ??= this.#context.router.context.clock.setTimer(GATHER_MS, this.#sendQueued);
+    else this.#sendQueued();
+  };
+
+  #shouldGather(): boolean {
+    const { length } = this.#queued;
+    if (this.#inFlight.length === 0 || length === 0 || length >= GATHER_COUNT) return false;
+    if ((this.#context.router.context.clock.utilization?.() ?? 0) < GATHER_UTILIZATION) return false;
+    return this.#queued.reduce((sum, { bytes }) => sum + bytes, 0) < GATHER_BYTES;
+  }
+
+  readonly #sendQueued = (): void => {
+    this.#gathering?.cancel();
+    this.#gathering = null;
     if (this.#queued.length === 0) return;
     const attachment = (this.#attachment ??= this.#attach());
     if (this.#producer === null) this.#requestProducerId();
