@@ -6,7 +6,10 @@ import type { JobQueue } from './job-system.ts';
 /** Milliseconds for each job. The next job is sent `pauseMs` after the last one was both confirmed and handled. */
 export async function jobLatencies(queue: JobQueue, jobs: number, pauseMs: number): Promise<number[]> {
   let onHandled = (_at: number): void => undefined;
-  const stop = queue.work(() => void onHandled(performance.now()), 1);
+  const stop = queue.work(() => {
+    onHandled(performance.now());
+    return undefined;
+  }, 1);
   const times: number[] = [];
   for (let number = 0; number <= jobs; number += 1) {
     const handled = new Promise<number>((resolve) => (onHandled = resolve));
