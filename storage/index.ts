@@ -52,6 +52,7 @@ export { SnapshotFiles } from './data/snapshot-files.ts';
 export { openStore } from './data/open.ts';
 export { describeFailure, lastingFailure } from './log-failure.ts';
 export { failureOf, LogFailed } from './log/log-failed.ts';
+export { forEachConcurrently, RECOVERY_CONCURRENCY } from './concurrently.ts';
 export { finish } from './steps.ts';
 export type { Steps } from './steps.ts';
 export { WorkBudget } from './work-budget.ts';

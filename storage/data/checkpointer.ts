@@ -11,12 +11,14 @@
  * One runs at a time; who asks while one runs gets the next, because the running one may have passed its log already.
  */
 import { assert } from '../../raft/index.ts';
-import type { GroupId } from '../../raft/index.ts';
+import type { GroupId, TermStart } from '../../raft/index.ts';
+import { forEachConcurrently, RECOVERY_CONCURRENCY } from '../concurrently.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { KeyValueChange } from '../key-value.ts';
 import { encodeGroupRecord, groupKey } from '../log/group-record.ts';
 import type { DiskLog } from '../log/disk-log.ts';
 import type { LogCapture } from '../log/log-capture.ts';
+import type { LogFacts } from '../log/log-state.ts';
 import { DiskError } from '../disk.ts';
 import { encodeTermCheckpoint, TERM_CHECKPOINT_NAME } from '../segment/term-checkpoint.ts';
 import { putJson } from './data-keys.ts';
@@ -42,6 +44,8 @@ export class Checkpointer {
   #running: Promise<void> | null = null;
   #next: Promise<void> | null = null;
   #lastSequence = 0;
+  /** The first checkpoint ends recovery. Nothing waits for the journal yet. */
+  #syncsInFlight = RECOVERY_CONCURRENCY;
   #held = 0;
   #onReleased: (() => void)[] = [];
 
@@ -113,17 +117,13 @@ export class Checkpointer {
     // All captures are begun in this turn: together with the marker they are one moment.
     const captures = logs.map((log) => ({ log, captured: log.capture() }));
     const done = new Map<DiskLog, LogCapture>();
-    const queue = [...captures];
     let isWhole = true;
-    const worker = async (): Promise<void> => {
-      for (let entry = queue.shift(); entry !== undefined; entry = queue.shift()) {
-        const { log, captured } = entry;
-        const capture = await settled(log, captured);
-        if (capture !== null) done.set(log, capture);
-        else if (isLive(log)) isWhole = false;
-      }
-    };
-    await Promise.all(Array.from({ length: SYNCS_IN_FLIGHT }, worker));
+    await forEachConcurrently(captures, this.#syncsInFlight, async ({ log, captured }) => {
+      const capture = await settled(log, captured);
+      if (capture !== null) done.set(log, capture);
+      else if (isLive(log)) isWhole = false;
+    });
+    this.#syncsInFlight = SYNCS_IN_FLIGHT;
     if (isWhole) await this.#rescue(done);
     if (!isWhole || this.#options.rescue.gaveUp !== null) {
       // A log was stopped under us, or not rescued (the store closes with a full disk): nothing is recorded, all is replayed.
@@ -172,23 +172,35 @@ async function settled(log: DiskLog, captured: Promise<LogCapture | null>): Prom
   try {
     await log.set.sync();
     await log.set.saveIndexes(false);
-    const isNew = capture.record.facts.terms !== log.record.facts.terms;
-    if (isNew && !log.pipeline.stopped) await writeTerms(log, capture);
+    const terms = writtenTerms(capture.record.facts);
+    if (!sameTerms(terms, writtenTerms(log.record.facts)) && !log.pipeline.stopped) await writeTerms(log, terms);
   } catch (error) {
     log.onDiskError(error);
   }
   return log.health.halted ? log.capture() : capture;
 }
 
+/** The terms that have batches. A failover opens a term in thousands of logs, and must not cost a file for each idle one. */
+function writtenTerms({ terms, logEnd }: LogFacts): readonly TermStart[] {
+  return terms.filter(({ start }) => start < logEnd);
+}
+
+function sameTerms(left: readonly TermStart[], right: readonly TermStart[]): boolean {
+  return (
+    left.length === right.length &&
+    left.every(({ term, start }, at) => term === right[at]?.term && start === right[at].start)
+  );
+}
+
 /** For people and Kafka's tools; a full disk, or a process without handles, is no reason to fail. */
-async function writeTerms(log: DiskLog, capture: LogCapture): Promise<void> {
+async function writeTerms(log: DiskLog, terms: readonly TermStart[]): Promise<void> {
   const { disk } = log.set.ports;
   const path = `${log.set.directory}/${TERM_CHECKPOINT_NAME}`;
   try {
     const file = await disk.open(`${path}.tmp`, 'create');
     try {
       await file.truncate(0);
-      await file.write([encodeTermCheckpoint(capture.record.facts.terms)], 0);
+      await file.write([encodeTermCheckpoint(terms)], 0);
     } finally {
       await file.close();
     }

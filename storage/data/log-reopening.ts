@@ -118,7 +118,7 @@ async function tryRecover(
     const isWritten = !records.isEmpty && !powerLost;
     const { set, facts } = await recoverFiles(environment.ports, path, record, plan, settings, thorough, isWritten);
     const log = new DiskLog(environment, record, facts, set, settings, plan.keep ?? offset(0));
-    if (!records.isEmpty || (thorough && record.flush !== 'always')) distrustCache(set);
+    if (thorough && plan.touchesFiles) distrustCache(set);
     // A cut that is not synced could come undone behind what is appended next.
     if (!records.isEmpty) environment.changed(log);
     else if (set.dirty) await set.sync();

@@ -63,6 +63,7 @@ async function scanned(ports: IndexPorts, directory: string, record: GroupRecord
     batches: null,
     scan: { limit: null, opened: [] },
     unsynced: false,
+    touchesFiles: true,
   };
   const found = await recoverFiles(ports, directory, record, plan, SHAPE, true, false);
   found.set.directoryDirty = true;

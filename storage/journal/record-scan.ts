@@ -3,8 +3,9 @@
  *
  * Recovering a log scans its records twice: once to plan, once to write the surviving batches. The records of thousands of logs
  * are interleaved, so scans are shared: each recovery runs until it requests one, then a single pass over the journal serves all.
- * Only one recovery runs at a time, which bounds the number of open files.
+ * Only a few recoveries run at a time, which bounds the number of open files.
  */
+import { forEachConcurrently, RECOVERY_CONCURRENCY } from '../concurrently.ts';
 import { DiskError } from '../disk.ts';
 import type { Disk } from '../disk.ts';
 import { decodeRecord } from './journal-record.ts';
@@ -116,12 +117,14 @@ export async function runWithSharedScans(
 ): Promise<void> {
   const tasks = new Map([...recoveries].map(([log, recover]) => [log, new Task(recover)]));
   for (;;) {
-    for (const [log, task] of tasks) {
+    await forEachConcurrently(tasks, RECOVERY_CONCURRENCY, async ([log, task]) => {
       await task.advance();
       if (task.isDone) tasks.delete(log);
-    }
+    });
     if (tasks.size === 0) return;
     for await (const chunk of pass())
-      for (const [log, records] of groupByLog(chunk)) await tasks.get(log)?.feed(records);
+      await forEachConcurrently(groupByLog(chunk), RECOVERY_CONCURRENCY, ([log, records]) =>
+        tasks.get(log)?.feed(records),
+      );
   }
 }

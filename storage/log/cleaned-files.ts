@@ -7,22 +7,26 @@
  * At start a `.cleaned` file that the record says is to be moved takes its place; any other is a rest and goes. So do the files
  * of neighbours that went into it, as all files do that no record names (`recover-files.ts`).
  */
-import type { Disk } from '../disk.ts';
+import type { DirectoryEntry, Disk } from '../disk.ts';
 import { removeIfThere } from '../segment/segment-index.ts';
 import { CLEANED_SUFFIX, segmentBaseOf, segmentFileName } from '../segment/segment-name.ts';
 import type { SegmentSummary } from '../segment/segment.ts';
-import { listData } from '../system-entries.ts';
+import { isSystemEntry } from '../system-entries.ts';
 
-/** Finishes what a crash interrupted; `kept` are the segments that are still wanted. Rejects with the disk's error. */
+/**
+ * Finishes what a crash interrupted; `kept` are the segments that are still wanted. Lists the directory unless `entries` are given.
+ * Rejects with the disk's error.
+ */
 export async function finishCleaning(
   disk: Disk,
   directory: string,
   moving: readonly number[],
   kept: readonly SegmentSummary[],
+  entries?: readonly DirectoryEntry[],
 ): Promise<void> {
-  const names = (await listData(disk, directory))
+  const names = (entries ?? (await disk.list(directory)))
     .map((entry) => entry.name)
-    .filter((name) => name.endsWith(CLEANED_SUFFIX));
+    .filter((name) => name.endsWith(CLEANED_SUFFIX) && !isSystemEntry(name));
   // Where there is nothing to move, a process may have died between the rename and its sync.
   if (names.length === 0 && moving.length === 0) return;
   for (const name of names) {

@@ -10,6 +10,7 @@
 import { offset } from '../../raft/index.ts';
 import type { BatchPosition, Offset, TermStart } from '../../raft/index.ts';
 import { DiskError } from '../disk.ts';
+import type { DirectoryEntry } from '../disk.ts';
 import { DamageError } from '../segment/damage.ts';
 import { removeIfThere, removeIndex, unknownEnd } from '../segment/segment-index.ts';
 import type { IndexPorts } from '../segment/segment-index.ts';
@@ -45,14 +46,15 @@ export async function recoverFiles(
   thorough: boolean,
   isWritten: boolean,
 ): Promise<RecoveredFiles> {
-  const bases = await listBases(ports, directory, record);
+  const entries = await listEntries(ports, directory, record);
+  const bases = entries.flatMap((entry) => segmentBaseOf(entry.name) ?? []);
   const { keep, facts, referenced } = plan;
   const withReferences = referenced === null ? [] : referencedFiles(bases, referenced, facts.logStart);
   const before = record.segments.filter((segment) => keep !== null && segment.base < keep);
   const kept = before.filter((segment) => isKept(segment, before, plan, plan.scan === null ? withReferences : bases));
   const set = new SegmentSet(ports, directory, shape, kept, plan.from);
   set.hasGaps ||= record.gaps;
-  await finishCleaning(ports.disk, directory, record.moving, kept);
+  await finishCleaning(ports.disk, directory, record.moving, kept, entries);
   const lastBefore = before.at(-1)?.base ?? -1;
   const limit = plan.scan?.limit ?? null;
   const isScanned = plan.scan !== null && (limit === null || limit > facts.logEnd);
@@ -102,10 +104,13 @@ function isKept(
   return segment === before.at(-1) && bases.includes(segment.base);
 }
 
-async function listBases(ports: IndexPorts, directory: string, record: GroupRecord): Promise<readonly Offset[]> {
+async function listEntries(
+  ports: IndexPorts,
+  directory: string,
+  record: GroupRecord,
+): Promise<readonly DirectoryEntry[]> {
   try {
-    const entries = await ports.disk.list(directory);
-    return entries.flatMap((entry) => segmentBaseOf(entry.name) ?? []);
+    return await ports.disk.list(directory);
   } catch (error) {
     if (!(error instanceof DiskError && error.kind === 'missing')) throw error;
     throw new DamageError(directory, null, `the directory of ${record.group} is missing`);

@@ -51,6 +51,8 @@ export interface RecoveryPlan {
   readonly scan: { readonly limit: Offset | null; readonly opened: readonly TermStart[] } | null;
   /** The log was written after the checkpoint without the journal. */
   readonly unsynced: boolean;
+  /** False if the log's batches go through the journal, and that has only terms and votes for it. */
+  readonly touchesFiles: boolean;
 }
 
 /** Scans `records` once; the plan's `batches` scans them again. Inconsistent records are returned as damage. */
@@ -77,9 +79,11 @@ async function planJournaled(record: GroupRecord, records: LogRecords): Promise<
   let open: AppendRun | null = null;
   let syncedEnd: Offset = offset(0);
   const crcs = new Map<number, number>();
+  let touchesFiles = false;
   const add = (placed: PlacedRecord): void => {
     const { operation, sequence, referenceCrc } = placed.record;
     const endBefore = placed.record.end;
+    touchesFiles ||= operation.kind !== 'hard-state' && operation.kind !== 'open-term';
     if (operation.kind === 'cut-done' || operation.kind === 'unsynced') return;
     const isPositioned = operation.kind === 'append' || operation.kind === 'hard-state';
     if (isPositioned && endBefore !== facts.logEnd)
@@ -124,7 +128,7 @@ async function planJournaled(record: GroupRecord, records: LogRecords): Promise<
   const trusted = keep ?? wiped;
   const referenced = syncedEnd > Math.max(trusted, facts.logStart) ? { end: syncedEnd, crcs } : null;
   const from = referenced === null ? offset(Math.max(trusted, syncedEnd)) : trusted;
-  return { facts, keep, from, referenced, batches, scan: null, unsynced: false };
+  return { facts, keep, from, referenced, batches, scan: null, unsynced: false, touchesFiles };
 }
 
 function truncateRuns(runs: readonly AppendRun[], to: Offset): AppendRun[] {
@@ -199,6 +203,7 @@ function planScanned(record: GroupRecord, records: readonly PlacedRecord[]): Rec
     batches: null,
     scan: unsynced || records.length > 0 ? scanned : null,
     unsynced,
+    touchesFiles: true,
   };
 }
 

@@ -7,7 +7,7 @@
  */
 import { term as toTerm, offset as toOffset, METADATA_GROUP } from '../../../raft/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
-import { PLAIN_LOG, lastingFailure } from '../../../storage/index.ts';
+import { forEachConcurrently, PLAIN_LOG, lastingFailure, RECOVERY_CONCURRENCY } from '../../../storage/index.ts';
 import type { LogSettings, ReplicaLog, Store } from '../../../storage/index.ts';
 import type { FoundReplica } from '../../cluster/controller/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
@@ -26,15 +26,15 @@ export class FoundLogs {
 
   /** Recovers all. */
   async openAll(): Promise<void> {
-    for (const { group, directory, flush, failed } of this.#store.groups) {
-      if (group === METADATA_GROUP) continue;
+    await forEachConcurrently(this.#store.groups, RECOVERY_CONCURRENCY, async ({ group, directory, flush, failed }) => {
+      if (group === METADATA_GROUP) return;
       // Until the metadata says otherwise; `configure` follows before anything is written.
       const log = await this.#store.openLog(group, directory, { ...PLAIN_LOG, flush });
       if (failed && lastingFailure(log) === null)
         this.#sink.log('warn', 'damaged log recovered', { directory, end: log.logEnd });
       this.#logs.set(group, log);
       this.#replicas.push(foundReplica(group, log));
-    }
+    });
     for (const { reason, log } of this.#store.status().quarantine) {
       const [, index, topicId] = /-(\d+)\.([\w-]{22})$/.exec(log ?? '') ?? [];
       if (reason !== 'unknown-log' || topicId === undefined) continue;
@@ -65,10 +65,10 @@ export class FoundLogs {
 
 function foundReplica(group: GroupId, log: ReplicaLog): FoundReplica {
   const [topicId = '', index = ''] = group.split(':');
-  const where = { topicId, partition: Number(index) };
+  const partition = Number(index);
   if (lastingFailure(log) !== null)
-    return { ...where, lastTerm: toTerm(0), end: toOffset(0), lossy: true, failed: true };
+    return { topicId, partition, lastTerm: toTerm(0), end: toOffset(0), lossy: true, failed: true };
   const { terms, logStartTerm } = log.recovered;
   const lastTerm = terms.at(-1)?.term ?? logStartTerm;
-  return { ...where, lastTerm, end: log.logEnd, lossy: log.lossy, failed: false };
+  return { topicId, partition, lastTerm, end: log.logEnd, lossy: log.lossy, failed: false };
 }
