@@ -2,7 +2,7 @@
 import type { MetadataImage, MetadataRecord, PartitionChanged } from '../metadata/index.ts';
 import type { AlterPartition, Command } from './command.ts';
 
-type Reason = Omit<NonNullable<PartitionChanged['cause']>, 'time'>;
+type Cause = NonNullable<PartitionChanged['cause']>;
 
 /** Other commands give their own name. */
 const REASONS: Readonly<Partial<Record<Command['kind'], string>>> = {
@@ -29,12 +29,20 @@ export function withCauses(
   const time = Math.max(0, Math.floor(wallNow));
   const others = command.kind === 'fence-broker' ? (command.others ?? []).map(({ node }) => node) : [];
   const full = command.kind === 'leave-full-disks' ? command.nodes : [];
-  const general = { reason: reasonOf(command), nodes: 'node' in command ? [command.node, ...others] : full };
-  const specific = command.kind === 'alter-partition' ? isrReasons(image, command) : null;
+  const general = { reason: reasonOf(command), nodes: 'node' in command ? [command.node, ...others] : full, time };
+  const specific = command.kind === 'alter-partition' ? isrReasons(image, command, time) : null;
   return records.map((record) => {
-    if (record.kind !== 'partition-changed' && record.kind !== 'quorum-leader-reported') return record;
-    return { ...record, cause: { ...(specific?.get(`${record.topicId}/${record.partition}`) ?? general), time } };
+    if (record.kind === 'quorum-leader-reported') return { ...record, cause: general };
+    if (record.kind !== 'partition-changed') return record;
+    return withCause(record, specific?.get(`${record.topicId}/${record.partition}`) ?? general);
   });
+}
+
+/** Field by field: a spread that adds a field is many times slower, and a failover changes every partition. */
+function withCause(record: PartitionChanged, cause: Cause): PartitionChanged {
+  if (record.reassignment !== undefined) return { ...record, cause };
+  const { kind, topicId, partition, version, replicas, isr, elr, lossy, leadership } = record;
+  return { kind, topicId, partition, version, replicas, isr, elr, lossy, leadership, cause };
 }
 
 function reasonOf(command: Command): string {
@@ -45,8 +53,8 @@ function reasonOf(command: Command): string {
 }
 
 /** The most serious difference between each proposal and the current ISR. */
-function isrReasons(image: MetadataImage, command: AlterPartition): ReadonlyMap<string, Reason> {
-  const reasons = new Map<string, Reason>();
+function isrReasons(image: MetadataImage, command: AlterPartition, time: number): ReadonlyMap<string, Cause> {
+  const reasons = new Map<string, Cause>();
   for (const { topicId, partition, version, isr, expelled } of command.proposals) {
     const key = `${topicId}/${partition}`;
     const before = image.topicsById.get(topicId)?.partitions[partition];
@@ -59,7 +67,7 @@ function isrReasons(image: MetadataImage, command: AlterPartition): ReadonlyMap<
       { reason: 'replica-lagging', nodes: removed },
       { reason: 'replica-caught-up', nodes: wanted.filter((node) => !before.isr.includes(node)) },
     ].find(({ nodes }) => nodes.length > 0);
-    reasons.set(key, found ?? { reason: 'isr-confirmed', nodes: [] });
+    reasons.set(key, { reason: found?.reason ?? 'isr-confirmed', nodes: found?.nodes ?? [], time });
   }
   return reasons;
 }

@@ -45,11 +45,15 @@ interface PendingProposal {
   readonly answer: (result: ProposalResult) => void;
 }
 
-/** `superseded`: a newer proposal for the partition took its place. */
+/** `superseded`: another proposal for the partition took its place. */
 export type ProposalResult =
   | ItemResult<{ readonly version: number }>
   | { readonly kind: 'superseded' }
   | { readonly kind: 'unanswered' };
+
+function keyOf({ topicId, partition }: IsrProposal): string {
+  return `${topicId}:${partition}`;
+}
 
 export class ControllerClient {
   readonly #ports: ControllerClientPorts;
@@ -110,7 +114,7 @@ export class ControllerClient {
   /** Proposes an ISR change. Resolves when the controller answered, or could not be asked. */
   proposeIsr(proposal: IsrProposal): Promise<ProposalResult> {
     return new Promise((resolve) => {
-      const key = `${proposal.topicId}:${proposal.partition}`;
+      const key = keyOf(proposal);
       this.#pending.get(key)?.answer({ kind: 'superseded' });
       this.#pending.set(key, { proposal, answer: resolve });
       if (this.#flushing) return;
@@ -131,9 +135,19 @@ export class ControllerClient {
       for (const [index, each] of batch.entries()) {
         const result = outcome.kind === 'answer' ? outcome.answer[index] : undefined;
         each.answer(result ?? { kind: 'unanswered' });
+        if (result?.kind === 'done') this.#dropOutdated(each.proposal);
       }
     }
     this.#flushing = false;
+  }
+
+  /** Leaders repeat their proposals while the controller is busy. Those for a version that `accepted` has ended would be refused. */
+  #dropOutdated(accepted: IsrProposal): void {
+    const key = keyOf(accepted);
+    const waiting = this.#pending.get(key);
+    if (waiting?.proposal.version !== accepted.version) return;
+    this.#pending.delete(key);
+    waiting.answer({ kind: 'superseded' });
   }
 
   /** Gives up as soon as another controller than `target` is known: a paused one would keep us waiting. */

@@ -69,7 +69,7 @@ function encodeHeartbeat(command: BrokerHeartbeat): Uint8Array {
 function encodeAlterPartition(command: AlterPartition): Uint8Array {
   const proposals = command.proposals.map((each) => ({
     ...each,
-    isr: each.isr.map((member) => ({ ...member })),
+    isr: [...each.isr],
     expelled: [...each.expelled],
   }));
   return wire.AlterPartition.encode({ ...command, proposals }).finish();
@@ -88,7 +88,7 @@ function encodeRegister(command: RegisterBroker): Uint8Array {
     rack,
     ...(command.machine !== undefined && { hasMachine: true }),
     knownIncarnations: [...knownIncarnations],
-    found: found.map((each) => ({ ...each })),
+    found: [...found],
   }).finish();
 }
 

@@ -37,12 +37,14 @@ export function decideAlterPartition(
   if (found.kind === 'refused') return { records: [], answer: command.proposals.map(() => found) };
   const records: PartitionChanged[] = [];
   const facts: Facts = { image, flush: context.defaults.flush };
+  const changed = new Set<string>();
   const answer = command.proposals.map((proposal): ItemResult<{ readonly version: number }> => {
-    const again = records.some((each) => each.topicId === proposal.topicId && each.partition === proposal.partition);
-    const result = again
+    const key = `${proposal.topicId}/${proposal.partition}`;
+    const result = changed.has(key)
       ? refusal('stale-version', 'duplicate partition in the request')
       : alter(facts, command, proposal);
     if (!('kind' in result)) return { kind: 'refused', refusal: result };
+    changed.add(key);
     records.push(result);
     return done({ version: result.version });
   });

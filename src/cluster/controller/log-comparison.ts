@@ -26,7 +26,10 @@ export function hasRestarted({ lossy }: Pick<Partition, 'lossy'>, node: NodeId):
 /** Null: no restarted ELR member is live. */
 export function compareLogs(partition: Compared, live: readonly NodeId[]): Comparison | null {
   const { replicas, elr, lossy, uncleanTerm } = partition;
-  const reports = replicas.flatMap((node) => lossy.filter((report) => report.node === node && !report.failed));
+  if (!elr.some((node) => live.includes(node))) return null;
+  const reports: LossyReplica[] = [];
+  for (const node of replicas)
+    for (const report of lossy) if (report.node === node && !report.failed) reports.push(report);
   const eligible = reports.filter(({ node }) => elr.includes(node));
   if (!eligible.some(({ node }) => live.includes(node))) return null;
   // A log that predates an unclean election may belong to the abandoned history.

@@ -55,12 +55,20 @@ export function partitionChange(
     (node) => !wanted.includes(node) && !lost.includes(node),
   );
   const before = {
-    ...partition,
+    replicas: partition.replicas,
+    leader: partition.leader,
+    leaderIncarnation: partition.leaderIncarnation,
+    uncleanTerm: partition.uncleanTerm,
     isr: wanted,
     elr: wanted.length >= min ? [] : eligible,
     lossy: lossyAfter(partition, target),
   };
-  const elected = electLeader(before, image.brokers, { ...defaultRules(facts, topic), ...target.rules });
+  const rules = defaultRules(facts, topic);
+  const elected = electLeader(
+    before,
+    image.brokers,
+    target.rules === undefined ? rules : { ...rules, ...target.rules },
+  );
   const sets = afterElection(before, elected, min);
   const after = partition.reassignment === undefined ? sets : withoutSiblings(image, sets, elected?.leader ?? null);
   const leadership = leadershipAfter(image, partition, elected, target.newTerm === true);
@@ -117,7 +125,8 @@ function leadershipAfter(
   newTerm: boolean,
 ): Leadership | null {
   const leader = elected === null ? null : elected.leader;
-  const leaderIncarnation = leader === null ? null : present(image.brokers.get(leader), `broker ${leader}`).incarnation;
+  const leaderIncarnation =
+    leader === null ? null : present(image.brokers.get(leader), 'the elected broker').incarnation;
   const unclean = elected !== null && (elected.from === 'lossy' || elected.from === 'unclean');
   const same = leader === partition.leader && leaderIncarnation === partition.leaderIncarnation;
   if (same && !unclean && !newTerm) return null;
@@ -141,12 +150,8 @@ function sameNodes(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   return a.length === b.length && a.every((node, index) => node === b[index]);
 }
 
-function describeLossy({ lastTerm, end, failed }: LossyReplica): string {
-  return `${lastTerm}/${end}/${failed}`;
-}
-
 function sameLossy(a: readonly LossyReplica[], b: readonly LossyReplica[]): boolean {
   const same = (one: LossyReplica, other: LossyReplica | undefined): boolean =>
-    other !== undefined && one.node === other.node && describeLossy(one) === describeLossy(other);
+    one.node === other?.node && one.lastTerm === other.lastTerm && one.end === other.end && one.failed === other.failed;
   return a.length === b.length && a.every((each, index) => same(each, b[index]));
 }

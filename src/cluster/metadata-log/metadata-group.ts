@@ -88,6 +88,7 @@ export async function readLog(
 export const METADATA_DIRECTORY = '@metadata';
 /** A batch has to fit into one frame between nodes (64 MiB, with its header), or it could never be replicated. */
 const BATCH_BYTES_MAX = 60 << 20;
+const LARGE_COMMIT_RECORDS = 16;
 
 export class MetadataGroup implements SnapshotSender {
   readonly #options: MetadataGroupOptions;
@@ -243,7 +244,7 @@ export class MetadataGroup implements SnapshotSender {
   #notice(notice: Notice): void {
     switch (notice.kind) {
       case 'commit':
-        return this.#machine.advance(notice.highWatermark);
+        return this.#onCommit(notice.highWatermark);
       case 'role':
         return this.#roleChanged(notice);
       case 'read-ready': {
@@ -265,6 +266,13 @@ export class MetadataGroup implements SnapshotSender {
       case 'voters':
         return;
     }
+  }
+
+  /** The leader first lets the news of a large commit leave, so that all nodes apply it at the same time. */
+  #onCommit(highWatermark: Offset): void {
+    if (!this.#leads || highWatermark - this.image.end < LARGE_COMMIT_RECORDS)
+      return this.#machine.advance(highWatermark);
+    this.#options.clock.defer(() => this.#machine.advance(highWatermark));
   }
 
   #roleChanged(notice: Extract<Notice, { kind: 'role' }>): void {

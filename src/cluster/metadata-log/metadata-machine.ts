@@ -16,7 +16,8 @@ import type { MetadataImage, MetadataRecord } from '../metadata/index.ts';
 import { controlOf } from '../../replication/replica/index.ts';
 import type { MetadataHistory } from './metadata-history.ts';
 
-const READ_BYTES = byteCount(1 << 20);
+/** Holds several changes to 10,000 partitions, which the node then follows with one image. */
+const READ_BYTES = byteCount(4 << 20);
 
 export interface MachineOptions {
   readonly log: ReplicaLog;

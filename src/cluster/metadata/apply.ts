@@ -114,6 +114,7 @@ function applyBrokerRecord(draft: Draft, record: BrokerRecord, at: Offset): void
 }
 
 function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
+  if (record.kind === 'partition-changed') return changePartition(draft, record, at);
   if (isBrokerRecord(record)) return applyBrokerRecord(draft, record, at);
   switch (record.kind) {
     case 'cluster-created':
@@ -132,8 +133,6 @@ function applyToDraft(draft: Draft, record: MetadataRecord, at: Offset): void {
       return;
     case 'partition-created':
       return createPartition(draft, record);
-    case 'partition-changed':
-      return changePartition(draft, record, at);
     case 'quorum-leader-reported':
       return recordQuorumLeader(draft, record);
     case 'quorum-voters-reported':
@@ -232,7 +231,8 @@ function createTopic(draft: Draft, record: Extract<MetadataRecord, { kind: 'topi
 
 function topicOf(draft: Draft, topicId: string): TopicDraft {
   const touched = draft.topics.get(topicId);
-  if (touched !== undefined) return present(touched, `topic ${topicId}`);
+  assert(touched !== null, () => `topic ${topicId} is absent`);
+  if (touched !== undefined) return touched;
   const topic = present(draft.base.topicsById.get(topicId), `topic ${topicId}`);
   const fresh: TopicDraft = { topic, partitions: [...topic.partitions], configs: topic.configs };
   draft.topics.set(topicId, fresh);
@@ -240,7 +240,9 @@ function topicOf(draft: Draft, topicId: string): TopicDraft {
 }
 
 function partitionOf(topic: TopicDraft, index: number): Partition {
-  return present(topic.partitions[index], `partition ${index} of topic ${topic.topic.name}`);
+  const partition = topic.partitions[index];
+  assert(partition !== undefined, () => `partition ${index} of topic ${topic.topic.name} is absent`);
+  return partition;
 }
 
 type PartitionCreated = Extract<MetadataRecord, { readonly kind: 'partition-created' }>;
@@ -280,21 +282,37 @@ function changePartition(draft: Draft, record: PartitionChanged, at: Offset): vo
     assert(leaderTerm > before.leaderTerm, () => `leader of term ${leaderTerm} after ${before.leaderTerm}`);
     if (record.leadership.unclean) draft.uncleanElections += 1;
   }
-  const { reassignment: ongoing = null, ...rest } = before;
-  const { reassignment = ongoing } = record;
-  const removes = before.replicas.some((node) => record.replicas?.includes(node) === false);
-  topic.partitions[record.partition] = {
-    ...rest,
-    ...(reassignment === null ? {} : { reassignment }),
-    ...(removes ? { removedAt: at } : {}),
-    version: record.version,
-    replicas: record.replicas ?? before.replicas,
+  topic.partitions[record.partition] = changedPartition(before, record, at);
+}
+
+/** Field by field: spreads are many times slower, and a failover changes every partition. */
+function changedPartition(before: Partition, record: PartitionChanged, at: Offset): Partition {
+  const { replicas, reassignment = before.reassignment ?? null } = record;
+  const leadership = record.leadership ?? before;
+  const after: { -readonly [Key in keyof Partition]: Partition[Key] } = {
+    topicId: before.topicId,
+    index: before.index,
+    replicas: replicas ?? before.replicas,
     isr: record.isr ?? before.isr,
     elr: record.elr ?? before.elr,
     lossy: record.lossy ?? before.lossy,
-    ...record.leadership,
+    leader: leadership.leader,
+    leaderIncarnation: leadership.leaderIncarnation,
+    leaderTerm: leadership.leaderTerm,
+    unclean: leadership.unclean,
     uncleanTerm: record.leadership?.unclean === true ? record.leadership.leaderTerm : before.uncleanTerm,
+    version: record.version,
+    replication: before.replication,
+    voters: before.voters,
   };
+  const uncomparedTerm = leadership.uncomparedTerm ?? before.uncomparedTerm;
+  const removes = replicas !== null && before.replicas.some((node) => !replicas.includes(node));
+  const removedAt = removes ? at : before.removedAt;
+  if (uncomparedTerm !== undefined) after.uncomparedTerm = uncomparedTerm;
+  if (before.reportedVoters !== undefined) after.reportedVoters = before.reportedVoters;
+  if (reassignment !== null) after.reassignment = reassignment;
+  if (removedAt !== undefined) after.removedAt = removedAt;
+  return after;
 }
 
 function recordQuorumLeader(draft: Draft, record: QuorumLeaderReported): void {

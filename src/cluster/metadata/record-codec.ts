@@ -4,12 +4,11 @@
  * Forward compatible: unknown fields are skipped, so that a newer version may add some; a record of an unknown *kind*
  * is refused, because skipping it would give another image than the nodes that know it (invariant R6).
  */
-import { Buffer, isUtf8 } from 'node:buffer';
-import protobuf from 'protobufjs/minimal.js';
 import { AssertionError, incarnation, nodeId, term, unreachable } from '../../../raft/index.ts';
 import { describeLevels, supportsLevel, THIS_SOFTWARE } from '../../platform/feature-level/index.ts';
 import { readMirrorRecord, writeMirrorRecord } from './mirrors.ts';
-import type { ChangeCause, ConfigScope, MetadataRecord } from './record.ts';
+import type { ChangeCause, ConfigScope, MetadataRecord, PartitionChanged } from './record.ts';
+import { RepairingReader, WellFormedWriter } from './record-strings.ts';
 import { readReportedVoters, writeReportedVoters } from './voter-codec.ts';
 import {
   readLeadership,
@@ -38,35 +37,15 @@ export type DecodedRecord =
   | { readonly kind: 'record'; readonly record: MetadataRecord }
   | { readonly kind: 'invalid'; readonly reason: string };
 
-/** Protobufjs writes a lone surrogate in a short string as invalid UTF-8. Earlier versions stop at such a record for good. */
-function wellFormedWriter(): protobuf.Writer {
-  const writer = protobuf.Writer.create();
-  const writeString = writer.string.bind(writer);
-  writer.string = (text) => writeString(text.replaceAll(/\p{Surrogate}/gu, '\uFFFD'));
-  return writer;
-}
-
-/** Earlier versions did write such records. Each surrogate is read as {@link wellFormedWriter} would have written it. */
-function repairingReader(record: Uint8Array): protobuf.Reader {
-  const reader = protobuf.Reader.create(record);
-  reader.stringVerify = () => {
-    const bytes = Buffer.from(reader.bytes());
-    if (isUtf8(bytes)) return bytes.toString();
-    const repaired = bytes.toString('latin1').replaceAll(/\xED[\xA0-\xBF][\x80-\xBF]/g, '\xEF\xBF\xBD');
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.from(repaired, 'latin1'));
-  };
-  return reader;
-}
-
 /** Bytes of one record; fresh, owned by the caller. */
 export function encodeRecord(record: MetadataRecord): Uint8Array {
-  return wire.MetadataRecord.encode(recordMessage(record), wellFormedWriter()).finish();
+  return wire.MetadataRecord.encode(recordMessage(record), new WellFormedWriter()).finish();
 }
 
 /** Reads what {@link encodeRecord} wrote, of this version or another. Never throws. */
 export function decodeRecord(bytes: Uint8Array): DecodedRecord {
   try {
-    const record = readRecord(wire.MetadataRecord.decode(repairingReader(bytes)));
+    const record = readRecord(wire.MetadataRecord.decode(new RepairingReader(bytes)));
     if (record === null)
       return { kind: 'invalid', reason: 'unknown kind of metadata record (written by a newer version?)' };
     if (record.kind === 'feature-level-set' && !supportsLevel(THIS_SOFTWARE, record.level)) {
@@ -198,6 +177,7 @@ function partitionMessage(record: PartitionRecord): RecordMessage {
 
 /** Null: none of the kinds that this version knows. */
 function readRecord(message: RecordMessage): MetadataRecord | null {
+  if (message.partitionChanged) return readPartitionChanged(message.partitionChanged);
   if (message.clusterCreated) return { kind: 'cluster-created', clusterId: message.clusterCreated.clusterId ?? '' };
   if (message.brokerRegistered) return readRegistered(message.brokerRegistered);
   if (message.brokerFenced) return { kind: 'broker-fenced', ...readLife(message.brokerFenced) };
@@ -255,6 +235,24 @@ function readVotersRecord({ votersAssigned, quorumVotersReported }: RecordMessag
   };
 }
 
+/** Without spreads: a failover has one of these for every partition. */
+function readPartitionChanged(message: NonNullable<RecordMessage['partitionChanged']>): PartitionChanged {
+  const { topicId, partition, version, replicas, isr, elr, lossy, leadership, reassignment, cause } = message;
+  const record: PartitionChanged & { cause?: ChangeCause } = {
+    kind: 'partition-changed',
+    topicId: topicId ?? '',
+    partition: partition ?? 0,
+    version: version ?? 0,
+    replicas: replicas ? readNodes(replicas.nodes) : null,
+    isr: isr ? readNodes(isr.nodes) : null,
+    elr: elr ? readNodes(elr.nodes) : null,
+    lossy: lossy ? readLossy(lossy.replicas) : null,
+    leadership: leadership ? readLeadership(leadership) : null,
+  };
+  if (cause) record.cause = readCause(cause);
+  return reassignment ? { ...record, ...readReassignmentChange(reassignment) } : record;
+}
+
 function readPartitionRecord(message: RecordMessage): MetadataRecord | null {
   if (message.partitionCreated) {
     const { topicId, partition, replicas, isr, leadership, replication } = message.partitionCreated;
@@ -268,24 +266,8 @@ function readPartitionRecord(message: RecordMessage): MetadataRecord | null {
       replication: readReplication(replication),
     };
   }
-  if (message.partitionChanged) {
-    const { topicId, partition, version, replicas, isr, elr, lossy, leadership } = message.partitionChanged;
-    return {
-      kind: 'partition-changed',
-      topicId: topicId ?? '',
-      partition: partition ?? 0,
-      version: version ?? 0,
-      replicas: replicas ? readNodes(replicas.nodes) : null,
-      isr: isr ? readNodes(isr.nodes) : null,
-      elr: elr ? readNodes(elr.nodes) : null,
-      lossy: lossy ? readLossy(lossy.replicas) : null,
-      leadership: leadership ? readLeadership(leadership) : null,
-      ...readReassignmentChange(message.partitionChanged.reassignment),
-      ...readCause(message.partitionChanged.cause),
-    };
-  }
   if (message.quorumLeaderReported) {
-    const { topicId, partition, leader, leaderTerm } = message.quorumLeaderReported;
+    const { topicId, partition, leader, leaderTerm, cause } = message.quorumLeaderReported;
     return {
       kind: 'quorum-leader-reported',
       topicId: topicId ?? '',
@@ -293,7 +275,7 @@ function readPartitionRecord(message: RecordMessage): MetadataRecord | null {
       leader: leader ? nodeId(leader.node ?? 0) : null,
       leaderIncarnation: leader ? incarnation(leader.incarnation ?? '') : null,
       leaderTerm: term(leaderTerm ?? 0),
-      ...readCause(message.quorumLeaderReported.cause),
+      ...(cause && { cause: readCause(cause) }),
     };
   }
   return null;
@@ -302,12 +284,11 @@ function readPartitionRecord(message: RecordMessage): MetadataRecord | null {
 type CauseMessage = NonNullable<NonNullable<RecordMessage['partitionChanged']>['cause']>;
 
 function writeCause(cause: ChangeCause | undefined): CauseMessage | null {
-  return cause === undefined ? null : { ...cause, nodes: [...cause.nodes] };
+  return cause === undefined ? null : { reason: cause.reason, nodes: [...cause.nodes], time: cause.time };
 }
 
-function readCause(message: CauseMessage | null | undefined): { readonly cause?: ChangeCause } {
-  if (!message) return {};
-  return { cause: { reason: message.reason ?? '', nodes: readNodes(message.nodes), time: message.time ?? 0 } };
+function readCause(message: CauseMessage): ChangeCause {
+  return { reason: message.reason ?? '', nodes: readNodes(message.nodes), time: message.time ?? 0 };
 }
 
 function writeScope(scope: ConfigScope): ScopeMessage {

@@ -54,13 +54,13 @@ export function readLeadership(message: LeadershipMessage | null | undefined): L
   const { leader, leaderTerm, unclean } = present(message, 'a leadership');
   const uncompared = message?.uncomparedTerm ?? 0;
   const life = leader === null || leader === undefined ? null : readLife(leader);
-  return {
+  const leadership = {
     leader: life === null ? null : life.node,
     leaderIncarnation: life === null ? null : life.incarnation,
     leaderTerm: term(leaderTerm ?? 0),
     unclean: unclean ?? false,
-    ...(uncompared > 0 ? { uncomparedTerm: term(uncompared) } : {}),
   };
+  return uncompared > 0 ? { uncomparedTerm: term(uncompared), ...leadership } : leadership;
 }
 
 export function readLossy(messages: readonly LossyMessage[] | null | undefined): readonly LossyReplica[] {

@@ -1,6 +1,6 @@
 /** The broker's side: finding the controller, retrying, coalescing ISR proposals, and a broker's whole life. */
 import { describe, expect, it } from 'vitest';
-import { incarnation, millis, nodeId, term } from '../../../raft/index.ts';
+import { incarnation, millis, nodeId, present, term } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { BrokerLifecycle, ControllerClient } from '../../../src/cluster/controller/index.ts';
 import type {
@@ -165,6 +165,20 @@ describe('asking the controller', () => {
     const later = watch(peers.client.proposeIsr(proposal(0, 3)));
     await peers.clock.advance(1);
     expect(later.value).toMatchObject({ kind: 'done' });
+    // A repeat that waits behind its accepted original is not sent.
+    const accept = present(peers.answers.get(nodeId(1)), 'the answer');
+    const waiting: { value: unknown }[] = [];
+    peers.answers.set(nodeId(1), (command) => {
+      if (waiting.length === 0)
+        waiting.push(...[proposal(0, 4), proposal(1, 7)].map((each) => watch(peers.client.proposeIsr(each))));
+      return accept(command);
+    });
+    for (const each of [proposal(0, 4), proposal(1, 6)]) watch(peers.client.proposeIsr(each));
+    await peers.clock.advance(1);
+    expect(waiting.map(({ value }) => value)).toEqual([
+      { kind: 'superseded' },
+      { kind: 'done', value: { version: 8 } },
+    ]);
   });
 });
 

@@ -32,6 +32,17 @@ function append(node: MetadataNode, key: string, value: string): { settled: stri
 }
 
 describe('appends', () => {
+  it('of many records are applied and settled in order with later ones', async () => {
+    const rig = await MetadataRig.start({ nodes: 3 });
+    const { group } = rig.leader;
+    const many = Array.from({ length: 100 }, (_, index) => setting('k', `${index}`));
+    const appended = group.append(group.replica.term, many);
+    const later = append(rig.leader, 'k', 'last');
+    await rig.clock.advance(500);
+    expect([await appended?.settled, later.settled]).toEqual(['committed', 'committed']);
+    for (const node of rig.nodes.values()) expect(configs(node.group.image)).toEqual({ k: 'last' });
+  });
+
   it('are settled when applied here, and every node comes to the same image (N=3)', async () => {
     const rig = await MetadataRig.start({ nodes: 3 });
     const answers = ['1', '2', '3'].map((value) => append(rig.leader, 'k', value));
