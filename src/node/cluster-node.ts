@@ -12,7 +12,7 @@
  */
 import { METADATA_GROUP, millis, present } from '../../raft/index.ts';
 import type { NodeId, Term, Voter } from '../../raft/index.ts';
-import { describeFailure } from '../../storage/index.ts';
+import { describeFailure, WorkBudget } from '../../storage/index.ts';
 import {
   BrokerLifecycle,
   Controller,
@@ -56,7 +56,6 @@ import { SharePartitions } from '../queue/share/index.ts';
 import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import { Replica, Replicas, TurnQueue, SendThrottle } from '../replication/replica/index.ts';
-import type { ReplicaOptions } from '../replication/replica/index.ts';
 import { Rpc } from '../replication/rpc/index.ts';
 import { contactOf, controllerSettings, registration, suspectOf } from './controller-wiring.ts';
 import { LazyMirrors } from './lazy-mirrors.ts';
@@ -321,6 +320,7 @@ export class ClusterNode implements NodeServices {
       self: config.node,
       incarnation,
       store,
+      budget: WorkBudget.of(ports.clock),
       sink: ports.log,
       hooks: {
         wallNow: () => ports.clock.wallNow(),
@@ -331,10 +331,10 @@ export class ClusterNode implements NodeServices {
         onLeadership: (partition) => this.coordinators.onLeadership(partition),
         onProposeIsr: (partition, proposal) => {
           const { topicId, index } = partition.id;
-          const { kind: _kind, term, expelled, ...wanted } = proposal;
+          const { term, version, isr, expelled } = proposal;
           const nodes = expelled.join(',');
           if (nodes !== '') ports.log.log('error', 'replicas have lost committed records', { topicId, index, nodes });
-          void this.#client.proposeIsr({ topicId, partition: index, leaderTerm: term, expelled, ...wanted });
+          void this.#client.proposeIsr({ topicId, partition: index, leaderTerm: term, version, isr, expelled });
         },
         onViolation: (partition, reason) => this.failed.onViolation(partition, reason),
         onQueuePartition: (partition) => this.queueEngine.host(partition),
@@ -583,16 +583,20 @@ export class ClusterNode implements NodeServices {
 
   #startReplica(spec: ReplicaSpec): Replica {
     const { config, ports } = this.options;
-    const around = { clock: ports.clock, transport: this.transport, turns: this.#turns, sink: ports.log };
-    const group = groupConfig(config, spec.policy, this.#owner, spec.group);
-    const onDue: ReplicaOptions['onDue'] = (due, replica) => this.replicas.noteDue(due, replica);
+    // No spreads: V8 would give each replica's options a hidden class of its own, and every access to them would miss its cache.
     const started = new Replica({
-      ...around,
-      ...spec,
-      config: group,
-      snapshots: null,
+      config: groupConfig(config, spec.policy, this.#owner, spec.group),
+      group: spec.group,
+      log: spec.log,
+      recovered: spec.recovered,
+      clock: ports.clock,
+      transport: this.transport,
+      turns: this.#turns,
       throttle: this.#throttle,
-      onDue,
+      sink: ports.log,
+      snapshots: null,
+      notify: spec.notify,
+      onDue: (due, replica) => this.replicas.noteDue(due, replica),
     });
     this.replicas.add(started);
     return started;

@@ -13,8 +13,8 @@
 import { assert, groupId, term } from '../../raft/index.ts';
 import type { Assignment, GroupId, Incarnation, NodeId, RecoveredLog, Voter } from '../../raft/index.ts';
 import { describeFailure, DiskError, lastingFailure, PLAIN_LOG } from '../../storage/index.ts';
-import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store } from '../../storage/index.ts';
-import { topicChanges } from '../cluster/metadata/index.ts';
+import type { LogLife, LogSettings, ReplicaLog, Salvaged, Store, WorkBudget } from '../../storage/index.ts';
+import { replicationFactorOf, topicChanges } from '../cluster/metadata/index.ts';
 import type { MetadataImage, Partition as PartitionRecord, Topic, TopicChange } from '../cluster/metadata/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
@@ -36,6 +36,7 @@ export interface HostingOptions {
   readonly self: NodeId;
   readonly incarnation: Incarnation;
   readonly store: Store;
+  readonly budget: Pick<WorkBudget, 'exhausted' | 'later'>;
   readonly sink: LogSink;
   readonly hooks: PartitionHooks;
   readonly settingsOf: (topic: Topic, image: MetadataImage, index: number) => PartitionSettings;
@@ -64,6 +65,14 @@ interface Entry {
   removed: boolean;
 }
 
+/** A partition's settings, and all that they depend on. */
+interface DerivedSettings {
+  readonly settings: PartitionSettings;
+  readonly image: MetadataImage;
+  readonly topic: Topic;
+  readonly record: PartitionRecord;
+}
+
 export function partitionGroup(topicId: string, index: number): GroupId {
   return groupId(`${topicId}:${index}`);
 }
@@ -90,6 +99,7 @@ export class Hosting {
   #image: MetadataImage | null = null;
   /** What `all` answers; null: to be gathered anew. */
   #hosted: readonly Partition[] | null = null;
+  #lastSettings: DerivedSettings | null = null;
   #closed = false;
 
   constructor(options: HostingOptions) {
@@ -187,11 +197,19 @@ export class Hosting {
 
   #openLog(entry: Entry, image: MetadataImage, created: boolean): void {
     const { group, topic, record } = entry;
-    const settings = this.#options.settingsOf(topic, image, record.index);
+    const settings = this.#settingsOf(topic, record, image);
     this.#after(group, async () => {
       if (entry.removed) return;
       const log = await this.#options.openLog(group, logDirectory(topic, record.index), settings.log);
-      this.#opened(entry, log, settings, created);
+      const { budget } = this.#options;
+      if (!budget.exhausted()) return this.#opened(entry, log, settings, created);
+      // Starting thousands of replicas in one turn would take longer than an election timeout.
+      await new Promise<void>((resolve) => {
+        budget.later(() => {
+          this.#opened(entry, log, settings, created);
+          resolve();
+        });
+      });
     });
   }
 
@@ -287,7 +305,7 @@ export class Hosting {
       group: entry.group,
       policy: record.replication,
       log,
-      recovered: { ...log.recovered, initialVoters: initialVoters(record, log, created), restarted },
+      recovered: { restarted, ...log.recovered, initialVoters: initialVoters(record, log, created) },
       notify: (notice) => {
         partition.notice(notice);
         // The record that names the voters may lie below where its leader's log begins, and never come.
@@ -303,10 +321,19 @@ export class Hosting {
     this.#options.onUnusable(partition);
   }
 
+  /** Neighbours in a topic share one object. Deriving it takes some twenty config lookups. */
+  #settingsOf(topic: Topic, record: PartitionRecord, image: MetadataImage): PartitionSettings {
+    const last = this.#lastSettings;
+    if (last?.image === image && last.topic === topic && replicatesAlike(last.record, record)) return last.settings;
+    const settings = this.#options.settingsOf(topic, image, record.index);
+    this.#lastSettings = { settings, image, topic, record };
+    return settings;
+  }
+
   #update(entry: Entry, image: MetadataImage): void {
     const { partition, topic, record } = entry;
     if (partition === null || partition.failed !== null) return;
-    const settings = this.#options.settingsOf(topic, image, record.index);
+    const settings = this.#settingsOf(topic, record, image);
     partition.configure(settings);
     if (!sameSettings(partition.replica.log.settings, settings.log)) void partition.replica.log.configure(settings.log);
     // Whoever is in the ISR of metadata that knows this life of the node has caught up in this life, or was elected with loss.
@@ -395,6 +422,10 @@ function initialVoters(record: PartitionRecord, log: ReplicaLog, created: boolea
   if (record.replication !== 'quorum') return null;
   const empty = log.recovered.hardState.term === 0 && log.recovered.logEnd === 0;
   return empty && !created && record.leaderTerm > 0 ? null : record.voters;
+}
+
+function replicatesAlike(a: PartitionRecord, b: PartitionRecord): boolean {
+  return a.replication === b.replication && replicationFactorOf(a) === replicationFactorOf(b);
 }
 
 function sameSettings(a: LogSettings, b: LogSettings): boolean {

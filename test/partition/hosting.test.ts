@@ -20,6 +20,9 @@ class HostingRig {
   readonly recovered = new Map<GroupId, RecoveredLog>();
   /** Openings and deletions take this long. */
   slowness = 0;
+  /** The turn's work budget is used up. */
+  isBusy = false;
+  readonly postponed: (() => void)[] = [];
   image: MetadataImage = applyRecords(
     emptyImage(),
     [1, 2, 3].flatMap((node) => registered(node)),
@@ -55,6 +58,7 @@ class HostingRig {
       self: nodeId(1),
       incarnation: identityOf(1).incarnation,
       store: store as Store,
+      budget: { exhausted: () => this.isBusy, later: (callback) => void this.postponed.push(callback) },
       sink,
       hooks: {
         wallNow: () => clock.wallNow(),
@@ -67,7 +71,10 @@ class HostingRig {
         onViolation: () => undefined,
         onQuorumLeader: () => undefined,
       },
-      settingsOf: () => SETTINGS,
+      settingsOf: (topic, _image, index) => ({
+        ...SETTINGS,
+        minInsyncReplicas: topic.partitions[index]?.replicas.length ?? null,
+      }),
       forgetLog: () => undefined,
       openLog: async (group): Promise<ReplicaLog> => {
         work.push(`open ${group}`);
@@ -132,6 +139,29 @@ function quorum(leaderTerm: number): readonly MetadataRecord[] {
 }
 
 describe('hosting', () => {
+  it('starts replicas in a later turn when this one is long, by the metadata of then', async () => {
+    const rig = new HostingRig();
+    rig.isBusy = true;
+    rig.apply(...created(1, 'orders', [2, 1]));
+    await rig.clock.advance(10);
+    expect([rig.hosting.opening, rig.hosting.all().length]).toEqual([2, 0]);
+    rig.apply(replicas(1, 2, 3));
+    expect(rig.work).not.toContain(`delete ${GROUP}`);
+    for (const start of rig.postponed) start();
+    await rig.clock.advance(10);
+    expect(rig.hosting.all().map(({ id, leading }) => [id.index, leading?.term])).toEqual([[1, 1]]);
+    expect(rig.work).toContain(`deleted ${GROUP}`);
+  });
+
+  it('shares settings between the partitions of a topic, unless their replication factors differ', async () => {
+    const rig = new HostingRig();
+    rig.apply(...created(1, 'orders', [1, 1, 1]), replicas(1, 1, 2));
+    await rig.clock.advance(10);
+    const settings = rig.hosting.all().map((partition) => partition.settings);
+    expect(settings.map(({ minInsyncReplicas }) => minInsyncReplicas)).toEqual([2, 3, 3]);
+    expect(settings[1]).toBe(settings[2]);
+  });
+
   it('opens what is assigned here, and leads what it is appointed to', async () => {
     const rig = new HostingRig();
     rig.hosting.apply(rig.image);
