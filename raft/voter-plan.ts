@@ -57,14 +57,13 @@ export function nextVoters(
   const joining = target.filter((voter) => !includesVoter(voters, voter) && ready(voter));
   const siblingsOf = ({ node }: Voter): readonly Voter[] =>
     voters.filter((other) => other.node !== node && machineOf(other.node) === machineOf(node));
-  const sharesMachine = voters.some((voter) => siblingsOf(voter).length > 0);
+  const sharing = voters.filter((voter) => siblingsOf(voter).length > 0);
   const mayAdd = (voter: Voter): boolean =>
-    !sharesMachine && (siblingsOf(voter).length === 0 || (voters.length === 1 && target.length === 1));
+    sharing.length === 0 && (siblingsOf(voter).length === 0 || (voters.length === 1 && target.length === 1));
   // One machine at a time is without its vote.
   const replaced =
     voters.length < target.length ? [] : joining.flatMap(siblingsOf).filter((voter) => !hasNode(target, voter));
-  const leaving =
-    voters.length > target.length || sharesMachine ? voters.filter((voter) => !hasNode(target, voter)) : [];
+  const leaving = (voters.length > target.length ? voters : sharing).filter((voter) => !hasNode(target, voter));
   const rank = (voter: Voter): number => Number(ready(voter)) + Number(isSelf(state, voter));
   const steps = [
     ...joining.filter((voter) => !hasNode(voters, voter) && mayAdd(voter)).map((voter) => [...voters, voter]),

@@ -82,3 +82,18 @@ it('two survivors of five keep the longer log, and empty replacements vote again
     expect(Buffer.concat(buffers).toString('latin1')).toMatch(/seen by all.*missed by node 1.*after recovery/s);
   }
 });
+
+it('the workers of one surviving machine keep the longer log, and end with one vote', async () => {
+  const cluster = new SimCluster({ seed: 1, nodes: 6, workers: 2 });
+  await cluster.startAll();
+  cluster.kill(1);
+  const topic = { name: 'late', partitions: null, replicationFactor: null, assignments: [[4]], configs: {} };
+  await cluster.wait(new AdminClient(cluster.client('admin')).createTopic(topic));
+  await cluster.run(300);
+  for (const node of [2, 3, 4, 5, 6]) cluster.kill(node);
+  for (const node of [1, 4]) await recover(cluster, node, [1, 4]);
+  cluster.startDead([2, 3, 5, 6]);
+  await cluster.untilReady();
+  await cluster.until(() => cluster.image().voters.length === 1 && cluster.controller() === 1, 10_000, 'one voter');
+  expect(cluster.image().topicsByName.has('late')).toBe(true);
+});

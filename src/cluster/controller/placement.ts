@@ -8,7 +8,8 @@
  * ```
  *
  * Without racks, replicas of one topic differ by at most one between machines and between the workers of a machine, and so do
- * leads. No two replicas of a partition share a machine, nor a rack if there are enough racks. Pure: the lot is drawn from the given Random.
+ * leads. No two replicas of a partition share a machine, nor a rack if there are enough racks.
+ * Pure: the lot is drawn from the given Random.
  */
 import { assert, present } from '../../../raft/index.ts';
 import type { NodeId, Random } from '../../../raft/index.ts';
