@@ -59,7 +59,7 @@ export class PartitionMover extends PacedUser {
     const { random, machines } = this.#options;
     const hasWorkers = machines.some((workers) => workers.length > 1);
     // Some targets ignore the machines. The controller must refuse those that name two workers of one.
-    const left = hasWorkers && random.below(8) === 0 ? machines.flat().map((node) => [node]) : [...machines];
+    const left = hasWorkers && random.below(3) === 0 ? machines.flat().map((node) => [node]) : [...machines];
     return Array.from({ length: Math.min(count, machines.length) })
       .flatMap(() => left.splice(random.below(left.length), 1))
       .flatMap((workers) => workers[workers.length > 1 ? random.below(workers.length) : 0] ?? []);
