@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { CURRENT_BUILD } from './builds.ts';
 import { verifyLevel2Sample } from './level-2-sample.ts';
-import { verifyLevel3Sample } from './level-3-sample.ts';
+import { verifyLevel3Sample, verifyStoppedMachine } from './level-3-sample.ts';
 import { NODES, withMixedCluster } from './mixed-cluster.ts';
 import { verifyQueueSample } from './queue-sample.ts';
 import { verifySample } from './sample-data.ts';
@@ -17,11 +17,13 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     execFileSync('tar', ['-xzf', join(folder, archive), '-C', cluster.nodes.dataDir]);
     const hasQueues = archive.includes('-queues-');
     cluster.servesAllProtocols = hasQueues;
-    await cluster.startAll(CURRENT_BUILD);
+    const featureLevel = Number(archive.split('-')[1]);
+    for (const id of NODES) cluster.start(id, CURRENT_BUILD);
+    if (featureLevel >= 3) await verifyStoppedMachine(cluster, CURRENT_BUILD);
+    await cluster.healthy();
     // kafkajs fails a transaction whose coordinator moves before the commit.
     await cluster.succeeding(CURRENT_BUILD)('config set cluster auto.leader.rebalance.enable=false');
     await verifySample(cluster.brokers);
-    const featureLevel = Number(archive.split('-')[1]);
     if (featureLevel >= 2) await verifyLevel2Sample(cluster.brokers);
     expect(await cluster.status()).toMatchObject({ featureLevel, uncleanElections: 0 });
     if (!hasQueues) return;

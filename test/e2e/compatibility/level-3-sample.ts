@@ -1,7 +1,7 @@
 /**
  * What feature level 3 adds: registered subscriptions, uncounted deliveries, counted body bytes, message groups, parked messages,
  * an unverified batch, jobs, RabbitMQ's users, parameters, streams and hash exchanges, imports, mirrors, schemas, a backup,
- * and a sealed queue.
+ * a machine with workers, and a sealed queue.
  * Committed fixtures hold this sample, so its values must not change.
  */
 import assert from 'node:assert/strict';
@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../deadline.ts';
+import { WorkerMachine } from '../worker-machine.ts';
 import { accounts } from './account-sample.ts';
 import { imports } from './import-sample.ts';
 import { verifyJobSample, writeJobSample } from './job-sample.ts';
@@ -205,6 +206,34 @@ const PARTS = [
 
 export async function writeLevel3Sample(cluster, build) {
   for (const part of PARTS) await part.write(cluster, cluster.succeeding(build), build);
+  await registerMachine(cluster);
+}
+
+/** Leaves the registrations of a stopped machine with two workers. Its own files are not archived. */
+async function registerMachine(cluster) {
+  const machine = await WorkerMachine.create();
+  try {
+    await machine.start(2, ['node.id=4', `join=${cluster.address(1, 'peer')}`]);
+    assert.equal(await machine.stop('SIGTERM'), 0);
+  } finally {
+    await machine.remove();
+  }
+}
+
+/** The cluster is healthy only once the stopped machine is unregistered, so this comes before the other checks. */
+export async function verifyStoppedMachine(cluster, build) {
+  for (const id of NODES)
+    await until(
+      `node ${id}`,
+      TIMEOUT_MS,
+      async () => (await fetch(`http://${cluster.address(id, 'admin')}/readyz`)).ok,
+    );
+  const stopped = (await cluster.status()).brokers.filter(({ node }) => !NODES.includes(node));
+  assert.deepEqual(
+    stopped.map(({ node, machine }) => `${node} on ${machine}`),
+    ['4 on 4', '1004 on 4'],
+  );
+  await Promise.all([4, 1004].map((node) => cluster.succeeding(build)(`node unregister ${node}`)));
 }
 
 /** Leaves a queue whose deletion is decided but not in the metadata. The other nodes are paused, so all must be killed next. */
