@@ -11,7 +11,7 @@
  * With `workers` above 1 it becomes the supervisor (`workers/`), and each worker is `node.js --worker`.
  */
 import { existsSync } from 'node:fs';
-import { nodeId } from '../../raft/index.ts';
+import { millis, nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { WORKERS_DIRECTORY } from '../../storage/index.ts';
 import {
@@ -67,6 +67,7 @@ export interface NodeHooks {
 }
 
 const WAITING_TOLD_MS = 5000;
+const AFTER_START = millis(200);
 
 interface Arguments {
   readonly files: readonly string[];
@@ -240,12 +241,13 @@ async function watchVoters({ node, ready }: RunningNode, { voters: configured, n
 }
 
 /**
- * Waits a turn, so that the report is out before winston takes its 40 ms. Other flags of V8 make it refuse the code that node keeps
- * compiled, so they come last.
+ * Waits a moment: winston takes 40 ms, and the machine's other nodes may need this node, or its core, to become ready.
+ * Other flags of V8 make it refuse the code that node keeps compiled, so they come last.
  */
 function afterStart(config: NodeConfig, real: RealPorts): void {
   const { clock, host, log } = real.ports;
-  setImmediate(
+  clock.setTimer(
+    AFTER_START,
     () =>
       void real.log.load().then(() => {
         keepHeapRoom(memoryBudget(config, host).heapRoom, real.network, clock, processHeap(log));
