@@ -128,7 +128,7 @@ export function step(state: CoreState, input: Input, now: Millis): readonly Effe
   assert(now >= state.now, () => `time went back from ${state.now} to ${now}`);
   state.now = now;
   if (state.failed) return [];
-  if (input.kind === 'tick' && (state.due === null || now < state.due)) return [];
+  if (input.kind === 'tick' && input.heartbeat !== true && (state.due === null || now < state.due)) return [];
   dispatch(state, input);
   if (!state.failed) {
     fitRoleToVoters(state);
