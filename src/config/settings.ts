@@ -327,7 +327,7 @@ export const SETTINGS = {
   'tail.max.bytes': {
     kind: bytes(0, 16 * GIB),
     default: String(64 << 20),
-    doc: 'Size of the in-memory cache of recent batches, shared by all partitions. Unless set, at most 1/16 of memory.budget.bytes.',
+    doc: 'Size of the cache of recent batches of all partitions. Unless set, at most 1/16 of memory.budget.bytes, and old batches expire.',
   },
   'data.rebuild.on.damage': {
     kind: flag,
