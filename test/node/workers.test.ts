@@ -131,6 +131,16 @@ describe('connections', () => {
     expect(ports(workers)).toEqual([[1, 2, 4], [1, 2, 3], []]);
   });
 
+  it('keep the turn of a worker that is confirming, unless it stalls', async () => {
+    const { clock, workers, ready, connect } = start();
+    ready(0, 1);
+    for (let count = 0; count < 3; count += 1) connect();
+    workers[1].say('confirmed', { isAvailable: true });
+    expect(ports(workers)).toEqual([[1], [1], []]);
+    await clock.advance(100);
+    expect(ports(workers)).toEqual([[1], [1, 1], []]);
+  });
+
   it('wait for a busy worker up to the limit, and are closed when it exits', () => {
     const { workers, ready, connect } = start();
     ready(0);

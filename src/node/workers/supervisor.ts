@@ -88,7 +88,7 @@ export class Supervisor<Socket extends Closable> {
     this.#unstarted = options.newWorkers;
     this.#workers = Array.from({ length: count }, (_, index) => new Worker(index));
     this.ended = new Promise((resolve) => (this.#end = resolve));
-    this.connections = new ConnectionDispatcher(count, connectionsMax, (worker, port, socket) => {
+    this.connections = new ConnectionDispatcher(clock, count, connectionsMax, (worker, port, socket) => {
       this.#send(worker, { kind: 'connection', port }, socket);
       this.#send(worker, { kind: 'confirm' });
     });
