@@ -20,7 +20,7 @@ import { isServing, RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
 import type { ChangeConditions, Reach, TableWriter } from './table-writer.ts';
-import type { OwnedQueue } from './temporary-queues.ts';
+import type { OwnedQueue } from './owned-queue.ts';
 
 const DELAY = millis(100);
 /** Changes that wait or are under way on one node. Beyond that, clients wait for their own. */

@@ -9,7 +9,8 @@ import type { Routes } from './routes.ts';
 import type { StreamQueues } from './stream-queues.ts';
 import type { TableLease } from './table-lease.ts';
 import type { TableWriter } from './table-writer.ts';
-import type { OwnedQueue, TemporaryQueues } from './temporary-queues.ts';
+import type { OwnedQueue } from './owned-queue.ts';
+import type { TemporaryQueues } from './temporary-queues.ts';
 
 export interface NodeParts {
   readonly context: RoutingContext;

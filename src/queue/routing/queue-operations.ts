@@ -17,7 +17,7 @@ import { DIRECT_REPLY, exchangeResource, generatedName, queueResource, replyNode
 import type { OwnerParts } from './parts.ts';
 import { routingError } from './result.ts';
 import type { RoutingError, RoutingResult } from './result.ts';
-import type { OwnedQueue } from './temporary-queues.ts';
+import type { OwnedQueue } from './owned-queue.ts';
 
 export type FoundQueue =
   | { readonly kind: 'temporary'; readonly owned: OwnedQueue }

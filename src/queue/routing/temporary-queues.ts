@@ -9,7 +9,6 @@ import { queueSettings } from '../../cluster/metadata/routing/index.ts';
 import type { Binding, DeclaredQueue, QueueHome, RoutingTable } from '../../cluster/metadata/routing/index.ts';
 import type { Filter } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
-import type { RequestAccess } from '../../security/index.ts';
 import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { NewMessage, Result } from '../service/index.ts';
@@ -20,6 +19,7 @@ import { RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
 import { DeferredEntries } from './deferred-entries.ts';
 import { DIRECT_REPLY, exchangeResource, homeNode } from './names.ts';
+import type { OwnedQueue } from './owned-queue.ts';
 import type { Dying } from './rerouting.ts';
 import type { RoutingError } from './result.ts';
 import { replyKey } from './routes.ts';
@@ -27,18 +27,6 @@ import type { TableWriter } from './table-writer.ts';
 import { TemporaryQueue } from './temporary-queue.ts';
 import type { Kept } from './temporary-queue.ts';
 import { TemporaryTotals } from './temporary-totals.ts';
-
-export interface OwnedQueue {
-  readonly entry: DeclaredQueue & { readonly home: QueueHome };
-  readonly queue: TemporaryQueue;
-  /** The server chose its name, so its owner needs no ACL for it. */
-  readonly serverNamed: boolean;
-  /** Its name says its node, and its entry is one of the {@link DeferredEntries}. */
-  readonly isDeferred: boolean;
-  /** Its owner's queues, by name. */
-  readonly siblings: Map<string, OwnedQueue>;
-  readonly access: RequestAccess;
-}
 
 const GONE = queueError('not-found', 'the queue has been deleted');
 const NO_COUNTS: QueueCounts = { messages: 0, unacknowledged: 0, consumers: 0 };
