@@ -138,7 +138,15 @@ async function restore(
   const client = cluster.client('restore');
   const repository = await operator.repository();
   let isInterrupted = false;
-  const options = { client, repository, manifest, crypto: operator.crypto, isInterrupted: () => isInterrupted };
+  const configs = new Map([['replication', 'isr']]);
+  const options = {
+    client,
+    repository,
+    manifest,
+    configs,
+    crypto: operator.crypto,
+    isInterrupted: () => isInterrupted,
+  };
   for (let attempt = 1; ; attempt += 1) {
     const running = Promise.allSettled([restoreBackup(options)]);
     if (attempt === 1 && plan.mishap !== 'none') {
