@@ -114,7 +114,11 @@ it('drains and refills workers on three machines with three replicas, and counts
     const survives = () => toleranceFacts(new NodeView(cluster.node(1).node, () => true).status())[0][1];
     expect(survives()).toBe('1 more machine failure');
     cluster.powerLoss(3);
-    await cluster.until(() => [3, 6].every((node) => cluster.node(1).node.image().brokers.get(node).fenced), 10_000, 'fenced');
+    await cluster.until(
+      () => [3, 6].every((node) => cluster.node(1).node.image().brokers.get(node).fenced),
+      10_000,
+      'fenced',
+    );
     expect(survives()).toBe('0 more machine failures');
     await stage.end();
     expect(writer.acked).toBeGreaterThan(5);

@@ -46,7 +46,7 @@ it('hands all leaderships of a stopping machine to other machines', async () => 
       .image()
       .topicsByName.get('t')
       .partitions.filter(({ leader }) => [1, 4].includes(leader));
-    expect(own.map(({ leader }) => leader).sort()).toEqual([1, 4]);
+    expect(own.map(({ leader }) => leader).toSorted((a, b) => a - b)).toEqual([1, 4]);
     await cluster.wait(Promise.all([cluster.stop(1), cluster.stop(4)]));
     for (const { index, leaderTerm } of own) {
       expect([2, 3, 5, 6]).toContain(cluster.leader('t', index));

@@ -80,7 +80,8 @@ function defaultOf(value: string | null): string {
 }
 
 function allowedSetting(kind: Setting['kind']): string {
-  if (kind.kind === 'whole') return range(kind.least, kind.most);
+  if (kind.kind === 'whole')
+    return `${range(kind.least, kind.most)}${kind.or === undefined ? '' : `, or ${code(kind.or)}`}`;
   // What is in angle brackets would pass for HTML.
   return kind.kind === 'choice' ? codes(kind.choices) : describeAllowed(kind).replace(/<.+>/, '`$&`');
 }

@@ -108,7 +108,7 @@ describe('placement', () => {
       };
       scene.run({ kind: 'change-routing', change: { kind: 'declare-queue', queue }, leader });
       const { replicas } = scene.partition(name);
-      expect([replicas[0], replicas.map((node) => node % 10).sort()]).toEqual([leader, [1, 2, 3]]);
+      expect([replicas[0], replicas.map((node) => node % 10).toSorted((a, b) => a - b)]).toEqual([leader, [1, 2, 3]]);
     }
   });
 
