@@ -227,12 +227,14 @@ export interface ReplicaLog {
    * Keeps the newest record of each key in the closed segments below `stableEnd` (where everything is committed and no
    * transaction is open) that a checkpoint covers; does nothing unless `settings.compact`. Records of `aborted` transactions (all that
    * end below, ascending by marker) go. Resolves to the bytes freed; rejects with the log's failure. One at a time.
+   * With `keepsTombstones`, no tombstone or transaction marker expires.
    */
   compact(
     wallNow: number,
     stableEnd: Offset,
     aborted: readonly AbortedRange[],
     limits?: CompactionLimits,
+    keepsTombstones?: boolean,
   ): Promise<number>;
   /** Null: nothing is to be compacted. What no checkpoint covers counts too. */
   compactionNeed(wallNow: number, stableEnd: Offset): CompactionNeed | null;

@@ -22,7 +22,14 @@ import {
 } from '../cluster/controller/index.ts';
 import type { BrokerLife, CommandPort, LifecycleState } from '../cluster/controller/index.ts';
 import { Bootstrap, MetadataGroup, MetadataHistory } from '../cluster/metadata-log/index.ts';
-import { emptyImage, ImageWaiters, integerOf, setBrokerConfig, TopicChanges } from '../cluster/metadata/index.ts';
+import {
+  emptyImage,
+  hasAbsentReplica,
+  ImageWaiters,
+  integerOf,
+  setBrokerConfig,
+  TopicChanges,
+} from '../cluster/metadata/index.ts';
 import type { MetadataImage } from '../cluster/metadata/index.ts';
 import { memoryBudget } from '../config/index.ts';
 import { Coordinators } from '../coordinators/index.ts';
@@ -340,6 +347,7 @@ export class ClusterNode implements NodeServices {
         onQueuePartition: (partition) => this.queueEngine.host(partition),
         onPinned: (partition) => this.messages.onPinned(partition),
         isHeld: (id) => this.backups.holds.covers(id),
+        hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(this.image(), topicId, index),
         onQuorumLeader: (partition) => this.#requests.reportQuorumLeader(partition),
       },
       openLog: (group, directory, settings) => this.#found.open(group, directory, settings),

@@ -68,6 +68,8 @@ export interface PartitionHooks {
   readonly onPinned?: (partition: Partition) => void;
   /** Whether a backup still has to copy this partition. */
   readonly isHeld?: (id: PartitionId) => boolean;
+  /** Whether another replica may lack committed records. */
+  readonly hasAbsentReplica?: (id: PartitionId) => boolean;
 }
 
 /** How a reader sees the partition; null: it does not say. */
@@ -402,7 +404,9 @@ export class Partition {
     const stableEnd = this.#failed === null ? this.#compactableEnd() : null;
     if (stableEnd === null) return 0;
     const { entries } = this.#producers.state.aborted;
-    return await this.replica.log.compact(this.#hooks.wallNow(), stableEnd, entries, limits);
+    // A replica that never receives a tombstone or a marker would keep the deleted key, or the open transaction.
+    const keepsTombstones = !this.#hooks.inSession() || this.#hooks.hasAbsentReplica?.(this.id) === true;
+    return await this.replica.log.compact(this.#hooks.wallNow(), stableEnd, entries, limits, keepsTombstones);
   }
 
   /** Null: there is nothing to compact. */

@@ -47,6 +47,8 @@ export interface CleaningMoment {
   /** Milliseconds since 1970. */
   readonly wallNow: number;
   readonly deleteRetentionMs: number;
+  /** No tombstone or marker goes, whatever its horizon. */
+  readonly keepsTombstones: boolean;
   /** The batch must keep its place even if it is empty. */
   readonly keepsPlace: boolean;
 }
@@ -66,7 +68,7 @@ export function* cleanBatch(
   if (transactions.isAborted(header)) return moment.keepsPlace ? emptied(header, horizon) : null;
   const bytes = yield* storedRecords(batch, header);
   if (bytes === null) return batch;
-  const kept = yield* keptRecords(bytes, header, keys, horizon !== null && horizon < moment.wallNow);
+  const kept = yield* keptRecords(bytes, header, keys, horizon !== null && hasExpired(horizon, moment));
   if (kept === null) return batch;
   const wantsHorizon = horizon === null && kept.hasTombstone;
   if (kept.count === header.recordCount && !wantsHorizon) return batch;
@@ -76,6 +78,9 @@ export function* cleanBatch(
   if (!wantsHorizon) return yield* compressedBatchSteps(left, kept.bytes);
   return (yield* withHorizon(left, kept.bytes, moment)) ?? batch;
 }
+
+const hasExpired = (horizon: number, moment: CleaningMoment): boolean =>
+  !moment.keepsTombstones && horizon < moment.wallNow;
 
 interface Kept {
   readonly count: number;
@@ -117,7 +122,7 @@ function* cleanMarker(batch: Buffer, header: BatchHeader, moment: CleaningMoment
     const bytes = yield* storedRecords(batch, header);
     return bytes === null ? batch : ((yield* withHorizon(header, bytes, moment)) ?? batch);
   }
-  if (header.baseTimestamp >= moment.wallNow) return batch;
+  if (!hasExpired(header.baseTimestamp, moment)) return batch;
   return moment.keepsPlace ? emptied(header, header.baseTimestamp) : null;
 }
 

@@ -62,6 +62,7 @@ export interface Compactable {
 export interface CompactionOptions extends CompactionLimits {
   readonly wallNow: number;
   readonly deleteRetentionMs: number;
+  readonly keepsTombstones: boolean;
   readonly minLagMs: number;
   /** Below it everything is committed, and no transaction is open. */
   readonly stableEnd: Offset;

@@ -88,6 +88,7 @@ export class LogCleaner {
     stableEnd: Offset,
     aborted: readonly AbortedRange[],
     limits: CompactionLimits = UNLIMITED,
+    keepsTombstones = false,
   ): Promise<number> {
     const log = this.#log;
     const { set, pipeline } = log;
@@ -108,7 +109,7 @@ export class LogCleaner {
       whileMoving: (action) => this.#moves.during(action),
     };
     try {
-      return await compact(files, { ...moment, deleteRetentionMs, aborted, ...limits });
+      return await compact(files, { ...moment, deleteRetentionMs, keepsTombstones, aborted, ...limits });
     } catch (error) {
       if (error instanceof CompactionStopped || this.#ended) return 0;
       if (error instanceof CompactionNeedsSpace) throw error;

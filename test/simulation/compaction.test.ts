@@ -114,4 +114,34 @@ describe('a compacted topic', () => {
       });
     }
   });
+
+  it.each(['isr', 'quorum'])('keeps a tombstone until a replica that was away has it: %s', async (replication) => {
+    await tell({ segmentBytes: 1000 }, async (stage) => {
+      const { cluster } = stage;
+      await begin(stage, () => stage.topic('t', { configs: { ...LIFE, replication, 'delete.retention.ms': '1000' } }));
+      const producer = new Producer(cluster.client('writer'));
+      const set = (value) =>
+        cluster.wait(producer.send({ topic: 't', partition: 0, key: Buffer.from('gone'), value }), 120_000);
+      const churn = async () => {
+        for (let round = 0; round < 3; round += 1) {
+          await write(stage, producer, 0, 20);
+          await cluster.run(4000);
+        }
+      };
+      await set(Buffer.from('1'));
+      await write(stage, producer, 0, 5);
+      const follower = cluster.numbers().find((node) => node !== cluster.leader('t', 0));
+      await cluster.wait(cluster.stop(follower));
+      await set(null);
+      await churn();
+      await cluster.wait(cluster.start(follower));
+      await cluster.run(5000);
+      await churn();
+      for (const node of cluster.numbers())
+        expect(
+          (await stored(stage, node)).filter(({ key }) => key === 'gone'),
+          `node ${node}`,
+        ).toEqual([]);
+    });
+  });
 });

@@ -42,7 +42,13 @@ export type { TopicChange } from './topic-changes.ts';
 export type { ReportedVoters } from './image.ts';
 export { countMachines, machineOf, sharedMachine, siblingIn, withoutSiblings } from './machines.ts';
 export { hasVote, liveVoters, majorityOf, partitionVoters, targetVoters, withVoters } from './voters.ts';
-export { controllerTolerance, countingReplicas, partitionTolerance, whyIrreplaceable } from './redundancy.ts';
+export {
+  controllerTolerance,
+  countingReplicas,
+  hasAbsentReplica,
+  partitionTolerance,
+  whyIrreplaceable,
+} from './redundancy.ts';
 export type { Reassignment } from './image.ts';
 export { CORDONED, isCordoned, PLACEMENT_CONFIGS, REASSIGNMENT_RATE } from './placement-config.ts';
 export {

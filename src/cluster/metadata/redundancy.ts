@@ -12,6 +12,12 @@ export function countingReplicas(image: MetadataImage, partition: Partition): re
   return partition.replication === 'isr' ? partition.isr : liveVoters(image, partitionVoters(partition));
 }
 
+/** Whether a replica is outside the ISR, or is no live voter of a quorum partition. */
+export function hasAbsentReplica(image: MetadataImage, topicId: string, index: number): boolean {
+  const partition = image.topicsById.get(topicId)?.partitions[index];
+  return partition === undefined || countingReplicas(image, partition).length < partition.replicas.length;
+}
+
 /** Further machine failures after which a controller can still be elected. */
 export function controllerTolerance(image: MetadataImage): number {
   return Math.max(0, liveVoters(image, image.voters).length - majorityOf(image.voters));
