@@ -126,6 +126,8 @@ export class ImportAdmin {
 
   /** Makes all topics of the restore writable at once. Resolves to their names, unless an earlier attempt had succeeded. */
   finish(): Promise<readonly string[]> {
+    // A new run cannot continue a finished restore, so one lost response must not end this one.
+    const timeoutMs = TIMEOUT_MS + this.#client.callTimeoutMs;
     return this.#client.retry(async () => {
       const response = await this.#client.any(
         API_TABLE.importFinish.schema,
@@ -134,7 +136,7 @@ export class ImportAdmin {
       );
       this.#check(response, `finish restore ${this.#restoreId}`);
       return response.topics;
-    });
+    }, timeoutMs);
   }
 
   /** By id, so that a repeat cannot hit a later topic of the same name. */

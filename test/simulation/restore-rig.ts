@@ -46,6 +46,7 @@ export class Backup {
     const repository = await Repository.open({ store, crypto, encryption: null });
     const report = await target.cluster.wait(
       restoreBackup({ client: clientOf(target), repository, manifest, crypto, ...options }),
+      120_000,
     );
     await target.cluster.run(300);
     return report;

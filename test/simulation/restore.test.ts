@@ -10,6 +10,7 @@ import { sendGroup, sendMetadata } from '../../src/backup/restore/requests.ts';
 import { openRepository, selectBackup } from '../../src/cli/backup/open-repository.ts';
 import {
   AdminClient,
+  ClientError,
   deleteRecords,
   GroupAdmin,
   openClient,
@@ -494,6 +495,29 @@ it('finds a queue by its own name, and warns only of what its copy forwards to',
     const { warnings } = await backup.restore(stage, { topics: ['mail'], renameTo: 'old' });
     expect(warnings.filter((text) => text.includes('forwards'))).toEqual([]);
   }));
+
+it.each([1, Infinity])(
+  'survives the timeout of its last request, or says that it may have finished: %d timeouts',
+  (timeouts) =>
+    tell(ONE, async (stage) => {
+      await stage.topic('t');
+      await write(stage, 't', ['a']);
+      const backup = await Backup.of(stage);
+      const client = clientOf(stage);
+      const send = client.any.bind(client);
+      let left = timeouts;
+      client.any = async (api, request, timeoutMs) => {
+        const response = await send(api, request, timeoutMs);
+        if (api.name !== 'ImportFinish' || (left -= 1) < 0) return response;
+        await client.sleep(timeoutMs);
+        throw new ClientError('timeout', 'no response');
+      };
+      const restoring = backup.restore(stage, { client, topics: ['t'], renameTo: 'u' });
+      if (timeouts === 1) await restoring;
+      else await expect(restoring).rejects.toThrow('all data is restored, but');
+      expect(await committedRecords(stage, 'u')).toEqual(['0:a']);
+    }),
+);
 
 it('writes nothing for a user who may not describe a topic or a group', async () => {
   const cluster = await SaslCluster.start();

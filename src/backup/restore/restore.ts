@@ -7,7 +7,7 @@
  * Every step can be repeated, and the cluster itself records how far it has come.
  */
 import { Buffer } from 'node:buffer';
-import { AdminClient, findCoordinator, ImportAdmin, importingTopics } from '../../client/index.ts';
+import { AdminClient, ClientError, findCoordinator, ImportAdmin, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
 import { applyRecords, collisionKey, decodeImage, metadataClock, queueMode } from '../../cluster/metadata/index.ts';
@@ -196,8 +196,19 @@ async function write(
   await copyLogs({ repository, admin, committing: coordinators.committing, checkpoint, onBytes }, topics);
   await send([...definitions.routingEntries(plan), ...(full ? definitions.securityEntries(image) : [])]);
   checkpoint();
-  await admin.finish();
+  await finish(admin);
   return { skipped, writtenBytes };
+}
+
+async function finish(admin: ImportAdmin): Promise<void> {
+  const [result] = await Promise.allSettled([admin.finish()]);
+  if (result.status === 'fulfilled') return;
+  if (!(result.reason instanceof ClientError && result.reason.retriable)) throw result.reason;
+  throw new BackupError(
+    'temporary',
+    `all data is restored, but the cluster did not confirm that the topics are writable: ${result.reason.message}`,
+    'run the same command again: if it reports that the topics exist, the restore had finished',
+  );
 }
 
 /**
