@@ -70,6 +70,7 @@ it('a transaction whose records were synced still times out', () =>
     await cluster.wait(client.init());
     expect(await cluster.wait(client.write('out', 0, ['open']))).toBe(0);
     await losePower(cluster);
-    await cluster.run(10_000);
+    // The scan for timeouts runs every 10 s, and starts over when the coordinator returns to its preferred node.
+    await cluster.run(20_000);
     expect(await cluster.wait(client.read('out', 0))).toEqual({ values: [], decided: true });
   }));
