@@ -1,6 +1,6 @@
 /**
- * All replicas of this node: routes messages and connection changes to them, and ticks the quorum groups that are due with one
- * timer. `isr-ticks.ts` ticks the others, so that thousands of idle groups cost nothing.
+ * All replicas of this node: routes messages and connection changes to them, and ticks those that are due with one
+ * timer, so that thousands of idle groups cost nothing.
  *
  * Only replicas that announced a due instant are looked at by a tick; those that want none any more are forgotten
  * until they announce one again. Ticks are at least `TICK_LEAST` apart, whatever the replicas say.
@@ -12,12 +12,11 @@ import { METADATA_GROUP, millis } from '../../../raft/index.ts';
 import type { GroupId, Message, Millis, NodeId } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
 import type { PeerIdentity } from '../peer/index.ts';
-import { IsrTicks, TICK_LEAST } from './isr-ticks.ts';
 import type { Replica } from './replica.ts';
 import type { TurnQueue } from './turn-queue.ts';
 
-/** ISR replicas that are told of a lost connection in one turn. */
-const DISCONNECTS_PER_TURN = 256;
+/** Least time between two ticks, in milliseconds. */
+const TICK_LEAST = 5;
 
 export class Replicas {
   readonly #clock: Clock;
@@ -26,12 +25,7 @@ export class Replicas {
   #messages = 0;
   readonly #byGroup = new Map<GroupId, Replica>();
   readonly #connected = new Map<NodeId, PeerIdentity>();
-  /** The replicas that have yet to hear that a peer disconnected, last first. */
-  readonly #untold = new Map<NodeId, Replica[]>();
-  readonly #isrTicks: IsrTicks;
-  /** Those that elect their own leader. */
-  readonly #voting = new Set<Replica>();
-  /** Those of them that want ticks. */
+  /** Those that want ticks. */
   readonly #timed = new Set<Replica>();
   #timer: Timer | null = null;
   #timerDue = Number.POSITIVE_INFINITY;
@@ -46,7 +40,6 @@ export class Replicas {
   constructor(clock: Clock, turns: TurnQueue, isBacklogged: () => boolean = () => false) {
     this.#clock = clock;
     this.#turns = turns;
-    this.#isrTicks = new IsrTicks(clock, turns);
     this.isBacklogged = isBacklogged;
   }
 
@@ -61,7 +54,6 @@ export class Replicas {
   /** Adds a replica and tells it which peers are connected. */
   add(replica: Replica): void {
     this.#byGroup.set(replica.group, replica);
-    if (replica.core.config.policy === 'quorum') this.#voting.add(replica);
     if (this.#commitsPaused) this.#applyPause(replica);
     for (const peer of this.#connected.values()) replica.input(connectedInput(peer));
     const due = replica.nextDue();
@@ -73,8 +65,6 @@ export class Replicas {
     if (replica === undefined) return;
     replica.close();
     this.#timed.delete(replica);
-    this.#voting.delete(replica);
-    this.#isrTicks.remove(replica);
     this.#byGroup.delete(group);
   }
 
@@ -107,30 +97,17 @@ export class Replicas {
   }
 
   onConnected(peer: PeerIdentity): void {
-    this.#tellDisconnected(peer.node, Infinity);
     this.#connected.set(peer.node, peer);
     for (const replica of [...this.#byGroup.values()]) replica.input(connectedInput(peer));
   }
 
-  /** ISR replicas only stop sending, so they hear of it a few at a time. Elections and the controller's failover come first. */
   onDisconnected(node: NodeId): void {
     this.#connected.delete(node);
-    const others = [...this.#byGroup.values()].filter((replica) => !this.#voting.has(replica));
-    this.#untold.set(node, others.reverse());
-    for (const replica of [...this.#voting]) replica.input({ kind: 'peer-disconnected', peer: node });
-    this.#tellDisconnected(node, DISCONNECTS_PER_TURN);
+    for (const replica of [...this.#byGroup.values()]) replica.input({ kind: 'peer-disconnected', peer: node });
   }
 
-  #tellDisconnected(node: NodeId, count: number): void {
-    const untold = this.#untold.get(node) ?? [];
-    for (let told = 0; told < count && untold.length > 0; told += 1)
-      untold.pop()?.input({ kind: 'peer-disconnected', peer: node });
-    if (untold.length > 0) this.#clock.defer(() => this.#tellDisconnected(node, count));
-  }
-
-  /** ISR replicas have no use for the hint: the controller acts on it for them. */
   onSuspect(node: NodeId): void {
-    for (const replica of [...this.#voting]) replica.input({ kind: 'suspect', peer: node });
+    for (const replica of [...this.#byGroup.values()]) replica.input({ kind: 'suspect', peer: node });
   }
 
   onRoom(): void {
@@ -140,7 +117,6 @@ export class Replicas {
   /** `replica` wants a tick no later than `due`. Before it was added it gets none: its owner may not be ready. */
   noteDue(due: Millis, replica: Replica): void {
     if (this.#byGroup.get(replica.group) !== replica) return;
-    if (!this.#voting.has(replica)) return this.#isrTicks.noteDue(due, replica);
     this.#timed.add(replica);
     this.#scheduleHeartbeats(replica);
     this.#tickAt(due);
@@ -153,9 +129,6 @@ export class Replicas {
     for (const replica of this.#byGroup.values()) replica.close();
     this.#byGroup.clear();
     this.#timed.clear();
-    this.#voting.clear();
-    this.#isrTicks.close();
-    this.#untold.clear();
   }
 
   #tickAt(due: number): void {
@@ -167,7 +140,7 @@ export class Replicas {
   }
 
   #scheduleHeartbeats(replica: Replica): void {
-    if (this.#heartbeatTimer !== null || this.#closed) return;
+    if (this.#heartbeatTimer !== null || this.#closed || !isQuorum(replica)) return;
     const { heartbeat } = replica.core.config;
     this.#heartbeatDue = this.#clock.now() + heartbeat;
     this.#heartbeatTimer = this.#clock.setTimer(heartbeat, () => this.#sendHeartbeats(), 'aligned');
@@ -191,7 +164,7 @@ export class Replicas {
     this.#turns.together(() => {
       for (const replica of [...this.#timed]) {
         const due = replica.nextDue();
-        const heartbeat = withHeartbeats && replica.leads;
+        const heartbeat = withHeartbeats && isQuorum(replica) && replica.leads;
         if (heartbeat || (due !== null && due <= now)) replica.input({ kind: 'tick', heartbeat });
       }
     });
@@ -204,6 +177,10 @@ export class Replicas {
     this.#timerDue = Number.POSITIVE_INFINITY;
     this.#tickAt(next);
   }
+}
+
+function isQuorum(replica: Replica): boolean {
+  return replica.core.config.policy === 'quorum';
 }
 
 function connectedInput(peer: PeerIdentity): Parameters<Replica['input']>[0] {

@@ -1,10 +1,9 @@
 /** Ticks and routing of all replicas of a node. */
 import { describe, expect, it } from 'vitest';
-import { groupId, METADATA_GROUP, millis, nodeId } from '../../../raft/index.ts';
+import { groupId, METADATA_GROUP, millis } from '../../../raft/index.ts';
 import { Replicas, TurnQueue } from '../../../src/replication/replica/index.ts';
 import type { Replica } from '../../../src/replication/replica/index.ts';
 import { TestClock } from '../../coordinators/groups/test-clock.ts';
-import { identityOf } from './fake-transport.ts';
 import { clientBatch, ReplicaRig } from './replica-rig.ts';
 
 /** What `Replicas` uses of a replica. */
@@ -20,43 +19,6 @@ function tickable(name: string, due: () => number | null, ticked: () => void): R
   };
   return fake as Replica;
 }
-
-/** 1,000 ISR replicas and then one that votes, and the kinds of input that each has had. */
-function manyReplicas(clock: TestClock): { readonly replicas: Replicas; readonly inputs: readonly string[][] } {
-  const replicas = new Replicas(clock, new TurnQueue(clock));
-  const inputs = Array.from({ length: 1001 }, (): string[] => []);
-  for (const [index, seen] of inputs.entries()) {
-    const fake: unknown = {
-      group: groupId(`t:${index}`),
-      core: { config: { policy: index < 1000 ? 'isr' : 'quorum' } },
-      nextDue: () => null,
-      input: ({ kind }: { kind: string }) => seen.push(kind),
-    };
-    replicas.add(fake as Replica);
-  }
-  return { replicas, inputs };
-}
-
-describe('the loss of a peer', () => {
-  it('reaches voters at once, and ISR replicas over several turns and without the hint', async () => {
-    const clock = new TestClock();
-    const { replicas, inputs } = manyReplicas(clock);
-    replicas.onDisconnected(nodeId(2));
-    replicas.onSuspect(nodeId(2));
-    expect(inputs.slice(-2)).toEqual([[], ['peer-disconnected', 'suspect']]);
-    await clock.advance(1);
-    expect(new Set(inputs.slice(0, -1).map(String))).toEqual(new Set(['peer-disconnected']));
-  });
-
-  it('reaches every replica before the next connection does', async () => {
-    const clock = new TestClock();
-    const { replicas, inputs } = manyReplicas(clock);
-    replicas.onDisconnected(nodeId(2));
-    replicas.onConnected(identityOf(2));
-    await clock.advance(1);
-    expect(new Set(inputs.map(String))).toEqual(new Set(['peer-disconnected,peer-connected']));
-  });
-});
 
 describe('replicas of a node', () => {
   it('a replica that is always due is ticked at most every 5 ms', async () => {
@@ -125,26 +87,6 @@ describe('replicas of a node', () => {
     await clock.advance(1000);
     expect(due).toBe(1100);
     expect(asked).toBe(0);
-  });
-
-  it('ticks thousands of ISR replicas late, so that those answered meanwhile repeat nothing', async () => {
-    const clock = new TestClock();
-    const replicas = new Replicas(clock, new TurnQueue(clock));
-    const due = clock.now() + 100;
-    const unanswered = new Set(Array.from({ length: 3000 }, (_, index) => index));
-    const ticked: number[] = [];
-    for (const index of unanswered) {
-      const tick = (): void => {
-        unanswered.delete(index);
-        ticked.push(index);
-      };
-      replicas.add(tickable(`t:${index}`, () => (unanswered.has(index) ? due : null), tick));
-    }
-    await clock.advance(200);
-    for (let index = 1; index < 3000; index += 1) unanswered.delete(index);
-    await clock.advance(200);
-    expect(ticked).toEqual([0]);
-    expect(clock.timers).toBe(0);
   });
 
   it('idle isr groups with followers that are caught up leave no timer behind', async () => {
