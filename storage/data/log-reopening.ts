@@ -118,7 +118,7 @@ async function tryRecover(
     const isWritten = !records.isEmpty && !powerLost;
     const { set, facts } = await recoverFiles(environment.ports, path, record, plan, settings, thorough, isWritten);
     const log = new DiskLog(environment, record, facts, set, settings, plan.keep ?? offset(0));
-    if (thorough && plan.touchesFiles) distrustCache(set);
+    if (thorough && plan.touchesFiles) set.distrustCache();
     // A cut that is not synced could come undone behind what is appended next.
     if (!records.isEmpty) environment.changed(log);
     else if (set.dirty) await set.sync();
@@ -145,14 +145,4 @@ function lasting(environment: LogEnvironment, error: unknown, failure: LogFailur
 
 function damageOf({ path, position, reason }: DamageError): LogFailure {
   return { kind: 'damaged', path, position, reason };
-}
-
-/**
- * What a dead process cut or removed (a recovering one too) looks done, and may yet be undone on disk: it is synced before
- * something takes its place or its name. Logs that are replayed from the journal need it only where they are written again.
- */
-function distrustCache(set: SegmentSet): void {
-  set.directoryDirty = true;
-  const last = set.segments.at(-1);
-  if (last !== undefined) last.dirty = true;
 }

@@ -50,6 +50,7 @@ export class SegmentSet {
   #syncing: Promise<void> = Promise.resolve();
   /** End of the log while it has no segment. */
   #emptyEnd: Offset;
+  #trustsCache = true;
 
   /** `end` is where the log ends when there are no segments. */
   constructor(
@@ -100,6 +101,7 @@ export class SegmentSet {
 
   /** Writes all `batches`, in order, at the end. Repeated after a failure it leaves out what was written. */
   append(batches: readonly StoredBatch[]): Pending {
+    if (this.#trustsCache) this.distrustCache();
     const active = this.#segments.at(-1);
     const isRepeated = (batches[0]?.position.base ?? 0) < this.end;
     if (active === undefined || isRepeated || this.#run(active, batches) < batches.length)
@@ -111,6 +113,7 @@ export class SegmentSet {
 
   /** Closes the active segment: what follows goes into a new one. Nothing, when it is empty. */
   async close(): Promise<void> {
+    if (this.#trustsCache) this.distrustCache();
     const active = this.#segments.at(-1);
     if (active !== undefined && active.bytes > 0) await this.#begin(active.end);
   }
@@ -166,6 +169,17 @@ export class SegmentSet {
   sync(): Promise<void> {
     this.#syncing = this.#syncing.then(() => this.#syncAll());
     return this.#syncing;
+  }
+
+  /**
+   * Makes the next sync cover the directory and the last segment. What an earlier process truncated or removed there looks done, but
+   * a power loss may undo it, and stale batches would then lie among newer ones. So this happens at the latest when the log first grows.
+   */
+  distrustCache(): void {
+    this.#trustsCache = false;
+    this.directoryDirty = true;
+    const last = this.#segments.at(-1);
+    if (last !== undefined) last.dirty = true;
   }
 
   /** Saves the indexes of closed segments (and of the active one, when `all`). A full disk is no failure: they can be rebuilt. */

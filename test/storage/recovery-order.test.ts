@@ -1,8 +1,9 @@
 /** The orders that only one schedule in thousands shows, each as the schedule that shows it. */
 import { describe, expect, it } from 'vitest';
 import { byteCount, offset } from '../../raft/index.ts';
+import { openStore } from '../../storage/index.ts';
 import type { ReplicaLog } from '../../storage/index.ts';
-import { change, GROUP, makeBatch, OTHER, SETTINGS, StoreRig } from './store-rig.ts';
+import { change, GROUP, makeBatch, OTHER, SETTINGS, StoreRig, vote } from './store-rig.ts';
 
 const JOURNAL = '/data/journal/00000001.journal';
 const LOG = '/data/logs/topic-a-0/00000000000000000000.log';
@@ -25,7 +26,6 @@ async function killAt(
 describe('a process that was killed', () => {
   it('before it synced the name of a journal file leaves a file that later records are safe in', async () => {
     const rig = new StoreRig('name');
-    const { openStore } = await import('../../storage/index.ts');
     await killAt(
       rig,
       (operation, phase, path) => operation === 'syncDirectory' && phase === 'start' && path === '/data/journal',
@@ -48,7 +48,6 @@ describe('a process that was killed', () => {
       (operation, phase, path) => operation === 'datasync' && phase === 'start' && path === JOURNAL,
       () => log.persist(change({ truncateTo: 2 }), () => undefined),
     );
-    const { openStore } = await import('../../storage/index.ts');
     // The next start reads the truncation from the page cache, cuts the file, syncs it, and dies too.
     await killAt(
       rig,
@@ -100,6 +99,39 @@ describe('a process that was killed', () => {
     const again = await rig.openLog(await rig.open(), { flush: 'os' });
     expect(again.logEnd).toBe(1);
     expect(rig.machine.disk.durableBytes(LOG)?.length).toBe(100);
+  });
+
+  it.each([
+    { undone: 'removeFile', lostBytes: 9000, nextBytes: 1500, hasVote: false },
+    { undone: 'removeFile', lostBytes: 9000, nextBytes: 1500, hasVote: true },
+    { undone: 'truncate', lostBytes: 1500, nextBytes: 9000, hasVote: false },
+    { undone: 'truncate', lostBytes: 1500, nextBytes: 9000, hasVote: true },
+  ])('while recovery did $undone leaves nothing among later references (vote: $hasVote)', async (plan) => {
+    const rig = new StoreRig('references');
+    const shape = { segmentBytesMax: 10_000 };
+    const store = await rig.open();
+    await rig.run(store.setFeatureLevel(2));
+    const log = await rig.openLog(store, shape);
+    await rig.persist(log, { append: [makeBatch(0, 1, { bytes: 2000 })] });
+    await rig.run(store.checkpoint());
+    if (plan.hasVote) await rig.persist(log, { hardState: vote(2) });
+    // The batch is synced in its segment, and its reference is never written.
+    await killAt(
+      rig,
+      (operation, phase, path) => operation === 'write' && phase === 'start' && path.endsWith('.journal'),
+      () => log.persist(change({ append: [makeBatch(1, 1, { bytes: plan.lostBytes })] }), () => undefined),
+    );
+    await killAt(
+      rig,
+      (operation, phase, path) => operation === plan.undone && phase === 'done' && path.endsWith('.log'),
+      () => void openStore(rig.options()).then((opened) => opened.openLog(GROUP, 'topic-a-0', SETTINGS)),
+    );
+    const again = await rig.openLog(await rig.open(), shape);
+    expect(again.logEnd).toBe(1);
+    await rig.persist(again, { append: [makeBatch(1, 2, { bytes: plan.nextBytes })] });
+    rig.powerLoss('lose-all');
+    const last = await rig.openLog(await rig.open(), shape);
+    expect([last.failure, last.logEnd]).toEqual([null, 2]);
   });
 
   it('leaves segment bytes that the journal does not know; they are cut off, not just ignored', async () => {
