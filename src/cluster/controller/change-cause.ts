@@ -38,8 +38,11 @@ export function withCauses(
   });
 }
 
-/** Field by field: a spread that adds a field is many times slower, and a failover changes every partition. */
-function withCause(record: PartitionChanged, cause: Cause): PartitionChanged {
+/**
+ * Field by field: a spread that adds a field is many times slower, and a failover changes every partition. The return type demands
+ * every new field of the record.
+ */
+function withCause(record: PartitionChanged, cause: Cause): Omit<Required<PartitionChanged>, 'reassignment'> {
   if (record.reassignment !== undefined) return { ...record, cause };
   const { kind, topicId, partition, version, replicas, isr, elr, lossy, leadership } = record;
   return { kind, topicId, partition, version, replicas, isr, elr, lossy, leadership, cause };

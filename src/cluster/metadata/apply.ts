@@ -285,7 +285,10 @@ function changePartition(draft: Draft, record: PartitionChanged, at: Offset): vo
   topic.partitions[record.partition] = changedPartition(before, record, at);
 }
 
-/** Field by field: spreads are many times slower, and a failover changes every partition. */
+/**
+ * Field by field: spreads are many times slower, and a failover changes every partition. A new field of `Partition`, even an optional
+ * one, does not compile until it is carried over here.
+ */
 function changedPartition(before: Partition, record: PartitionChanged, at: Offset): Partition {
   const { replicas, reassignment = before.reassignment ?? null } = record;
   const leadership = record.leadership ?? before;
@@ -304,7 +307,7 @@ function changedPartition(before: Partition, record: PartitionChanged, at: Offse
     version: record.version,
     replication: before.replication,
     voters: before.voters,
-  };
+  } satisfies Omit<Required<Partition>, 'uncomparedTerm' | 'reportedVoters' | 'reassignment' | 'removedAt'>;
   const uncomparedTerm = leadership.uncomparedTerm ?? before.uncomparedTerm;
   const removes = replicas !== null && before.replicas.some((node) => !replicas.includes(node));
   const removedAt = removes ? at : before.removedAt;
