@@ -16,8 +16,11 @@ const BUDGETS = new WeakMap<Clock, WorkBudget>();
 
 /** One per event loop; see {@link WorkBudget.of}. */
 export class WorkBudget {
+  /** So many calls of {@link exhausted} count as a whole slice. For the simulator, where work takes no time. */
+  checksPerSlice = Infinity;
   readonly #clock: Clock;
   #sliceStart: number | null = null;
+  #checks = 0;
   readonly #waiting: { readonly wake: () => void; readonly takesSlice: boolean }[] = [];
   /** Resolves when the last long job in the queue has ended. */
   #longJobs: Promise<unknown> = Promise.resolve();
@@ -35,9 +38,9 @@ export class WorkBudget {
 
   /** Ask before each unit of work. When true, continue from {@link later} or {@link nextSlice}. */
   exhausted(): boolean {
-    const now = this.#clock.now();
-    if (this.#sliceStart !== null) return now - this.#sliceStart >= SLICE_MS;
-    this.#sliceStart = now;
+    this.#checks += 1;
+    if (this.#sliceStart !== null) return this.#usedMs() >= SLICE_MS;
+    this.#sliceStart = this.#clock.now();
     this.#clock.defer(this.#endSlice);
     return false;
   }
@@ -81,14 +84,19 @@ export class WorkBudget {
     }
   }
 
+  #usedMs(): number {
+    return this.#clock.now() - (this.#sliceStart ?? 0) + (SLICE_MS * this.#checks) / this.checksPerSlice;
+  }
+
   readonly #endSlice = (): void => {
-    const overran = this.#waiting.length > 0 && this.#clock.now() - (this.#sliceStart ?? 0) >= OVERRUN_MS;
+    const overran = this.#waiting.length > 0 && this.#usedMs() >= OVERRUN_MS;
     if (overran) this.#clock.setTimer(millis(1), this.#runWaiting);
     else this.#runWaiting();
   };
 
   readonly #runWaiting = (): void => {
     this.#sliceStart = null;
+    this.#checks = 0;
     if (this.#waiting.length === 0) return;
     this.#sliceStart = this.#clock.now();
     // Deferred from a microtask, the slice ends in the next turn: after the woken work has run and sockets have been polled.

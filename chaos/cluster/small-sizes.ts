@@ -3,7 +3,7 @@ import { byteCount } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import type { NodeConfig } from '../../src/config/index.ts';
 
-/** The smallest value of each, in bytes. A seed draws one, two or four times as much. */
+/** The smallest value of each. A seed draws one, two or four times as much. */
 const SMALLEST = {
   metadataSegment: 1024,
   snapshotChunk: 128,
@@ -15,6 +15,8 @@ const SMALLEST = {
   peerQueue: 65_536,
   connectionRequests: 1024,
   connectionResponses: 1024,
+  workSlice: 4,
+  largeCommit: 1,
   checkpoint: 65_536,
   append: 4096,
   inflight: 65_536,

@@ -1,6 +1,6 @@
 /**
  * Sizes at which a node changes what it does, and that operators cannot set. They are part of the configuration so that the simulator
- * can make them small enough for a short run to reach. All in bytes.
+ * can make them small enough for a short run to reach. In bytes, unless they say otherwise.
  */
 export interface Thresholds {
   readonly metadataSegment: number;
@@ -19,4 +19,8 @@ export interface Thresholds {
   /** A client connection is paused above this size of requests in progress, or of unsent responses. */
   readonly connectionRequests: number;
   readonly connectionResponses: number;
+  /** Units of work in a slice of the work budget. Otherwise only time ends a slice. */
+  readonly workSlice: number;
+  /** The metadata leader announces a commit of so many records before it applies it. */
+  readonly largeCommit: number;
 }

@@ -470,6 +470,7 @@ export class ClusterNode implements NodeServices {
       sink: ports.log,
       history: this.history,
       snapshotEveryBytes: config.metadataSnapshotBytes,
+      largeCommitRecords: config.thresholds?.largeCommit,
       onDue: (due, replica) => this.replicas.noteDue(due, replica),
       fatal: (reason) => ports.host.exit(70, reason),
       events: {

@@ -5,7 +5,7 @@
  * environment, 65 damaged or foreign data) and the next step, never a stack trace.
  */
 import { incarnation as toIncarnation } from '../../raft/index.ts';
-import { openStore, quarantineDirectory } from '../../storage/index.ts';
+import { openStore, quarantineDirectory, WorkBudget } from '../../storage/index.ts';
 import type { Store, StoreOptions, StoreRefusal } from '../../storage/index.ts';
 import { memoryBudget } from '../config/index.ts';
 import type { NodeConfig } from '../config/index.ts';
@@ -91,6 +91,7 @@ export async function openDataDirectory(config: NodeConfig, ports: Ports): Promi
 }
 
 export async function startNode(config: NodeConfig, ports: Ports): Promise<StartResult> {
+  WorkBudget.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
   const options = storeOptions(config, ports);
   const opened = await openStore(options);
   const started = await startOn(config, ports, opened);

@@ -54,6 +54,8 @@ export interface MetadataGroupOptions {
   readonly sink: LogSink;
   /** Bytes of applied batches after which a snapshot is taken. */
   readonly snapshotEveryBytes: number;
+  /** Default: {@link LARGE_COMMIT_RECORDS}. */
+  readonly largeCommitRecords?: number | undefined;
   readonly history?: MetadataHistory;
   readonly onDue: (due: Millis, replica: Replica) => void;
   readonly events: MetadataGroupEvents;
@@ -270,9 +272,10 @@ export class MetadataGroup implements SnapshotSender {
 
   /** The leader first lets the news of a large commit leave, so that all nodes apply it at the same time. */
   #onCommit(highWatermark: Offset): void {
-    if (!this.#leads || highWatermark - this.image.end < LARGE_COMMIT_RECORDS)
+    const { clock, largeCommitRecords = LARGE_COMMIT_RECORDS } = this.#options;
+    if (!this.#leads || highWatermark - this.image.end < largeCommitRecords)
       return this.#machine.advance(highWatermark);
-    this.#options.clock.defer(() => this.#machine.advance(highWatermark));
+    clock.defer(() => this.#machine.advance(highWatermark));
   }
 
   #roleChanged(notice: Extract<Notice, { kind: 'role' }>): void {
