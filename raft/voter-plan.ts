@@ -4,8 +4,8 @@
  * - A voter is added only when it has caught up (thesis 4.2.1).
  * - A node with a new directory takes two steps: the old directory is removed, then the new one is added. Swapping both
  *   at once would allow two disjoint majorities if the old directory returned.
- * - A voter that shares a machine with another takes the same two steps, so that one machine never has two votes. Only the
- *   sole voter is replaced by adding first: both are then needed for a majority.
+ * - A vote moves within a machine so that the machine never has two, and a commit never needs fewer machines. Of an odd number
+ *   of voters it takes the same two steps, and of an even number one. A sole voter is joined first: a majority then needs both.
  * - Additions come before removals, and the leader is removed last.
  * - No step is taken unless a majority of the resulting voters has caught up.
  */
@@ -60,15 +60,19 @@ export function nextVoters(
   const sharing = voters.filter((voter) => siblingsOf(voter).length > 0);
   const mayAdd = (voter: Voter): boolean =>
     sharing.length === 0 && (siblingsOf(voter).length === 0 || (voters.length === 1 && target.length === 1));
-  // One machine at a time is without its vote.
-  const replaced =
-    voters.length < target.length ? [] : joining.flatMap(siblingsOf).filter((voter) => !hasNode(target, voter));
-  const leaving = (voters.length > target.length ? voters : sharing).filter((voter) => !hasNode(target, voter));
   const rank = (voter: Voter): number => Number(ready(voter)) + Number(isSelf(state, voter));
+  const unwanted = (group: readonly Voter[]): readonly Voter[] =>
+    group.filter((voter) => !hasNode(target, voter)).sort((left, right) => rank(left) - rank(right));
+  const added = joining.filter((voter) => !hasNode(voters, voter));
+  const successorOf = (old: Voter): readonly Voter[] =>
+    voters.length % 2 === 0 ? added.filter((voter) => siblingsOf(voter).includes(old)).slice(0, 1) : [];
+  // One machine at a time is without its vote.
+  const replaced = voters.length < target.length ? [] : unwanted(added.flatMap(siblingsOf));
   const steps = [
-    ...joining.filter((voter) => !hasNode(voters, voter) && mayAdd(voter)).map((voter) => [...voters, voter]),
+    ...added.filter(mayAdd).map((voter) => [...voters, voter]),
     ...joining.filter((voter) => hasNode(voters, voter)).map(without),
-    ...[replaced, leaving].flatMap((group) => group.sort((left, right) => rank(left) - rank(right)).map(without)),
+    ...replaced.map((old) => [...without(old), ...successorOf(old)]),
+    ...unwanted(voters.length > target.length ? voters : sharing).map(without),
   ];
   return steps.find((next) => 2 * next.filter(ready).length > next.length) ?? null;
 }

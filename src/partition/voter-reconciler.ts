@@ -150,7 +150,9 @@ export class VoterReconciler {
     if (record !== null && voters.every(({ node }) => node !== this.#ports.self.node)) {
       // A partition's leader hands over first, so that its pending writes complete. Its successor removes it.
       const staying = target.filter((voter) => includesVoter(voters, voter));
-      const successor = [...staying, ...voters].find((voter) => isCaughtUp(replica.core, voter, round));
+      const successor = [...staying, ...voters].find(
+        (voter) => replica.hasVoter(voter.node) && isCaughtUp(replica.core, voter, round),
+      );
       if (successor !== undefined) replica.input({ kind: 'transfer', to: successor.node });
       return;
     }

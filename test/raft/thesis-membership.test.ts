@@ -48,6 +48,15 @@ describe('4 membership', () => {
     }
   });
 
+  it('4.1 one voter of an even number may be exchanged, because the majorities still meet', () => {
+    const bench = committed();
+    bench.step({ kind: 'change-voters', voters: voters(1, 2) });
+    bench.persist();
+    bench.acknowledge(2);
+    bench.step({ kind: 'change-voters', voters: voters(1, 3) });
+    expect(statusOf(bench.core).voters).toEqual(voters(1, 3));
+  });
+
   it('4.2.2 a leader that removes itself does not count itself, and steps down when that is committed', () => {
     const bench = committed();
     bench.step({ kind: 'change-voters', voters: voters(2, 3) });

@@ -38,6 +38,22 @@ it.each(['isr', 'quorum'])(
   },
 );
 
+it.each([
+  ['the leader', true],
+  ['the follower', false],
+])('never commits on one machine while %s of two voters moves to another worker', async (_, movesLeader) => {
+  await tell({ nodes: 4, workers: 2 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2]], configs: { replication: 'quorum' } });
+    await cluster.until(() => cluster.record('t', 0).leader !== null, 10_000, 'a leader');
+    const target = [1, 2].map((node) => ((node === cluster.leader('t', 0)) === movesLeader ? node + 2 : node));
+    await cluster.wait(new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target }]));
+    await cluster.until(() => `${cluster.record('t', 0).replicas}` === `${target}`, 10_000, 'the move');
+    const entries = cluster.replica(Math.min(...target), 't', 0).replica.core.log.voters;
+    expect(entries.map(({ voters }) => new Set(voters.map(({ node }) => cluster.firstWorker(node))).size)).toEqual([2, 2]);
+  });
+});
+
 it('hands all leaderships of a stopping machine to other machines', async () => {
   await tell({ nodes: 6, workers: 2 }, async (stage) => {
     const { cluster } = stage;
