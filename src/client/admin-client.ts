@@ -129,6 +129,7 @@ export class AdminClient {
     const answer = await this.#client.any(API_TABLE.describeCluster.schema, {
       includeClusterAuthorizedOperations: false,
       includeFencedBrokers: options.fenced ?? false,
+      includeMachines: true,
     });
     this.#refuseUnlessOk(answer.errorCode, 'describe cluster', answer.errorMessage);
     const brokers = answer.brokers.map(({ brokerId, host, port, rack, isFenced, machineId }) => ({

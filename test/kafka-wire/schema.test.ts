@@ -34,6 +34,12 @@ const NO_DEFAULT: Readonly<Record<string, string>> = {
   uuid: 'AAAAAAAAAAAAAAAAAAAAAA',
 };
 
+/** Tagged fields that Flotilla adds to Kafka's messages. A response has one only if the request asks for it. */
+const EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
+  'request DescribeCluster': ['/includeMachines bool false 10000 false false'],
+  'response DescribeCluster': ['/brokers/machineId int32 false 10000 -1 false'],
+};
+
 function expectedFallback([, type, , , , , fallback]: Row): string {
   if (fallback !== null) return fallback.startsWith('0x') ? String(Number(fallback)) : fallback;
   if (type.startsWith('[]')) return '';
@@ -97,7 +103,8 @@ test('every definition has a schema with the same fields, types, nulls, tags and
     for (let version = definition.versions[0]; version <= definition.versions[1]; version += 1) {
       const flexible = definition.flexible !== null && version >= definition.flexible;
       const planned = plannedFields(planStruct(schema.fields, version, flexible, 'exact'), '');
-      expect(planned.toSorted(), `${name} v${version}`).toEqual(expectedFields(definition, version).toSorted());
+      const expected = [...expectedFields(definition, version), ...(EXTENSIONS[name] ?? [])];
+      expect(planned.toSorted(), `${name} v${version}`).toEqual(expected.toSorted());
     }
   }
 });

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
 import { startUpgrader } from '../../chaos/workload/index.ts';
 import { ReassignmentAdmin } from '../../src/client/index.ts';
+import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { tell } from './story.ts';
 
 it('registers a worker only once the cluster is at feature level 3', async () => {
@@ -14,6 +15,21 @@ it('registers a worker only once the cluster is at feature level 3', async () =>
   startUpgrader(cluster, 0);
   await cluster.untilReady();
   expect(cluster.image().brokers.get(2).machine).toBe(1);
+});
+
+it('names the machines in DescribeCluster only to a client that asks for them', async () => {
+  await tell({ nodes: 2, workers: 2 }, async ({ cluster }) => {
+    const client = cluster.client('asker');
+    const machines = async (request) => {
+      const { brokers } = await cluster.wait(client.any(API_TABLE.describeCluster.schema, request));
+      return brokers.map(({ machineId }) => machineId);
+    };
+    const stock = { includeClusterAuthorizedOperations: false };
+    expect([await machines(stock), await machines({ ...stock, includeMachines: true })]).toEqual([
+      [-1, -1],
+      [-1, 1],
+    ]);
+  });
 });
 
 it.each(['isr', 'quorum'])(

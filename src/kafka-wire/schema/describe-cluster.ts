@@ -15,6 +15,8 @@ export const describeCluster = {
     includeClusterAuthorizedOperations: 'bool',
     endpointType: 'int8 1+ = 1',
     includeFencedBrokers: 'bool 2+',
+    // Flotilla's own, far above Kafka's tags. It must be asked for, because @platformatic/kafka cannot skip a tagged field.
+    includeMachines: 'bool tag 10000 = false',
   },
   response: {
     throttleTimeMs: 'int32 = 0',
@@ -29,7 +31,7 @@ export const describeCluster = {
       port: 'int32',
       rack: 'string? = null',
       isFenced: 'bool 2+',
-      // Flotilla's own, far above Kafka's tags. Sent only for a worker that is not the first of its machine.
+      // Only with `includeMachines`, and for a worker that is not the first of its machine.
       machineId: 'int32 tag 10000 = -1',
     }),
     clusterAuthorizedOperations: 'int32 = -2147483648',

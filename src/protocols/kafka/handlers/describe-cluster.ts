@@ -29,7 +29,7 @@ export function describeClusterHandler(broker: BrokerView, controller: () => Nod
         port: kafka.port,
         rack,
         isFenced: fenced,
-        ...(machine !== undefined && { machineId: machine }),
+        ...(request.includeMachines && machine !== undefined && { machineId: machine }),
       }));
     return respond({
       errorCode: 0,
