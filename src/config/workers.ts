@@ -70,10 +70,11 @@ export function workerSettings(read: ReadSettings, config: NodeConfig, plan: Wor
   const moved = (listener: string): string => listener.replace(/\d+$/, (port) => String(Number(port) + offset));
   for (const key of ['listeners', 'advertised.listeners'] as const)
     if (settings[key] !== null) changes.set(key, (settings[key] as readonly string[]).map(moved));
-  if (worker > 0 && settings.voters === null && settings.join === null) {
-    // With neither, it would create a cluster of its own. `join` finds the voters if they have changed since.
-    const address = formatAddress(config.peer.advertised);
-    changes.set('voters', [`${config.node}@${address}`]).set('join', [address]);
+  if (worker > 0) {
+    // The configured voters and `join` addresses may be long gone. Worker 0 knows the present ones from its log.
+    const first = formatAddress(config.peer.advertised);
+    changes.set('join', [...new Set([first, ...config.join.map(formatAddress)])]);
+    if (settings.voters === null && settings.join === null) changes.set('voters', [`${config.node}@${first}`]);
   }
   const changed = [...changes].filter(([key, value]) => String(value) !== String(settings[key]));
   return {

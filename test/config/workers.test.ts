@@ -34,7 +34,8 @@ it('keeps the identity of the node for worker 0, and makes the others join it', 
     voters: [{ node: 7, peer: first }],
     join: [first],
   });
-  expect(machine('voters=7@a:1,8@b:1').worker(1)).toMatchObject({ voters: [{ node: 7 }, { node: 8 }], join: [] });
+  expect(machine('voters=7@a:1,8@b:1').worker(1)).toMatchObject({ voters: [{ node: 7 }, { node: 8 }], join: [first] });
+  expect(machine('join=gone:1').worker(1)).toMatchObject({ voters: [], join: [first, { host: 'gone' }] });
 });
 
 it('moves advertised ports and all listeners by the step', () => {
