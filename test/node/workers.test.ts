@@ -1,6 +1,7 @@
 /** The supervisor with fake workers, and the checks before the worker count changes. */
 import { describe, expect, it, vi } from 'vitest';
 import { CORDONED, emptyImage } from '../../src/cluster/metadata/index.ts';
+import { existingWorkers } from '../../src/node/workers/existing-workers.ts';
 import { Supervisor } from '../../src/node/workers/supervisor.ts';
 import { admission, whyNotDrained } from '../../src/node/workers/worker-checks.ts';
 import { gauge, prometheusText } from '../../src/platform/metrics/index.ts';
@@ -175,6 +176,12 @@ describe('changing the count', () => {
     expect(admission(image([[2001, {}]]), 1, [1, 2]).message).toContain('worker 2 would have node id 2001');
     const full = image(Array.from({ length: 256 }, (_, node) => [node, {}]));
     expect([admission(full, 1, [1]).kind, admission(full, 1, [1, 2]).kind]).toEqual(['admitted', 'not-admitted']);
+  });
+
+  it('treats a worker with an empty disk as new, so that it needs admission', async () => {
+    const names = { '/d/workers': ['1', '2', '3'], '/d/workers/1': ['meta'], '/d/workers/2': ['lost+found'] };
+    const disk = { exists: async () => true, list: async (path) => (names[path] ?? []).map((name) => ({ name })) };
+    expect(await existingWorkers(disk, '/d')).toEqual([1]);
   });
 
   it('counts a worker as drained when it is cordoned and has no replica', () => {

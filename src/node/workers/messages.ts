@@ -13,7 +13,7 @@ export interface WorkerStart {
   readonly read: ReadSettings;
   /** The supervisor listens on these. */
   readonly sharedPorts: readonly number[];
-  /** Only for worker 0: the workers that have no directory yet. */
+  /** Only for worker 0: the workers that have no data yet. */
   readonly newWorkers: readonly number[];
 }
 

@@ -1,7 +1,7 @@
 /**
  * Starts, restarts and stops the workers of one machine.
  *
- * Worker 0 and the workers that have a directory start at once. New ones start when worker 0 has admitted them, so a wrong
+ * Worker 0 and the workers that have data start at once. New ones start when worker 0 has admitted them, so a wrong
  * `data.dir` or `node.id` leaves nothing on disk or in the cluster. Worker 0 stops last, because it may be the only voter.
  */
 import { millis } from '../../../raft/index.ts';
