@@ -52,7 +52,8 @@ export function fileRefusal(error: Error): CliError | null {
 
 const NEXT: Partial<Record<ErrorName, string>> = {
   TOPIC_ALREADY_EXISTS: 'choose another name, or change the existing topic with `flotilla topic alter`',
-  INVALID_REPLICATION_FACTOR: 'the replication factor cannot exceed the number of nodes: see `flotilla cluster status`',
+  INVALID_REPLICATION_FACTOR:
+    'the replication factor cannot exceed the number of machines: see `flotilla cluster status`',
   NOT_ENOUGH_REPLICAS: 'fewer replicas are in sync than min.insync.replicas: see `flotilla cluster status`',
   PREFERRED_LEADER_NOT_AVAILABLE:
     'the preferred replica must be running and in the ISR: see `flotilla partition describe`',

@@ -66,7 +66,9 @@ it.each([
     await cluster.wait(new ReassignmentAdmin(cluster.client('mover')).alter([{ topic: 't', partition: 0, target }]));
     await cluster.until(() => `${cluster.record('t', 0).replicas}` === `${target}`, 10_000, 'the move');
     const entries = cluster.replica(Math.min(...target), 't', 0).replica.core.log.voters;
-    expect(entries.map(({ voters }) => new Set(voters.map(({ node }) => cluster.firstWorker(node))).size)).toEqual([2, 2]);
+    expect(entries.map(({ voters }) => new Set(voters.map(({ node }) => cluster.firstWorker(node))).size)).toEqual([
+      2, 2,
+    ]);
   });
 });
 
