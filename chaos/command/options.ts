@@ -179,7 +179,7 @@ function readShape(text: (key: string) => string | undefined): SeedShape {
 function readCampaignShape(text: string): FixedShape {
   const shape = readFixed(text) as FixedShape;
   // A drawn one has everything that there is.
-  const { workload, ...known } = drawShape(seededRandom('known'), { profile: 'queues' });
+  const { workload, ...known } = drawShape(seededRandom('known'), { profile: 'queues', shape: { workers: 2 } });
   checkNames('shape parameter', Object.keys(shape), [...Object.keys(known), 'workload']);
   checkNames('workload parameter', Object.keys(shape.workload ?? {}), Object.keys(workload));
   checkNames('queue parameter', Object.keys(shape.workload?.queues ?? {}), Object.keys(workload.queues ?? {}));

@@ -21,7 +21,7 @@ describe('the command line of the chaos suite', () => {
     expect(read({ fault: ['kill'] })).toThrow(/^unknown shape parameter fault; use one of profile, /);
     expect(read({ workload: { writer: 1 } })).toThrow(/^unknown workload parameter writer; use one of phases, /);
     expect(read({ leftOut: 'x' })).toThrow(/^unknown leftOut value x; use one of nobody, /);
-    expect(read({ faults: ['kill'], workload: { writers: 1 }, leftOut: 'paused' })).not.toThrow();
+    expect(read({ faults: ['kill'], workload: { writers: 1 }, leftOut: 'paused', workers: 2 })).not.toThrow();
   });
 
   test('has help for each command by itself, with the exit codes, and for all', () => {
