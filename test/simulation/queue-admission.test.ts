@@ -61,10 +61,10 @@ it('a leader change in the middle of a split burst stores no message twice and l
       cluster.kill(leader);
       const results = await codes(rig, burst);
       expect(results.slice(0, 20)).toEqual(repeat(20, 'ok'));
-      await cluster.run(100);
-      expect(await rig.values(name)).toEqual(['first', ...numbers(20)]);
       cluster.startDead();
       await cluster.untilReady();
+      await cluster.run(100);
+      expect(await rig.values(name)).toEqual(['first', ...numbers(20)]);
     }
   }));
 
