@@ -104,24 +104,39 @@ it('a queue ends if the controller refuses its entry after all', () =>
     expect([ended, client.owner.ownsQueues]).toEqual([['conflict'], false]);
   }));
 
-it('an at-least-once dead letter is kept if its reply queue is gone', () =>
+it('a dead letter whose reply queue is gone is kept if it is at-least-once, and otherwise counted', () =>
   routingStory({}, async ({ cluster, connect, ok, rig }) => {
     const client = connect(2);
-    const gone = await replyQueue(client);
-    await ok(client.session.deleteQueue(gone));
-    await client.queue('source', {
-      'x-queue-type': 'quorum',
-      'x-overflow': 'reject-publish',
-      'x-dead-letter-strategy': 'at-least-once',
-      'x-dead-letter-exchange': '',
-      'x-dead-letter-routing-key': gone,
-    });
-    await ok(client.publish('', 'source'));
-    const fetched = await ok(client.session.get('source'));
-    void fetched.settle(fetched.delivery, REJECT);
-    await cluster.run(500);
-    const [{ counts }] = await ok(rig.node(2).queues.internal.counts({ topic: 'source' }));
-    expect(counts.forwarding + counts.buried).toBe(1);
+    await client.exchange('in', 'fanout');
+    /** Resolves to how many dead letters the source keeps. `way` is how they would reach the reply queue. */
+    const kept = async (strategy, way) => {
+      const declare = (gone) =>
+        client.queue('source', {
+          'x-queue-type': 'quorum',
+          'x-overflow': 'reject-publish',
+          'x-dead-letter-strategy': strategy,
+          'x-dead-letter-exchange': way === 'binding' ? 'amq.fanout' : '',
+          ...(way.endsWith('key') && { 'x-dead-letter-routing-key': gone }),
+        });
+      const gone = await replyQueue(client);
+      if (way === 'unlisted key') await ok(client.session.deleteQueue(gone));
+      if (way === 'binding') await client.bind('amq.fanout', gone);
+      await client.bind('in', await declare(gone));
+      await ok(client.publish('in', gone));
+      const fetched = await ok(client.session.get('source'));
+      await cluster.wait(rig.node(2).routing.syncTable());
+      await ok(client.session.deleteQueue(gone));
+      void fetched.settle(fetched.delivery, REJECT);
+      await cluster.run(200);
+      const [{ counts }] = await ok(rig.node(2).queues.internal.counts({ topic: 'source' }));
+      await ok(client.session.deleteQueue('source'));
+      return counts.forwarding;
+    };
+    for (const way of ['unlisted key', 'key', 'binding', 'own name'])
+      expect([way, await kept('at-least-once', way)]).toEqual([way, 1]);
+    expect(await kept('at-most-once', 'binding')).toBe(0);
+    const counted = [1, 2, 3].map((node) => rig.node(node).routing.usage.discarded.get('undeliverable') ?? 0);
+    expect(counted.sort()).toEqual([0, 0, 1]);
   }));
 
 it('bindings work and nothing is left behind, whenever the controller dies', () =>

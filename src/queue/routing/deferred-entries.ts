@@ -52,6 +52,22 @@ function mayRemoveLater(table: RoutingTable, { vhost, topic }: DeclaredQueue): b
   return !hasQueueLimit(table, vhost);
 }
 
+/** Where a queue with the strategy `at-least-once` sends its dead letters. */
+interface DeadLetterRoute {
+  readonly vhost: string;
+  readonly exchange: string | null;
+  readonly key: string | null;
+}
+
+function atLeastOnceRoutes(table: RoutingTable): readonly DeadLetterRoute[] {
+  return [...table.queues.values()].flatMap((queue) => {
+    if (queue.home !== null || !routing.isQuorum(queue.arguments)) return [];
+    const settings = routing.queueSettings(table, queue);
+    const route = { vhost: queue.vhost, exchange: settings.deadLetterExchange, key: settings.deadLetterRoutingKey };
+    return settings.deadLetterAtLeastOnce ? [route] : [];
+  });
+}
+
 export class DeferredEntries {
   readonly #context: RoutingContext;
   readonly #writer: TableWriter;
@@ -60,6 +76,8 @@ export class DeferredEntries {
   readonly #removals = new Set<OwnedQueue>();
   /** The latest change of each queue that is under way. */
   readonly #writing = new Map<OwnedQueue, Promise<void>>();
+  /** Valid until topics or policies change. */
+  #atLeastOnce: { readonly image: MetadataImage; readonly routes: readonly DeadLetterRoute[] } | null = null;
   #version = 0;
   #timer: Timer | null = null;
 
@@ -104,7 +122,8 @@ export class DeferredEntries {
   /** For a queue that has ended. Undefined if its owner need not wait. */
   remove(owned: OwnedQueue): Promise<void> | undefined {
     if (this.#additions.delete(owned)) return undefined;
-    if (this.#isCrowded() || !mayRemoveLater(this.#context.image().routing, owned.entry)) {
+    const { entry } = owned;
+    if (this.#isCrowded() || !mayRemoveLater(this.#context.image().routing, entry) || this.#mayGetDeadLetters(entry)) {
       this.#writeRemoval(owned, 'everywhere');
       return this.#writing.get(owned);
     }
@@ -148,6 +167,19 @@ export class DeferredEntries {
   #isCrowded(): boolean {
     if (this.#context.image().routing.bytes >= routing.ROUTING_LIMITS.tableBytes / 4) return true;
     return this.#additions.size + this.#removals.size + this.#writing.size >= PENDING_MAX;
+  }
+
+  /** An at-least-once dead letter counts as delivered while the table lists its target. Any binding may lead here. */
+  #mayGetDeadLetters({ vhost, name, topic }: DeclaredQueue): boolean {
+    const [image, known] = [this.#context.image(), this.#atLeastOnce];
+    const isCurrent =
+      known?.image.topicsById === image.topicsById && known.image.routing.vhosts === image.routing.vhosts;
+    const routes = isCurrent ? known.routes : atLeastOnceRoutes(image.routing);
+    this.#atLeastOnce = { image, routes };
+    const isBound = image.routing.byDestination.has(topic);
+    return routes.some(
+      (route) => route.vhost === vhost && (route.exchange === '' ? (route.key ?? name) === name : isBound),
+    );
   }
 
   #flushLater(): void {

@@ -10,7 +10,7 @@ import type { BufferShare } from '../service/publish-buffer.ts';
 import type { RoutedMessage } from './api.ts';
 import type { RoutingContext } from './context.ts';
 import { NONE, publishedHeaders, withPriority, withTtl } from './copy-headers.ts';
-import { DELAYED_TOPIC } from './names.ts';
+import { DELAYED_TOPIC, homeNode } from './names.ts';
 import { heldHeader, routeDeadLetter } from './rerouting.ts';
 import type { Rerouted } from './rerouting.ts';
 import type { RoutingError } from './result.ts';
@@ -102,7 +102,8 @@ export class RoutedPublisher {
   /** For copies whose publisher is not waiting, so a refusal can only be counted. */
   sendUnconfirmed(rerouted: Rerouted, payload: Payload): void {
     void this.#send(rerouted, payload, null).then((result) => {
-      const isMissed = result.kind === 'error' && rerouted.targets.some(({ isUnlisted }) => isUnlisted);
+      // The node of a reply queue counts no message that comes after the queue's end.
+      const isMissed = result.kind === 'error' && rerouted.targets.some(({ name }) => homeNode(name) !== null);
       if (isMissed || isRefusal(result)) this.#local.totals.discard('undeliverable');
     });
   }
