@@ -67,6 +67,22 @@ it('other connections, lists and if-unused see a queue as soon as it is declared
     expect(table(3).bytes).toBe(0);
   }));
 
+it('a node whose table is behind returns a message for an ended reply queue, and nothing counts as discarded', () =>
+  routingStory({}, async ({ cluster, connect, ok, rig, table }) => {
+    const [home, sender] = [cluster.controller(), (cluster.controller() % 3) + 1];
+    const [client, other] = [connect(home), connect(sender)];
+    const name = await replyQueue(client);
+    await client.bind('amq.fanout', name);
+    expect(await ok(other.publish('amq.fanout', ''))).toBe('routed');
+    await client.take(name);
+    await ok(client.session.deleteQueue(name));
+    const published = other.publish('amq.fanout', '');
+    cluster.machine(sender).pause();
+    await cluster.until(() => table(home).queues.size === 0, 200, 'the removal');
+    cluster.machine(sender).resume();
+    expect([await ok(published), rig.node(home).routing.usage.discarded.size]).toEqual(['unroutable', 0]);
+  }));
+
 it('the table changes at once where a late change would alter routing or a limit', () =>
   routingStory({}, async ({ cluster, connect, ok, refused, routing, table }) => {
     const other = connect(3);

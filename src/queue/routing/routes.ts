@@ -152,10 +152,11 @@ export class Routes {
     const home = queue?.home ?? null;
     if (home === null ? image.topicsByName.get(topic)?.internal !== false : !isReachable(image, home)) return null;
     const settings = queue && queueSettings(image.routing, queue);
+    const byName = queue && homeNode(name) !== null ? replyKey(queue.vhost, name) : null;
     const target = {
       name,
       topic,
-      temporary: home && { node: home.node as NodeId, address: homeInstance(home) },
+      temporary: home && { node: home.node as NodeId, address: byName ?? homeInstance(home) },
       priorityMax: settings === undefined ? PRIORITY_MAX : (settings.priorityMax ?? 0),
       priorityDefault: settings?.priorityDefault ?? 0,
       keepsKeys: settings?.deadLetterExchange != null && settings.deadLetterRoutingKey === null,

@@ -42,10 +42,8 @@ export class TemporaryQueues {
   /** All by address. */
   readonly #owned = new Map<string, OwnedQueue>();
   readonly #replies = new Map<string, TemporaryQueue>();
-  /** The second address of the queues with deferred entries. */
+  /** The queues with deferred entries, by the address that messages to them use. */
   readonly #byName = new Map<string, TemporaryQueue>();
-  /** Queues that have ended, while their entry is still in this node's table. */
-  readonly #ended = new Set<string>();
   /** By owner. */
   readonly #deletions = new WeakMap<OwnedQueue['siblings'], Promise<void>>();
   #nextId = 0;
@@ -116,7 +114,6 @@ export class TemporaryQueues {
     if (owned.isDeferred && !owned.queue.ended) this.#writer.queueChurn.deleted += 1;
     this.#end(owned, reason);
     const { topic, home } = owned.entry;
-    if (owned.isDeferred && this.#context.image().routing.queues.has(topic)) this.#ended.add(homeInstance(home));
     const deleted = owned.isDeferred ? this.deferred.remove(owned) : this.#deleteEntry(topic, home);
     if (deleted === undefined) return Promise.resolve();
     this.#deletions.set(
@@ -161,7 +158,6 @@ export class TemporaryQueues {
         isHere(home) ? this.#owned.get(homeInstance(home)) : undefined,
       );
       if (was !== undefined && was !== is) this.#end(was);
-      if (isHere(old?.home)) this.#ended.delete(homeInstance(old.home));
       if (is !== undefined) is.queue.configure(queueSettings(table, is.entry));
       else if (isHere(after?.home)) this.#removeStray(after, after.home);
     }
@@ -193,15 +189,12 @@ export class TemporaryQueues {
   }
 
   #removeStray({ name, topic }: DeclaredQueue, home: QueueHome): void {
-    if (homeNode(name) === null) return void this.#deleteEntry(topic, home);
-    this.#ended.add(homeInstance(home));
-    void this.deferred.removeNow(topic, home, 'here');
+    void (homeNode(name) === null ? this.#deleteEntry(topic, home) : this.deferred.removeNow(topic, home, 'here'));
   }
 
   /** Had its entry not been deferred, the message would not have been sent here. */
   #countMiss(address: string): void {
-    const isExpected = this.#ended.has(address) || homeNode(address.slice(address.indexOf('\0') + 1)) !== null;
-    if (!isExpected) this.totals.discard('undeliverable');
+    if (homeNode(address.slice(address.indexOf('\0') + 1)) === null) this.totals.discard('undeliverable');
   }
 
   #end(owned: OwnedQueue, reason?: RoutingError): void {
