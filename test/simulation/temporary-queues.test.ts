@@ -1,5 +1,5 @@
 /** Server-named exclusive queues, whose entries enter and leave the routing table late. No client may notice that. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { serveApi } from './http-api-rig.ts';
 import { serveManagement } from './management-rig.ts';
 import { bodies, REJECT, routingStory } from './routing-rig.ts';
@@ -176,6 +176,26 @@ it('bindings work and nothing is left behind, whenever the controller dies', () 
       cluster.startDead();
       await cluster.untilReady();
     }
+  }));
+
+it('a burst of changes reaches the controller a part at a time, which leaves room for heartbeats', () =>
+  routingStory({}, async ({ cluster, connect, rig, table }) => {
+    const { controller } = rig.node(cluster.controller());
+    const submit = controller.submit.bind(controller);
+    let [inFlight, most] = [0, 0];
+    vi.spyOn(controller, 'submit').mockImplementation((command) => {
+      if (command.kind !== 'change-routing') return submit(command);
+      most = Math.max(most, (inFlight += 1));
+      return submit(command).finally(() => (inFlight -= 1));
+    });
+    const { owner, session } = connect((cluster.controller() % 3) + 1);
+    await cluster.wait(
+      Promise.all(Array.from({ length: 150 }, () => session.declareQueue({ name: '', exclusive: true }))),
+    );
+    await cluster.until(() => table(1).queues.size === 150, 1000, 'all entries');
+    await cluster.wait(owner.close());
+    await cluster.until(() => table(1).bytes === 0, 1000, 'an empty table');
+    expect(most).toBe(128);
   }));
 
 it('below feature level 3 every node has the entry when the declaration returns', () =>

@@ -44,7 +44,7 @@ export { invalidAccountChange } from './decide-accounts.ts';
 export { SCHEMA_NUMBER_MAX, SCHEMAS_NEED_LEVEL } from './decide-schemas.ts';
 export type { SchemaAnswer, SchemaOperation } from './decide-schemas.ts';
 export type { ChangeSubscription } from './decide-subscription.ts';
-export type { ChangeRouting } from './routing-command.ts';
+export type { ChangeRouting, RoutingAnswer } from './routing-command.ts';
 export { homeInstance, isReachable, judgeRouting, lockedQueue, notFound, unknownVhost } from './routing-rules.ts';
 export { DELAY_TOPIC_PREFIX, delayTopicOf, randomId } from './decide-topic.ts';
 export { finishImportRecords, importingTopics } from './decide-import.ts';

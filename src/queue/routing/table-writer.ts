@@ -2,7 +2,7 @@
 import { millis } from '../../../raft/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { judgeRouting } from '../../cluster/controller/index.ts';
-import type { ChangeRouting } from '../../cluster/controller/index.ts';
+import type { ChangeRouting, RoutingAnswer } from '../../cluster/controller/index.ts';
 import type { RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
@@ -24,6 +24,8 @@ export type Reach = 'here' | 'everywhere';
 
 /** How often a wait for a node checks whether the node has been fenced. */
 const POLL_MS = 250;
+/** Changes of this node that the controller works on at once. It refuses a node's heartbeats too, beyond 1,000 requests. */
+const SUBMITTED_MAX = 128;
 const NOT_APPLIED = queueError('unavailable', 'the change is committed, but has not reached every node');
 
 const HAS_APPLIED: StreamMethod<number, Result<boolean>> = { name: 'routing-applied' };
@@ -35,6 +37,9 @@ export class TableWriter {
   readonly #lease: TableLease;
   /** A version that every unfenced node has applied. */
   #confirmed = 0;
+  #submitted = 0;
+  /** The changes that wait for one of those to end, oldest first. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(context: RoutingContext, lease: TableLease) {
     this.#context = context;
@@ -78,17 +83,25 @@ export class TableWriter {
   }
 
   async #submit(command: ChangeRouting, reach: Reach, deadline: number): Promise<RoutingResult<boolean>> {
+    if (this.#submitted < SUBMITTED_MAX) this.#submitted += 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    const answer = await this.#ask(command, deadline);
+    const next = this.#waiting.shift();
+    if (next === undefined) this.#submitted -= 1;
+    else next();
+    if (answer === null) return NO_CONTROLLER;
+    if (answer.kind === 'error') return answer;
+    return (await this.#confirm(answer.version, reach, deadline)) ? ok(answer.changed) : NOT_APPLIED;
+  }
+
+  async #ask(command: ChangeRouting, deadline: number): Promise<RoutingAnswer | null> {
     const { commands, ports } = this.#context;
     while (this.#hasTime(deadline)) {
       const outcome = await commands.submit(command, millis(deadline - ports.clock.now()));
-      if (outcome.kind !== 'answer') await sleep(ports.clock, RETRY_MS);
-      else if (outcome.answer.kind === 'error') return outcome.answer;
-      else
-        return (await this.#confirm(outcome.answer.version, reach, deadline))
-          ? ok(outcome.answer.changed)
-          : NOT_APPLIED;
+      if (outcome.kind === 'answer') return outcome.answer;
+      await sleep(ports.clock, RETRY_MS);
     }
-    return NO_CONTROLLER;
+    return null;
   }
 
   async #confirm(version: number, reach: Reach, deadline: number): Promise<boolean> {
