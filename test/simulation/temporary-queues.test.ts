@@ -152,7 +152,7 @@ it('a dead letter whose reply queue is gone is kept if it is at-least-once, and 
       expect([way, await kept('at-least-once', way)]).toEqual([way, 1]);
     expect(await kept('at-most-once', 'binding')).toBe(0);
     const counted = [1, 2, 3].map((node) => rig.node(node).routing.usage.discarded.get('undeliverable') ?? 0);
-    expect(counted.sort()).toEqual([0, 0, 1]);
+    expect(counted.filter((count) => count > 0)).toEqual([1]);
   }));
 
 it('bindings work and nothing is left behind, whenever the controller dies', () =>
