@@ -14,6 +14,7 @@ import { minInsyncReplicas, replicationFactorOf } from '../../src/cluster/metada
 import { partitionGroup } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
+import type { Machine } from '../sim/index.ts';
 import { violated } from '../workload/history.ts';
 import type { SentRecord } from '../workload/history.ts';
 import { Platter } from './platter.ts';
@@ -23,7 +24,7 @@ const JOURNAL = `${DIRECTORY}/journal/`;
 
 export class DurableCopies {
   readonly #cluster: SimCluster;
-  readonly #platters = new Map<number, Platter>();
+  readonly #platters = new Map<Machine, Platter>();
   /** The smallest min.insync.replicas (quorum: replication factor) that each partition ever had: leaders may learn of a raise late. */
   readonly #least = new Map<string, number>();
   /**
@@ -103,9 +104,9 @@ export class DurableCopies {
       ? Math.floor(Math.min(replicationFactorOf(record), this.#least.get(group) ?? Infinity) / 2) + 1
       : Math.min(minInsyncReplicas(image, topic, record), this.#least.get(group) ?? record.replicas.length);
     this.judged += 1;
-    const holders = this.#cluster.numbers().filter((node) => this.#platter(node).held(group) > offset);
+    const holders = this.#cluster.numbers().filter((node) => this.#held(node, group) > offset);
     if (new Set(holders.map((node) => this.#cluster.firstWorker(node))).size >= least) return;
-    const ends = record.replicas.map((node) => `${node}:${this.#platter(node).held(group)}`).join(' ');
+    const ends = record.replicas.map((node) => `${node}:${this.#held(node, group)}`).join(' ');
     violated(
       'P10',
       `${id} was acknowledged in ${name}/${partition} at ${offset} and must be on ${least} disks; the synced logs end at ${ends}`,
@@ -117,17 +118,27 @@ export class DurableCopies {
     return this.#cluster.node(node)?.node.hosting.partition(topicId, index)?.replica.log ?? null;
   }
 
+  /** A twin that has taken over the node's id holds that node's copy, on its own disk. */
+  #held(number: number, group: GroupId): number {
+    const twin = this.#cluster.world.machines().find(({ name }) => name === `twin${number}`);
+    return Math.max(this.#platter(number).held(group), twin === undefined ? 0 : this.#platterOf(twin).held(group));
+  }
+
   #platter(number: number): Platter {
-    let platter = this.#platters.get(number);
+    return this.#platterOf(this.#cluster.machine(number));
+  }
+
+  #platterOf(machine: Machine): Platter {
+    let platter = this.#platters.get(machine);
     if (platter === undefined) {
-      const { disk } = this.#cluster.machine(number);
+      const { disk } = machine;
       const made = new Platter(disk, DIRECTORY);
       platter = made;
       made.follow();
       disk.onSync = (path) => {
         if (path.startsWith(JOURNAL)) made.follow();
       };
-      this.#platters.set(number, platter);
+      this.#platters.set(machine, platter);
     }
     return platter;
   }

@@ -10,7 +10,7 @@
  * Faults act on machines (`kill`, `powerLoss`, `pause`, `disk`) and on the network; a node that has died stays dead until
  * `start`. What a crash leaves is what the simulated disk says. Time moves only inside `run`, `wait` and `until`.
  */
-import { assert, nodeId } from '../../raft/index.ts';
+import { assert, millis, nodeId } from '../../raft/index.ts';
 import { KafkaClient, parseAddress } from '../../src/client/index.ts';
 import type { Address, ClientOptions } from '../../src/client/index.ts';
 import { nodeConfig, readSettings } from '../../src/config/index.ts';
@@ -207,8 +207,8 @@ export class SimCluster extends SimNodes {
   }
 
   /**
-   * Starts a second process with the node's id, on a machine and with a disk of its own, both empty at first. Nobody watches it; it
-   * ends when the cluster tells it of the other.
+   * Starts a second process with the node's id, on a machine and with a disk of its own, both empty at first. It ends when
+   * the cluster tells it of the other. It is killed when it begins to lead a partition, because the checkers would miss its commits.
    */
   launchTwin(number: number): void {
     const machine = this.twin(number);
@@ -216,12 +216,27 @@ export class SimCluster extends SimNodes {
     const config = this.config(number, [`host=${machine.name}`]);
     const run = async (): Promise<void> => {
       const result = await startNode(config, { ...machine.ports(), http2: framedHttp2 });
-      if (result.kind === 'running') await result.running.ended;
+      if (result.kind === 'running') {
+        this.#killWhenLeading(machine, result.running);
+        await result.running.ended;
+      }
       machine.kill();
     };
     void run().catch((error: unknown) => {
       if (!(error instanceof LifeEnded)) this.world.fail(error);
     });
+  }
+
+  #killWhenLeading(twin: Machine, { node }: RunningNode): void {
+    const before = this.world.afterEvent;
+    let isDone = false;
+    this.world.afterEvent = (machine) => {
+      before?.(machine);
+      isDone ||= !twin.running;
+      if (isDone || machine !== twin.index || node.hosting.all().every(({ leading }) => leading === null)) return;
+      isDone = true;
+      node.options.ports.clock.setTimer(millis(0), () => twin.kill());
+    };
   }
 
   /** The machine of the second process. */
