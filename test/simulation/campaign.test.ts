@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { campaign, passingCampaign } from '../../chaos/nemesis/index.ts';
 import { playSeed } from '../../chaos/seed.ts';
+import { present } from '../../raft/index.ts';
 import { quietWorkload } from '../chaos/workload/quiet-workload.ts';
 
 const seeds = Number(process.env['FLOTILLA_CHAOS_SEEDS'] ?? 4);
@@ -87,11 +88,12 @@ describe('the machines profile', () => {
     });
     const { shape, decisions, hash } = first;
     expect(shape).toMatchObject({ nodes: 6, workers: 2, voters: 3 });
-    const nodesOf = (wanted: string): number[] =>
-      decisions.flatMap((each) => (each.kind === wanted && 'node' in each ? [each.node] : []));
-    const [hit = 0] = nodesOf('power-loss');
-    expect(nodesOf('start')).toEqual(expect.arrayContaining([hit, ((hit + 2) % 6) + 1]));
     expect(await campaign({ seed: 1, shape, decisions })).toMatchObject({ hash, misfits: [] });
+    // Starting a node that still runs would be a misfit.
+    const { at } = present(decisions[0], 'a decision');
+    const starts = [1, 4].map((node) => ({ at: at + 100, kind: 'start', node }) as const);
+    const loss = [{ at, kind: 'power-loss', node: 1, mode: 'lose-all' } as const, ...starts];
+    expect(await campaign({ seed: 1, shape, decisions: loss })).toMatchObject({ failure: null, misfits: [] });
   });
 });
 
