@@ -203,10 +203,11 @@ async function write(
 async function finish(admin: ImportAdmin): Promise<void> {
   const [result] = await Promise.allSettled([admin.finish()]);
   if (result.status === 'fulfilled') return;
-  if (!(result.reason instanceof ClientError && result.reason.retriable)) throw result.reason;
+  const error: unknown = result.reason;
+  if (!(error instanceof ClientError && error.retriable)) throw error;
   throw new BackupError(
     'temporary',
-    `all data is restored, but the cluster did not confirm that the topics are writable: ${result.reason.message}`,
+    `all data is restored, but the cluster did not confirm that the topics are writable: ${error.message}`,
     'run the same command again: if it reports that the topics exist, the restore had finished',
   );
 }
