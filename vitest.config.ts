@@ -1,5 +1,5 @@
 /**
- * The test suites, as vitest projects. `npm run check` runs all but `browser` and `campaigns`; each has its own npm script.
+ * The test suites, as vitest projects. `npm run check` runs all but `browser`, `package` and `campaigns`; each has its own npm script.
  *
  *   unit         test/<room>/**          pure or on simulated ports, without isolation (the product has no module state)
  *   scripts      test/raft/*script*      golden scripts of the replication core; `UPDATE=1` rewrites them
@@ -9,7 +9,7 @@
  *   e2e          test/e2e/**             real processes, one file after the other
  *   browser      test/e2e/console/**     the console in Chromium; not part of `npm run check`, which needs no browser
  *   package      test/package/**         the tarball
- *   campaigns    listed below            the chaos suite's own tests that run whole clusters or campaigns
+ *   campaigns    listed below            long simulations, and the chaos suite's own tests that run whole clusters
  *
  * With `TEST_BUILD=1`, as under `npm run check`, tests import the product from dist/lib. Node then loads it directly. Through vitest,
  * each module is transformed first and each use of an import is a getter call, which together double the CPU time of a simulation.
@@ -44,6 +44,7 @@ const browser = ['test/e2e/console/**/*.test.ts'];
 const tarball = ['test/package/**/*.test.ts'];
 const campaigns = [
   'test/simulation/campaign.test.ts',
+  'test/simulation/rollback.test.ts',
   'test/package/canaries.test.ts',
   'test/chaos/workload/**/*.test.ts',
 ];

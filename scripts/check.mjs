@@ -1,11 +1,11 @@
 /**
- * `npm run check`: what `npm test` runs after building. CI adds `npm run campaigns`, `npm run chaos:check` and the browser tests.
+ * `npm run check`: what `npm test` runs after building. CI adds `package`, `campaigns`, `chaos:check` and `console:test`.
  *
  *   1  build, if it is stale          the tests import the product from it
  *   2  types, lint, format, proto,    two at a time: they share no state
  *      and tools                      arrows, tidy, and the rules on planted violations
- *   3  four lanes                     e2e, whose real processes mostly wait; package, at lower priority; and at the lowest,
- *                                     simulation, and unit with scripts and properties, which fill the idle time
+ *   3  three lanes                    e2e, whose real processes mostly wait; and at lower priority simulation, and unit with
+ *                                     scripts and properties, which fill the idle time
  *
  * Each lane of stage 3 has one worker, because V8 needs about a minute of CPU to compile the simulator in each process.
  *
@@ -13,7 +13,7 @@
  * so is a project without tests. The last line is `N passed, N failed`: tests, and one for each other step.
  *
  *   node scripts/check.mjs            all
- *   node scripts/check.mjs --fast     without e2e and package, for the inner loop
+ *   node scripts/check.mjs --fast     without e2e, for the inner loop
  *   node scripts/check.mjs --all      does not stop at the first failing stage
  */
 import { spawn } from 'node:child_process';
@@ -52,19 +52,14 @@ const stages = [
       tool('proto:check', 'scripts/proto.mjs', '--check'),
     ],
   },
-  {
-    lanes: 4,
-    entries: fast ? [simulated, units] : [tests('e2e'), background(5, tests('package')), simulated, units],
-  },
+  { lanes: 3, entries: fast ? [simulated, units] : [tests('e2e'), simulated, units] },
 ];
 
 const totals = { passed: 0, failed: 0 };
 const seconds = (since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
-/** With NODE_EXTRA_CA_CERTS, every Node process parses certificates as it starts. Only the tarball's installation needs them. */
-function environmentOf(step) {
-  return step.projects?.includes('package') ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
-}
+/** With NODE_EXTRA_CA_CERTS, every Node process parses certificates as it starts. No step needs them. */
+const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
 /** Runs a step's process; output is kept and shown only on failure, unless `alone`. */
 function run(step, alone) {
@@ -77,7 +72,7 @@ function run(step, alone) {
     const child = spawn(process.execPath, [step.script, ...args], {
       cwd: root,
       // tsc and the linter's type checker are Go programs. Collecting garbage less often saves them CPU time.
-      env: { GOGC: '400', ...environmentOf(step), TEST_BUILD: '1', TEST_SUMMARY: summary },
+      env: { GOGC: '400', ...environment, TEST_BUILD: '1', TEST_SUMMARY: summary },
       stdio: alone ? 'inherit' : ['ignore', 'pipe', 'pipe'],
     });
     if (step.nice > 0) setPriority(child.pid, Math.min(19, getPriority() + step.nice));
