@@ -78,10 +78,20 @@ export class Bounds {
       if (done > STEP_MAX)
         violated('L6', `${world.machines()[machine]?.name} performed ${done} operations in one event`);
     }
+    // A process in a crash loop lives too briefly for the sweep to see it.
+    const number = this.#cluster.numberOn(machine);
+    const running = this.#cluster.node(number);
+    if (running !== null && !this.#started.has(running.node) && this.#cluster.isReady(number))
+      this.#noteStart(running.node);
     // A replay lacks the nemesis's own timers, so those must not start a sweep.
     if (machine < 0 || world.now() < this.#sweepAt) return;
     this.#sweepAt = world.now() + SWEEP_MS;
     this.#sweep();
+  }
+
+  #noteStart(node: ClusterNode): void {
+    this.#started.add(node);
+    this.#startedReplicas += node.hosting.all().length;
   }
 
   #sweep(): void {
@@ -89,8 +99,7 @@ export class Bounds {
     let decided = this.#decided.at(-1)?.end ?? 0;
     for (const { node } of this.#cluster.nodes()) {
       decided = Math.max(decided, node.metadata?.replica.highWatermark ?? 0);
-      if (!this.#started.has(node)) this.#startedReplicas += node.hosting.all().length;
-      if (node.hosting.all().length > 0) this.#started.add(node);
+      if (!this.#started.has(node) && node.hosting.all().length > 0) this.#noteStart(node);
       const number = Number(node.options.config.node);
       const { openFiles } = this.#cluster.machine(number).disk;
       const most = node.options.config.limits.openFilesMax + OTHER_FILES;
