@@ -53,7 +53,8 @@ const shared = {
   pool: 'forks',
   execArgv: V8_FLAGS,
   isolate: false,
-  testTimeout: 30_000,
+  // A limit for hangs. Under `npm run check` these tests run at low priority, and may wait long for a core.
+  testTimeout: 120_000,
   experimental: { fsModuleCache: !usesBuild },
 } as const;
 const real = { pool: 'forks', isolate: false, fileParallelism: false, hookTimeout: 120_000 } as const;
