@@ -26,7 +26,7 @@ export class CommittedHistory {
     const before = world.afterEvent;
     world.afterEvent = (machine) => {
       before?.(machine);
-      const node = cluster.node(cluster.numberOn(machine))?.node;
+      const node = (cluster.node(cluster.numberOn(machine)) ?? cluster.twinOn(machine))?.node;
       if (node === undefined || this.#followed.has(node.replicas)) return;
       this.#followed.add(node.replicas);
       for (const hosted of [node.metadata, ...node.hosting.all()]) if (hosted !== null) this.#follow(hosted.replica);

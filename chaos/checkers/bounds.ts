@@ -55,7 +55,7 @@ export class Bounds {
   #sweepAt = 0;
   /** Ends of the committed metadata at the last sweeps, the oldest first. */
   readonly #decided: { readonly at: number; readonly end: number; readonly started: number }[] = [];
-  /** Every process of a node that a sweep has seen. */
+  /** Every process of a node that became ready. */
   readonly #started = new WeakSet<ClusterNode>();
   /** The replicas that those processes hosted. */
   #startedReplicas = 0;
@@ -78,18 +78,17 @@ export class Bounds {
       if (done > STEP_MAX)
         violated('L6', `${world.machines()[machine]?.name} performed ${done} operations in one event`);
     }
-    // A process in a crash loop lives too briefly for the sweep to see it.
-    const number = this.#cluster.numberOn(machine);
-    const running = this.#cluster.node(number);
-    if (running !== null && !this.#started.has(running.node) && this.#cluster.isReady(number))
-      this.#noteStart(running.node);
+    this.#noteStart(this.#cluster.numberOn(machine));
     // A replay lacks the nemesis's own timers, so those must not start a sweep.
     if (machine < 0 || world.now() < this.#sweepAt) return;
     this.#sweepAt = world.now() + SWEEP_MS;
     this.#sweep();
   }
 
-  #noteStart(node: ClusterNode): void {
+  /** After every event, because a process in a crash loop lives too briefly for the sweep to see it. */
+  #noteStart(number: number): void {
+    const node = this.#cluster.node(number)?.node;
+    if (node === undefined || this.#started.has(node) || !this.#cluster.isReady(number)) return;
     this.#started.add(node);
     this.#startedReplicas += node.hosting.all().length;
   }
@@ -99,7 +98,6 @@ export class Bounds {
     let decided = this.#decided.at(-1)?.end ?? 0;
     for (const { node } of this.#cluster.nodes()) {
       decided = Math.max(decided, node.metadata?.replica.highWatermark ?? 0);
-      if (!this.#started.has(node) && node.hosting.all().length > 0) this.#noteStart(node);
       const number = Number(node.options.config.node);
       const { openFiles } = this.#cluster.machine(number).disk;
       const most = node.options.config.limits.openFilesMax + OTHER_FILES;

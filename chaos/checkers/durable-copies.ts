@@ -120,8 +120,8 @@ export class DurableCopies {
 
   /** A twin that has taken over the node's id holds that node's copy, on its own disk. */
   #held(number: number, group: GroupId): number {
-    const twin = this.#cluster.world.machines().find(({ name }) => name === `twin${number}`);
-    return Math.max(this.#platter(number).held(group), twin === undefined ? 0 : this.#platterOf(twin).held(group));
+    const twin = this.#cluster.existingTwin(number);
+    return Math.max(this.#platter(number).held(group), twin === null ? 0 : this.#platterOf(twin).held(group));
   }
 
   #platter(number: number): Platter {

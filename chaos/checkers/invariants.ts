@@ -56,6 +56,13 @@ interface Seen {
   newestTerm: TermStart | null;
   /** By the node's clock. */
   steppedAt: number;
+  readonly isTwin: boolean;
+}
+
+function unseen(id: PartitionId | null, { durableEnd }: Replica, isTwin: boolean): Seen {
+  const name = id === null ? 'metadata' : `${id.topic}-${id.index}`;
+  const known = { highWatermark: 0, term: 0, led: false, proposed: 0, openedTerm: 0, end: -1, newestTerm: null };
+  return { ...known, steppedAt: -1, failed: false, durableEnd, name, isTwin };
 }
 
 /** What the segments hold that end behind `start`, those included whose files compaction is just replacing. */
@@ -82,6 +89,7 @@ export class Invariants {
   readonly #seen = new WeakMap<Replica, Seen>();
   /** By number of the node. */
   readonly #watched: (Watched | undefined)[] = [];
+  readonly #twins = new WeakMap<RunningNode, Pick<Watched, 'image' | 'hosted'>>();
   readonly #restarts = new Restarts((node) => this.#cluster.machine(node).disk);
   readonly #cuts = new CutRecords((node) => this.#cluster.machine(node).disk);
   /** Group and incarnation of every replica that ever was. */
@@ -146,6 +154,7 @@ export class Invariants {
       const running = this.#cluster.node(number);
       if (running !== null) this.#check(number, running);
       else if (number > 0) this.#checkLast(number);
+      else this.#checkTwin(this.#cluster.twinOn(machine));
       this.queues.afterEvent();
       this.#disks.judgeEnds();
       this.#stops.judge(this.#images.newest);
@@ -170,6 +179,39 @@ export class Invariants {
     const image = watched.running.node.image();
     if (watched.image !== image) this.#images.check(number, image);
     for (let index = 0; index < watched.hosted.length; index += 1) this.#checkPartition(number, watched, index, now);
+  }
+
+  /** A twin may take over its node's id, lead and commit. The checks of a node's disk and votes do not apply to it. */
+  #checkTwin(twin: RunningNode | null): void {
+    if (twin === null) return;
+    const { node } = twin;
+    const number = Number(node.options.config.node);
+    let watched = this.#twins.get(twin);
+    if (watched === undefined) {
+      watched = { image: null, hosted: [] };
+      this.#twins.set(twin, watched);
+      this.queues.listen(node.queueEngine);
+    }
+    if (node.metadata !== null)
+      this.#checkRole(number, this.#seenOfTwin(null, node.metadata.replica), node.metadata.replica);
+    const image = node.image();
+    if (watched.image !== image) this.#images.check(number, image);
+    watched.image = image;
+    const hosted = node.hosting.all();
+    for (const partition of new Set([...watched.hosted, ...hosted])) {
+      this.#checkRole(number, this.#seenOfTwin(partition.id, partition.replica), partition.replica);
+      this.queues.check(partition, this.#committed);
+    }
+    watched.hosted = hosted;
+  }
+
+  #seenOfTwin(id: PartitionId | null, replica: Replica): Seen {
+    let seen = this.#seen.get(replica);
+    if (seen !== undefined) return seen;
+    seen = unseen(id, replica, true);
+    this.#seen.set(replica, seen);
+    if (id !== null) this.#listenToLog(id, replica, seen);
+    return seen;
   }
 
   #check(number: number, running: RunningNode): void {
@@ -234,19 +276,8 @@ export class Invariants {
   }
 
   #begin(id: PartitionId | null, replica: Replica, failed: boolean): Seen {
-    const name = id === null ? 'metadata' : `${id.topic}-${id.index}`;
-    const { durableEnd } = replica;
-    const known = {
-      highWatermark: 0,
-      term: 0,
-      led: false,
-      proposed: 0,
-      openedTerm: 0,
-      end: -1,
-      newestTerm: null,
-      steppedAt: -1,
-    };
-    const seen: Seen = { ...known, failed: false, durableEnd, name };
+    const seen = unseen(id, replica, false);
+    const { name } = seen;
     this.#seen.set(replica, seen);
     const life = `${replica.group} ${replica.core.config.incarnation}`;
     const { node } = replica.core.config.self;
@@ -291,7 +322,7 @@ export class Invariants {
     // A core changes only in its steps, and each notes when it was.
     if (core.now === seen.steppedAt && core.now !== now) return;
     seen.steppedAt = core.now;
-    const { highWatermark, term, leads, durableEnd } = replica;
+    const { term, leads, durableEnd } = replica;
     const { name } = seen;
     if (seen.durableEnd !== durableEnd && !seen.failed) {
       seen.durableEnd = durableEnd;
@@ -320,8 +351,15 @@ export class Invariants {
       judgeVoterDomains(this.#cluster, name, replica);
     }
     if (replica.group === METADATA_GROUP) this.#metadataLogs.note(replica);
+    this.#checkRole(number, seen, replica);
+  }
+
+  /** Elections and commits. */
+  #checkRole(number: number, seen: Seen, replica: Replica): void {
+    const { core, highWatermark, term, leads } = replica;
+    const { name } = seen;
     if (seen.highWatermark === highWatermark && seen.term === term && seen.led === leads) return;
-    if (leads && (!seen.led || seen.term !== term)) this.#checkLeader(number, name, replica);
+    if (leads && (!seen.led || seen.term !== term)) this.#checkLeader(number, seen, replica);
     if (term < seen.term) violated('R8', `term of ${name} on node ${number} fell from ${seen.term} to ${term}`);
     if (highWatermark < seen.highWatermark && !this.#committed.isUnclean(replica)) {
       violated('P5', `high watermark of ${name} on node ${number} fell from ${seen.highWatermark} to ${highWatermark}`);
@@ -357,16 +395,16 @@ export class Invariants {
   }
 
   /** A replica leads in a term for the first time. */
-  #checkLeader(number: number, name: string, replica: Replica): void {
+  #checkLeader(number: number, { name, isTwin }: Seen, replica: Replica): void {
     const key = `${replica.group}#${replica.term}`;
-    const life = `node ${number} as ${this.#cluster.node(number)?.node.options.incarnation ?? 'nobody'}`;
+    const life = `node ${number} as ${replica.core.config.incarnation}`;
     const before = this.#leaders.get(key);
     if (before === undefined) {
       this.#leaders.set(key, life);
       this.elections += 1;
     } else if (before !== life)
       violated(name === 'metadata' ? 'R1' : 'P6', `${life} leads ${name} in term ${replica.term}, as ${before} did`);
-    if (replica.core.config.policy === 'quorum') this.#ballots.judge(name, replica);
+    if (replica.core.config.policy === 'quorum' && !isTwin) this.#ballots.judge(name, replica);
     this.#committed.judgeLeader(number, name, replica);
   }
 

@@ -10,7 +10,7 @@
  * Faults act on machines (`kill`, `powerLoss`, `pause`, `disk`) and on the network; a node that has died stays dead until
  * `start`. What a crash leaves is what the simulated disk says. Time moves only inside `run`, `wait` and `until`.
  */
-import { assert, millis, nodeId } from '../../raft/index.ts';
+import { assert, nodeId } from '../../raft/index.ts';
 import { KafkaClient, parseAddress } from '../../src/client/index.ts';
 import type { Address, ClientOptions } from '../../src/client/index.ts';
 import { nodeConfig, readSettings } from '../../src/config/index.ts';
@@ -68,6 +68,10 @@ export class SimCluster extends SimNodes {
   readonly #clients: KafkaClient[] = [];
   /** What a node's configuration says besides that of all; for its next start. */
   readonly #changed = new Map<number, readonly string[]>();
+  /** By node. */
+  readonly #twins = new Map<number, Machine>();
+  /** By index of the machine. */
+  readonly #twinProcesses = new Map<number, RunningNode>();
 
   constructor(options: SimClusterOptions) {
     super(options);
@@ -208,7 +212,7 @@ export class SimCluster extends SimNodes {
 
   /**
    * Starts a second process with the node's id, on a machine and with a disk of its own, both empty at first. It ends when
-   * the cluster tells it of the other. It is killed when it begins to lead a partition, because the checkers would miss its commits.
+   * the cluster tells it of the other.
    */
   launchTwin(number: number): void {
     const machine = this.twin(number);
@@ -217,7 +221,7 @@ export class SimCluster extends SimNodes {
     const run = async (): Promise<void> => {
       const result = await startNode(config, { ...machine.ports(), http2: framedHttp2 });
       if (result.kind === 'running') {
-        this.#killWhenLeading(machine, result.running);
+        this.#twinProcesses.set(machine.index, result.running);
         await result.running.ended;
       }
       machine.kill();
@@ -227,27 +231,26 @@ export class SimCluster extends SimNodes {
     });
   }
 
-  #killWhenLeading(twin: Machine, { node }: RunningNode): void {
-    const before = this.world.afterEvent;
-    let isDone = false;
-    this.world.afterEvent = (machine) => {
-      before?.(machine);
-      isDone ||= !twin.running;
-      if (isDone || machine !== twin.index || node.hosting.all().every(({ leading }) => leading === null)) return;
-      isDone = true;
-      node.options.ports.clock.setTimer(millis(0), () => twin.kill());
-    };
-  }
-
   /** The machine of the second process. */
   twin(number: number): Machine {
-    return this.clientMachine(`twin${number}`);
+    const machine = this.clientMachine(`twin${number}`);
+    this.#twins.set(number, machine);
+    return machine;
+  }
+
+  /** As {@link twin}; null if the node never had one. */
+  existingTwin(number: number): Machine | null {
+    return this.#twins.get(number) ?? null;
+  }
+
+  /** The last twin that ran on the machine with that index. It may have ended in this event. */
+  twinOn(machine: number): RunningNode | null {
+    return this.#twinProcesses.get(machine) ?? null;
   }
 
   /** Kills them all. */
   endTwins(): void {
-    const prefix = this.name === null ? 'twin' : `${this.name}-twin`;
-    for (const machine of this.world.machines()) if (machine.name.startsWith(prefix)) machine.kill();
+    for (const machine of this.#twins.values()) machine.kill();
   }
 
   /** Whether the node runs, is registered and serves. */

@@ -26,7 +26,8 @@ export class ImportWatch {
     const before = world.afterEvent;
     world.afterEvent = (machine) => {
       before?.(machine);
-      for (const partition of target.node(target.numberOn(machine))?.node.hosting.all() ?? []) this.#look(partition);
+      const running = target.node(target.numberOn(machine)) ?? target.twinOn(machine);
+      for (const partition of running?.node.hosting.all() ?? []) this.#look(partition);
     };
   }
 

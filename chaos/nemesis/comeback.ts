@@ -39,8 +39,7 @@ export function drawDead(cluster: SimCluster, voters: number, random: Random): r
 
 /** Something that was on its disk, or its name to another process. */
 function hasLost(cluster: SimCluster, node: number): boolean {
-  const hadTwin = cluster.world.machines().some(({ name }) => name === `twin${node}`);
-  return hadTwin || isSpoiled(cluster, node);
+  return cluster.existingTwin(node) !== null || isSpoiled(cluster, node);
 }
 
 /** The others are healed and started, and nobody works on the cluster. */
