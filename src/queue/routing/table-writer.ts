@@ -85,10 +85,11 @@ export class TableWriter {
   async #submit(command: ChangeRouting, reach: Reach, deadline: number): Promise<RoutingResult<boolean>> {
     if (this.#submitted < SUBMITTED_MAX) this.#submitted += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    const answer = await this.#ask(command, deadline);
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#submitted -= 1;
-    else next();
+    const answer = await this.#ask(command, deadline).finally(() => {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#submitted -= 1;
+      else next();
+    });
     if (answer === null) return NO_CONTROLLER;
     if (answer.kind === 'error') return answer;
     return (await this.#confirm(answer.version, reach, deadline)) ? ok(answer.changed) : NOT_APPLIED;
