@@ -107,7 +107,7 @@ function readArguments(args: readonly string[]): Arguments | string {
     amqpUrl !== null ? [amqp, amqpRate] : running === null ? WORKLOADS : [...COMPARISON_WORKLOADS, ...KAFKA_WORKLOADS];
   const unknown = names.find((name) => offered.every((workload) => workload.name !== name));
   if (unknown !== undefined)
-    return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(14)}${about}`).join('\n')}`;
+    return `no workload ${unknown}; there are:\n${offered.map(({ name, about }) => `  ${name.padEnd(16)}${about}`).join('\n')}`;
   const workloads = offered.filter((workload) =>
     names.length === 0 ? !ON_REQUEST.includes(workload) : names.includes(workload.name),
   );
