@@ -1,5 +1,6 @@
 /** Nodes that restart at another address, while the voters setting still has the old one. */
 import { expect, it } from 'vitest';
+import { GroupAdmin, KafkaClient } from '../../src/client/index.ts';
 import { tell } from './story.ts';
 
 async function restart(cluster, node, settings) {
@@ -40,5 +41,20 @@ it('voters.addresses.fixed keeps nodes from dialling an advertised address', asy
     await restart(cluster, 3, ['peer.port=9300']);
     await cluster.run(5000);
     expect(cluster.node(1).node.transport.status(3).connected).toBe(false);
+  });
+});
+
+it('a client finds a coordinator at its new address', async () => {
+  await tell({ nodes: 1 }, async ({ cluster }) => {
+    const client = new KafkaClient(cluster.clientPorts(), {
+      clientId: 'client',
+      bootstrap: [9092, 9300].map((port) => ({ host: cluster.host(1), port })),
+    });
+    const groups = new GroupAdmin(client);
+    await cluster.wait(groups.coordinator('billing'));
+    await restart(cluster, 1, ['kafka.port=9300']);
+    await cluster.untilReady();
+    expect(await cluster.wait(groups.offsets('billing'))).toEqual([]);
+    client.close();
   });
 });
