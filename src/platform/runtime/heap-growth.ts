@@ -28,7 +28,9 @@ const CHECK_INTERVAL = millis(2000);
 const LIVE_BYTES_MIN = 8 << 20;
 /** Left to itself, V8 lets a large heap grow up to fourfold. */
 const PERCENT_MIN = 50;
-/** A forced collection blocks the process for a time that grows with the heap. A larger heap waits for V8's incremental one. */
+/** V8 starts an incremental collection when external memory has grown by 64 MiB since the last one. */
+const EXTERNAL_PRESSURE_BYTES = 80 << 20;
+/** A collection costs CPU time that grows with the heap. A larger heap waits for V8 to start one. */
 const FORCED_COLLECTION_BYTES_MAX = 64 << 20;
 
 /** V8's `--heap-growing-percent` for a heap of so many bytes. */
@@ -39,6 +41,7 @@ export function heapGrowingPercent(liveBytes: number, roomBytes = ROOM_BYTES): n
 export interface Heap {
   usedBytes(): number;
   setGrowingPercent(percent: number): void;
+  /** Starts a full collection. */
   collect(): void;
   /** Returns freed buffers to the operating system. */
   release(): void;
@@ -47,15 +50,11 @@ export interface Heap {
 export function processHeap(log: LogSink): Heap {
   // Loaded by who needs it: 2 ms of a start.
   const { getHeapStatistics, setFlagsFromString } = process.getBuiltinModule('node:v8');
-  let gc: (() => void) | undefined;
   return {
     usedBytes: () => getHeapStatistics().used_heap_size,
     setGrowingPercent: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
-    collect: () => {
-      if (gc === undefined) setFlagsFromString('--expose-gc');
-      gc ??= process.getBuiltinModule('node:vm').runInNewContext('gc') as () => void;
-      gc();
-    },
+    // `gc()` would block the process for the whole collection. The buffer's pages are never touched, so it takes no memory.
+    collect: () => void Buffer.allocUnsafeSlow(EXTERNAL_PRESSURE_BYTES),
     release: () => void trimAllocator(log),
   };
 }

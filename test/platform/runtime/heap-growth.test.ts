@@ -52,6 +52,6 @@ it('gives light traffic no more room', async () => {
   expect(await heapEvents(16, [3000, 3000, 3000])).toEqual([100]);
 });
 
-it('does not stop the process to collect a large heap', async () => {
+it('starts no collection of a large heap', async () => {
   expect(await heapEvents(128, [10, 10])).toEqual([50, 100, 50, 'release']);
 });
