@@ -124,14 +124,17 @@ export class ImportAdmin {
     return this.#send(topic, { ...fields, restoreId: this.#restoreId, records: null });
   }
 
-  /** Makes all topics of the restore writable at once. Resolves to their names, unless an earlier attempt had succeeded. */
-  finish(): Promise<readonly string[]> {
+  /**
+   * Makes all topics of the restore writable at once. Resolves to their names, unless an earlier attempt had succeeded.
+   * Rejects with RESOURCE_NOT_FOUND if one of `topicIds` was deleted first.
+   */
+  finish(topicIds: readonly string[] = []): Promise<readonly string[]> {
     // A new run cannot continue a finished restore, so one lost response must not end this one.
     const timeoutMs = TIMEOUT_MS + this.#client.callTimeoutMs;
     return this.#client.retry(async () => {
       const response = await this.#client.any(
         API_TABLE.importFinish.schema,
-        { restoreId: this.#restoreId },
+        { restoreId: this.#restoreId, topicIds },
         TIMEOUT_MS,
       );
       this.#check(response, `finish restore ${this.#restoreId}`);

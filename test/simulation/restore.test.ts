@@ -13,12 +13,14 @@ import {
   ClientError,
   deleteRecords,
   GroupAdmin,
+  ImportAdmin,
   openClient,
   passwordLogin,
   Producer,
   TransactionalProducer,
 } from '../../src/client/index.ts';
 import { subscriptionsOf } from '../../src/cluster/metadata/index.ts';
+import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { Rig } from './forwarding-rig.ts';
 import { Backup, clientOf, committedRecords, crypto, offsetsOf } from './restore-rig.ts';
@@ -518,6 +520,49 @@ it.each([1, Infinity])(
       expect(await committedRecords(stage, 'u')).toEqual(['0:a']);
     }),
 );
+
+/** A client that runs `action` before it sends ImportFinish. */
+function beforeFinish(stage: Stage, action: (request) => Promise<unknown>) {
+  const client = clientOf(stage);
+  const send = client.any.bind(client);
+  client.any = async (api, request, timeoutMs) => {
+    if (api.name === 'ImportFinish') await action(request);
+    return send(api, request, timeoutMs);
+  };
+  return client;
+}
+
+it('fails if one of its topics is deleted before the end, and the next run restores it', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await stage.topic('u');
+    await write(stage, 'u', ['a']);
+    const backup = await Backup.of(stage);
+    const target = await backup.replacement(ONE);
+    const other = new ImportAdmin(clientOf(target), 'other');
+    const client = beforeFinish(target, () => other.delete([target.cluster.image().topicsByName.get('u').id]));
+    await expect(backup.restore(target, { client })).rejects.toThrow('deleted during the restore');
+    expect(target.cluster.image().topicsByName.get('t').importing).toBeDefined();
+    await backup.restore(target);
+    expect(await committedRecords(target, 'u')).toEqual(['0:a']);
+  }));
+
+it('is not finished by a delayed request of an earlier run', () =>
+  tell(ONE, async (stage) => {
+    await stage.topic('t');
+    await write(stage, 't', ['a']);
+    const backup = await Backup.of(stage);
+    const selection = { topics: ['t'], renameTo: 'u' };
+    const restored = () => stage.cluster.image().topicsByName.get('u');
+    let delayed;
+    await backup.restore(stage, { ...selection, client: beforeFinish(stage, async (request) => (delayed = request)) });
+    await stage.wait(new ImportAdmin(clientOf(stage), 'other').delete([restored().id]));
+    const isInterrupted = () => restored() !== undefined;
+    await expect(backup.restore(stage, { ...selection, isInterrupted })).rejects.toThrow('interrupted');
+    await stage.wait(clientOf(stage).any(API_TABLE.importFinish.schema, delayed));
+    await backup.restore(stage, selection);
+    expect(await committedRecords(stage, 'u')).toEqual(['0:a']);
+  }));
 
 it('writes nothing for a user who may not describe a topic or a group', async () => {
   const cluster = await SaslCluster.start();

@@ -196,14 +196,20 @@ async function write(
   await copyLogs({ repository, admin, committing: coordinators.committing, checkpoint, onBytes }, topics);
   await send([...definitions.routingEntries(plan), ...(full ? definitions.securityEntries(image) : [])]);
   checkpoint();
-  await finish(admin);
+  await finish(admin, topics);
   return { skipped, writtenBytes };
 }
 
-async function finish(admin: ImportAdmin): Promise<void> {
-  const [result] = await Promise.allSettled([admin.finish()]);
+async function finish(admin: ImportAdmin, topics: readonly PlannedTopic[]): Promise<void> {
+  const [result] = await Promise.allSettled([admin.finish(topics.map(({ id }) => id))]);
   if (result.status === 'fulfilled') return;
   const error: unknown = result.reason;
+  if (error instanceof ClientError && error.code === 'RESOURCE_NOT_FOUND')
+    throw new BackupError(
+      'refused',
+      `topics were deleted during the restore: ${error.message}`,
+      'run the same command again to restore them',
+    );
   if (!(error instanceof ClientError && error.retriable)) throw error;
   throw new BackupError(
     'temporary',

@@ -291,7 +291,7 @@ const COMMAND = union<JsonCommand>({
   'delete-topics': object({
     topics: list(union<TopicRef>({ name: object({ name: text }), id: object({ id: text }) })),
   }),
-  'finish-import': object({ owner: importOwner }),
+  'finish-import': object({ owner: importOwner, topicIds: list(text) }),
   'create-partitions': object({
     topics: list(object({ name: text, count: whole, assignments, importOwner: optional(importOwner) })),
     validateOnly: flag,

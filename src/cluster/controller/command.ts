@@ -337,7 +337,7 @@ export interface Answers {
   readonly 'create-topics': readonly ItemResult<CreatedTopic>[];
   /** Per topic: its id and name. */
   readonly 'delete-topics': readonly ItemResult<{ readonly topicId: string; readonly name: string }>[];
-  readonly 'finish-import': readonly string[];
+  readonly 'finish-import': ItemResult<readonly string[]>;
   readonly 'create-partitions': readonly ItemResult[];
   readonly 'alter-configs': readonly ItemResult[];
   readonly 'elect-leaders': readonly {

@@ -2,6 +2,7 @@
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { isSameOwner } from '../metadata/index.ts';
 import type { ImportOwner, MetadataImage, MetadataRecord, Replication, Topic } from '../metadata/index.ts';
+import type { ItemResult } from './command.ts';
 import type { Decision } from './decision.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
@@ -18,6 +19,8 @@ export interface TopicImport {
 export interface FinishImport {
   readonly kind: 'finish-import';
   readonly owner: ImportOwner;
+  /** The topics that the sender has filled. Every run of a restore has the same owner, but a recreated topic has a new id. */
+  readonly topicIds: readonly string[];
 }
 
 const OWNER_NAME = /^[\w.:-]{1,249}$/;
@@ -34,8 +37,20 @@ export function finishImportRecords(image: MetadataImage, owner: ImportOwner): r
   return importingTopics(image, owner).map(({ id }) => ({ kind: 'import-finished', topicId: id }));
 }
 
-export function decideFinishImport(image: MetadataImage, { owner }: FinishImport): Decision<readonly string[]> {
-  return { records: finishImportRecords(image, owner), answer: importingTopics(image, owner).map(({ name }) => name) };
+export function decideFinishImport(
+  image: MetadataImage,
+  { owner, topicIds }: FinishImport,
+): Decision<ItemResult<readonly string[]>> {
+  const topics = topicIds.flatMap((id) => image.topicsById.get(id) ?? []);
+  // A repeat. Any topic that the owner has now belongs to a later run.
+  if (topics.some(({ importing }) => importing === undefined))
+    return { records: [], answer: { kind: 'done', value: [] } };
+  if (topics.length < topicIds.length) {
+    const message = `${topicIds.length - topics.length} of its ${topicIds.length} topics no longer exist`;
+    return { records: [], answer: { kind: 'refused', refusal: refusal('resource-not-found', message) } };
+  }
+  const value = importingTopics(image, owner).map(({ name }) => name);
+  return { records: finishImportRecords(image, owner), answer: { kind: 'done', value } };
 }
 
 /** `newIds` are the ids of the topics that the same command has created. */

@@ -47,12 +47,12 @@ export const importAppend = {
   response: { ...STATUS, logEnd: 'int64 = -1' },
 } as const satisfies ApiSchema;
 
-/** Makes all topics of a restore writable. */
+/** Makes all topics of a restore writable. RESOURCE_NOT_FOUND means that one of `topicIds` was deleted, and nothing has changed. */
 export const importFinish = {
   key: 21_052,
   name: 'ImportFinish',
   ...FIRST,
-  request: { restoreId: 'string' },
+  request: { restoreId: 'string', topicIds: 'uuid[]' },
   response: { ...STATUS, topics: 'string[]' },
 } as const satisfies ApiSchema;
 

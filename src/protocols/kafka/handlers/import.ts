@@ -17,6 +17,7 @@ import type { TopicAdminOptions } from './topic-admin.ts';
 
 type CreateRequest = Decoded<typeof API_TABLE.importCreate.schema.request>;
 type CreateResponse = Encodable<typeof API_TABLE.importCreate.schema.response>;
+type FinishRequest = Decoded<typeof API_TABLE.importFinish.schema.request>;
 type FinishResponse = Encodable<typeof API_TABLE.importFinish.schema.response>;
 type AppendRequest = Decoded<typeof API_TABLE.importAppend.schema.request>;
 type AppendResponse = Encodable<typeof API_TABLE.importAppend.schema.response>;
@@ -47,8 +48,8 @@ export function importHandlers(broker: BrokerView, admin: TopicAdminOptions): re
       respond(isUpgraded() ? await create(admin, request) : { ...NEEDS_UPGRADE, topics: [] }),
     ),
     apiHandler(API_TABLE.importAppend, (request) => append(broker, request).then(respond), { pipelined: true }),
-    apiHandler(API_TABLE.importFinish, async ({ restoreId }) =>
-      respond(isUpgraded() ? await finish(admin, ownerOf(restoreId)) : { ...NEEDS_UPGRADE, topics: [] }),
+    apiHandler(API_TABLE.importFinish, async (request) =>
+      respond(isUpgraded() ? await finish(admin, request) : { ...NEEDS_UPGRADE, topics: [] }),
     ),
     apiHandler(API_TABLE.importList, () => {
       const topics = [...broker.image().topicsById.values()].flatMap(({ name, id, partitions, importing }) =>
@@ -88,15 +89,18 @@ async function create(admin: TopicAdminOptions, request: CreateRequest): Promise
   return { errorCode: 0, topics };
 }
 
-async function finish(admin: TopicAdminOptions, owner: ImportOwner): Promise<FinishResponse> {
-  const outcome = await admin.commands.submit({ kind: 'finish-import', owner }, TIMEOUT);
+async function finish(admin: TopicAdminOptions, { restoreId, topicIds }: FinishRequest): Promise<FinishResponse> {
+  const outcome = await admin.commands.submit({ kind: 'finish-import', owner: ownerOf(restoreId), topicIds }, TIMEOUT);
   if (outcome.kind !== 'answer') {
     const { code, message } = noAnswer(outcome);
     return { errorCode: code, errorMessage: message, topics: [] };
   }
-  const topics = outcome.answer;
+  if (outcome.answer.kind === 'refused') return { ...resultCode(outcome.answer), topics: [] };
+  const topics = outcome.answer.value;
   await admin.untilApplied(
-    (image) => topics.every((name) => image.topicsByName.get(name)?.importing === undefined),
+    (image) =>
+      topics.every((name) => image.topicsByName.get(name)?.importing === undefined) &&
+      topicIds.every((id) => image.topicsById.get(id)?.importing === undefined),
     TIMEOUT,
   );
   return { errorCode: 0, topics };
