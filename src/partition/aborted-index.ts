@@ -8,7 +8,8 @@
  * A function of the log prefix. The array that `entries` gives is only ever added to: a read that took it keeps seeing what
  * it needs while the log goes on, is trimmed or cut. No aborted transactions: an empty array, and one comparison.
  */
-import type { Offset } from '../../raft/index.ts';
+import type { BatchPosition, Offset } from '../../raft/index.ts';
+import { BATCH_HEADER_SIZE } from '../../storage/batch/index.ts';
 import type { AbortedTransaction } from './aborted-transaction.ts';
 
 export interface AbortedEntry extends AbortedTransaction {
@@ -52,6 +53,22 @@ export function overlapping(
     if (entry.lastStableOffset >= end) break;
   }
   return found.sort((a, b) => a.firstOffset - b.firstOffset);
+}
+
+/**
+ * Those that a reader of `batches` must know. Compaction removes or empties a marker once its records are gone. A client that
+ * was told of such a transaction would never see it end, and would drop the producer's later commits.
+ */
+export function abortedIn(
+  entries: readonly AbortedEntry[],
+  from: number,
+  batches: readonly BatchPosition[],
+): readonly AbortedTransaction[] {
+  const end = batches.at(-1)?.end ?? from;
+  const found = overlapping(entries, from, end);
+  if (found.length === 0) return found;
+  const bases = new Set(batches.filter(({ bytes }) => bytes > BATCH_HEADER_SIZE).map(({ base }) => base));
+  return found.filter(({ markerOffset }) => markerOffset >= end || bases.has(markerOffset));
 }
 
 /** Index of the first entry whose marker is at or above `from`. */

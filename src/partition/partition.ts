@@ -15,7 +15,7 @@ import type { ByteCount, Offset, Term } from '../../raft/index.ts';
 import type { BatchRun, CompactionLimits, CompactionNeed } from '../../storage/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
-import { overlapping } from './aborted-index.ts';
+import { abortedIn } from './aborted-index.ts';
 import type { BatchOrigin } from './admission.ts';
 import type { ForwardMark } from './forward-marks.ts';
 import type {
@@ -331,7 +331,7 @@ export class Partition {
     // Taken before the read: it goes on seeing what was aborted below `end`, whatever happens to the log meanwhile.
     const { entries } = this.#producers.state.aborted;
     const filled = (run: BatchRun): PartitionRead => {
-      const aborted = committed ? overlapping(entries, from, run.positions.at(-1)?.end ?? from) : null;
+      const aborted = committed ? abortedIn(entries, from, run.positions) : null;
       return { ...nothing, run, aborted };
     };
     const read = log.read(toOffset(from), { end, bytesMax, atLeastOne });
@@ -404,9 +404,16 @@ export class Partition {
     const stableEnd = this.#failed === null ? this.#compactableEnd() : null;
     if (stableEnd === null) return 0;
     const { entries } = this.#producers.state.aborted;
-    // A replica that never receives a tombstone or a marker would keep the deleted key, or the open transaction.
-    const keepsTombstones = !this.#hooks.inSession() || this.#hooks.hasAbsentReplica?.(this.id) === true;
-    return await this.replica.log.compact(this.#hooks.wallNow(), stableEnd, entries, limits, keepsTombstones);
+    return await this.replica.log.compact(this.#hooks.wallNow(), stableEnd, entries, limits, this.keepsTombstones());
+  }
+
+  /** A replica that never receives a tombstone or a marker would keep the deleted key, or the open transaction. */
+  keepsTombstones(): boolean {
+    if (!this.#hooks.inSession() || this.#hooks.hasAbsentReplica?.(this.id) === true) return true;
+    // The metadata does not show a live voter that is behind. Only the leader knows.
+    const cleanableEnd = Math.min(this.replica.log.closedSegmentEnds().at(-1) ?? 0, this.#highWatermark);
+    const { leader, peers } = this.replica.status();
+    return leader === null || peers.some(({ isVoter, matchOffset }) => isVoter && matchOffset < cleanableEnd);
   }
 
   /** Null: there is nothing to compact. */

@@ -2,9 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Stage } from '../../chaos/workload/index.ts';
 import { byteCount, offset } from '../../raft/index.ts';
-import { Producer } from '../../src/client/index.ts';
+import { Producer, TransactionalProducer } from '../../src/client/index.ts';
 import { readRecords } from '../../storage/batch/index.ts';
 import { decompressStream } from '../../storage/compression/index.ts';
+import { committedRecords } from './restore-rig.ts';
 import { tell } from './story.ts';
 
 const KEYS = 10;
@@ -115,10 +116,48 @@ describe('a compacted topic', () => {
     }
   });
 
-  it.each(['isr', 'quorum'])('keeps a tombstone until a replica that was away has it: %s', async (replication) => {
-    await tell({ segmentBytes: 1000 }, async (stage) => {
+  it.each(['removed', 'emptied'])('serves the commits of a producer after its abort marker is %s', async (fate) => {
+    const settings = ['transaction.state.log.num.partitions=1'];
+    await tell({ nodes: 1, segmentBytes: 1000, settings }, async (stage) => {
       const { cluster } = stage;
-      await begin(stage, () => stage.topic('t', { configs: { ...LIFE, replication, 'delete.retention.ms': '1000' } }));
+      await begin(stage, () => stage.topic('t', { configs: { ...LIFE, 'delete.retention.ms': '1000' } }));
+      const transactional = new TransactionalProducer(cluster.client('transactions'), { transactionalId: 'x' });
+      await stage.wait(transactional.init());
+      const transact = async (end: 'abort' | 'commit') => {
+        transactional.begin();
+        const bytes = Buffer.from(end);
+        await stage.wait(transactional.send({ topic: 't', partition: 0, key: bytes, value: bytes }));
+        await stage.wait(transactional[end]());
+      };
+      const producer = new Producer(cluster.client('writer'));
+      const churn = async () => {
+        for (let round = 0; round < 4; round += 1) {
+          await write(stage, producer, 0, 10);
+          await cluster.run(4000);
+        }
+      };
+      await transact('abort');
+      // The last batch of a producer is emptied instead of removed.
+      if (fate === 'emptied') await churn();
+      await transact('commit');
+      if (fate === 'removed') await churn();
+      expect((await committedRecords(stage, 't')).filter((each) => /abort|commit/.test(each))).toEqual([
+        expect.stringContaining('commit'),
+      ]);
+    });
+  });
+
+  it.each([
+    ['isr', 'stopped'],
+    ['quorum', 'stopped'],
+    ['quorum', 'cut off from the leader'],
+  ])('keeps a tombstone until a replica that was away has it: %s, %s', async (replication, how) => {
+    await tell({ nodes: 4, voters: 3, segmentBytes: 1000 }, async (stage) => {
+      const { cluster } = stage;
+      const configs = { ...LIFE, replication, 'delete.retention.ms': '1000' };
+      // A follower that is cut off from the controller would be fenced.
+      const replicas = cluster.numbers().filter((node) => node !== cluster.controller());
+      await begin(stage, () => stage.topic('t', { configs, assignments: [replicas] }));
       const producer = new Producer(cluster.client('writer'));
       const set = (value) =>
         cluster.wait(producer.send({ topic: 't', partition: 0, key: Buffer.from('gone'), value }), 120_000);
@@ -130,14 +169,20 @@ describe('a compacted topic', () => {
       };
       await set(Buffer.from('1'));
       await write(stage, producer, 0, 5);
-      const follower = cluster.numbers().find((node) => node !== cluster.leader('t', 0));
-      await cluster.wait(cluster.stop(follower));
+      const leader = cluster.leader('t', 0);
+      const follower = replicas.find((node) => node !== leader);
+      if (how === 'stopped') await cluster.wait(cluster.stop(follower));
+      else cluster.world.network.partition([cluster.machine(leader)], [cluster.machine(follower)]);
       await set(null);
       await churn();
-      await cluster.wait(cluster.start(follower));
+      if (how === 'stopped') await cluster.wait(cluster.start(follower));
+      else {
+        expect(cluster.image().brokers.get(follower).fenced).toBe(false);
+        cluster.heal();
+      }
       await cluster.run(5000);
       await churn();
-      for (const node of cluster.numbers())
+      for (const node of replicas)
         expect(
           (await stored(stage, node)).filter(({ key }) => key === 'gone'),
           `node ${node}`,

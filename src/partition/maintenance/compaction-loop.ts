@@ -136,9 +136,10 @@ export class CompactionLoop {
     };
     const { topic, index } = partition.id;
     try {
+      const keepsTombstones = partition.keepsTombstones();
       const freed = await partition.compact(limits);
       const ms = Math.round(clock.now() - began);
-      sink.log('info', 'log compacted', { topic, index, freed, read: this.#read, ms });
+      sink.log('info', 'log compacted', { topic, index, freed, read: this.#read, ms, keepsTombstones });
     } catch (error) {
       // For want of space, and the next round tries again; else the store has told the node that the log is offline.
       sink.log('warn', 'log compaction failed', { topic, index, error: String(error) });

@@ -35,6 +35,7 @@ function rigOf(
     let left = ratio;
     return {
       id: { topic, index: 0 },
+      keepsTombstones: () => false,
       rollIfOld: () => Promise.resolve(),
       compactionNeed: () => (left === 0 ? null : { dirtyBytes: 1, ratio: left, isDue: left > 0.5 }),
       compact: async ({ pace }: CompactionLimits) => {
