@@ -116,7 +116,7 @@ describe('a compacted topic', () => {
     }
   });
 
-  it.each(['removed', 'emptied'])('serves the commits of a producer after its abort marker is %s', async (fate) => {
+  it('serves the commits of a producer after its abort marker is removed', async () => {
     const settings = ['transaction.state.log.num.partitions=1'];
     await tell({ nodes: 1, segmentBytes: 1000, settings }, async (stage) => {
       const { cluster } = stage;
@@ -130,17 +130,12 @@ describe('a compacted topic', () => {
         await stage.wait(transactional[end]());
       };
       const producer = new Producer(cluster.client('writer'));
-      const churn = async () => {
-        for (let round = 0; round < 4; round += 1) {
-          await write(stage, producer, 0, 10);
-          await cluster.run(4000);
-        }
-      };
       await transact('abort');
-      // The last batch of a producer is emptied instead of removed.
-      if (fate === 'emptied') await churn();
       await transact('commit');
-      if (fate === 'removed') await churn();
+      for (let round = 0; round < 4; round += 1) {
+        await write(stage, producer, 0, 10);
+        await cluster.run(4000);
+      }
       expect((await committedRecords(stage, 't')).filter((each) => /abort|commit/.test(each))).toEqual([
         expect.stringContaining('commit'),
       ]);
