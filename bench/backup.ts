@@ -87,7 +87,8 @@ try {
   writeFileSync(join(folder, 'key'), randomBytes(32).toString('hex'));
   for (const topic of ['bulk', 'live']) await makeTopic(client, topic, PARTITIONS);
   await fill(Number(values.megabytes) * 1e6);
-  await underLoad(pause(BASELINE_MS / 2));
+  // The nodes return their memory in the first seconds after a stream, which would inflate the baseline.
+  await underLoad(pause(BASELINE_MS));
   const baseline = (await underLoad(pause(BASELINE_MS))).p99;
   console.log(`producer alone: p99 ${baseline.toFixed(1)} ms`);
   const { result: first, p99 } = await underLoad(backUp());
