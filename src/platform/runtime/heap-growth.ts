@@ -19,7 +19,8 @@ import { trimAllocator } from './trim-allocator.ts';
 
 /** Room above the live heap under a stream, when memory is ample. */
 const ROOM_BYTES = 128 << 20;
-const CALM_ROOM_BYTES = 16 << 20;
+/** Less room saves memory, but at 1,000 records a second full collections then come often enough to raise the p99. */
+const CALM_ROOM_BYTES = 48 << 20;
 /** A stream brings at least {@link STREAM_BYTES} in a second. It has ended after {@link CALM_AFTER_MS} below that rate. */
 const STREAM_BYTES = 4 << 20;
 const CALM_AFTER_MS = 4000;

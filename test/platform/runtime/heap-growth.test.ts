@@ -45,11 +45,11 @@ async function heapEvents(usedMib: number, pausesMs: readonly number[]): Promise
 
 it('gives a stream its room, and takes it back once when the stream has ended', async () => {
   const stream = [30_000, ...Array.from({ length: 20 }, () => 500)];
-  expect(await heapEvents(16, stream)).toEqual([100, 800, 100, 'collect', 'release']);
+  expect(await heapEvents(16, stream)).toEqual([300, 800, 300, 'collect', 'release']);
 });
 
 it('gives light traffic no more room', async () => {
-  expect(await heapEvents(16, [3000, 3000, 3000])).toEqual([100]);
+  expect(await heapEvents(16, [3000, 3000, 3000])).toEqual([300]);
 });
 
 it('starts no collection of a large heap', async () => {
