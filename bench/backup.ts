@@ -86,11 +86,12 @@ async function backUp(): Promise<{ readonly bytes: number; readonly uploadedByte
 try {
   writeFileSync(join(folder, 'key'), randomBytes(32).toString('hex'));
   for (const topic of ['bulk', 'live']) await makeTopic(client, topic, PARTITIONS);
-  await fill(Number(values.megabytes) * 1e6);
-  // The nodes return their memory in the first seconds after a stream, which would inflate the baseline.
+  // The baseline comes first, because latency stays high for a while after the fill.
   await underLoad(pause(BASELINE_MS));
   const baseline = (await underLoad(pause(BASELINE_MS))).p99;
   console.log(`producer alone: p99 ${baseline.toFixed(1)} ms`);
+  await fill(Number(values.megabytes) * 1e6);
+  await underLoad(pause(2 * BASELINE_MS));
   const { result: first, p99 } = await underLoad(backUp());
   console.log(
     `first backup: ${megabytes(first.bytes)} in ${first.seconds.toFixed(1)} s, ${megabytes(first.bytes / first.seconds)}/s`,
