@@ -14,7 +14,7 @@ import type { DirectoryId, Incarnation, Member, NodeId, Offset, Term } from '../
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { Acl, ImportOwner, ReportedVoters } from '../metadata/index.ts';
-import type { Refusal } from './refusal.ts';
+import type { ItemResult } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { FinishImport, TopicImport } from './decide-import.ts';
 import type { ChangeBackup } from './backup-command.ts';
@@ -302,10 +302,7 @@ type FenceReason = 'node-down' | 'node-restarted' | 'session-timeout' | 'metadat
 
 export type Command = BrokerCommand | AdminCommand | InternalCommand;
 
-/** Result of one item of a command. */
-export type ItemResult<Value = null> =
-  | { readonly kind: 'done'; readonly value: Value }
-  | { readonly kind: 'refused'; readonly refusal: Refusal };
+export type { ItemResult };
 
 export interface CreatedTopic {
   readonly topicId: string;

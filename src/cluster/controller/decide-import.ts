@@ -2,10 +2,9 @@
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { isSameOwner } from '../metadata/index.ts';
 import type { ImportOwner, MetadataImage, MetadataRecord, Replication, Topic } from '../metadata/index.ts';
-import type { ItemResult } from './command.ts';
 import type { Decision } from './decision.ts';
 import { refusal } from './refusal.ts';
-import type { Refusal } from './refusal.ts';
+import type { ItemResult, Refusal } from './refusal.ts';
 
 export interface TopicImport {
   readonly owner: ImportOwner;

@@ -56,3 +56,8 @@ export function kafkaErrorOf(refusal: Refusal): number {
 export function refusal(reason: RefusalReason, message: string): Refusal {
   return { reason, message };
 }
+
+/** Result of one item of a command. */
+export type ItemResult<Value = null> =
+  | { readonly kind: 'done'; readonly value: Value }
+  | { readonly kind: 'refused'; readonly refusal: Refusal };
