@@ -3,9 +3,9 @@
  *
  *   P4   where two of them have a record, it is the same; who lacks one has something newer of its key, or the other has
  *   D10  each for itself holds the newest of every key (`keyed-records.ts`)
+ *   E3   the markers of each commit the same transactions as clients were told
  *
- * Records of transactions, and markers, are left to readers of the committed. Here a committed transaction only
- * supersedes older records with its keys.
+ * Between two replicas, a committed transaction only supersedes older records with its keys.
  */
 import { partitionGroup } from '../../src/partition/index.ts';
 import type { Replica } from '../../src/replication/replica/index.ts';
@@ -41,7 +41,9 @@ export async function compactedReplicas(cluster: SimCluster, history: History): 
         const copy = partition?.failed === null ? await copyOf(cluster, node, partition.replica) : null;
         if (copy === null) continue;
         copies.push(copy);
-        const values = new Map([...copy.records].map(([offset, record]) => [offset, recordId(record)]));
+        const values = new Map(
+          [...copy.records.values(), ...copy.committed].map((record) => [record.offset, recordId(record)]),
+        );
         const { start, end } = copy;
         if (rule !== null && history.isOwed(label, index))
           keyed.judgeLog(`${name} on node ${node}`, { topic: label, partition: index, start, end, values }, (offset) =>

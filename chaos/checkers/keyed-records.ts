@@ -22,6 +22,8 @@ interface Known {
   readonly offset: number;
   readonly key: string;
   readonly isTombstone: boolean;
+  /** False if its transaction is not known to be committed: it may be removed, and it supersedes nothing. */
+  readonly isCommitted: boolean;
 }
 
 /** One partition of a compacted topic. */
@@ -36,7 +38,7 @@ interface KeyedPlace {
   readonly maybeDeleted: Set<string>;
 }
 
-/** Records of one partition from `start` on, below `end`: name by offset. */
+/** Records of one partition from `start` on, below `end`, without those of aborted and open transactions: name by offset. */
 export interface KeyedLog {
   readonly topic: string;
   readonly partition: number;
@@ -76,7 +78,9 @@ export class KeyedRecords {
     const place = this.#places.get(`${topic}/${partition}`);
     if (place === undefined) return;
     for (const known of place.byOffset.values()) {
-      if (known.offset < start || known.offset >= end || values.has(known.offset)) continue;
+      if (!known.isCommitted && values.has(known.offset))
+        violated('E3', `${where} has ${describe(known)} as committed, but its transaction is not`);
+      if (known.offset < start || known.offset >= end || values.has(known.offset) || !known.isCommitted) continue;
       if (place.rule.keepsAll || !this.#isOutdated(place, known, ({ offset }) => values.has(offset)))
         violated('D10', `${where} lacks ${describe(known)} and has no later record with its key`);
       if (known.isTombstone) this.#judgeTombstone(where, place, known, log, passedOver);
@@ -118,9 +122,10 @@ export class KeyedRecords {
   }
 
   #know(place: KeyedPlace, id: string, offset: number): void {
-    const content = this.#history.record(id)?.content;
+    const { content, transaction } = this.#history.record(id) ?? {};
     if (content === undefined || place.byOffset.has(offset)) return;
-    const known = { id, offset, key: content.key, isTombstone: content.tombstone ?? false };
+    const isCommitted = transaction === undefined || transaction.state === 'committed' || transaction.shown;
+    const known = { id, offset, key: content.key, isTombstone: content.tombstone ?? false, isCommitted };
     place.byOffset.set(offset, known);
     const same = place.byKey.get(known.key);
     if (same === undefined) place.byKey.set(known.key, [known]);
@@ -129,7 +134,10 @@ export class KeyedRecords {
 
   /** Whether something newer of its key has outdated it that `isThere`, or a tombstone that need not be. */
   #isOutdated(place: KeyedPlace, known: Known, isThere: (newer: Known) => boolean): boolean {
-    const newer = (place.byKey.get(known.key) ?? []).filter(({ offset }) => offset > known.offset);
+    if (!known.isCommitted) return true;
+    const newer = (place.byKey.get(known.key) ?? []).filter(
+      ({ offset, isCommitted }) => isCommitted && offset > known.offset,
+    );
     if (newer.some(isThere)) return true;
     if (!place.rule.tombstonesGo) return false;
     return known.isTombstone || newer.some(({ isTombstone }) => isTombstone) || place.maybeDeleted.has(known.key);

@@ -13,13 +13,22 @@ import type { LoggedBatch } from './replica-log.ts';
 /** Sequences go from here to 0. */
 const SEQUENCE_LIMIT = 2 ** 31;
 
+interface LastBatch {
+  readonly epoch: number;
+  readonly base: number;
+  /** The sequence that must follow. A marker has none of its own, and passes on that of the batch before it. */
+  readonly next: number | null;
+  /** Offsets that are missing before the batch that set `next`. */
+  readonly missed: number;
+}
+
 /**
  * @param where the replica, for messages
  * @param compacted batches may be gone: no more sequences than offsets are missing between two that stand
  */
 export function judgeProducers(where: string, batches: readonly LoggedBatch[], compacted = false): void {
   const missing = compacted ? missingBefore(batches) : null;
-  const last = new Map<number, { readonly epoch: number; readonly next: number | null; readonly base: number }>();
+  const last = new Map<number, LastBatch>();
   for (const { base, end, producer } of batches) {
     if (producer === null) continue;
     const { id, epoch, sequence } = producer;
@@ -30,8 +39,8 @@ export function judgeProducers(where: string, batches: readonly LoggedBatch[], c
         `${where}: producer ${id} wrote at ${base} in epoch ${epoch}, and in epoch ${before.epoch} at ${before.base}`,
       );
     const expected = before?.epoch === epoch ? before.next : null;
-    const lacks =
-      missing === null || before === undefined ? 0 : (missing.get(base) ?? 0) - (missing.get(before.base) ?? 0);
+    const missed = missing?.get(base) ?? 0;
+    const lacks = missed - (before?.missed ?? 0);
     const isNext = (first: number, from: number): boolean => (first - from + SEQUENCE_LIMIT) % SEQUENCE_LIMIT <= lacks;
     if (sequence !== null && expected !== null && !isNext(sequence, expected))
       violated(
@@ -39,7 +48,7 @@ export function judgeProducers(where: string, batches: readonly LoggedBatch[], c
         `${where}: producer ${id} epoch ${epoch} wrote sequence ${sequence} at ${base}; after offset ${before?.base} it must be ${expected}`,
       );
     const next = sequence === null ? expected : (sequence + (end - base)) % SEQUENCE_LIMIT;
-    last.set(id, { epoch, next, base });
+    last.set(id, { epoch, next, base, missed: sequence === null ? (before?.missed ?? missed) : missed });
   }
 }
 

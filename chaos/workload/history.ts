@@ -22,6 +22,12 @@ export interface RecordContent {
   readonly tombstone?: boolean;
 }
 
+export interface TransactionOutcome {
+  state: 'open' | 'committing' | 'committed' | 'aborted' | 'unknown';
+  /** A read_committed consumer received one of its records. */
+  shown: boolean;
+}
+
 export interface SentRecord {
   /** Unique in the run, and the record's value. */
   readonly id: string;
@@ -38,6 +44,8 @@ export interface SentRecord {
   readonly once: boolean;
   /** What it carries beside its value; absent: nobody compares. */
   readonly content?: RecordContent;
+  /** Absent outside of transactions. */
+  transaction?: TransactionOutcome;
   /** The burst that it was sent in: requests of one connection, one after the other; null: sent alone. */
   readonly burst: string | null;
   outcome:

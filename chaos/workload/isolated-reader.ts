@@ -65,19 +65,26 @@ export class IsolatedReader {
     this.#running = false;
   }
 
-  /** @param all what anybody is shown of a partition when everything is over */
-  judge(partition: number, all: ReadonlyMap<number, string>): void {
+  /**
+   * @param all what anybody is shown of a partition when everything is over
+   * @param isSuperseded whether compaction may have removed the record; each replica does so in its own time
+   */
+  judge(
+    partition: number,
+    all: ReadonlyMap<number, string>,
+    isSuperseded: (id: string, offset: number) => boolean,
+  ): void {
     const { topic } = this.#options;
     const position = this.#positions[partition] ?? 0;
     const shown = this.#shown[partition] ?? new Map<number, string>();
     for (const [offset, value] of all)
-      if (offset < position && !shown.has(offset))
+      if (offset < position && !shown.has(offset) && !isSuperseded(value, offset))
         violated(
           'E3',
           `${this.name} read ${topic}/${partition} up to ${position}, but did not receive ${value}@${offset}`,
         );
     for (const [offset, value] of shown)
-      if (all.get(offset) !== value)
+      if (all.get(offset) !== value && (all.has(offset) || !isSuperseded(value, offset)))
         violated('E3', `${this.name} read ${value}@${offset} of ${topic}/${partition}, which is no longer visible`);
   }
 

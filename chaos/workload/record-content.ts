@@ -25,6 +25,11 @@ export function keyedContentOf(number: number, padding: number, timestamp: numbe
   return { ...contentOf(number, padding, timestamp), key, tombstone: number % 4 < 2 && turn % 3 === 0 };
 }
 
+/** In a transaction on a compacted topic: most keys are overwritten soon, so that whole transactions go, and some never. */
+export function transactionContentOf(id: string, number: number, timestamp: number): RecordContent {
+  return { ...contentOf(number, 0, timestamp), key: number % 4 === 0 ? id : `hot${number % HOT_KEYS}` };
+}
+
 /** As a producer takes it. */
 export function outgoingContent(
   { key, padding, byte, timestamp, tombstone = false }: RecordContent,

@@ -22,11 +22,32 @@ export const RETENTION_BYTES = 1000;
 /** Its own configs; also has the nodes look often enough. */
 export async function prepareCompacted(
   stage: BareStage,
-  { policy, segmentMs, backoffMs, minLagMs, tombstonesMs, compression }: CompactedShape,
+  shape: CompactedShape,
 ): Promise<Readonly<Record<string, string>>> {
+  const { backoffMs, minLagMs, tombstonesMs } = shape;
   const changes = [{ key: 'log.cleaner.backoff.ms', value: String(backoffMs) }];
   await stage.wait(stage.admin.alterConfigs({ kind: 'broker', node: null }, changes));
   stage.history.compacted.add(TOPIC.topic, { tombstonesGo: tombstonesMs < NEVER_MS, keepsAll: minLagMs === NEVER_MS });
+  return configsOf(shape);
+}
+
+/** Configs of a topic with transactions. It has no tombstones, but its markers expire as they would. */
+export function compactTransactions(
+  stage: BareStage,
+  topic: string,
+  shape: CompactedShape,
+): Readonly<Record<string, string>> {
+  stage.history.compacted.add(topic, { tombstonesGo: false, keepsAll: shape.minLagMs === NEVER_MS });
+  return configsOf({ ...shape, policy: 'compact' });
+}
+
+function configsOf({
+  policy,
+  segmentMs,
+  minLagMs,
+  tombstonesMs,
+  compression,
+}: CompactedShape): Readonly<Record<string, string>> {
   return {
     'cleanup.policy': policy,
     'min.cleanable.dirty.ratio': '0.1',

@@ -48,6 +48,8 @@ const ENDING_MS = 10_000;
 const FINISH_MS = 120_000;
 
 type Values = ReadonlyMap<number, string>;
+/** Without `readAt`, the record is taken to be at its acknowledged offset. */
+type IsSuperseded = (id: string, readAt?: number) => boolean;
 
 export class TransactionAuditor {
   readonly name = 'transaction-auditor';
@@ -64,14 +66,21 @@ export class TransactionAuditor {
 
   async atEnd(): Promise<void> {
     await this.#decided();
-    const { cluster, transactions } = this.#stage;
+    const { cluster, history, transactions } = this.#stage;
     const client = cluster.client(this.name, { requestTimeoutMs: 3000, callTimeoutMs: 30_000 });
     await this.#finish();
     await this.#decided();
     const shown = await this.#readAll(client);
     const all = new Set([...shown.values()].flatMap((values) => [...values.values()]));
     for (const value of all) transactions.noteShown(value, this.name);
-    transactions.judge(all, (topic, partition) => this.#stage.history.isOwed(topic, partition));
+    const isSuperseded = this.#supersededBy(shown);
+    transactions.judge(all, (topic, partition) => history.isOwed(topic, partition), isSuperseded);
+    for (const { topic, partitions, readers } of this.#options.topics)
+      for (let partition = 0; partition < partitions; partition += 1) {
+        const values = shown.get(`${topic}/${partition}`) ?? new Map<number, string>();
+        if (history.isOwed(topic, partition))
+          for (const reader of readers) reader.judge(partition, values, isSuperseded);
+      }
     for (const { line, group, topic } of this.#options.groups)
       transactions.judgeOffset(line, (await committedOffsets(client, group, topic)).get(0) ?? null);
     await this.#judgeTransformation(client, shown);
@@ -116,13 +125,25 @@ export class TransactionAuditor {
   /** By topic and partition: what readers of the committed are given. */
   async #readAll(client: KafkaClient): Promise<ReadonlyMap<string, Values>> {
     const shown = new Map<string, Values>();
-    for (const { topic, partitions, readers } of this.#options.topics)
-      for (let partition = 0; partition < partitions; partition += 1) {
-        const values = await readPartition(client, topic, partition, 'committed');
-        shown.set(`${topic}/${partition}`, values);
-        if (this.#stage.history.isOwed(topic, partition)) for (const reader of readers) reader.judge(partition, values);
-      }
+    for (const { topic, partitions } of this.#options.topics)
+      for (let partition = 0; partition < partitions; partition += 1)
+        shown.set(`${topic}/${partition}`, await readPartition(client, topic, partition, 'committed'));
     return shown;
+  }
+
+  /** Whether a record's topic is compacted, and a later committed record with its key is visible. */
+  #supersededBy(shown: ReadonlyMap<string, Values>): IsSuperseded {
+    const { history } = this.#stage;
+    const newest = new Map<string, number>();
+    for (const [place, values] of shown)
+      for (const [offset, id] of values) newest.set(`${place} ${history.record(id)?.content?.key}`, offset);
+    return (id, readAt) => {
+      const record = history.record(id);
+      if (record?.content === undefined || history.compacted.rule(record.topic)?.keepsAll !== false) return false;
+      const { topic, partition, content, outcome } = record;
+      const offset = readAt ?? (outcome.kind === 'acked' ? outcome.offset : null);
+      return offset !== null && offset < (newest.get(`${topic}/${partition} ${content.key}`) ?? -1);
+    };
   }
 
   /** E5. */

@@ -10,9 +10,9 @@
  */
 import type { ProducerIdentity } from '../../src/client/index.ts';
 import { violated } from './history.ts';
-import type { SentRecord } from './history.ts';
+import type { SentRecord, TransactionOutcome } from './history.ts';
 
-export interface KnownTransaction {
+export interface KnownTransaction extends TransactionOutcome {
   /** For messages. */
   readonly name: string;
   readonly line: TransactionLine;
@@ -23,9 +23,6 @@ export interface KnownTransaction {
   offset: number | null;
   /** What the group's offset was said to be for sure after that; right only if the transaction had been aborted by then. */
   stableMeanwhile: number | null;
-  state: 'open' | 'committing' | 'committed' | 'aborted' | 'unknown';
-  /** Some of it was shown as committed. */
-  shown: boolean;
 }
 
 /** All lives under one transactional id. */
@@ -93,6 +90,7 @@ export class TransactionHistory {
 
   add(transaction: KnownTransaction, record: SentRecord): void {
     transaction.records.push(record);
+    record.transaction = transaction;
     this.#byRecord.set(record.id, transaction);
   }
 
@@ -127,14 +125,19 @@ export class TransactionHistory {
    * Everything is over: `shown` is all that a reader of what is committed is given.
    *
    * @param isOwed whether that place (label, partition) still owes what it has told
+   * @param isSuperseded whether compaction may have removed the record
    */
-  judge(shown: ReadonlySet<string>, isOwed: (topic: string, partition: number) => boolean): void {
+  judge(
+    shown: ReadonlySet<string>,
+    isOwed: (topic: string, partition: number) => boolean,
+    isSuperseded: (id: string) => boolean = () => false,
+  ): void {
     for (const transaction of this.all()) {
       const { records, name, state } = transaction;
       const owed = records.filter(
         ({ outcome, topic, partition }) => outcome.kind === 'acked' && isOwed(topic, partition),
       );
-      const missing = owed.filter(({ id }) => !shown.has(id));
+      const missing = owed.filter(({ id }) => !shown.has(id) && !isSuperseded(id));
       const isSeen = transaction.shown || records.some(({ id }) => shown.has(id));
       const [first] = missing;
       if (first !== undefined && (state === 'committed' || isSeen))

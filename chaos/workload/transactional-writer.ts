@@ -9,14 +9,16 @@
  */
 import type { Random } from '../../raft/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
+import type { LogRecord } from '../../storage/batch/index.ts';
 import { ClientError, findCoordinator, TransactionalProducer } from '../../src/client/index.ts';
 import type { ClientOptions, KafkaClient } from '../../src/client/index.ts';
 import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { fetchOffsets } from './group-offsets.ts';
 import { violated } from './history.ts';
-import type { History } from './history.ts';
+import type { History, SentRecord } from './history.ts';
 import type { Pace } from './pace.ts';
 import { produceRequest } from './produce-request.ts';
+import { outgoingContent, transactionContentOf } from './record-content.ts';
 import type { KnownTransaction, TransactionHistory, TransactionLine } from './transaction-history.ts';
 import type { WorkloadHome } from './workload-home.ts';
 
@@ -46,6 +48,10 @@ export const DELIVERY_MS = 12_000;
 const RECORDS_MAX = 6;
 /** Quiet or not, it comes back after this. */
 const REST_MAX_MS = 60_000;
+
+function outgoing({ id, content }: SentRecord): Pick<LogRecord, 'key' | 'value'> {
+  return content === undefined ? { key: null, value: Buffer.from(id) } : outgoingContent(content, id);
+}
 
 export class TransactionalWriter {
   readonly #home: WorkloadHome;
@@ -142,12 +148,8 @@ export class TransactionalWriter {
     const transaction = line.begin(`${this.name}.${this.#lives}, astray`);
     transaction.state = 'aborted';
     const id = `${this.name}-astray-${this.#next}`;
-    const number = this.#next;
-    this.#next += 1;
-    const sentAt = this.#home.world.now();
-    const record = this.#history.add({ id, topic, partition, writer: id, number, sentAt, kept: true, once: true });
-    this.#transactions.add(transaction, record);
-    const values = [{ key: null, value: Buffer.from(id), timestamp: this.#client.ports.clock.wallNow() }];
+    const record = this.#addRecord(transaction, id, partition, id);
+    const values = [{ timestamp: this.#client.ports.clock.wallNow(), ...outgoing(record) }];
     const producer = { ...identity, baseSequence: 0 };
     const records = buildBatch({ records: values, transactional: true, producer });
     const { transactionalId } = line;
@@ -239,20 +241,29 @@ export class TransactionalWriter {
     transaction.state = state;
   }
 
+  #addRecord(transaction: KnownTransaction, id: string, partition: number, writer: string): SentRecord {
+    const { topic } = this.#options;
+    const number = this.#next;
+    this.#next += 1;
+    const sent = { id, topic, partition, writer, number, sentAt: this.#home.world.now(), kept: true, once: true };
+    const record = this.#history.add(
+      this.#history.compacted.rule(topic) === null
+        ? sent
+        : { ...sent, content: transactionContentOf(id, number, this.#client.ports.clock.wallNow()) },
+    );
+    this.#transactions.add(transaction, record);
+    return record;
+  }
+
   async #send(transaction: KnownTransaction): Promise<void> {
     const { topic, partitions, random, line } = this.#options;
     const { name } = this;
-    const number = this.#next;
-    this.#next += 1;
     const partition = random.below(partitions);
-    const id = `${name}-${number}`;
-    const writer = `${name}.${this.#lives}.${transaction.number}`;
-    const sentAt = this.#home.world.now();
-    const record = this.#history.add({ id, topic, partition, writer, number, sentAt, kept: true, once: true });
-    this.#transactions.add(transaction, record);
+    const id = `${name}-${this.#next}`;
+    const record = this.#addRecord(transaction, id, partition, `${name}.${this.#lives}.${transaction.number}`);
     const judge = line.begins(name, id, this.#producer.identity);
     try {
-      const { offset } = await this.#producer.send({ topic, partition, key: null, value: Buffer.from(id) });
+      const { offset } = await this.#producer.send({ topic, partition, ...outgoing(record) });
       judge();
       this.#history.ack(record, offset, this.#home.world.now());
     } catch (error) {

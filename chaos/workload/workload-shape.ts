@@ -40,6 +40,8 @@ export interface CompactedShape {
   readonly minLagMs: number;
   readonly tombstonesMs: number;
   readonly compression: 'producer' | 'lz4';
+  /** The transactions' topic `x` is compacted too; absent: no. */
+  readonly transactions?: boolean;
 }
 
 /** How eagerly the nodes compact the logs of their coordinators. */
@@ -183,15 +185,18 @@ function drawNewcomers(
       changingMinimum: false,
       moves: false,
     };
+  const compacted = random.fork('compacted').below(4) === 0 ? drawCompacted(random.fork('how compacted')) : null;
+  const hasTransactions =
+    random.fork('lines').below(4) === 0 || (compacted?.transactions === true && fixed.compacted === undefined);
   return {
     changingMinimum: random.fork('minimum').below(2) === 0,
     moves: random.fork('moves').below(3) === 0,
     patient: random.fork('patient').below(4) === 0,
-    transactions: random.fork('lines').below(4) === 0 ? 1 + random.fork('how many').below(2) : 0,
+    transactions: hasTransactions ? 1 + random.fork('how many').below(2) : 0,
     transformers: random.fork('transformers').below(6) === 0,
     heartbeaters: random.fork('heartbeaters').below(4) === 0 ? 1 + random.fork('how many beat').below(3) : 0,
     migrants: random.fork('migrants').below(8) === 0 ? 2 + random.fork('how many migrate').below(2) : 0,
-    compacted: random.fork('compacted').below(4) === 0 ? drawCompacted(random.fork('how compacted')) : null,
+    compacted,
     coordinatorLogs: random.fork('coordinators').below(4) === 0 ? drawCoordinatorLogs(random.fork('their logs')) : null,
   };
 }
@@ -208,6 +213,7 @@ function drawCompacted(random: Random): CompactedShape {
     minLagMs: oneOf(random, 0, 0, 0, 500, NEVER_MS),
     tombstonesMs: oneOf(random, 0, 1000, 5000, NEVER_MS, NEVER_MS),
     compression: oneOf(random, 'producer', 'producer', 'lz4'),
+    transactions: random.below(2) === 0,
   };
 }
 

@@ -22,7 +22,7 @@ import { Rollout } from './rollout.ts';
 import { RudeClient } from './rude-client.ts';
 import { SequencedWriter } from './sequenced-writer.ts';
 import type { BareStage } from './bare-stage.ts';
-import { prepareCompacted, RETENTION_BYTES, startCompacted } from './start-compacted.ts';
+import { compactTransactions, prepareCompacted, RETENTION_BYTES, startCompacted } from './start-compacted.ts';
 import { Stage } from './stage.ts';
 import { makeQueueTopics, startQueues } from './start-queues.ts';
 import { startTransactions, transactionalTopics } from './start-transactions.ts';
@@ -113,7 +113,15 @@ async function makeTopics(stage: BareStage, shape: WorkloadShape): Promise<void>
   if (trimmed !== null) await stage.topic('r', { partitions: 2, configs });
   if (compacted !== null)
     await makeTopic(stage, 'k', { ...main, partitions: 2 }, await prepareCompacted(stage, compacted));
-  for (const { name, partitions } of transactionalTopics(shape)) await makeTopic(stage, name, { ...main, partitions });
+  for (const { name, partitions } of transactionalTopics(shape)) {
+    const isCompacted = name === 'x' && compacted?.transactions === true;
+    await makeTopic(
+      stage,
+      name,
+      { ...main, partitions },
+      isCompacted ? compactTransactions(stage, name, compacted) : {},
+    );
+  }
   expectStarts(stage, shape);
 }
 

@@ -39,6 +39,12 @@ describe('producers in a log', () => {
     expect(() => judgeProducers('t-0', [written(0, 1, 0), written(1, 2, 2)])).toThrow(/^E1: /);
   });
 
+  it('in a compacted log, sequences may be missing for the offsets that are, also before a marker', () => {
+    judgeProducers('t-0', [written(0, 1, 0), written(2, 3, null), written(3, 4, 2)], true);
+    const tooMany = [written(0, 1, 0), written(2, 3, null), written(3, 4, 3)];
+    expect(() => judgeProducers('t-0', tooMany, true)).toThrow(/^E1: /);
+  });
+
   it('an older epoch behind a newer one is E2, also in a control batch', () => {
     expect(() => judgeProducers('t-0', [written(0, 1, 0, 3), written(1, 2, 1, 2)])).toThrow(/^E2: /);
     expect(() => judgeProducers('t-0', [written(0, 1, 0, 3), written(1, 2, null, 2)])).toThrow(/^E2: /);
