@@ -128,7 +128,7 @@ export class ImportAdmin {
    * Makes all topics of the restore writable at once. Resolves to their names, unless an earlier attempt had succeeded.
    * Rejects with RESOURCE_NOT_FOUND if one of `topicIds` was deleted first.
    */
-  finish(topicIds: readonly string[] = []): Promise<readonly string[]> {
+  finish(topicIds: readonly string[]): Promise<readonly string[]> {
     // A new run cannot continue a finished restore, so one lost response must not end this one.
     const timeoutMs = TIMEOUT_MS + this.#client.callTimeoutMs;
     return this.#client.retry(async () => {

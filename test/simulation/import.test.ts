@@ -83,7 +83,10 @@ it('is read-only until it is finished, and refuses what cannot be imported', asy
   const deleted = await cluster.wait(client.on(1, API_TABLE.deleteRecords.schema, { topics, timeoutMs: 1000 }));
   expect(deleted.topics[0].partitions[0].errorCode).toBe(errorCode('OFFSET_NOT_AVAILABLE'));
 
-  expect([await cluster.wait(admin.finish()), await cluster.wait(admin.finish())]).toEqual([['t'], []]);
+  expect([await cluster.wait(admin.finish([topicId])), await cluster.wait(admin.finish([topicId]))]).toEqual([
+    ['t'],
+    [],
+  ]);
   expect(await send()).toMatchObject({ offset: 6 });
   await expect(cluster.wait(admin.append({ ...partition, from: 7, records: batchAt(7) }))).rejects.toThrow(
     'not being imported',
@@ -94,12 +97,12 @@ it('holds dead letters back until their target is writable', async () => {
   await tell({ nodes: 1 }, async (stage) => {
     const rig = new Rig(stage);
     const admin = new ImportAdmin(stage.cluster.client('restore'), 'r');
-    await stage.wait(admin.create([{ name: 'q.dlq', partitions: 1 }]));
+    const topicIds = await stage.wait(admin.create([{ name: 'q.dlq', partitions: 1 }]));
     await rig.queue('q');
     await rig.ok(rig.send('q', 'expired', { ttl: 1 }));
     await stage.cluster.run(3000);
     expect(stage.cluster.replica(1, 'q.dlq', 0).logEnd).toBe(0);
-    await stage.wait(admin.finish());
+    await stage.wait(admin.finish(topicIds));
     await stage.cluster.run(3000);
     expect(await rig.values('q.dlq')).toEqual(['expired']);
   });
@@ -156,7 +159,7 @@ it.each(['isr', 'quorum'])(
       await cluster.run(1000);
       expect([copy.leader, cluster.replica(copy.leaderNode, 'copy', 0).logEnd]).toEqual([null, end]);
       await cluster.wait(admin.endPartition({ ...partition, commit: [7], logStart: 0 }));
-      await cluster.wait(admin.finish());
+      await cluster.wait(admin.finish([topicId]));
       await copy.untilLeader();
       expect(importedProducerId(0)).not.toBe(UNDECIDED_OWNER);
       await copy.publish(['new']);

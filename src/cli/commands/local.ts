@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import type { NodeReport } from '../../node/index.ts';
 import { expandHome } from '../../platform/runtime/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import {
@@ -20,7 +21,6 @@ import type { FoundCluster, LocalCluster, StartedProcess } from '../local-cluste
 import { asTyped, counted, PROGRAM, render } from '../output.ts';
 import type { Format } from '../output.ts';
 import { ChildNode, logFileOf, STOP_ALL } from '../up/child-node.ts';
-import type { NodeReport } from '../up/child-node.ts';
 import { callFaultController, faultEndpointOf } from './fault.ts';
 import { upTable, warnAboutPlaintext } from './up.ts';
 import type { UpLine } from './up.ts';

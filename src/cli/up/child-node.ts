@@ -9,23 +9,7 @@ import { closeSync, existsSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LocalCluster, LocalNode } from '../local-cluster.ts';
 import { nodeArguments, nodeEnvironment } from './cluster-plan.ts';
-import type { NodeLaunch } from '../../node/index.ts';
-
-export type NodeReport =
-  | {
-      readonly kind: 'ready';
-      readonly clusterId: string;
-      readonly controller: number | null;
-      readonly kafkaPort: number;
-      readonly adminPort: number;
-    }
-  | { readonly kind: 'refused'; readonly exitCode: number; readonly message: string; readonly next: string }
-  | {
-      readonly kind: 'log';
-      readonly level: string;
-      readonly message: string;
-      readonly fields: Readonly<Record<string, unknown>>;
-    };
+import type { NodeLaunch, NodeReport } from '../../node/index.ts';
 
 export interface NodeExit {
   readonly code: number | null;

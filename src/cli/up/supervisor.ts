@@ -20,8 +20,8 @@ import {
 } from '../local-cluster.ts';
 import type { LocalCluster, LocalNode, StartedProcess } from '../local-cluster.ts';
 import { ChildNode, logFileOf, STOP_ALL } from './child-node.ts';
-import type { NodeExit, NodeReport } from './child-node.ts';
-import type { FaultPlugin } from '../../node/index.ts';
+import type { NodeExit } from './child-node.ts';
+import type { FaultPlugin, NodeReport } from '../../node/index.ts';
 
 export interface SupervisorOptions {
   readonly dataDir: string;

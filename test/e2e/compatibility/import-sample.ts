@@ -31,7 +31,7 @@ export const imports = {
         await admin.append({ ...partition, from: 0, records });
         if (topic === 'importing') continue;
         await admin.endPartition({ ...partition, commit: [] });
-        await admin.finish();
+        await admin.finish([topicId]);
       }
     }),
   verify: (cluster, cli) =>
@@ -41,7 +41,7 @@ export const imports = {
         restores.map(({ topic, owner }) => [topic, owner.name]),
         [['importing', 'importing']],
       );
-      await new ImportAdmin(client, 'importing').finish();
+      await new ImportAdmin(client, 'importing').finish(restores.map(({ topicId }) => topicId));
       for (const topic of TOPICS) {
         await cli(`produce ${topic}`, 'local\n');
         const lines = await cli(`consume ${topic} --from beginning -n 3 --isolation committed -o jsonl`);
