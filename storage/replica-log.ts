@@ -210,6 +210,8 @@ export interface ReplicaLog {
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun>;
   /** A read from below this offset goes to disk. */
   readonly tailStart: Offset;
+  /** While kept, the tail's batches do not expire by age. Its size limits still apply. */
+  keepTail(isKept: boolean): void;
   /** First record with timestamp ≥ `timestamp`, below `end`; null when none. */
   findTimestamp(timestamp: number, end: Offset): Promise<TimestampedOffset | null>;
   /** The first record with the largest timestamp, below `end`; null when empty. */

@@ -191,6 +191,10 @@ export class DiskLog implements ReplicaLog, HostedLog {
     return this.#tail.begin;
   }
 
+  keepTail(isKept: boolean): void {
+    this.#environment.tails.keep(this.#tail, isKept);
+  }
+
   read(from: Offset, limit: ReadLimit): BatchRun | Promise<BatchRun> {
     const failed = this.health.offlineError();
     return failed === null ? this.#reader.read(from, limit) : Promise.reject(failed);

@@ -69,6 +69,13 @@ export class TailBudget {
     while (tail.evictableBelow(end)) this.#bytes -= tail.evict();
   }
 
+  /** Exempts `tail` from expiry, or ends that. */
+  keep(tail: Tail, isKept: boolean): void {
+    if (tail.isKept === isKept) return;
+    tail.isKept = isKept;
+    this.#expireLater();
+  }
+
   /** The log of `tail` is closed. */
   forget(tail: Tail): void {
     if (this.#tails.delete(tail)) this.#bytes -= tail.bytes;
@@ -81,11 +88,14 @@ export class TailBudget {
   }
 
   #expire(): void {
+    let hasMore = false;
     for (const [tail, recent] of this.#tails) {
-      while (this.#bytes > this.#retainedBytes && tail.bytes > recent && tail.evictable) this.#bytes -= tail.evict();
       if (recent > 0) this.#tails.set(tail, 0);
+      if (tail.isKept) continue;
+      while (this.#bytes > this.#retainedBytes && tail.bytes > recent && tail.evictable) this.#bytes -= tail.evict();
+      hasMore ||= tail.bytes > 0;
     }
     this.#isExpiring = false;
-    this.#expireLater();
+    if (hasMore) this.#expireLater();
   }
 }

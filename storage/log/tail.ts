@@ -24,6 +24,8 @@ export function memoryOf(batch: StoredBatch): number {
 
 /** One per log. */
 export class Tail {
+  /** Exempt from expiry; see `TailBudget.keep`. */
+  isKept = false;
   #batches: (StoredBatch | null)[] = [];
   /** Index of the first batch that is still here. */
   #first = 0;

@@ -32,6 +32,20 @@ it('keeps acknowledgements, attempts and locks across a leader kill', async () =
   });
 });
 
+it('keeps delayed messages in the memory of the leader, and lets them expire when none is left', async () => {
+  await withQueue({ sizes: { tailRetained: 1024 } }, {}, async (rig, cluster) => {
+    const tailStart = (node) => cluster.replica(node, 'q', 0).replica.log.tailStart;
+    const keepers = () => cluster.numbers().filter((node) => tailStart(node) <= 1);
+    await rig.publish([{ text: 'later'.padEnd(4000), delay: '10s' }]);
+    await rig.publish(['now'.padEnd(4000)]);
+    await rig.publish(['now'.padEnd(4000)]);
+    await cluster.run(5000);
+    expect(keepers()).toEqual([rig.leaderNode]);
+    await cluster.run(10_000);
+    expect(keepers()).toEqual([]);
+  });
+});
+
 it('gives up an unclaimed lock after the grace period and delivers a delayed message when it is due', async () => {
   await withQueue({}, {}, async (rig, cluster) => {
     await rig.publish(['held', { text: 'later', delay: '6s' }]);

@@ -72,3 +72,16 @@ it.each([
   await rig.world.runFor(60_000);
   expect([10, 16, 17, 19].map(inMemory)).toEqual([!expired, !expired, true, true]);
 });
+
+it('a kept tail expires only after it is released, and still obeys its size limit', async () => {
+  const rig = new StoreRig('kept');
+  const limits = { tailBytesMax: 1 << 20, tailBytesPerLogMax: 30_000, tailBytesRetained: 1000 };
+  const log = await rig.openLog(await rig.open(limits));
+  log.keepTail(true);
+  for (let at = 0; at < 10; at += 1) await rig.persist(log, { append: [makeBatch(at, 1, { bytes: 5000 })] });
+  await rig.world.runFor(60_000);
+  expect(log.tailStart).toBe(5);
+  log.keepTail(false);
+  await rig.world.runFor(2100);
+  expect(log.tailStart).toBe(10);
+});

@@ -296,6 +296,7 @@ export class QueuePartition implements QueueHooks {
     this.#reclaimer?.stop();
     this.#timer?.timer.cancel();
     this.#leader = null;
+    this.#keepTail();
     this.#reclaimer = null;
     this.#timer = null;
     this.#loaded = null;
@@ -366,7 +367,14 @@ export class QueuePartition implements QueueHooks {
     if (starting && this.#leader !== null) this.#resolveWaiting();
     this.#gate.check();
     this.#reclaimer?.onActivity();
+    this.#keepTail();
     this.#wakeAfter(Math.min(nextMs, this.#checkpoint(loaded)));
+  }
+
+  /** Delayed messages are read in the order of their due times, which would cost a disk read for each batch. */
+  #keepTail(): void {
+    const hasDelayed = this.#leader?.subscriptions().some(({ stored }) => stored.state.count('delayed') > 0);
+    this.#partition.replica.log.keepTail(hasDelayed ?? false);
   }
 
   #lead({ state, ledTerm }: Loaded): void {

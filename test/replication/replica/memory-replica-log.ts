@@ -189,6 +189,8 @@ export class MemoryReplicaLog implements ReplicaLog {
     for (const go of this.#heldReads.splice(0)) go();
   }
 
+  keepTail(): void {}
+
   get tailStart(): Offset {
     return this.readsHeld ? this.logEnd : this.logStart;
   }
