@@ -58,3 +58,4 @@ export type { Steps } from './steps.ts';
 export { WorkBudget } from './work-budget.ts';
 export { LATENCY_BOUNDS_MS, LatencyHistogram } from './latency-histogram.ts';
 export { orDiskError, readHistoryFile, writeHistoryFile } from './history-file.ts';
+export { batchesOf } from './batches-of.ts';

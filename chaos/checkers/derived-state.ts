@@ -138,6 +138,20 @@ export function judgeKnownTransactions(where: string, known: readonly KnownProdu
   }
 }
 
+/** Compaction leaves open transactions alone, so each still starts with a batch of its producer. */
+export function judgeOpenTransactions(where: string, known: readonly KnownProducer[], log: WholeLog): void {
+  for (const { id, openFrom } of known)
+    if (
+      openFrom !== null &&
+      openFrom >= log.start &&
+      !log.batches.some(({ base, producer }) => base === openFrom && producer?.id === id)
+    )
+      violated(
+        'P9',
+        `${where}: producer ${id} has a transaction open from ${openFrom}, where the log has no batch of it`,
+      );
+}
+
 /** What the partition knows of producers; null while it does not say. */
 export function knownProducers({ producers }: Partition): readonly KnownProducer[] | null {
   if (!producers.ready || producers.failed) return null;

@@ -24,6 +24,8 @@ interface Known {
   readonly isTombstone: boolean;
   /** False if its transaction is not known to be committed: it may be removed, and it supersedes nothing. */
   readonly isCommitted: boolean;
+  /** No commit of its transaction was ever requested. */
+  readonly isAborted: boolean;
 }
 
 /** One partition of a compacted topic. */
@@ -78,7 +80,9 @@ export class KeyedRecords {
     const place = this.#places.get(`${topic}/${partition}`);
     if (place === undefined) return;
     for (const known of place.byOffset.values()) {
-      if (!known.isCommitted && values.has(known.offset))
+      const id = values.get(known.offset) ?? known.id;
+      if (id !== known.id) violated('P4', `${where} has ${id} instead of ${describe(known)}`);
+      if (known.isAborted && values.has(known.offset))
         violated('E3', `${where} has ${describe(known)} as committed, but its transaction is not`);
       if (known.offset < start || known.offset >= end || values.has(known.offset) || !known.isCommitted) continue;
       if (place.rule.keepsAll || !this.#isOutdated(place, known, ({ offset }) => values.has(offset)))
@@ -125,7 +129,8 @@ export class KeyedRecords {
     const { content, transaction } = this.#history.record(id) ?? {};
     if (content === undefined || place.byOffset.has(offset)) return;
     const isCommitted = transaction === undefined || transaction.state === 'committed' || transaction.shown;
-    const known = { id, offset, key: content.key, isTombstone: content.tombstone ?? false, isCommitted };
+    const isAborted = transaction?.state === 'aborted' || transaction?.state === 'open';
+    const known = { id, offset, key: content.key, isTombstone: content.tombstone ?? false, isCommitted, isAborted };
     place.byOffset.set(offset, known);
     const same = place.byKey.get(known.key);
     if (same === undefined) place.byKey.set(known.key, [known]);

@@ -3,6 +3,7 @@
  *
  *   P4  byte for byte     R4  what it was when it was written     E1 E2  `producer-batches.ts`     P9  `derived-state.ts`
  */
+import { isImportedProducer } from '../../src/partition/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import { LogFailed } from '../../storage/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
@@ -12,6 +13,7 @@ import {
   judgeIndexes,
   judgeKnownProducers,
   judgeKnownTransactions,
+  judgeOpenTransactions,
   judgeTerms,
   knownProducers,
 } from './derived-state.ts';
@@ -73,6 +75,12 @@ async function judgeReplica(
   const known = knownProducers(partition);
   if (known !== null) judgeKnownProducers(where, known, log, compact);
   if (known !== null && log.start === 0 && !compact) judgeKnownTransactions(where, known, log);
+  if (known !== null && compact)
+    judgeOpenTransactions(
+      where,
+      known.filter(({ id }) => !isImportedProducer(id)),
+      log,
+    );
   // An unused queue may expire between two reads, and a deleted log returns nothing.
   const isSame = (): boolean =>
     cutsOf(partition) === cuts && cluster.image()?.topicsById.has(partition.id.topicId) !== false;

@@ -30,8 +30,8 @@ export class IsolatedReader {
   readonly #consumer: Consumer;
   /** By partition: offset → value. */
   readonly #shown: Map<number, string>[];
-  /** By partition: one past what it was given. */
-  readonly #positions: number[] = [];
+  /** By partition: one past what each poll returned, and its virtual time. */
+  readonly #polls: { readonly position: number; readonly at: number }[][] = [];
   #running = false;
   readonly pending = 0;
 
@@ -72,13 +72,15 @@ export class IsolatedReader {
   judge(
     partition: number,
     all: ReadonlyMap<number, string>,
-    isSuperseded: (id: string, offset: number) => boolean,
+    isSuperseded: (id: string, offset: number, by?: number) => boolean,
   ): void {
     const { topic } = this.#options;
-    const position = this.#positions[partition] ?? 0;
+    const polls = this.#polls[partition] ?? [];
+    const position = polls.at(-1)?.position ?? 0;
+    const passedAt = (offset: number): number | undefined => polls.find((poll) => poll.position > offset)?.at;
     const shown = this.#shown[partition] ?? new Map<number, string>();
     for (const [offset, value] of all)
-      if (offset < position && !shown.has(offset) && !isSuperseded(value, offset))
+      if (offset < position && !shown.has(offset) && !isSuperseded(value, offset, passedAt(offset)))
         violated(
           'E3',
           `${this.name} read ${topic}/${partition} up to ${position}, but did not receive ${value}@${offset}`,
@@ -98,7 +100,7 @@ export class IsolatedReader {
             `${topic}/${partition} has last stable offset ${lastStableOffset}, above the high watermark ${highWatermark}`,
           );
         for (const { offset, value } of records) this.#note(partition, offset, Buffer.from(value ?? []).toString());
-        this.#positions[partition] = position;
+        (this.#polls[partition] ??= []).push({ position, at: this.#home.world.now() });
         const last = records.at(-1)?.offset ?? 0;
         if (last >= lastStableOffset)
           violated(

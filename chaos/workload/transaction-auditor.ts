@@ -11,6 +11,7 @@ import { readPartition } from '../checkers/index.ts';
 import type { BareStage } from './bare-stage.ts';
 import { committedOffsets } from './group-offsets.ts';
 import { violated } from './history.ts';
+import type { SentRecord } from './history.ts';
 import type { IsolatedReader } from './isolated-reader.ts';
 import type { TransactionLine } from './transaction-history.ts';
 import { sourceOf } from './transformer.ts';
@@ -48,8 +49,8 @@ const ENDING_MS = 10_000;
 const FINISH_MS = 120_000;
 
 type Values = ReadonlyMap<number, string>;
-/** Without `readAt`, the record is taken to be at its acknowledged offset. */
-type IsSuperseded = (id: string, readAt?: number) => boolean;
+/** `readAt` defaults to the acknowledged offset. With `by`, only records that were sent until that time count. */
+type IsSuperseded = (id: string, readAt?: number, by?: number) => boolean;
 
 export class TransactionAuditor {
   readonly name = 'transaction-auditor';
@@ -137,12 +138,20 @@ export class TransactionAuditor {
     const newest = new Map<string, number>();
     for (const [place, values] of shown)
       for (const [offset, id] of values) newest.set(`${place} ${history.record(id)?.content?.key}`, offset);
-    return (id, readAt) => {
+    return (id, readAt, by) => {
       const record = history.record(id);
       if (record?.content === undefined || history.compacted.rule(record.topic)?.keepsAll !== false) return false;
       const { topic, partition, content, outcome } = record;
       const offset = readAt ?? (outcome.kind === 'acked' ? outcome.offset : null);
-      return offset !== null && offset < (newest.get(`${topic}/${partition} ${content.key}`) ?? -1);
+      if (offset === null || offset >= (newest.get(`${topic}/${partition} ${content.key}`) ?? -1)) return false;
+      const maySupersede = (other: SentRecord): boolean =>
+        other !== record &&
+        other.topic === topic &&
+        other.partition === partition &&
+        other.content?.key === content.key &&
+        other.transaction?.state !== 'aborted' &&
+        (other.outcome.kind !== 'acked' || (other.outcome.offset ?? Infinity) > offset);
+      return by === undefined || history.records().some((other) => other.sentAt <= by && maySupersede(other));
     };
   }
 

@@ -32,6 +32,10 @@ export class OpenTransactions {
     this.#ended.push({ firstOffset, markerOffset });
   }
 
+  forget(producerId: number): void {
+    this.#open.delete(producerId);
+  }
+
   /** What ended below the high watermark is decided. */
   settle(highWatermark: Offset): void {
     const first = this.#ended[0];

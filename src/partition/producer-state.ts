@@ -177,6 +177,15 @@ export class ProducerState {
     this.#aborted.add({ producerId, firstOffset: open, markerOffset, lastStableOffset });
   }
 
+  /** Ends an open transaction of which the log has nothing left. */
+  forgetTransaction(producerId: number): void {
+    const known = this.#producers.get(producerId);
+    if (known === undefined) return;
+    this.#transactions.forget(producerId);
+    if (isImportedProducer(producerId)) this.#producers.delete(producerId);
+    else this.#producers.set(producerId, { ...known, openFrom: null });
+  }
+
   #put(producerId: number, producer: SeenProducer): void {
     // An imported producer never writes here, so only its open transaction matters.
     if (producer.openFrom === null && isImportedProducer(producerId)) return void this.#producers.delete(producerId);

@@ -13,6 +13,8 @@
  */
 import { byteCount, offset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
+import { readBatchHeader } from '../../storage/batch/index.ts';
+import { batchesOf } from '../../storage/index.ts';
 import type { BatchRun, ReplicaLog, StoredBatch } from '../../storage/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
 import { producerEntryOf } from './producer-entry.ts';
@@ -134,6 +136,11 @@ export class ProducerTracker {
       if (rebuild !== this.#rebuild) return;
       this.state.clear();
       if (saved !== null) this.state.restore(saved.state, this.#options.now(), saved.end);
+      if (saved !== null && log.compactedEnd > 0) {
+        const compacted = await this.#compactedTransactions(saved.end);
+        if (rebuild !== this.#rebuild) return;
+        for (const producerId of compacted) this.state.forgetTransaction(producerId);
+      }
       let at: Offset = saved?.end ?? log.logStart;
       while (at < log.logEnd) {
         const run = await log.read(at, { end: log.logEnd, bytesMax: READ_BYTES, atLeastOne: true });
@@ -162,15 +169,32 @@ export class ProducerTracker {
     this.#options.onReady();
   }
 
-  #applyRun(run: BatchRun): void {
-    const bytes = run.buffers.length === 1 ? run.buffers[0] : Buffer.concat(run.buffers);
-    if (bytes === undefined) return;
-    const now = this.#options.now();
-    let position = 0;
-    for (const batch of run.positions) {
-      this.#apply(bytes.subarray(position, position + batch.bytes), now);
-      position += batch.bytes;
+  /**
+   * The producers whose transaction is open in the state saved at `savedEnd`, but has no batch left below that offset.
+   * Compaction only removes decided transactions, and may have removed the marker too, so the replay would never end them.
+   */
+  async #compactedTransactions(savedEnd: Offset): Promise<Iterable<number>> {
+    const log = this.#options.log();
+    const starts = new Map<number, Offset>();
+    for (const producerId of this.state.transactions.openProducers) {
+      const from = this.state.get(producerId)?.openFrom ?? log.compactedEnd;
+      if (from < log.compactedEnd) starts.set(producerId, offset(from));
     }
+    for (let at = Math.max(this.state.transactions.oldestOpen ?? 0, log.logStart); at < savedEnd && starts.size > 0;) {
+      const run = await log.read(offset(at), { end: savedEnd, bytesMax: READ_BYTES, atLeastOne: true });
+      for (const batch of batchesOf(run)) {
+        const { producerId, baseOffset } = readBatchHeader(batch);
+        if (baseOffset >= (starts.get(producerId) ?? Infinity)) starts.delete(producerId);
+      }
+      at = run.positions.at(-1)?.end ?? savedEnd;
+      run.release();
+    }
+    return starts.keys();
+  }
+
+  #applyRun(run: BatchRun): void {
+    const now = this.#options.now();
+    for (const batch of batchesOf(run)) this.#apply(batch, now);
     this.state.transactions.settle(this.#options.highWatermark());
   }
 

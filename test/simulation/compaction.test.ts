@@ -142,6 +142,44 @@ describe('a compacted topic', () => {
     });
   });
 
+  it.each(['abort', 'commit', 'nothing'])(
+    'a restart keeps a transaction as it was after compaction and %s',
+    async (end) => {
+      const settings = ['transaction.state.log.num.partitions=1'];
+      await tell({ nodes: 1, segmentBytes: 8000, settings }, async (stage) => {
+        const { cluster } = stage;
+        const configs = { ...LIFE, 'segment.ms': '1000', 'delete.retention.ms': '1000' };
+        await begin(stage, () => stage.topic('t', { configs }));
+        const options = { transactionalId: 'x', transactionTimeoutMs: 600_000 };
+        const transactional = new TransactionalProducer(cluster.client('transactions'), options);
+        const producer = new Producer(cluster.client('writer'));
+        const record = (bytes) => ({ topic: 't', partition: 0, key: Buffer.from('k'), value: Buffer.alloc(bytes) });
+        await stage.wait(transactional.init());
+        transactional.begin();
+        // The producer state is saved here, with the open transaction, and not again.
+        for (let sent = 0; sent < 2; sent += 1) await stage.wait(transactional.send(record(4000)));
+        if (end !== 'nothing') await stage.wait(transactional[end]());
+        // With a newer epoch, the producer's old batches are removed instead of emptied.
+        if (end !== 'nothing') {
+          transactional.begin();
+          await stage.wait(transactional.send(record(1)));
+          await stage.wait(transactional.abort());
+        }
+        for (let round = 0; round < 8; round += 1) {
+          await stage.wait(producer.send(record(100)));
+          await cluster.run(3000);
+        }
+        const stableEnd = () => cluster.replica(1, 't', 0).lastStableOffset();
+        const before = stableEnd();
+        expect(before).toBe(end === 'nothing' ? 0 : cluster.replica(1, 't', 0).logEnd);
+        await cluster.wait(cluster.stop(1));
+        await cluster.wait(cluster.start(1));
+        await cluster.run(3000);
+        expect(stableEnd()).toBe(before);
+      });
+    },
+  );
+
   it.each([
     ['isr', 'stopped'],
     ['quorum', 'stopped'],

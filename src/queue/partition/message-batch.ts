@@ -12,7 +12,6 @@ import {
 } from '../../../storage/batch/index.ts';
 import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
-import type { BatchRun } from '../../../storage/index.ts';
 import { isDedupeId, isForwardedBatch, withoutAsserted } from '../../message/index.ts';
 import { idUseOf } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
@@ -26,20 +25,6 @@ export interface IndexShape {
   readonly ttlMs: number | null;
   /** Runs have a `valueSize`. */
   readonly sized?: boolean;
-}
-
-/** The batches of a log read, as views. */
-export function batchesOf({ buffers, positions }: BatchRun): Uint8Array[] {
-  let buffer = 0;
-  let at = 0;
-  return positions.map(({ bytes }) => {
-    while (at === buffers[buffer]?.length) {
-      buffer += 1;
-      at = 0;
-    }
-    at += bytes;
-    return present(buffers[buffer], 'the bytes of a batch').subarray(at - bytes, at);
-  });
 }
 
 function canMerge(run: Run, next: Run): boolean {

@@ -2,11 +2,11 @@
 import { byteCount, offset as toOffset, present } from '../../../raft/index.ts';
 import { readBatchHeader } from '../../../storage/batch/index.ts';
 import type { LogRecord } from '../../../storage/batch/index.ts';
-import { failureOf } from '../../../storage/index.ts';
+import { batchesOf, failureOf } from '../../../storage/index.ts';
 import type { BatchRun, ReplicaLog } from '../../../storage/index.ts';
 import { spendDedupeId } from '../../message/index.ts';
 import { readQueueControl } from './control-record.ts';
-import { batchesOf, MessageBatch } from './message-batch.ts';
+import { MessageBatch } from './message-batch.ts';
 import { reportKey } from './report-record.ts';
 import type { Report } from './report-record.ts';
 

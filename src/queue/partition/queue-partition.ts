@@ -7,7 +7,7 @@
  */
 import { byteCount, millis, offset as toOffset, termBefore } from '../../../raft/index.ts';
 import { readBatchHeader, stampTimestamp } from '../../../storage/batch/index.ts';
-import { failureOf } from '../../../storage/index.ts';
+import { batchesOf, failureOf } from '../../../storage/index.ts';
 import type { BatchRun, Clock, Timer } from '../../../storage/index.ts';
 import { queueReserveBytes } from '../../partition/index.ts';
 import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../partition/index.ts';
@@ -22,7 +22,7 @@ import type { QueueObserver, Subscription } from './api.ts';
 import { readQueueControl } from './control-record.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { LedSubscription } from './led-subscription.ts';
-import { batchesOf, MessageBatch } from './message-batch.ts';
+import { MessageBatch } from './message-batch.ts';
 import type { IndexShape } from './message-batch.ts';
 import type { MessageCache } from './message-reader.ts';
 import { PartitionLeader } from './partition-leader.ts';

@@ -4,9 +4,9 @@
  */
 import { byteCount, offset as toOffset } from '../../../raft/index.ts';
 import { readBatchHeader } from '../../../storage/batch/index.ts';
+import { batchesOf } from '../../../storage/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { readQueueControl } from './control-record.ts';
-import { batchesOf } from './message-batch.ts';
 
 /** A note of the queue's subscription. Its value belongs to the deletion. */
 export const SEAL_NOTE = 'deletion/seal';
