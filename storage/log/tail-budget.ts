@@ -89,13 +89,15 @@ export class TailBudget {
 
   #expire(): void {
     let hasMore = false;
+    let allowed = this.#retainedBytes;
+    for (const tail of this.#tails.keys()) if (tail.isKept) allowed += tail.bytes;
     for (const [tail, recent] of this.#tails) {
       if (recent > 0) this.#tails.set(tail, 0);
       if (tail.isKept) continue;
-      while (this.#bytes > this.#retainedBytes && tail.bytes > recent && tail.evictable) this.#bytes -= tail.evict();
+      while (this.#bytes > allowed && tail.bytes > recent && tail.evictable) this.#bytes -= tail.evict();
       hasMore ||= tail.bytes > 0;
     }
     this.#isExpiring = false;
-    if (hasMore) this.#expireLater();
+    if (hasMore && this.#bytes > allowed) this.#expireLater();
   }
 }

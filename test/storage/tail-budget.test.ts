@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { offset } from '../../raft/index.ts';
 import { TailBudget } from '../../storage/log/tail-budget.ts';
 import { Tail } from '../../storage/log/tail.ts';
+import { TestClock } from '../coordinators/groups/test-clock.ts';
 import { change, makeBatch, StoreRig } from './store-rig.ts';
 
 it('does not count a closed log twice, whose compaction ends after it', () => {
@@ -84,4 +85,21 @@ it('a kept tail expires only after it is released, and still obeys its size limi
   log.keepTail(false);
   await rig.world.runFor(2100);
   expect(log.tailStart).toBe(10);
+});
+
+it('a kept tail leaves the retained bytes to the others', async () => {
+  const clock = new TestClock();
+  const budget = new TailBudget(clock, 1 << 20, 1 << 20, 10_000);
+  const [kept, other] = [50_000, 5000].map((bytes) => {
+    const [tail, batch] = [new Tail(offset(0)), makeBatch(0, 1, { bytes })];
+    tail.push(batch);
+    tail.markWritten([batch]);
+    budget.grew(tail, tail.bytes);
+    return tail;
+  });
+  budget.keep(kept, true);
+  await clock.advance(1500);
+  budget.grew(kept, 0);
+  await clock.advance(5000);
+  expect([kept.begin, other.begin]).toEqual([0, 0]);
 });
