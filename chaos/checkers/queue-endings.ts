@@ -44,7 +44,10 @@ export function unsettledReplica(
       if (index?.applied !== log.end || partition.logEnd !== log.end || subscription?.cursor !== null)
         return ['Q4', `the index of ${where} is at ${index?.applied ?? 'no offset'} of ${log.end}`];
       const { sizeBytes, settings } = partition.replica.log;
-      const live = liveBytes(subscription.state.runs());
+      const { state, reports } = subscription;
+      // A message's errors and progress are stored until it is finished.
+      const own = [...reports.below(Infinity)].filter(({ last }) => state.at(last) !== null);
+      const live = own.reduce((sum, { size }) => sum + size, liveBytes(state.runs()));
       if (sizeBytes - straddlingBytes(partition) > 2 * live + SEGMENTS_MAX * settings.segmentBytesMax)
         return ['Q11', `${where} takes ${sizeBytes} bytes for ${live} bytes of unfinished messages`];
     }

@@ -10,6 +10,9 @@
 import { allWhole, duration, running, shuffled } from './harm.ts';
 import type { NodeFaultContext } from './harm.ts';
 
+/** Within `election.compare.wait.ms` of the rollback. */
+const REVIVE_AFTER_MS = [4000, 6500];
+
 function rollBack(context: NodeFaultContext, scope: 'node' | 'outage' | 'lagging'): void {
   const { cluster, random, budget, act, later, restart } = context;
   const [node, lagging] = shuffled(context, running(cluster));
@@ -24,6 +27,11 @@ function rollBack(context: NodeFaultContext, scope: 'node' | 'outage' | 'lagging
     const killed = (scope === 'node' ? [node] : running(cluster)).filter((each) => act({ kind: 'kill', node: each }));
     act({ kind: 'restore-disk', node });
     for (const each of killed) restart(each, duration(random, 20, 2000));
+    // So may one that a later fault kills.
+    for (const delay of REVIVE_AFTER_MS)
+      later(delay, () => {
+        for (const each of killed) if (!running(cluster).includes(each)) restart(each, 0);
+      });
   });
 }
 
