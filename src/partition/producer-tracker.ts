@@ -170,7 +170,7 @@ export class ProducerTracker {
   }
 
   /**
-   * The producers whose transaction is open in the state saved at `savedEnd`, but has no batch left below that offset.
+   * The producers whose transaction is open in the state saved at `savedEnd`, but has no data batch left below that offset.
    * Compaction only removes decided transactions, and may have removed the marker too, so the replay would never end them.
    */
   async #compactedTransactions(savedEnd: Offset): Promise<Iterable<number>> {
@@ -183,8 +183,8 @@ export class ProducerTracker {
     for (let at = Math.max(this.state.transactions.oldestOpen ?? 0, log.logStart); at < savedEnd && starts.size > 0;) {
       const run = await log.read(offset(at), { end: savedEnd, bytesMax: READ_BYTES, atLeastOne: true });
       for (const batch of batchesOf(run)) {
-        const { producerId, baseOffset } = readBatchHeader(batch);
-        if (baseOffset >= (starts.get(producerId) ?? Infinity)) starts.delete(producerId);
+        const { producerId, baseOffset, control } = readBatchHeader(batch);
+        if (!control && baseOffset >= (starts.get(producerId) ?? Infinity)) starts.delete(producerId);
       }
       at = run.positions.at(-1)?.end ?? savedEnd;
       run.release();

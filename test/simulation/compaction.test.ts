@@ -142,9 +142,14 @@ describe('a compacted topic', () => {
     });
   });
 
-  it.each(['abort', 'commit', 'nothing'])(
-    'a restart keeps a transaction as it was after compaction and %s',
-    async (end) => {
+  it.each([
+    { end: 'abort', isResaved: false },
+    { end: 'commit', isResaved: false },
+    { end: 'abort', isResaved: true },
+    { end: 'nothing', isResaved: false },
+  ])(
+    'a restart keeps a compacted transaction as it was after $end, resaved: $isResaved',
+    async ({ end, isResaved }) => {
       const settings = ['transaction.state.log.num.partitions=1'];
       await tell({ nodes: 1, segmentBytes: 8000, settings }, async (stage) => {
         const { cluster } = stage;
@@ -158,6 +163,7 @@ describe('a compacted topic', () => {
         transactional.begin();
         // The producer state is saved here, with the open transaction, and not again.
         for (let sent = 0; sent < 2; sent += 1) await stage.wait(transactional.send(record(4000)));
+        const whileOpen = cluster.replica(1, 't', 0).producers.state.encode();
         if (end !== 'nothing') await stage.wait(transactional[end]());
         // With a newer epoch, the producer's old batches are removed instead of emptied.
         if (end !== 'nothing') {
@@ -170,6 +176,9 @@ describe('a compacted topic', () => {
           await cluster.run(3000);
         }
         const stableEnd = () => cluster.replica(1, 't', 0).lastStableOffset();
+        // As a release that reopened the transaction saved it again.
+        const { log } = cluster.replica(1, 't', 0).replica;
+        if (isResaved) log.saveState('producers', log.logEnd, whileOpen);
         const before = stableEnd();
         expect(before).toBe(end === 'nothing' ? 0 : cluster.replica(1, 't', 0).logEnd);
         await cluster.wait(cluster.stop(1));
