@@ -1,8 +1,8 @@
-/** Splits the result of a log read. */
+/** Splits the result of a log read into its batches, without copying their bytes. */
 import { present } from '../raft/index.ts';
 import type { BatchRun } from './replica-log.ts';
 
-/** The batches of a log read, as views. */
+/** Views that are valid until the run is released. */
 export function batchesOf({ buffers, positions }: BatchRun): Uint8Array[] {
   let buffer = 0;
   let at = 0;

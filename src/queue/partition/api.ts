@@ -28,6 +28,7 @@ import type { JobQuery, JobStatus } from './job-status.ts';
 import type { SealableLeader } from './seal.ts';
 import type { ForwardCheck } from './forward-check.ts';
 import type { PartitionHistory } from './history-api.ts';
+import type { ReportIndex } from './report-index.ts';
 
 /** The group name of a queue's only subscription. */
 export const QUEUE_GROUP = '';
@@ -236,7 +237,8 @@ export interface ReplicaQueueState {
       readonly group: string;
       /** Not null while its index is being built. */
       readonly cursor: number | null;
-      readonly state: Pick<SubscriptionState, 'runs' | 'count' | 'totals'>;
+      readonly state: Pick<SubscriptionState, 'runs' | 'count' | 'totals' | 'at'>;
+      readonly reports: Pick<ReportIndex, 'below'>;
       readonly notes: ReadonlyMap<string, Uint8Array>;
     }
   >;
