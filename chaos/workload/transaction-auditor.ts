@@ -143,7 +143,11 @@ export class TransactionAuditor {
       if (record?.content === undefined || history.compacted.rule(record.topic)?.keepsAll !== false) return false;
       const { topic, partition, content, outcome } = record;
       const offset = readAt ?? (outcome.kind === 'acked' ? outcome.offset : null);
-      if (offset === null || offset >= (newest.get(`${topic}/${partition} ${content.key}`) ?? -1)) return false;
+      const place = `${topic}/${partition}`;
+      const newestAt = newest.get(`${place} ${content.key}`) ?? -1;
+      if (offset === null || offset >= newestAt) return false;
+      // A retry without idempotence supersedes its own first copy.
+      if (!record.once && shown.get(place)?.get(newestAt) === id) return true;
       const maySupersede = (other: SentRecord): boolean =>
         other !== record &&
         other.topic === topic &&
