@@ -16,6 +16,10 @@ export interface Clock {
   now(): Millis;
   /** Wall clock in milliseconds since 1970, for record timestamps and for people; may jump either way. */
   wallNow(): number;
+  /** True while `wallNow` has not been compared with other machines' clocks. Such a time should not be stored. */
+  readonly isProvisional?: boolean;
+  /** The part of `wallNow` by which a test has advanced every machine's clock. It needs no agreement. */
+  readonly advancedMs?: number;
   /**
    * Calls `callback` once, at least `delay` from now, in a fresh turn. A timer alone keeps no process alive.
    * An `aligned` timer may fire sooner, at the next multiple of `delay`, so that periodic work shares one wake-up.

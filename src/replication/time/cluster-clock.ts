@@ -1,0 +1,220 @@
+/**
+ * A `Clock` whose wall time one machine cannot move. See docs/internals/cluster-time.md.
+ *
+ * `wallNow` is the machine's clock plus a correction, which `agreement.ts` derives from the peers' clocks. A step of the machine's
+ * clock shows against the monotonic clock, and has no effect until the peers have confirmed it.
+ */
+import { millis } from '../../../raft/index.ts';
+import type { Millis, NodeId } from '../../../raft/index.ts';
+import type { Clock, LogSink, Timer } from '../../platform/ports/index.ts';
+import { defineMethod } from '../rpc/index.ts';
+import type { Rpc } from '../rpc/index.ts';
+import { nearestIn, nextEstimate, TOLERANCE_MS } from './agreement.ts';
+import type { Estimate, OffsetRange, Reading } from './agreement.ts';
+
+export interface ClockReport {
+  readonly machine: number;
+  /** The machine's own clock. */
+  readonly clock: number;
+  /** The cluster time. Null until the node has agreed on one. */
+  readonly agreed: number | null;
+}
+
+export interface ClockPeers {
+  readonly rpc: Pick<Rpc, 'call' | 'serve'>;
+  readonly log: LogSink;
+  /** Nodes with the same machine id share a clock. */
+  readonly machine: number;
+  /** Whether this machine is known to be the only one. */
+  readonly isSole: () => boolean;
+  /** A time that the cluster recorded before this start. It decides between two clocks if nothing else does. */
+  readonly recordedTime?: () => number;
+  /** Reads the clock of a peer whose release has no cluster time. */
+  readonly readOlderPeer?: (node: NodeId) => Promise<ClockReport | null>;
+}
+
+/** The request says whether the caller's clock has just stepped. */
+const READ_CLOCK = defineMethod<boolean, ClockReport | null>('clock.read', { timeoutMs: 1000, requestBytesMax: 1024 });
+
+const TICK = millis(1000);
+/** Between rounds while no clock steps and no peer connects. */
+const ROUND_INTERVAL_MS = 10_000;
+/** How long a starting node waits for agreement before it uses its best estimate. */
+const AGREEMENT_WAIT_MS = 3000;
+const OWN_CLOCK: Estimate = { correction: 0, isAgreed: true };
+
+interface Sample {
+  readonly node: NodeId;
+  readonly report: ClockReport;
+  readonly sentAt: number;
+  readonly receivedAt: number;
+}
+
+export class ClusterClock implements Clock {
+  /** The machine's own clock. */
+  readonly local: Clock;
+  readonly utilization?: () => number;
+  /** For each connected peer, its clock minus the cluster time; null until it has answered. */
+  readonly #skews = new Map<NodeId, number | null>();
+  #peers: ClockPeers | null = null;
+  #estimate: Estimate = { correction: 0, isAgreed: false };
+  /** The machine's clock minus the monotonic clock at the last check. */
+  #anchor: number;
+  #hasStepped = false;
+  #isWarned = false;
+  #isPolling = false;
+  #roundDueAt = 0;
+  #waitUntil = Infinity;
+  #timer: Timer | null = null;
+
+  constructor(local: Clock) {
+    this.local = local;
+    if (local.utilization !== undefined) this.utilization = local.utilization.bind(local);
+    this.#anchor = this.#machineTime() - local.now();
+  }
+
+  now(): Millis {
+    return this.local.now();
+  }
+
+  wallNow(): number {
+    return this.#clusterTime() + (this.local.advancedMs ?? 0);
+  }
+
+  setTimer(delay: Millis, callback: () => void, timing?: 'aligned'): Timer {
+    return this.local.setTimer(delay, callback, timing);
+  }
+
+  defer(callback: () => void): void {
+    this.local.defer(callback);
+  }
+
+  /** True while a starting node waits for its peers' clocks. It should take no leadership yet. */
+  get isProvisional(): boolean {
+    return !this.#isAgreed() && this.local.now() < this.#waitUntil;
+  }
+
+  /** This machine's clock minus the cluster time. */
+  get skewMs(): number {
+    const time = this.#machineTime();
+    return time - this.#clusterTime(time);
+  }
+
+  /** A peer's clock minus the cluster time, as far as network delay cannot explain it. Null if unknown. */
+  skewOf(node: NodeId): number | null {
+    return this.#skews.get(node) ?? null;
+  }
+
+  /** Call before the transport starts. */
+  start(peers: ClockPeers): void {
+    this.#peers = peers;
+    this.#waitUntil = this.local.now() + AGREEMENT_WAIT_MS;
+    peers.rpc.serve(READ_CLOCK, (hasStepped) => {
+      if (hasStepped) this.#roundDueAt = 0;
+      const agreed = this.#isAgreed() ? this.#clusterTime() : null;
+      return { machine: peers.machine, clock: this.#machineTime(), agreed };
+    });
+    this.#tickLater();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#skews.clear();
+  }
+
+  onConnected(node: NodeId): void {
+    this.#skews.set(node, null);
+    this.#roundDueAt = 0;
+    if (!this.#estimate.isAgreed) void this.#poll();
+  }
+
+  onDisconnected(node: NodeId): void {
+    this.#skews.delete(node);
+  }
+
+  #isAgreed(): boolean {
+    if (!this.#estimate.isAgreed && this.#peers?.isSole() === true) this.#estimate = OWN_CLOCK;
+    return this.#estimate.isAgreed;
+  }
+
+  #machineTime(): number {
+    return this.local.wallNow() - (this.local.advancedMs ?? 0);
+  }
+
+  #clusterTime(machineTime = this.#machineTime()): number {
+    const correction = this.#correctionAt(machineTime - this.local.now());
+    return correction === 0 || this.#peers?.isSole() === true ? machineTime : machineTime + correction;
+  }
+
+  /** Cancels a step since the last check. */
+  #correctionAt(anchor: number): number {
+    const step = anchor - this.#anchor;
+    const { correction, isAgreed } = this.#estimate;
+    // A node that has never seen another clock has no better time to continue from.
+    if (Math.abs(step) <= TOLERANCE_MS || (!isAgreed && correction === 0)) return correction;
+    return Math.abs(correction - step) <= TOLERANCE_MS ? 0 : Math.round(correction - step);
+  }
+
+  #checkForStep(): void {
+    const anchor = this.#machineTime() - this.local.now();
+    if (Math.abs(anchor - this.#anchor) > TOLERANCE_MS) {
+      this.#estimate = { ...this.#estimate, correction: this.#correctionAt(anchor) };
+      this.#hasStepped = true;
+      this.#roundDueAt = 0;
+    }
+    this.#anchor = anchor;
+  }
+
+  #tickLater(): void {
+    this.#timer = this.local.setTimer(TICK, this.#tick, 'aligned');
+  }
+
+  readonly #tick = (): void => {
+    this.#checkForStep();
+    if (!this.#estimate.isAgreed || this.local.now() >= this.#roundDueAt) void this.#poll();
+    this.#tickLater();
+  };
+
+  async #poll(): Promise<void> {
+    const peers = this.#peers;
+    if (peers === null || this.#isPolling) return;
+    this.#isPolling = true;
+    this.#roundDueAt = this.local.now() + ROUND_INTERVAL_MS;
+    const asked = [...this.#skews.keys()].map((node) => this.#sample(peers, node, this.#hasStepped));
+    this.#hasStepped = false;
+    const samples = (await Promise.all(asked)).filter((sample) => sample !== null);
+    this.#isPolling = false;
+    this.#agree(peers, samples);
+    // A peer has connected meanwhile.
+    if (!this.#estimate.isAgreed && this.#roundDueAt === 0) await this.#poll();
+  }
+
+  async #sample({ rpc, readOlderPeer }: ClockPeers, node: NodeId, hasStepped: boolean): Promise<Sample | null> {
+    const sentAt = this.local.now();
+    const result = await rpc.call(node, READ_CLOCK, hasStepped);
+    const isOlder = result.kind === 'error' && result.code === 'unsupported';
+    const report = isOlder ? await readOlderPeer?.(node) : result.value;
+    if (report == null || ![report.machine, report.clock, report.agreed ?? 0].every(Number.isFinite)) return null;
+    return { node, report, sentAt, receivedAt: this.local.now() };
+  }
+
+  #agree({ machine, isSole, recordedTime, log }: ClockPeers, samples: readonly Sample[]): void {
+    this.#checkForStep();
+    const readings = samples.map((sample) => readingOf(sample, this.#anchor));
+    const floor = (recordedTime?.() ?? 0) - this.local.wallNow();
+    this.#estimate = isSole() ? OWN_CLOCK : nextEstimate(this.#estimate, machine, readings, floor);
+    const { correction } = this.#estimate;
+    for (const { node, clock } of readings)
+      if (this.#skews.has(node)) this.#skews.set(node, Math.round(nearestIn(clock, correction)) - correction);
+    if (this.#isWarned === (correction !== 0)) return;
+    this.#isWarned = correction !== 0;
+    if (this.#isWarned) log.log('warn', 'clock skew detected; using the cluster time', { skewMs: -correction });
+    else log.log('info', 'clock agrees with the cluster time again', {});
+  }
+}
+
+function readingOf({ node, report, sentAt, receivedAt }: Sample, anchor: number): Reading & { readonly node: NodeId } {
+  const rangeOf = (time: number): OffsetRange => ({ low: time - anchor - receivedAt, high: time - anchor - sentAt });
+  const { machine, clock, agreed } = report;
+  return { node, machine, clock: rangeOf(clock), agreed: agreed == null ? null : rangeOf(agreed) };
+}
