@@ -1,11 +1,19 @@
-/** Two embedded logs on three nodes, with every kind of stored state: written into a fixture, and verified by later releases. */
+/** Embedded logs on three nodes, with every kind of stored state: written into a fixture, and verified by later releases. */
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { openLog } from '../../../src/log/index.ts';
 import type { Machine } from '../../../src/log/index.ts';
 import { freeBasePort } from '../free-ports.ts';
 
 export const LOG_FIXTURES = 'test/fixtures/embedded-logs';
+
+/** The `openLog` of a built tree. */
+export async function openLogOf(build: string): Promise<typeof openLog> {
+  const entry = pathToFileURL(join(build, 'dist/lib/src/log/index.js')).href;
+  return ((await import(entry)) as { openLog: typeof openLog }).openLog;
+}
 
 type State = Map<string, unknown>;
 
@@ -32,22 +40,53 @@ const STATE = ['snapshot', 'log'].map((place) =>
 /** Large enough for the journal to refer to its segment. */
 const LARGE = 'x'.repeat(300_000);
 
-async function openNode(root: string, id: number, port: number) {
+/** Has its own encoding and hash, and keeps what `context` gave each command. */
+const recorder: Machine<string[], null, string[]> = {
+  initial: () => [],
+  apply(state, _command, { index, timestamp, random }) {
+    state.push(`${index} ${timestamp} ${random()}`);
+    return state;
+  },
+  capture: (state) => [...state],
+  hash: (state) => state.at(-1) ?? 'empty',
+  save: (state) => state.map((line) => Buffer.from(line)),
+  async restore(chunks) {
+    const state = [];
+    for await (const chunk of chunks) state.push(String(chunk));
+    return state;
+  },
+};
+/** The states of the recorders. The first archive has none. */
+const RECORDED = 'recorded.json';
+
+async function openNode(open: typeof openLog, root: string, id: number, port: number) {
   const voters = [1, 2, 3].map((each) => `${each}@127.0.0.1:${port + each - 1}`);
   const options = { id, directory: join(root, `node-${id}`), voters, relocated: true };
-  const events = await openLog({ ...options, name: 'events' });
-  const store = await openLog({ ...options, name: 'store', machine });
-  return { events, store, member: voters[id - 1] ?? '', close: () => Promise.all([events.close(), store.close()]) };
+  const events = await open({ ...options, name: 'events' });
+  const store = await open({ ...options, name: 'store', machine });
+  const recorders = [
+    await open({ ...options, name: 'with-snapshot', machine: recorder }),
+    await open({ ...options, name: 'without-snapshot', machine: recorder }),
+  ];
+  const close = () => Promise.all([events, store, ...recorders].map((log) => log.close()));
+  return { root, events, store, recorders, member: voters[id - 1] ?? '', close };
 }
 
-export async function openSample(root: string) {
+export async function openSample(root: string, open = openLog) {
   const port = await freeBasePort(3);
-  return await Promise.all([openNode(root, 1, port), openNode(root, 2, port), openNode(root, 3, port)]);
+  const node = (id: number) => openNode(open, root, id, port);
+  return await Promise.all([node(1), node(2), node(3)]);
 }
 
 type Sample = Awaited<ReturnType<typeof openSample>>;
 
-export async function writeLogSample([{ events, store }, second, third]: Sample): Promise<void> {
+export async function writeLogSample([{ root, events, store, recorders }, second, third]: Sample): Promise<void> {
+  await Promise.all(recorders.flatMap((log) => [log.submit(null), log.submit(null)]));
+  await recorders[0]?.snapshot();
+  writeFileSync(
+    join(root, RECORDED),
+    JSON.stringify(await Promise.all(third.recorders.map((log) => log.submit(null)))),
+  );
   await events.setPreferredLeader(2);
   await events.append(Buffer.from('trimmed'));
   const [, kept = 0] = await events.appendBatch([Buffer.from('trimmed too'), Buffer.from('kept')]);
@@ -67,7 +106,10 @@ export async function writeLogSample([{ events, store }, second, third]: Sample)
 }
 
 export async function verifyLogSample(nodes: Sample): Promise<void> {
-  for (const { events, store } of nodes) {
+  const path = join(nodes[0].root, RECORDED);
+  const recorded: unknown = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : [[], []];
+  for (const { events, store, recorders } of nodes) {
+    assert.deepEqual(await Promise.all(recorders.map((log) => log.query((state) => state))), recorded);
     const texts = [];
     for await (const { data } of events.read({ follow: false })) texts.push(Buffer.from(data).toString());
     assert.deepEqual(texts, ['kept', '', LARGE]);

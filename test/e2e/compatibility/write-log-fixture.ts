@@ -1,14 +1,16 @@
-/** `npm run task -- log:fixture NAME`: archives the sample logs. Nodes 1 and 2 are left as a killed process leaves them. */
+/** `npm run task -- log:fixture NAME [BUILD]`: archives the sample logs. Nodes 1 and 2 are left as a killed process leaves them. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LOG_FIXTURES, openSample, writeLogSample } from './log-sample.ts';
+import { resolveBuild } from './builds.ts';
+import { LOG_FIXTURES, openLogOf, openSample, writeLogSample } from './log-sample.ts';
 
 const archive = `${LOG_FIXTURES}/${process.argv[2] ?? 'new'}.tar.gz`;
 const root = mkdtempSync(join(tmpdir(), 'flotilla-log-fixture-'));
-const nodes = await openSample(root);
+const build = process.argv[3];
+const nodes = await openSample(root, build === undefined ? undefined : await openLogOf(resolveBuild(build)));
 await writeLogSample(nodes);
 // Snapshots and leadership transfers finish in the background.
 await sleep(2000);
