@@ -1,9 +1,10 @@
 /** Deduplication and debounce in simulated clusters: through the client, with the other features, and over the other protocols. */
 import { expect, it } from 'vitest';
-import { AdminClient, openClient } from '../../src/client/index.ts';
+import { AdminClient } from '../../src/client/index.ts';
 import { optionHeaders } from '../../src/message/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
 import { serveApi } from './http-api-rig.ts';
+import { withClient } from './job-rig.ts';
 import { QueueRig, texts } from './queue-rig.ts';
 import * as rocketmq from './rocketmq-grpc-rig.ts';
 import * as stomp from './stomp-rig.ts';
@@ -11,26 +12,6 @@ import { tell } from './story.ts';
 
 const SMALL = { segmentBytes: 4096, sizes: { memoryBudget: 4 << 20 } };
 const upTo = (count) => Array.from({ length: count }, (_, index) => index);
-
-function withClient(options, plot) {
-  return tell({ nodes: 1, ...options }, (stage) => {
-    const { cluster } = stage;
-    const client = openClient(cluster.client('app'), () => undefined);
-    const run = (work) => cluster.wait(Array.isArray(work) ? Promise.all(work) : work, 120_000);
-    /** Receives and acknowledges what is ready. */
-    const drain = async (receiver) => {
-      const messages = await run(receiver.receive({ max: 10_000, wait: 200 }));
-      await run(messages.map((message) => message.ack()));
-      return messages.map((message) => message.text()).sort();
-    };
-    const finished = async (topic, cause) => {
-      const [{ node }] = cluster.nodes();
-      const { value } = await run(node.queues.internal.counts({ topic }));
-      return value.reduce((sum, counts) => sum + counts.finished[cause], 0);
-    };
-    return plot({ stage, cluster, client, run, drain, finished });
-  });
-}
 
 it('resolves a duplicate to the first job until the window ends, whatever became of that job', () =>
   withClient({}, async ({ cluster, client, run, drain, finished }) => {

@@ -1,10 +1,17 @@
 /** The messages of queues. One that this client has locked has a signal and the calls that settle it. */
-import { encodeReport, HEADERS, headerText, readDeadLetter, readScheduledRun } from '../../message/index.ts';
+import {
+  DURATION_MAX_MS,
+  encodeReport,
+  HEADERS,
+  headerText,
+  readDeadLetter,
+  readScheduledRun,
+} from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { ReceivedMessage, SettleAction } from '../queue/queue-requests.ts';
 import type { Report, SettleOutcome } from '../queue/settler.ts';
 import { describeError } from '../queue/worker-results.ts';
-import { checkOptions, milliseconds } from './arguments.ts';
+import { checkOptions, invalid, milliseconds } from './arguments.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
 import { RecordMessage } from './message.ts';
 import type { DeadLetter, QueueMessage } from './queue-types.ts';
@@ -121,6 +128,14 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     return (this.#result ??= this.#send('retry', delayMs, reportedError(options)));
   }
 
+  postpone(delay: Duration): Promise<boolean> {
+    const delayMs = milliseconds('delay', delay);
+    if (delayMs > DURATION_MAX_MS) throw invalid('delay', `at most ${DURATION_MAX_MS} ms`, delay);
+    return (this.#result ??= this.#send('postpone', delayMs).catch((error: unknown) =>
+      this.#retryInstead(delayMs, error),
+    ));
+  }
+
   reject(options?: { readonly error?: unknown }): Promise<boolean> {
     return (this.#result ??= this.#send('reject', undefined, reportedError(options)));
   }
@@ -151,6 +166,17 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     const next = { report, isSent: false, stored: (earlier?.stored ?? Promise.resolve()).then(send, send) };
     this.#progress = next;
     return next.stored;
+  }
+
+  /** An older cluster refuses `postpone`. Left unsettled, the job would occupy its worker's prefetch. */
+  async #retryInstead(delayMs: number, cause: unknown): Promise<never> {
+    const code = cause instanceof ClientError ? cause.code : null;
+    if (code !== 'UNSUPPORTED_VERSION' && code !== 'INVALID_REQUEST') throw cause;
+    const message =
+      'postpone needs feature level 4, so this attempt has failed: upgrade the nodes and run `flotilla cluster upgrade`';
+    const error = new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION', cause });
+    await this.#send('retry', delayMs, describeError(error));
+    throw error;
   }
 
   #send(action: SettleAction, durationMs?: number, report?: Report): Promise<boolean> {

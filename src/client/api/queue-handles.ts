@@ -56,7 +56,7 @@ import type {
   WorkOptions,
 } from './queue-types.ts';
 import { redrive } from './redrive.ts';
-import type { Job, ResultOptions } from './result-types.ts';
+import type { Job, JobRef, ResultOptions } from './result-types.ts';
 import type { Schedule, When } from './schedule-types.ts';
 import { deleteSchedule, listSchedules, setSchedule } from './schedules.ts';
 import type { ScheduleTarget } from './schedules.ts';
@@ -190,16 +190,16 @@ class SourceHandle implements Receiver {
     return received.map((each) => new HeldMessage(this.name, each, this.#settle));
   }
 
-  async get(job: string | Sent): Promise<Job | null> {
+  async get(job: JobRef): Promise<Job | null> {
     return getJob(this.context.kafka, this.#source, this.#placeOf('job', job));
   }
 
-  async result(job: string | Sent, options: ResultOptions = {}): Promise<unknown> {
+  async result(job: JobRef, options: ResultOptions = {}): Promise<unknown> {
     this.#waiter ??= new ResultWaiter(this.context.kafka, this.#source, (poll) => this.#withPoller(poll));
     return this.#waiter.wait(this.#placeOf('job', job), options);
   }
 
-  #placeOf(field: string, message: string | Sent): MessagePlace {
+  #placeOf(field: string, message: JobRef): MessagePlace {
     const id = typeof message === 'string' ? message : (message?.id ?? null);
     const place = id === null ? null : parseMessageId(id);
     if (place?.topic !== this.name) throw invalid(field, `the id of a message that was sent to ${this.name}`, id);
@@ -217,7 +217,7 @@ class SourceHandle implements Receiver {
     }
   }
 
-  async cancel(message: string | Sent, options: CancelOptions = {}): Promise<boolean> {
+  async cancel(message: JobRef, options: CancelOptions = {}): Promise<boolean> {
     // `ids.map(queue.cancel, queue)` passes an index.
     if (typeof options !== 'number') checkOptions('cancel', options, ['running']);
     const place = this.#placeOf('message', message);

@@ -2,7 +2,7 @@
 import type { HistoryCalls } from './history-types.ts';
 import type { DedupeOptions, QueueDedupeOptions } from './dedupe-types.ts';
 import type { FlowOptions, Pausable, RetryOptions } from './flow-types.ts';
-import type { AttemptError, Results } from './result-types.ts';
+import type { AttemptError, JobRef, Results } from './result-types.ts';
 import type { ScheduledRun, Scheduling, TimingOptions } from './schedule-types.ts';
 import type { Duration, ErrorListener, Message, MessageHeaders, Runner, Sent, TopicOptions } from './topic-types.ts';
 
@@ -81,7 +81,7 @@ export interface DeadLetter {
 }
 
 /**
- * A locked message. `ack`, `retry`, `reject` and `bury` resolve to true once committed, and only the first of them counts.
+ * A locked message. `ack`, `retry`, `postpone`, `reject` and `bury` resolve to true once committed, and only the first of them counts.
  * False means that this is not confirmed, usually because the lock had expired: the message may be delivered again.
  */
 export interface QueueMessage<Data = unknown, Result = unknown> extends Message {
@@ -101,6 +101,8 @@ export interface QueueMessage<Data = unknown, Result = unknown> extends Message 
   ack(options?: { readonly result?: Result }): Promise<boolean>;
   /** Counts as a failure. Default delay: the next step of the retry schedule. */
   retry(options?: { readonly delay?: Duration; readonly error?: unknown }): Promise<boolean>;
+  /** Delivers it again after `delay`. It uses no attempt and stores no error. */
+  postpone(delay: Duration): Promise<boolean>;
   /** Dead-letters it without further attempts. */
   reject(options?: { readonly error?: unknown }): Promise<boolean>;
   /** Keeps it in the queue, undelivered, until it is kicked. */
@@ -185,7 +187,7 @@ export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls
   /** Locks messages for the caller to settle. Their locks are not renewed automatically. */
   receive(options?: ReceiveOptions): Promise<QueueMessage<Data, Result>[]>;
   /** Discards a waiting message, such as a delayed one. False if it is finished or, without `running`, a worker holds it. */
-  cancel(message: string | Sent, options?: CancelOptions): Promise<boolean>;
+  cancel(message: JobRef, options?: CancelOptions): Promise<boolean>;
   /** Unfinished messages, without locking them. */
   peek(options?: PeekOptions): Promise<PeekedMessage[]>;
   /** Discards the ready, delayed and buried messages, and resolves to their number. `eraseHistory` makes all finished ones unreadable. */

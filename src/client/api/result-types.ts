@@ -49,6 +49,9 @@ export interface Job<Data = unknown, Result = unknown> {
   readonly resultDropped: string | null;
 }
 
+/** What `send` resolved to, or its `id`. An `id` that is null is refused with a `TypeError`. */
+export type JobRef = Sent | Sent['id'];
+
 export interface ResultOptions {
   /** Default: no limit. The job itself is not affected. */
   readonly timeout?: Duration;
@@ -60,7 +63,7 @@ export interface Results<Data = unknown, Result = unknown> {
    * Waits for the job to finish, and resolves to what its handler returned. Rejects with a `JobError` if it is dead-lettered,
    * buried or removed. Sets `keepResults` to one hour if the queue has no such option yet.
    */
-  result(job: string | Sent, options?: ResultOptions): Promise<Result>;
+  result(job: JobRef, options?: ResultOptions): Promise<Result>;
   /** Null if there is no such job. A finished one is known for as long as `keepResults` says. */
-  get(job: string | Sent): Promise<Job<Data, Result> | null>;
+  get(job: JobRef): Promise<Job<Data, Result> | null>;
 }

@@ -14,8 +14,8 @@ export const QUEUE_LIMITS = {
   consumerIdLength: 64,
 } as const;
 
-/** The position is the code on the wire. `retry` follows the retry schedule; `return` does not count as an attempt. */
-export const SETTLE_ACTIONS = ['ack', 'retry', 'return', 'reject', 'bury', 'renew'] as const;
+/** The position is the code on the wire. `retry` follows the retry schedule; `return` and `postpone` use no attempt. */
+export const SETTLE_ACTIONS = ['ack', 'retry', 'return', 'reject', 'bury', 'renew', 'postpone'] as const;
 
 /** Which reports a node wants with settlements. `errors` includes progress. Older nodes leave the field out, which reads as `none`. */
 export const REPORT_SUPPORT = { none: 0, errors: 1, results: 2 } as const;
@@ -89,7 +89,7 @@ export const queueSettle = {
       ...POSITION,
       token: 'int64',
       action: 'int8',
-      /** The delay of a retry or the lock of a renewal; -1 means the default. A return has 0 if its handler had started. */
+      /** The delay of a retry or postponement, or the lock of a renewal; -1 means the default. A return has 0 if its handler had started. */
       durationMs: 'int64',
       /** The result of an ack, the progress of a renewal, or an error as JSON. */
       report: 'bytes? 0+ tag 0 = null',

@@ -205,7 +205,7 @@ export class Transitions {
   #settleRange(range: Range, settlement: Settlement, cause: Cause, ending: Ending): void {
     if (settlement.kind === 'ack')
       return this.#move(range, 'done', settlement.filtered === true ? 'filtered' : 'acked');
-    if (settlement.kind === 'return') return this.#move(range, 'ready', 'returned');
+    if (settlement.kind === 'return') return this.#return(range, clamp(settlement.delayMs ?? 0, DELAY_MS_MAX));
     if (settlement.kind === 'reject') return this.deadLetter(range, 'rejected');
     if (settlement.kind === 'bury') return this.#move(range, 'buried', 'buried', settlement.priority);
     const { policy } = this;
@@ -232,6 +232,11 @@ export class Transitions {
           this.#move({ first: offset, last: offset }, state, cause, release?.priority, dueAt, uncounted);
         }
     }
+  }
+
+  #return(range: Range, delayMs: number): void {
+    if (delayMs === 0) this.#move(range, 'ready', 'returned');
+    else this.#move(range, 'delayed', 'returned', undefined, Math.ceil(this.#clock.wallNow()) + delayMs);
   }
 
   /** Not 0 if the message enters the history. */

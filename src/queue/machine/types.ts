@@ -141,8 +141,8 @@ export type Settlement =
     }
   /** Like `release`, with the delay of the retry schedule. */
   | { readonly kind: 'retry' }
-  /** Ready at once, and the attempt does not count. Unless `wasStarted`, neither does the delivery against a rate limit. */
-  | { readonly kind: 'return'; readonly wasStarted?: boolean }
+  /** Ready after `delayMs`, and the attempt does not count. Unless `wasStarted`, neither does the delivery against a rate limit. */
+  | { readonly kind: 'return'; readonly wasStarted?: boolean; readonly delayMs?: number }
   | { readonly kind: 'reject' }
   | { readonly kind: 'bury'; readonly priority?: number | undefined }
   /** Restarts the lock, by default with its previous duration. */

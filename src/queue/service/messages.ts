@@ -79,7 +79,7 @@ export type Settlement =
       readonly priority?: number;
       /** The consumer never saw it, so it was no attempt. */
       readonly uncounted?: boolean;
-      /** With `uncounted`: its handler had started after all, so it still counts against a rate limit. */
+      /** With `uncounted`: its handler had started, so it counts against a rate limit. A delay needs feature level 4. */
       readonly wasStarted?: boolean;
       /** False: it is redelivered, but does not count towards the delivery limit. Needs feature level 3. */
       readonly failed?: boolean;

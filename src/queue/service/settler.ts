@@ -41,7 +41,9 @@ function engineSettlement(settlement: Settlement): engine.Settlement {
   if (settlement.kind === 'ack') return settlement.mayLinger === true ? LINGERING_ACK : ACK;
   if (settlement.kind !== 'release') return settlement;
   if (settlement.uncounted === true)
-    return settlement.wasStarted === true ? { kind: 'return', wasStarted: true } : { kind: 'return' };
+    return settlement.wasStarted === true
+      ? { kind: 'return', wasStarted: true, delayMs: settlement.delayMs ?? 0 }
+      : { kind: 'return' };
   if (settlement.failed === false) return settlement;
   return settlement.delayMs === undefined && settlement.priority === undefined ? { kind: 'retry' } : settlement;
 }

@@ -2,6 +2,7 @@
 import { DURATION_MAX_MS } from '../../../../message/index.ts';
 import { API_TABLE, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
+import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
 import { subscriptionPolicy } from '../../../../queue/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Result, Settlement } from '../../../../queue/service/index.ts';
@@ -22,6 +23,8 @@ const INT32_MAX = 0x7fff_ffff;
 const WORKER_ACK: Settlement = { kind: 'ack', mayLinger: true };
 const INTERRUPTED: Settlement = { kind: 'release', delayMs: 0, uncounted: true, wasStarted: true };
 const WITHHOLDING_ACK: Settlement = { ...WORKER_ACK, withholdsResult: true };
+/** An older leader would ignore the delay. */
+const CANNOT_POSTPONE = queueError('unsupported', 'postpone needs feature level 4: run `flotilla cluster upgrade`');
 
 /** Null for an unknown action or a duration out of range. */
 function settlementOf({ action, durationMs }: SettleRequest['settlements'][number]): Settlement | null {
@@ -29,6 +32,8 @@ function settlementOf({ action, durationMs }: SettleRequest['settlements'][numbe
   const kind = SETTLE_ACTIONS[action];
   if (kind === undefined) return null;
   if (kind === 'return') return durationMs < 0 ? RETURN : INTERRUPTED;
+  if (kind === 'postpone')
+    return durationMs < 0 ? null : { kind: 'release', delayMs: durationMs, uncounted: true, wasStarted: true };
   if (kind === 'retry') return durationMs < 0 ? { kind: 'release' } : { kind: 'release', delayMs: durationMs };
   return kind === 'renew' && durationMs > 0 ? { kind, lockMs: durationMs } : { kind };
 }
@@ -80,6 +85,8 @@ class QueueConsumers {
           return Promise.resolve(
             queueError('invalid', `action ${each.action} with durationMs ${each.durationMs} is not valid`),
           );
+        if (SETTLE_ACTIONS[each.action] === 'postpone' && this.#broker.image().featureLevel < FeatureLevel.V4)
+          return Promise.resolve(CANNOT_POSTPONE);
         const checked = takesReports && each.report !== null ? checkedReport(each.report, settlement, context) : null;
         if (checked?.kind === 'error') return Promise.resolve(checked);
         const receipt = {

@@ -1,0 +1,44 @@
+/** `job.postpone` in simulated clusters. */
+import { expect, it } from 'vitest';
+import { withClient } from './job-rig.ts';
+
+it('delays a job without using an attempt, also across a failover', () =>
+  withClient({ nodes: 3 }, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q', { maxAttempts: 1, keepResults: '1h' }));
+    const delays = [0, '1s', '20s'];
+    const attempts: number[] = [];
+    queue.work((job) => (attempts.push(job.attempts) <= 3 ? job.postpone(delays.shift()) : 'done'));
+    const sent = await run(queue.send('job'));
+    await cluster.run(2000);
+    cluster.kill(cluster.leader('q', 0));
+    await cluster.run(15_000);
+    expect(await run(queue.get(sent.id))).toMatchObject({ state: 'delayed', attempts: 0, errors: [] });
+    expect([await run(queue.result(sent)), attempts]).toEqual(['done', [1, 1, 1, 1]]);
+  }));
+
+it('keeps the order of a key and the TTL, and refuses a bad delay or a lost lock', () =>
+  withClient({}, async ({ cluster, client, run, drain, finished }) => {
+    const queue = await run(client.queue('q', { orderBy: 'key', deadLetter: 'drop' }));
+    await run([queue.send('first', { key: 'k', ttl: '5s' }), queue.send('second', { key: 'k' })]);
+    const [first] = await run(queue.receive());
+    for (const delay of [undefined, -1, 'soon', { delay: 1 }, '4000d'])
+      expect(() => first.postpone(delay)).toThrow('delay must be');
+    expect([await run(first.postpone('1h')), await drain(queue)]).toEqual([true, []]);
+    await cluster.run(5000);
+    const [second] = await run(queue.receive({ lock: '1s' }));
+    await cluster.run(2000);
+    expect(await run(second.postpone('1h'))).toBe(false);
+    expect([await drain(queue), await finished('q', 'expired')]).toEqual([['second'], 1]);
+  }));
+
+it('fails the attempt below feature level 4, and the worker goes on', () =>
+  withClient({ settings: ['feature.level.initial=3'] }, async ({ cluster, client, run }) => {
+    const queue = await run(client.queue('q'));
+    const errors: string[] = [];
+    queue.work((job) => job.postpone('1h'), { prefetch: 1, onError: ({ code }) => errors.push(code) });
+    const [, sent] = await run([queue.send(1), queue.send(2)]);
+    await cluster.run(1000);
+    expect(errors).toEqual(['UNSUPPORTED_VERSION', 'UNSUPPORTED_VERSION']);
+    const message = expect.stringContaining('postpone needs feature level 4');
+    expect(await run(queue.get(sent))).toMatchObject({ state: 'delayed', attempts: 1, errors: [{ message }] });
+  }));
