@@ -1,6 +1,13 @@
 /** Runs and shrinks one seed of any profile. Most profiles are mixes of faults on one cluster; some have a run of their own. */
 import type { Random } from '../raft/index.ts';
 import { BACKUP_MARKERS, backupCampaign, drawBackupShape, smallerBackupShapes } from './backup/index.ts';
+import {
+  drawLastingShape,
+  LASTING_FAULT_NAMES,
+  LASTING_MARKERS,
+  lastingCampaign,
+  smallerLastingShapes,
+} from './lasting/index.ts';
 import { drawLogShape, LOG_FAULT_NAMES, LOG_MARKERS, logCampaign, smallerLogShapes } from './machine/index.ts';
 import {
   drawMirrorShape,
@@ -44,6 +51,13 @@ export const OWN_PROFILES = {
     smallerShapes: smallerBackupShapes,
     faults: FAULT_NAMES,
     markers: BACKUP_MARKERS,
+  },
+  lasting: {
+    run: lastingCampaign,
+    draw: drawLastingShape,
+    smallerShapes: smallerLastingShapes,
+    faults: LASTING_FAULT_NAMES,
+    markers: LASTING_MARKERS,
   },
   mirror: {
     run: mirrorCampaign,

@@ -51,19 +51,27 @@ export class User {
     protocol: ProtocolName | 'http',
     node?: number,
   ): Promise<Client> {
-    const config = this.#protocols.find(({ name }) => name === protocol);
-    const port = protocol === 'http' ? HTTP_PORT : present(config, protocol).port;
     for (;;) {
-      const [client, chosen] = [make(), node ?? 1 + this.random.below(this.#stage.nodes)];
-      const timer = this.ports.clock.setTimer(millis(CONNECT_MS), () => client.destroy());
-      await untilClosed(client.connect(this.ports.network, `node${chosen}`, port));
-      timer.cancel();
-      if (!client.closed) {
-        this.#keepAlive(client, chosen, this.#peerOf(chosen));
-        return client;
-      }
+      const client = await this.connectOnce(make, protocol, node);
+      if (!client.closed) return client;
       await this.pause(200);
     }
+  }
+
+  /** The client is closed if the node did not accept. */
+  async connectOnce<Client extends WireClient>(
+    make: () => Client,
+    protocol: ProtocolName | 'http',
+    node?: number,
+  ): Promise<Client> {
+    const config = this.#protocols.find(({ name }) => name === protocol);
+    const port = protocol === 'http' ? HTTP_PORT : present(config, protocol).port;
+    const [client, chosen] = [make(), node ?? 1 + this.random.below(this.#stage.nodes)];
+    const timer = this.ports.clock.setTimer(millis(CONNECT_MS), () => client.destroy());
+    await untilClosed(client.connect(this.ports.network, `node${chosen}`, port));
+    timer.cancel();
+    if (!client.closed) this.#keepAlive(client, chosen, this.#peerOf(chosen));
+    return client;
   }
 
   #peerOf(node: number): string {

@@ -1,0 +1,85 @@
+/** Faults of one node or one link that last. Each is a list of decisions, and what the cluster owes its clients meanwhile. */
+import type { Random } from '../../raft/index.ts';
+import type { Deed } from '../schedule/index.ts';
+
+export interface Target {
+  readonly victim: number;
+  /** The other end of a link. */
+  readonly peer: number;
+  /** All nodes but the victim. */
+  readonly others: readonly number[];
+  readonly random: Random;
+}
+
+export interface LastingFault {
+  /** `after`: milliseconds from the start of the fault. */
+  deeds(target: Target): readonly (Deed & { readonly after?: number })[];
+  /** From then on every client must be served. Null: no node is better than another, and no leader may move. */
+  readonly servedAfterMs: number | null;
+  /** What a reason in the cluster's status must match. */
+  named?(target: Target): RegExp;
+}
+
+const LINK_MS = 15_000;
+const DISK_MS = 30_000;
+const MTU_BYTES = 1400;
+const FLAPS = 3;
+const FLAP_PERIOD_MS = 17_000;
+const FLAP_DOWN_MS = 3500;
+
+type Link = { readonly from: string; readonly to: string };
+
+const link = (from: number, to: number): Link => ({ from: `node${from}`, to: `node${to}` });
+const bothWays = (one: number, other: number): readonly Link[] => [link(one, other), link(other, one)];
+const block = (each: Link): Deed => ({ kind: 'block', ...each });
+const dropLarge = (each: Link): Deed => ({ kind: 'mtu', bytes: MTU_BYTES, ...each });
+const slowSync = (node: number, milliseconds: number): Deed => ({ kind: 'slow-sync', node, milliseconds });
+
+function ofLink(deeds: LastingFault['deeds']): LastingFault {
+  const named = ({ victim, peer }: Target): RegExp =>
+    new RegExp(`node ${victim} .* link.*${peer}|node ${peer} .* link.*${victim}`);
+  return { deeds, servedAfterMs: LINK_MS, named };
+}
+
+function ofNode(deeds: LastingFault['deeds']): LastingFault {
+  return { deeds, servedAfterMs: LINK_MS, named: ({ victim }) => new RegExp(`node ${victim} .* link`) };
+}
+
+export const LASTING_FAULTS = {
+  'cut-link': ofLink(({ victim, peer }) => bothWays(victim, peer).map(block)),
+  'cut-one-way': ofLink(({ victim, peer }) => [block(link(victim, peer))]),
+  'refuse-one-way': ofLink(({ victim, peer }) => [
+    { kind: 'connects', how: 'refused', ...link(victim, peer) },
+    { kind: 'cut', how: 'reset', after: 0, which: null, ...link(victim, peer) },
+  ]),
+  'cut-from-peers': {
+    deeds: ({ victim, others }) => others.flatMap((other) => bothWays(victim, other)).map(block),
+    servedAfterMs: LINK_MS,
+    named: ({ victim }) => new RegExp(`fenced nodes: ${victim}`),
+  },
+  'large-frames-link': ofLink(({ victim, peer }) => bothWays(victim, peer).map(dropLarge)),
+  'large-frames-out': ofNode(({ victim, others }) => others.map((other) => dropLarge(link(victim, other)))),
+  'large-frames-in': ofNode(({ victim, others }) => others.map((other) => dropLarge(link(other, victim)))),
+  'flapping-link': {
+    deeds: ({ victim, peer }) =>
+      Array.from({ length: FLAPS }, (_, flap) => flap * FLAP_PERIOD_MS).flatMap((after) =>
+        bothWays(victim, peer).flatMap((each) => [
+          { ...block(each), after },
+          { kind: 'unblock' as const, ...each, after: after + FLAP_DOWN_MS },
+        ]),
+      ),
+    servedAfterMs: (FLAPS - 1) * FLAP_PERIOD_MS + LINK_MS,
+  },
+  'slow-disk': {
+    deeds: ({ victim, random }) => [slowSync(victim, Math.round(700 * 12 ** random.fraction()))],
+    servedAfterMs: DISK_MS,
+    named: ({ victim }) => new RegExp(`node ${victim} .* disk`),
+  },
+  'all-disks-slow': {
+    deeds: ({ victim, others, random }) => [victim, ...others].map((node) => slowSync(node, 300 + random.below(1200))),
+    servedAfterMs: null,
+  },
+} satisfies Readonly<Record<string, LastingFault>>;
+
+export type LastingFaultName = keyof typeof LASTING_FAULTS;
+export const LASTING_FAULT_NAMES = Object.keys(LASTING_FAULTS) as readonly LastingFaultName[];

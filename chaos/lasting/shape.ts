@@ -1,0 +1,50 @@
+/** What a seed of the `lasting` profile draws. Plain JSON. */
+import { present } from '../../raft/index.ts';
+import type { Random } from '../../raft/index.ts';
+import { CLIENT_NAMES } from './clients.ts';
+import type { ClientName } from './clients.ts';
+import { LASTING_FAULT_NAMES } from './faults.ts';
+import type { LastingFaultName } from './faults.ts';
+
+export interface LastingShape {
+  readonly profile: 'lasting';
+  /** At least three. The first three vote. */
+  readonly nodes: number;
+  /** One of these is applied. */
+  readonly faults: readonly LastingFaultName[];
+  /** Counted from the controller, which is 0. */
+  readonly victim: number;
+  /** The other end of a link, counted from the victim. */
+  readonly peer: number;
+  readonly clients: readonly ClientName[];
+  /** Every node has the only replica of some partition, so none can be spared. */
+  readonly soleReplicas: boolean;
+  /** How long the clients are watched once they must be served again. */
+  readonly milliseconds: number;
+}
+
+const CLIENTS_PER_SEED = 4;
+
+function drawClients(random: Random): readonly ClientName[] {
+  const left = [...CLIENT_NAMES];
+  return Array.from({ length: CLIENTS_PER_SEED }, () => left.splice(random.below(left.length), 1)).flat();
+}
+
+export function drawLastingShape(random: Random, fixed: Partial<LastingShape> = {}): LastingShape {
+  const { faults = LASTING_FAULT_NAMES, nodes = random.fork('nodes').below(5) === 0 ? 4 : 3 } = fixed;
+  return {
+    profile: 'lasting',
+    nodes,
+    victim: random.fork('victim').below(nodes),
+    peer: 1 + random.fork('peer').below(nodes - 1),
+    clients: drawClients(random.fork('clients')),
+    soleReplicas: random.fork('sole replicas').below(3) === 0,
+    milliseconds: 12_000,
+    ...fixed,
+    faults: [present(faults[random.fork('fault').below(faults.length)], 'a fault')],
+  };
+}
+
+export function smallerLastingShapes({ clients }: LastingShape): ((shape: LastingShape) => Partial<LastingShape>)[] {
+  return clients.map((name) => (shape) => ({ clients: shape.clients.filter((each) => each !== name) }));
+}
