@@ -79,7 +79,7 @@ export class TestCluster {
     this.#advancedMs += milliseconds;
     const clients = Array.from({ length: this.#clients }, (_, at) => this.simulation.world.machine(`client${at + 1}`));
     for (const { clock } of [...this.simulation.numbers().map((node) => this.#machine(node)), ...clients])
-      clock.setWallSkew(clock.skew + milliseconds);
+      clock.advance(milliseconds);
     await this.pass(1000);
   }
 

@@ -15,6 +15,8 @@ export interface ClockFaultState {
   rate: number;
   /** Milliseconds by which the wall clock is wrong. */
   wallOffset: number;
+  /** Milliseconds by which all nodes' wall clocks have been advanced. */
+  advancedMs?: number;
 }
 
 export function soundClock(): ClockFaultState {
@@ -46,7 +48,11 @@ export class SteeredClock implements Clock {
   }
 
   wallNow(): number {
-    return Math.round(this.#clock.wallNow() + this.#faults.wallOffset);
+    return Math.round(this.#clock.wallNow() + this.#faults.wallOffset + this.advancedMs);
+  }
+
+  get advancedMs(): number {
+    return this.#faults.advancedMs ?? 0;
   }
 
   setTimer(delay: Millis, callback: () => void): Timer {

@@ -12,7 +12,7 @@
  * | powerloss    | machines without power, one or all, under both flush modes                                           |
  * | upgrade      | rolling restarts, kills and slow links while the feature level is raised from 1 or 2                 |
  * | queues       | the default faults, always with the queue workload                                                   |
- * | adapters     | always with the adapter workload; faults of processes, networks and disks                            |
+ * | adapters     | always with the adapter workload; faults of processes, networks, disks and clocks                    |
  * | jobs         | like adapters, with only the scenarios of the job features                                           |
  * | machines     | three machines of two workers: power losses take a machine, replicas move between its workers        |
  * | beyond       | more damage at once than the promise bears: nothing is lost in silence, and nobody is given wrong records |
@@ -41,7 +41,7 @@ const ALL: readonly FaultName[] = [
   ...namesOf('voters'),
 ];
 
-/** Faults of processes, connections and working disks. Damage to logs is below the adapters, and other seeds cover it. */
+/** Faults of processes, connections, working disks and one clock. Damage to logs is below the adapters, and other seeds cover it. */
 const ADAPTER_FAULTS: readonly FaultName[] = [
   ...namesOf('process'),
   ...namesOf('network').filter((name) => name !== 'bit-flips'),
@@ -53,6 +53,7 @@ const ADAPTER_FAULTS: readonly FaultName[] = [
   'stall-disk',
   'failed-sync',
   'full-disk',
+  'wrong-clock',
 ];
 
 export const PROFILES = {

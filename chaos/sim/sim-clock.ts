@@ -31,6 +31,8 @@ export class MachineClock {
   readonly #numbers = new Float64Array(5);
   /** How often the monotonic clock has gone on from where it would be, after it had stood still. */
   leaps = 0;
+  /** The part of the skew that every machine shares; see `Clock.advancedMs`. */
+  advancedMs = 0;
   #frozen: { readonly at: number; readonly since: number; readonly waiting: (() => void)[] } | null = null;
   /** Timers fire up to so many milliseconds before or after they are due. */
   timers: { readonly early: number; readonly late: number } = { early: 0, late: 0 };
@@ -123,6 +125,12 @@ export class MachineClock {
     this.#numbers[SKEW] = skew;
   }
 
+  /** Moves the wall clock forward as part of moving every machine's. */
+  advance(milliseconds: number): void {
+    this.advancedMs += milliseconds;
+    this.setWallSkew(this.skew + milliseconds);
+  }
+
   #number(index: number): number {
     return this.#numbers[index] ?? 0;
   }
@@ -156,6 +164,10 @@ export class SimClock implements Clock {
 
   wallNow(): number {
     return this.#clock.wallNow();
+  }
+
+  get advancedMs(): number {
+    return this.#clock.advancedMs;
   }
 
   setTimer(delay: Millis, callback: () => void): Timer {

@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: 'An unclean election in {{ $labels.job }} may have lost records'
           description: 'The node logs name the partition.'
+      - alert: FlotillaClockSkew
+        expr: max by (job) (flotilla_clock_skew_max_seconds) >= 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A clock in {{ $labels.job }} is off by {{ $value | humanizeDuration }}'
+          description: '`flotilla cluster status` names the node. Run an NTP client on it.'
       - alert: FlotillaNotWritable
         expr: flotilla_writable == 0
         for: 1m

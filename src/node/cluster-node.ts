@@ -64,6 +64,7 @@ import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import { Replica, Replicas, TurnQueue, SendThrottle } from '../replication/replica/index.ts';
 import { Rpc } from '../replication/rpc/index.ts';
+import { clockPeers } from './clock-wiring.ts';
 import { contactOf, controllerSettings, registration, suspectOf } from './controller-wiring.ts';
 import { LazyMirrors } from './lazy-mirrors.ts';
 import { groupConfig, metadataLogSettings } from './node-groups.ts';
@@ -389,7 +390,7 @@ export class ClusterNode implements NodeServices {
         persistIncarnation: (kind, life) => store.setIncarnation(kind, life),
         image: () => this.image(),
         featureLevel: () => (this.image().clusterId === null ? null : this.image().featureLevel),
-        ready: () => this.hosting.opening === 0,
+        ready: () => this.hosting.opening === 0 && !ports.clock.isProvisional,
         space: {
           isLow: () => isLowOnSpace(store, config.limits.freeBytesMin, this.hosting.all()),
           isFull: () => store.status().isFull,
@@ -431,6 +432,7 @@ export class ClusterNode implements NodeServices {
   /** Resolves when the listeners are bound and the metadata group runs; readiness comes later (`onReady`). Rejects with ListenError. */
   async start(): Promise<void> {
     await this.security.start();
+    this.options.ports.clock.start(clockPeers(this));
     await this.transport.start();
     for (const each of this.options.config.protocols) {
       const server = await loadProtocol(this, each);
@@ -513,6 +515,7 @@ export class ClusterNode implements NodeServices {
     this.failed.stop();
     this.security.stop();
     this.#client.stop();
+    ports.clock.stop();
     this.rpc.close();
     await this.transport.stop();
     this.replicas.close();
@@ -541,11 +544,13 @@ export class ClusterNode implements NodeServices {
     return {
       onMessage: (from, group, message, attachment) => this.replicas.onMessage(from.node, group, message, attachment),
       onConnected: (peer) => {
+        this.options.ports.clock.onConnected(peer.node);
         this.#bootstrap.onConnected(peer);
         this.replicas.onConnected(peer);
         this.rpc.streams.onConnected(peer.node);
       },
       onDisconnected: (node) => {
+        this.options.ports.clock.onDisconnected(node);
         this.#bootstrap.onDisconnected(node);
         this.replicas.onDisconnected(node);
         this.rpc.onDisconnected(node);

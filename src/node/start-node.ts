@@ -12,6 +12,8 @@ import type { NodeConfig } from '../config/index.ts';
 import { listenRefusal } from './listen-refusal.ts';
 import { ListenError } from '../platform/ports/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
+import type { NodePorts } from '../protocols/index.ts';
+import { ClusterClock } from '../replication/time/index.ts';
 import { ClusterNode } from './cluster-node.ts';
 import type { NodeEnd } from './node-options.ts';
 
@@ -90,7 +92,8 @@ export async function openDataDirectory(config: NodeConfig, ports: Ports): Promi
   return 'kind' in opened ? refusalOf(opened) : opened;
 }
 
-export async function startNode(config: NodeConfig, ports: Ports): Promise<StartResult> {
+export async function startNode(config: NodeConfig, machine: Ports): Promise<StartResult> {
+  const ports = { ...machine, clock: new ClusterClock(machine.clock) };
   WorkBudget.of(ports.clock).checksPerSlice = config.thresholds?.workSlice ?? Infinity;
   const options = storeOptions(config, ports);
   const opened = await openStore(options);
@@ -112,7 +115,7 @@ async function damageAtStart(opened: Store | StoreRefusal, started: StartResult)
   return end?.kind === 'damaged' && end.cause === 'damaged' ? end.reason : null;
 }
 
-async function startOn(config: NodeConfig, ports: Ports, opened: Store | StoreRefusal): Promise<StartResult> {
+async function startOn(config: NodeConfig, ports: NodePorts, opened: Store | StoreRefusal): Promise<StartResult> {
   if ('kind' in opened) return refusalOf(opened);
   const running = run(config, ports, opened);
   try {
@@ -134,7 +137,7 @@ async function startOn(config: NodeConfig, ports: Ports, opened: Store | StoreRe
   return { kind: 'running', running };
 }
 
-function run(config: NodeConfig, ports: Ports, store: Store): RunningNode {
+function run(config: NodeConfig, ports: NodePorts, store: Store): RunningNode {
   const incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
   let becomeReady: () => void = () => undefined;
   let end: (end: NodeEnd) => void = () => undefined;

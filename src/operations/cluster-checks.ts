@@ -1,6 +1,7 @@
 /** The checks of `doctor` that concern the cluster as a whole: health, feature level and clocks. */
 import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
+import { SKEW_ERROR_MS, SKEW_WARNING_MS } from '../platform/clock-skew/index.ts';
 import { counted } from './finding.ts';
 import type { Finding } from './finding.ts';
 
@@ -21,8 +22,6 @@ export interface ClockOffset {
   readonly high: number;
 }
 
-const SKEW_WARNING_MS = 1000;
-const SKEW_ERROR_MS = 60_000;
 const SEVERITIES = ['ok', 'warning', 'error'] as const;
 
 export function finding(

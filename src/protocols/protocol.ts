@@ -20,16 +20,22 @@ import type { QueueError, QueueService } from '../queue/service/index.ts';
 import type { SharePartitions } from '../queue/share/index.ts';
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
+import type { ClusterClock } from '../replication/time/index.ts';
 import type { Software } from '../platform/feature-level/index.ts';
 import type { SchemaService } from '../schema/client/index.ts';
 import type { Principal, Security } from '../security/index.ts';
 import type { ClientServer, ProtocolStats } from '../server/index.ts';
 import type { IgnoredOptions } from './ignored-options.ts';
 
+/** A running node's wall clock is the cluster time. */
+export interface NodePorts extends Ports {
+  readonly clock: ClusterClock;
+}
+
 export interface NodeServices {
   readonly options: {
     readonly config: NodeConfig;
-    readonly ports: Ports;
+    readonly ports: NodePorts;
     readonly store: Store;
     readonly incarnation: Incarnation;
   };

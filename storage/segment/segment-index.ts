@@ -24,7 +24,7 @@ const UNINDEXED_BYTES_MAX = 64 * 1024;
 
 export interface IndexPorts extends WalkPorts {
   readonly disk: Disk;
-  readonly clock: Pick<Clock, 'wallNow'>;
+  readonly clock: Pick<Clock, 'wallNow' | 'isProvisional'>;
 }
 
 function indexPath(segment: Segment, kind: SegmentFileKind): string {

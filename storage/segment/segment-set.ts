@@ -281,7 +281,8 @@ export class SegmentSet {
           this.shape.indexIntervalBytes,
         );
       }
-      segment.writtenAt = this.ports.clock.wallNow();
+      const { clock } = this.ports;
+      segment.writtenAt = clock.isProvisional === true ? null : clock.wallNow();
     };
     let pending: Pending;
     try {

@@ -224,7 +224,7 @@ export class FaultyCluster {
   #messagesFor(id: number): readonly ToNode[] {
     return [
       ...this.faults.messagesFor(id),
-      { kind: 'clock', change: { wallOffset: this.clockOffsetMs } },
+      { kind: 'clock', change: { advancedMs: this.clockOffsetMs } },
       ...(this.traced === null ? [] : [{ kind: 'trace' } as const]),
     ];
   }

@@ -8,6 +8,7 @@ import type {
   QuorumView,
 } from '../../protocols/http/index.ts';
 import { ClientError } from '../../client/index.ts';
+import { describeSkew } from '../../platform/clock-skew/index.ts';
 import type { ClusterAccess } from '../cluster-access.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -117,6 +118,7 @@ export function statusTable(status: SeenStatus): string {
     ['leaderless', namesText(status.leaderless)],
     ['unclean elections', status.uncleanElections],
     ...toleranceFacts(status),
+    ...status.brokers.flatMap((broker) => describeSkew(broker) ?? []).map((line) => ['clock skew', line] as const),
     ...status.brokers.flatMap(quarantineLines).map((line) => ['quarantined', line] as const),
     ['verdict', `${status.verdict}${status.reasons.length === 0 ? '' : `: ${status.reasons.join('; ')}`}`],
   ]);

@@ -19,7 +19,7 @@ import type {
   Term,
   Voter,
 } from '../../../raft/index.ts';
-import { buildBatch } from '../../../storage/batch/index.ts';
+import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
 import { describeFailure, failureOf, lastingFailure } from '../../../storage/index.ts';
 import type { Clock, LogFailure, LogSettings, ReplicaLog, Store } from '../../../storage/index.ts';
 import { decodeImage, emptyImage, encodeImage, encodeRecord } from '../metadata/index.ts';
@@ -77,13 +77,15 @@ interface WaitingRead {
 export async function readLog(
   log: ReplicaLog,
   meta: SnapshotMeta | null,
-): Promise<{ readonly recovered: RecoveredLog; readonly entries: RecoveredLog['voters'] }> {
+): Promise<{ readonly recovered: RecoveredLog; readonly entries: RecoveredLog['voters']; readonly time: number }> {
   const recovered = await recoverLog(log, meta);
   const entries: RecoveredLog['voters'][number][] = [];
-  await scanLog(log, log.logStart, ({ position: { base, control } }) => {
+  let time = 0;
+  await scanLog(log, log.logStart, ({ position: { base, control }, bytes }) => {
+    time = readBatchHeader(bytes).maxTimestamp;
     if (control?.kind === 'voters') entries.push({ base, voters: control.voters });
   });
-  return { recovered, entries };
+  return { recovered, entries, time };
 }
 
 /** Below `logs/`. */
@@ -96,6 +98,8 @@ export class MetadataGroup implements SnapshotSender {
   readonly #options: MetadataGroupOptions;
   readonly #machine: MetadataMachine;
   readonly replica: Replica;
+  /** Timestamp of the last batch that the log held when it was opened; 0 if none. */
+  recoveredTime = 0;
   readonly #appends: WaitingAppend[] = [];
   readonly #reads = new Map<number, WaitingRead>();
   #nextRead = 1;
@@ -122,13 +126,15 @@ export class MetadataGroup implements SnapshotSender {
       return damaged(`the log starts at ${recovered.logStart}, but the latest snapshot ends at ${image.end}`);
     const start = meta === null ? [] : [{ base: recovered.logStart, voters: meta.voters }];
     const voters = [...start.filter(({ voters: named }) => named.length > 0), ...entries];
-    return new MetadataGroup(
+    const group = new MetadataGroup(
       options,
       log,
       { ...recovered, voters, initialVoters: options.initialVoters, restarted: options.store.standing.kind !== 'new' },
       image,
       meta?.voters ?? [],
     );
+    group.recoveredTime = whole.time;
+    return group;
   }
 
   private constructor(

@@ -57,6 +57,8 @@ export interface BrokerStatus {
   readonly incarnation: string;
   /** Records of the metadata log that it has not acknowledged to the answering node; null unless that is the controller. */
   readonly metadataLag: number | null;
+  /** Its machine's clock minus the cluster time; null if unknown. Absent in responses of older releases. */
+  readonly clockSkewMs?: number | null;
   /** Partitions that it leads, and replicas that it holds, by assignment. */
   readonly leaders: number;
   readonly replicas: number;

@@ -57,6 +57,7 @@ export function nodeMetrics(
     gauge('under_min_isr_partitions', 'Partitions below min.insync.replicas.', status.underMinIsr.count),
     gauge('leaderless_partitions', 'Partitions without a leader.', status.leaderless.count),
     counter('unclean_elections_total', 'Elections that accepted possible loss.', status.uncleanElections),
+    ...clockMetrics(status),
     ...backupMetrics(node.image().backups.lastCompleted),
     counter('journal_rounds_total', 'Journal rounds, each one write and one sync.', storage.journalRounds),
     gauge('journal_bytes', 'Journal bytes written since the last checkpoint.', storage.journalBytes),
@@ -106,6 +107,15 @@ function clientMetrics(node: ObservedNode): readonly MetricSample[] {
       'Slow connections closed while the response buffer was full.',
       node.clients.stuckClosed,
     ),
+  ];
+}
+
+function clockMetrics({ node, brokers }: ClusterStatusView): readonly MetricSample[] {
+  const own = brokers.find((broker) => broker.node === node)?.clockSkewMs ?? 0;
+  const largest = Math.max(0, ...brokers.map(({ clockSkewMs }) => Math.abs(clockSkewMs ?? 0)));
+  return [
+    gauge('clock_skew_seconds', 'Clock of this machine minus the cluster time.', own / 1000),
+    gauge('clock_skew_max_seconds', 'Largest absolute clock skew of any connected node.', largest / 1000),
   ];
 }
 

@@ -12,6 +12,7 @@ import {
   replicationFactorOf,
 } from '../../cluster/metadata/index.ts';
 import type { Broker, MetadataImage, Partition as PartitionRecord, Topic } from '../../cluster/metadata/index.ts';
+import { describeSkew, SKEW_ERROR_MS } from '../../platform/clock-skew/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import { formatAddress } from '../../platform/ports/index.ts';
@@ -143,6 +144,7 @@ export class NodeView implements AdminView {
     const reasons = [
       ...reasonsOf(hasController, under.length, underMin.length, leaderless.length, brokers),
       ...voterProblems(image),
+      ...brokers.flatMap((broker) => describeSkew(broker, SKEW_ERROR_MS) ?? []),
     ];
     const unavailable = !hasController || underMin.length > 0 || leaderless.length > 0;
     return {
@@ -332,6 +334,7 @@ export class NodeView implements AdminView {
     const own = broker.node === this.#node.options.config.node;
     const peer = metadata?.peers.find((each) => each.peer === broker.node);
     const leads = metadata?.role === 'leader';
+    const { clock } = this.#node.options.ports;
     return {
       node: broker.node,
       roles,
@@ -345,6 +348,7 @@ export class NodeView implements AdminView {
       software: this.#node.versions.softwareOf(broker.node),
       incarnation: broker.incarnation,
       metadataLag: metadata === null || !leads ? null : own ? 0 : lagOf(metadata, peer),
+      clockSkewMs: metadata === null ? null : own ? clock.skewMs : clock.skewOf(broker.node),
       leaders,
       replicas,
     };

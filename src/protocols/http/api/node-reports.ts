@@ -63,7 +63,7 @@ export function nodeReports(
     replicas: ({ topic, partitions }) => partitions.flatMap((partition) => replicaReport(view, topic, partition)),
     rebalances: (group) => node.coordinators.groups.rebalances.of(group),
     findings,
-    clock: () => node.options.ports.clock.wallNow(),
+    clock: () => node.options.ports.clock.local.wallNow(),
     connections: (query) => connections.list(query),
     closeConnections: (request) => connections.close(request),
     sessions: (query) => sessionPage(node, connections, query),

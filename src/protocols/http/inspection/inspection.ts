@@ -60,7 +60,7 @@ export class Inspection {
   routes(): readonly Route[] {
     const { config, ports } = this.#node.options;
     return [
-      get('/v1/clock', onCluster('describe'), () => json({ node: config.node, time: ports.clock.wallNow() })),
+      get('/v1/clock', onCluster('describe'), () => json({ node: config.node, time: ports.clock.local.wallNow() })),
       get('/v1/doctor', onCluster('describe'), async () =>
         json({ node: config.node, findings: await this.findings() }),
       ),

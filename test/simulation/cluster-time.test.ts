@@ -1,0 +1,115 @@
+/** One machine's clock is wrong by days, and nothing expires by it. */
+import { describe, expect, it } from 'vitest';
+import { SimCluster } from '../../chaos/cluster/index.ts';
+import type { SimClusterOptions } from '../../chaos/cluster/index.ts';
+import { TestCluster } from '../../chaos/testing.ts';
+import { NodeView } from '../../src/protocols/http/index.ts';
+import { reportMethod } from '../../src/replication/legacy-rpc/index.ts';
+import { defineMethod } from '../../src/replication/rpc/index.ts';
+import { tell } from './story.ts';
+
+const DAY = 86_400_000;
+
+async function start(options: Partial<SimClusterOptions> = {}): Promise<SimCluster> {
+  const cluster = new SimCluster({ nodes: 3, seed: 1, ...options });
+  await cluster.startAll();
+  return cluster;
+}
+
+/** Cluster time minus true time, in whole seconds, on each ready node. */
+function errors(cluster: SimCluster): readonly number[] {
+  const time = cluster.clientMachine('reference').clock.wallNow();
+  const ready = cluster.nodes().filter(({ node }) => cluster.isReady(node.options.config.node));
+  return ready.map(({ node }) => Math.round(Math.abs(node.options.ports.clock.wallNow() - time) / 1000));
+}
+
+/** Checks after every event. */
+async function keepsTime(cluster: SimCluster, ready: number, milliseconds = 5000): Promise<void> {
+  await cluster.world.run(() => errors(cluster).some((error) => error !== 0), { milliseconds });
+  expect(errors(cluster)).toEqual(Array.from({ length: ready }, () => 0));
+}
+
+describe.each([8 * DAY, -8 * DAY])('a clock that is wrong by %i ms', (skew) => {
+  const setWrong = (cluster: SimCluster, machine: number): void => {
+    for (const node of cluster.workersWith(machine)) cluster.machine(node).clock.setWallSkew(skew);
+  };
+
+  it('deletes and refuses no records, and is reported until it is corrected', () =>
+    tell({}, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('t', { partitions: 3 });
+      stage.writer({ topic: 't', partitions: 3, everyMs: 100 }).start();
+      await cluster.run(1000);
+      setWrong(cluster, 2);
+      await keepsTime(cluster, 3);
+      expect(stage.history.failed).toBe(0);
+      const views = cluster.nodes().map(({ node }) => new NodeView(node, () => true));
+      for (const view of views) {
+        const reasons = [`the clock of node 2 is 8.0 d ${skew > 0 ? 'ahead' : 'behind'}`];
+        expect(view.status()).toMatchObject({ verdict: 'degraded', reasons });
+        const metric = view.metrics().find(({ name }) => name === 'flotilla_clock_skew_max_seconds');
+        expect(metric?.value).toBeCloseTo(8 * 86_400, 0);
+      }
+      cluster.heal();
+      await keepsTime(cluster, 3, 2500);
+      expect(views.flatMap((view) => view.status().reasons)).toEqual([]);
+      await stage.end();
+    }));
+
+  it.each([
+    { name: 'beside two running nodes', down: [2], absent: [] },
+    { name: 'beside one running node', down: [2, 3], absent: [3] },
+    { name: 'with the whole cluster', down: [1, 2, 3], absent: [] },
+    { name: 'with one other node', down: [1, 2, 3], absent: [3] },
+  ])('is not used by a node that boots $name', async ({ down, absent }) => {
+    const cluster = await start({ settings: ['election.compare.wait.ms=500'] });
+    for (const node of down) cluster.kill(node);
+    setWrong(cluster, 2);
+    cluster.startDead(absent);
+    await keepsTime(cluster, 3 - absent.length);
+  });
+
+  it('is not used by the last survivor', async () => {
+    const cluster = await start();
+    for (const node of [1, 3]) cluster.kill(node);
+    setWrong(cluster, 2);
+    await keepsTime(cluster, 1);
+  });
+
+  it('counts once for all workers of its machine', async () => {
+    const cluster = await start({ nodes: 9, workers: 3 });
+    for (const node of [4, 7, 6, 9]) cluster.kill(node);
+    setWrong(cluster, 2);
+    await keepsTime(cluster, 5, 3000);
+  });
+
+  it('is outvoted by nodes of an older release', async () => {
+    const cluster = await start();
+    cluster.kill(2);
+    for (const { node } of cluster.nodes()) {
+      node.rpc.serve(defineMethod('clock.read', { timeoutMs: 1 }), () => {
+        throw new Error('unknown method clock.read');
+      });
+      node.rpc.serve(reportMethod('clock', 1), () => node.options.ports.clock.local.wallNow());
+    }
+    setWrong(cluster, 2);
+    cluster.startDead();
+    await keepsTime(cluster, 3);
+  });
+});
+
+it.each([1, 2, 3])('follows the clocks of %i machines when all are set, one after the other', async (nodes) => {
+  const cluster = await start({ nodes, voters: nodes === 3 ? 3 : 1 });
+  for (const node of cluster.numbers()) {
+    cluster.machine(node).clock.setWallSkew(DAY);
+    await cluster.run(2100);
+  }
+  expect(errors(cluster)).toEqual(cluster.numbers().map(() => 86_400));
+});
+
+it('follows advanceTime on a node that reaches no other', async () => {
+  const cluster = await start();
+  for (const node of [1, 3]) cluster.kill(node);
+  await new TestCluster(cluster).advanceTime('1d');
+  expect(errors(cluster)).toEqual([86_400]);
+});
