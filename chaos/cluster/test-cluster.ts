@@ -59,6 +59,7 @@ export class TestCluster {
   constructor(simulation: SimCluster) {
     this.simulation = simulation;
     this.admin = new AdminClient(simulation.client('admin'));
+    simulation.world.runApplicationOn('admin');
   }
 
   /** Virtual milliseconds since the world began. */
@@ -96,12 +97,13 @@ export class TestCluster {
     this.#clients += 1;
     const name = `client${this.#clients}`;
     this.simulation.world.machine(name).clock.setWallSkew(this.#advancedMs);
+    this.simulation.world.runApplicationOn(name);
     return this.simulation.client(name, options);
   }
 
   /** The client of `flotilla/client`, on a machine of its own. Errors that are retried go only to `onError`. */
   connect(options: { readonly onError?: ErrorListener } = {}): Client {
-    return openClient(this.client(), options.onError ?? (() => undefined));
+    return openClient(this.client({ strictTimeouts: true }), options.onError ?? (() => undefined));
   }
 
   producer(options: ProducerOptions = {}): Producer {

@@ -26,10 +26,17 @@ const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'] as const;
 const CHANCE = ['randomBytes', 'randomFill', 'randomFillSync', 'randomInt', 'randomUUID'] as const;
 const SOCKETS = ['connect', 'createConnection', 'createServer'] as const;
 
+/** An application may log, draw ids and read files. It may not wait for these, because virtual time would not wait with it. */
+const REAL_WAITS = /^(setTimeout|setInterval|node:net)/;
+
+/** The virtual wall-clock time if the current event runs a user's application; else null. */
+export type ApplicationTime = () => number | null;
+
 /** One for the process, as what is trapped is, however often this module is loaded there. */
 interface Traps {
   /** Who is told when one is sprung; null: not armed. */
   hunter: ((error: TrapError) => void) | null;
+  applicationTime?: ApplicationTime | undefined;
   /** What stands in the place of `process.nextTick`; null: no traps are set yet. */
   guard: unknown;
   /** Each puts one original back. */
@@ -58,13 +65,14 @@ const traps = trapsOfProcess();
 export const { nextTick, nextTurn } = traps;
 
 /** From now on, until {@link disarmTraps}, each use of the real world fails, and is told to `onSprung`. */
-export function armTraps(onSprung: (error: TrapError) => void): void {
+export function armTraps(onSprung: (error: TrapError) => void, applicationTime?: ApplicationTime): void {
   if (traps.guard === null) setTraps();
   // Not in setTraps: a test runner may load the modules again in the same process.
   preloadZstd();
   // Test runners put the real one back between two files.
   if (traps.guard !== process.nextTick) setTick();
   traps.hunter = onSprung;
+  traps.applicationTime = applicationTime;
 }
 
 export function disarmTraps(): void {
@@ -102,15 +110,18 @@ function setTraps(): void {
   trap(fs, 'node:fs ', functionsOf(fs));
   trap(fs.promises, 'node:fs/promises ', functionsOf(fs.promises));
   trap(net, 'node:net ', SOCKETS);
-  trap(Date, 'Date.', ['now']);
+  trap(Date, 'Date.', ['now'], virtualNow);
   const guardedDate = new Proxy(Date, {
     // Of a given instant it is arithmetic; without one it is the present.
     construct: (target, parameters: unknown[], self) => {
       if (parameters.length === 0) spring('new Date()');
-      return Reflect.construct(target, parameters, self) as object;
+      const now = parameters.length === 0 ? virtualNow() : null;
+      return Reflect.construct(target, now === null ? parameters : [now], self) as object;
     },
     apply: (target, self, parameters: unknown[]) => {
       spring('Date()');
+      const now = virtualNow();
+      if (now !== null) return new target(now).toString();
       return Reflect.apply(target as never, self, parameters);
     },
   });
@@ -130,14 +141,14 @@ function functionsOf(target: object): readonly string[] {
     .map(([name]) => name);
 }
 
-function trap(owner: object, prefix: string, names: readonly string[]): void {
+function trap(owner: object, prefix: string, names: readonly string[], substitute?: () => unknown): void {
   for (const name of names) {
     const real: unknown = Reflect.get(owner, name);
     if (typeof real !== 'function') continue;
     const guarded = new Proxy(real, {
       apply: (target, self, parameters: unknown[]) => {
         spring(`${prefix}${name}()`);
-        return Reflect.apply(target as never, self, parameters);
+        return substitute?.() ?? Reflect.apply(target as never, self, parameters);
       },
     });
     replace(owner, name, guarded);
@@ -168,10 +179,19 @@ function isOfZlib(what: string): boolean {
   return stack.includes('processChunkSync (node:zlib');
 }
 
+function virtualNow(): number | null {
+  return traps.hunter === null ? null : (traps.applicationTime?.() ?? null);
+}
+
 /** Fails when armed. */
 function spring(what: string): void {
-  if (traps.hunter === null || isOfZlib(what)) return;
-  const error = new TrapError(`${what} inside the simulated world; there are ports for it`);
+  if (traps.hunter === null) return;
+  const isApplication = virtualNow() !== null;
+  if (isApplication ? !REAL_WAITS.test(what) : isOfZlib(what)) return;
+  const remedy = isApplication
+    ? 'virtual time cannot wait for it: replace it in this test, or use a real cluster'
+    : 'there are ports for it';
+  const error = new TrapError(`${what} inside the simulated world; ${remedy}`);
   traps.hunter(error);
   throw error;
 }

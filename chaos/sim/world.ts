@@ -67,6 +67,8 @@ export class World {
   afterEvent: ((machine: number) => void) | null = null;
   readonly #wallStart: number;
   readonly #machines = new Map<string, Machine>();
+  /** By index. */
+  readonly #applications = new Map<number, Machine>();
   #failure: { readonly error: unknown } | null = null;
   #running = false;
 
@@ -100,6 +102,12 @@ export class World {
       this.network.add(machine);
     }
     return machine;
+  }
+
+  /** A user's handlers run in this machine's events. `Date` shows its clock there, and only real timers and sockets are trapped. */
+  runApplicationOn(name: string): void {
+    const machine = this.machine(name);
+    this.#applications.set(machine.index, machine);
   }
 
   machines(): readonly Machine[] {
@@ -205,6 +213,9 @@ export class World {
     let inInstant = 0;
     let turnAt = this.trace.count;
     const onSprung = (error: unknown): void => this.fail(error);
+    const applicationTime = (): number | null => {
+      return this.#applications.get(this.scheduler.current?.machine ?? -1)?.clock.wallNow() ?? null;
+    };
     const restore = captureRejections((reason) => this.#caught(reason));
     return new Promise((resolve, reject) => {
       const finish = (outcome: Outcome): void => {
@@ -245,7 +256,7 @@ export class World {
           restore();
           return reject(error);
         }
-        armTraps(onSprung);
+        armTraps(onSprung, applicationTime);
         try {
           this.scheduler.deliverNext();
         } catch (error) {
