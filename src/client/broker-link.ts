@@ -10,7 +10,6 @@
  * Kafka answers one connection in order, so the answers queue up behind their requests; a late one makes all later ones
  * late, and nothing is gained by keeping a link on which a deadline has passed.
  */
-import { millis } from '../../raft/index.ts';
 import type { CloseReason, Connection, ConnectionHandler } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode, FrameReader, readResponseHeader, requestFrame, WireError } from '../kafka-wire/index.ts';
 import type { ApiSchema, Decoded, Encodable, VersionRange, WireCodec } from '../kafka-wire/index.ts';
@@ -19,6 +18,7 @@ import type { Address } from './address.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { ANSWER_BYTES_MAX } from './client-options.ts';
 import type { ClientPorts } from './client-options.ts';
+import { afterInput } from './deadlines.ts';
 import { spokenVersion } from './spoken-version.ts';
 import { SaslSession } from './sasl-session.ts';
 import type { SaslLogin } from './sasl.ts';
@@ -56,10 +56,13 @@ const REASONS: Readonly<Record<CloseReason, string>> = {
   local: 'connection closed',
 };
 
-function connectionError(address: string, reason: CloseReason, tlsFailure?: string): ClientError {
+/** Ends the message for a connection that was accepted and then closed without a byte, as a TLS listener does with plain text. */
+export const UNANSWERED = ' before the first response';
+
+function connectionError(address: string, reason: CloseReason, tlsFailure?: string, isUnanswered = false): ClientError {
   const about = { addresses: [address] };
   if (tlsFailure !== undefined) return new ClientError('tls', `TLS with ${address} failed: ${tlsFailure}`, about);
-  return new ClientError('unreachable', `${address}: ${REASONS[reason]}`, about);
+  return new ClientError('unreachable', `${address}: ${REASONS[reason]}${isUnanswered ? UNANSWERED : ''}`, about);
 }
 
 export class BrokerLink implements ConnectionHandler {
@@ -195,7 +198,7 @@ export class BrokerLink implements ConnectionHandler {
   onDrain(): void {}
 
   onClose(reason: CloseReason, tlsFailure?: string): void {
-    this.#fail(connectionError(this.address, reason, tlsFailure));
+    this.#fail(connectionError(this.address, reason, tlsFailure, this.#aliveAt === Number.NEGATIVE_INFINITY));
   }
 
   /** Ends the link when nothing was heard for so long; the result takes that back. */
@@ -203,7 +206,7 @@ export class BrokerLink implements ConnectionHandler {
     const { clock } = this.#options.ports;
     const look = (): void => {
       const leftMs = Math.max(this.#aliveAt, this.#throttledUntil) + timeoutMs - clock.now();
-      if (leftMs > 0) timer = clock.setTimer(millis(leftMs), look);
+      if (leftMs > 0) timer = afterInput(clock, leftMs, look);
       else
         this.#fail(
           new ClientError('timeout', `${this.address} did not respond to ${api.name} within ${timeoutMs} ms`, {
@@ -211,7 +214,7 @@ export class BrokerLink implements ConnectionHandler {
           }),
         );
     };
-    let timer = clock.setTimer(millis(timeoutMs), look);
+    let timer = afterInput(clock, timeoutMs, look);
     return () => timer.cancel();
   }
 
@@ -279,7 +282,7 @@ function connectLink<Link extends ConnectionHandler>(
       attempt.cancel();
       reject(new ClientError('closed', 'the client was closed'));
     });
-    const timer = ports.clock.setTimer(millis(connectTimeoutMs), () => {
+    const timer = afterInput(ports.clock, connectTimeoutMs, () => {
       attempt.cancel();
       fail('timeout');
     });

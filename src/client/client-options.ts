@@ -23,6 +23,8 @@ export interface ClientOptions {
   readonly connectTimeoutMs?: number;
   /** Milliseconds over all retries of one call; default 30,000. */
   readonly callTimeoutMs?: number;
+  /** A call also fails at its timeout while it waits for a response or behind other calls. Default: only after a failed attempt. */
+  readonly strictTimeouts?: boolean;
   /** Milliseconds after which a topic in use is asked for anew, for partitions that were added; default 300,000. */
   readonly metadataMaxAgeMs?: number;
   /** By API name, where this client is to speak as an older one would. */

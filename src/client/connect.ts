@@ -16,6 +16,7 @@ import type { Client, ConnectOptions, SaslOptions } from './api/client-types.ts'
 import { openClient } from './api/client.ts';
 import type { Message } from './api/topic-types.ts';
 import { ClientError } from './client-error.ts';
+import { firstContact, withLikelyCause } from './first-contact.ts';
 import { KafkaClient } from './kafka-client.ts';
 import { findOpenTelemetry } from './open-telemetry.ts';
 import { PASSWORD_MECHANISMS, passwordLogin, tokenLogin } from './sasl.ts';
@@ -42,9 +43,10 @@ const REQUEST_TIMEOUT_MS = 5000;
 
 /** Resolves once a node has answered. `bootstrap` is `host:port`, several of them separated by commas, or an array. */
 export async function connect(bootstrap: string | readonly string[], options: ConnectOptions = {}): Promise<Client> {
-  checkOptions('connect', options, ['clientId', 'tls', 'sasl', 'timeout', 'onError', 'telemetry']);
+  checkOptions('connect', options, ['clientId', 'tls', 'sasl', 'timeout', 'wait', 'onError', 'telemetry']);
   const { clientId = 'flotilla-client', tls = false, sasl, timeout = '30s', onError = printError } = options;
   checkFunction('onError', onError);
+  const waitMs = milliseconds('wait', options.wait ?? 0);
   const findTracer = flag('telemetry', options.telemetry ?? true)
     ? findOpenTelemetry(nodeOpenTelemetry, warn)
     : undefined;
@@ -57,16 +59,17 @@ export async function connect(bootstrap: string | readonly string[], options: Co
       sasl: sasl === undefined ? undefined : login(sasl),
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       callTimeoutMs: milliseconds('timeout', timeout),
+      strictTimeouts: true,
     },
   );
   // The clock's timers do not keep the process alive, and neither do sockets while every node is down.
   const keepAlive = setInterval(() => undefined, 1 << 30);
   kafka.onClose(() => clearInterval(keepAlive));
   try {
-    await kafka.refresh([]);
+    await firstContact(kafka, waitMs);
   } catch (error) {
     kafka.close();
-    throw error;
+    throw withLikelyCause(error, { tls: tls !== false, sasl: sasl !== undefined });
   }
   return openClient(kafka, onError, warn, findTracer);
 }

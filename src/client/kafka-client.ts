@@ -21,6 +21,7 @@ import { BrokerLink } from './broker-link.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS } from './client-options.ts';
 import type { ClientOptions, ClientPorts } from './client-options.ts';
+import { afterInput } from './deadlines.ts';
 import { hedge, HEDGE_MS } from './hedge.ts';
 import { metadataAfter, NO_METADATA } from './cluster-metadata.ts';
 import type { ClusterMetadata, KnownPartition, KnownTopic } from './cluster-metadata.ts';
@@ -43,12 +44,17 @@ const REPEATABLE: ReadonlySet<number> = new Set(
 
 const DEFAULTS = { requestTimeoutMs: 10_000, connectTimeoutMs: 3000, callTimeoutMs: 30_000, metadataMaxAgeMs: 300_000 };
 
+/** Lets the last attempt of a call report its own error, which says more than a timeout. */
+const LAST_ATTEMPT_MS = 100;
+
 const NAME_RULE = `a name has 1 to 249 ASCII letters, digits, '.', '_' and '-', and is not '.' or '..'`;
 
 export class KafkaClient {
   readonly ports: ClientPorts;
   readonly requestTimeoutMs: number;
   readonly callTimeoutMs: number;
+  /** The call timeout with `strictTimeouts`, else `Infinity`. A timeout of 0 allows one whole attempt. */
+  readonly strictTimeoutMs: number;
   readonly #options: ClientOptions;
   readonly #connectTimeoutMs: number;
   readonly #metadataMaxAgeMs: number;
@@ -78,6 +84,7 @@ export class KafkaClient {
     this.#options = options;
     this.requestTimeoutMs = options.requestTimeoutMs ?? DEFAULTS.requestTimeoutMs;
     this.callTimeoutMs = options.callTimeoutMs ?? DEFAULTS.callTimeoutMs;
+    this.strictTimeoutMs = options.strictTimeouts === true && this.callTimeoutMs > 0 ? this.callTimeoutMs : Infinity;
     this.#connectTimeoutMs = options.connectTimeoutMs ?? DEFAULTS.connectTimeoutMs;
     this.#metadataMaxAgeMs = options.metadataMaxAgeMs ?? DEFAULTS.metadataMaxAgeMs;
   }
@@ -249,8 +256,24 @@ export class KafkaClient {
       }
       // A node that is fenced or cut off keeps answering with outdated metadata, so the next attempt asks another.
       if (attempt > 0 && this.#answeredBy !== null) this.#silences.note(this.#answeredBy);
-      await this.sleep(this.backoffMs(attempt));
+      await this.sleep(Math.min(this.backoffMs(attempt), Math.max(1, deadline - this.ports.clock.now())));
     }
+  }
+
+  /** Rejects at the strict timeout, although `call` may still take effect. */
+  within<T>(call: Promise<T>, timeoutMs = this.strictTimeoutMs): Promise<T> {
+    if (timeoutMs === Infinity) return call;
+    return new Promise((resolve, reject) => {
+      const timer = afterInput(this.ports.clock, timeoutMs + LAST_ATTEMPT_MS, () =>
+        reject(this.timeoutError(timeoutMs)),
+      );
+      call.finally(() => timer.cancel()).then(resolve, reject);
+    });
+  }
+
+  timeoutError(timeoutMs = this.strictTimeoutMs): ClientError {
+    const addresses = [...this.#links.keys()];
+    return new ClientError('timeout', `the cluster did not complete the call within ${timeoutMs} ms`, { addresses });
   }
 
   /** How long to wait after attempt number `attempt` (from 0). */

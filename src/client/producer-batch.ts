@@ -29,6 +29,8 @@ export type Delivered = (result: Delivery | ClientError) => void;
 
 interface OpenRecord {
   readonly record: NewRecord;
+  /** Clock time after which it is given up. */
+  readonly deadline: number;
   readonly delivered: Delivered;
 }
 
@@ -43,15 +45,12 @@ export interface ProducerBatch {
   readonly number: number;
   readonly records: readonly OpenRecord[];
   readonly size: number;
-  /** Clock time after which it is given up. */
-  readonly deadline: number;
   /** Null until it is sent for the first time. */
   bytes: Uint8Array | null;
   /** Under which its bytes are numbered; null: not yet, or not idempotent. */
   identity: ProducerIdentity | null;
   /** The node that it was sent to last; null: not yet. */
   leader: number | null;
-  lastError: ClientError | null;
   /** An attempt ended without a definite refusal, so it may be in the log. */
   inDoubt: boolean;
   /** Its last attempt was sent behind another batch. The HTTP API's relay may deliver the two in either order. */
@@ -71,11 +70,15 @@ export function recordSize({ key, value, headers }: Omit<NewRecord, 'timestamp'>
   return size;
 }
 
+const isOver = ({ records }: ProducerBatch, now: number): boolean => (records.at(-1)?.deadline ?? now) <= now;
+
 export class PartitionQueue {
   readonly topic: string;
   readonly index: number;
   /** A failure is being waited out: nothing is taken. */
   recovering = false;
+  /** Why nothing was acknowledged since the last success. */
+  lastError: ClientError | null = null;
   /** Failures in a row. */
   failures = 0;
   /** The identity of the last acknowledged batch: the partition knows its sequence numbers. */
@@ -86,7 +89,6 @@ export class PartitionQueue {
   #bytesMax = Infinity;
   #open: OpenRecord[] = [];
   #openSize = BATCH_OVERHEAD;
-  #openDeadline = 0;
   #waiting: ProducerBatch[] = [];
   #inflight: ProducerBatch[] = [];
   #failed = false;
@@ -115,8 +117,7 @@ export class PartitionQueue {
   push(record: NewRecord, size: number, deadline: number, bytesMax: number, delivered: Delivered): boolean {
     const full = this.#open.length > 0 && this.#openSize + size > Math.min(bytesMax, this.#bytesMax);
     if (full) this.#seal();
-    if (this.#open.length === 0) this.#openDeadline = deadline;
-    this.#open.push({ record, delivered });
+    this.#open.push({ record, deadline, delivered });
     this.#openSize += size;
     return full;
   }
@@ -127,6 +128,8 @@ export class PartitionQueue {
     if (this.#waiting.length === 0 && this.#open.length > 0) this.#seal();
     const [batch] = this.#waiting;
     if (batch === undefined) return null;
+    // Otherwise new batches could keep an expired one from being given up.
+    if (batch.bytes === null && this.#inflight.some(({ inDoubt }) => inDoubt)) return null;
     const numberedBy = batch.identity ?? identity;
     if (this.#inflight.some((other) => other.identity !== numberedBy)) return null;
     if (numberedBy !== null && this.#inflight.some((other) => other.leader !== leader)) return null;
@@ -153,7 +156,8 @@ export class PartitionQueue {
   /** The batch got its answer. */
   settle(batch: ProducerBatch, result: { readonly baseOffset: number | null } | ClientError): void {
     this.#forget(batch);
-    if (!(result instanceof ClientError)) [this.failures, this.acknowledgedAs] = [0, batch.identity];
+    if (!(result instanceof ClientError))
+      [this.failures, this.lastError, this.acknowledgedAs] = [0, null, batch.identity];
     const { topic, index: partition } = this;
     for (const [index, { delivered }] of batch.records.entries()) {
       if (result instanceof ClientError) delivered(result);
@@ -164,7 +168,7 @@ export class PartitionQueue {
   /** The batch is to be sent again. True when nothing is in flight any more: time to recover. */
   fail(batch: ProducerBatch, error: ClientError): boolean {
     this.#forget(batch);
-    batch.lastError = error;
+    this.lastError = error;
     this.#failed = true;
     this.#waiting.push(batch);
     this.#waiting.sort((left, right) => left.number - right.number);
@@ -219,12 +223,32 @@ export class PartitionQueue {
     this.recovering = false;
   }
 
-  /** Batches whose time is over, taken out: those sent before, and those never sent. */
-  expire(now: number): { readonly sent: readonly ProducerBatch[]; readonly unsent: readonly ProducerBatch[] } {
-    if (this.#open.length > 0 && this.#openDeadline <= now) this.#seal();
-    const over = this.#waiting.filter(({ deadline }) => deadline <= now);
-    this.#waiting = this.#waiting.filter(({ deadline }) => deadline > now);
-    return { sent: over.filter(({ bytes }) => bytes !== null), unsent: over.filter(({ bytes }) => bytes === null) };
+  /**
+   * Takes out the batches that were sent and whose records have all expired. Numbered batches go only together: without its
+   * predecessor, a batch could not be retried for the rest of its time. Call it when nothing is in flight.
+   */
+  expireSent(now: number): readonly ProducerBatch[] {
+    const sent = this.#waiting.filter(({ bytes }) => bytes !== null);
+    if (sent.some((batch) => batch.identity !== null && !isOver(batch, now))) return [];
+    const over = sent.filter((batch) => isOver(batch, now));
+    for (const batch of over) this.#forget(batch);
+    return over;
+  }
+
+  /** Takes out the expired records that were never sent. */
+  expireUnsent(now: number): readonly OpenRecord[] {
+    const oldest = this.#waiting.find(({ bytes }) => bytes === null)?.records[0] ?? this.#open[0];
+    if (oldest === undefined || oldest.deadline > now) return [];
+    if ((this.#open[0]?.deadline ?? Infinity) <= now) this.#seal();
+    const over: (readonly OpenRecord[])[] = [];
+    this.#waiting = this.#waiting.flatMap((batch) => {
+      const { bytes, records } = batch;
+      const live = bytes === null ? records.findIndex(({ deadline }) => deadline > now) : 0;
+      if (live === 0) return batch;
+      over.push(live < 0 ? records : records.slice(0, live));
+      return live < 0 ? [] : { ...batch, records: records.slice(live) };
+    });
+    return over.flat();
   }
 
   /** Takes out everything that was ever sent and everything else too when `all`. */
@@ -251,11 +275,9 @@ export class PartitionQueue {
       number: this.#nextNumber,
       records: this.#open,
       size: this.#openSize,
-      deadline: this.#openDeadline,
       bytes: null,
       identity: null,
       leader: null,
-      lastError: null,
       inDoubt: false,
     });
     this.#nextNumber += this.#open.length;

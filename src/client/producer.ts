@@ -17,6 +17,7 @@ import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
 import { debouncedId, readBatchFit } from '../message/index.ts';
 import type { BatchFit } from '../message/index.ts';
 import { ClientError, refusal } from './client-error.ts';
+import { Deadlines } from './deadlines.ts';
 import type { KafkaClient } from './kafka-client.ts';
 import { Partitioner } from './partitioner.ts';
 import { answersTo, produceRequest, silenceMax } from './produce-request.ts';
@@ -97,6 +98,8 @@ export class Producer {
   readonly #partitioner: Partitioner;
   readonly #queues = new Map<string, PartitionQueue>();
   readonly #search: TopicSearch;
+  readonly #deadlines: Deadlines;
+  readonly #isStrict: boolean;
   readonly #waiters: (() => void)[] = [];
   /** Nodes that were sent records since the last flush and answer nothing (acks=0). */
   readonly #told = new Set<number>();
@@ -129,6 +132,8 @@ export class Producer {
       createTopics: options.createTopics ?? false,
     };
     this.#search = new TopicSearch(client, this.#options.createTopics);
+    this.#isStrict = client.strictTimeoutMs !== Infinity;
+    this.#deadlines = new Deadlines(client.ports.clock, this.#isStrict ? this.#options.deliveryTimeoutMs : Infinity);
     this.#forget = client.onClose(() => this.#end(new ClientError('closed', 'the client was closed')));
   }
 
@@ -151,15 +156,22 @@ export class Producer {
     const size = recordSize(record);
     this.#bufferedBytes += size;
     const settled: Delivered = (result) => {
+      if (!this.#deadlines.end(pending)) return;
       this.#unsettled -= 1;
       this.#bufferedBytes -= size;
       delivered(result);
       this.#wake();
     };
     const { topic } = record;
-    const deadline = this.#client.ports.clock.now() + this.#options.deliveryTimeoutMs;
-    if (this.#search.isOver(topic)) return this.#place(record, size, deadline, settled);
-    this.#search.wait(topic, { deadline, place: () => this.#place(record, size, deadline, settled), failed: settled });
+    const now = this.#client.ports.clock.now();
+    const deadline = now + this.#options.deliveryTimeoutMs;
+    let queue: PartitionQueue | null = null;
+    const pending = this.#deadlines.start(() => settled(this.#search.lastError(topic) ?? this.#timedOut(queue)), now);
+    if (this.#search.isOver(topic)) queue = this.#place(record, size, deadline, settled);
+    else {
+      const place = (): void => void (queue = this.#place(record, size, deadline, settled));
+      this.#search.wait(topic, { deadline, place, failed: settled });
+    }
   }
 
   /** Resolves when fewer bytes than the buffer's bound wait. */
@@ -213,21 +225,24 @@ export class Producer {
     this.#wake();
   }
 
-  #place(record: OutgoingRecord, size: number, deadline: number, delivered: Delivered): void {
-    if (this.#closed !== null) return delivered(this.#closed);
+  #place(record: OutgoingRecord, size: number, deadline: number, delivered: Delivered): PartitionQueue | null {
     const count = this.#client.metadata.topics.get(record.topic)?.partitions.length ?? 0;
     const index =
       record.partition ??
       (count === 0
         ? 0
         : this.#partitioner.choose(record.topic, count, record.key ?? debouncedId(record.headers), size));
-    if (index >= count) return delivered(refusal(3, `partition ${index} of topic ${record.topic}, which has ${count}`));
+    if (this.#closed !== null || index >= count) {
+      delivered(this.#closed ?? refusal(3, `partition ${index} of topic ${record.topic}, which has ${count}`));
+      return null;
+    }
     const queue = this.#queueOf(record.topic, index);
     const { clock } = this.#client.ports;
     const { key, value, headers = NO_HEADERS, timestamp = clock.wallNow() } = record;
     const stamped = { key, value, headers, timestamp };
     const full = queue.push(stamped, size, deadline, this.#options.batchBytesMax, delivered);
     this.#schedule(full);
+    return queue;
   }
 
   #queueOf(topic: string, index: number): PartitionQueue {
@@ -260,6 +275,8 @@ export class Producer {
   #pump(): void {
     if (this.#closed !== null) return;
     if (this.#aborted !== null) return this.#failUnsent(this.#aborted);
+    // A record that has timed out must not be sent for the first time.
+    if (this.#isStrict) for (const queue of this.#queues.values()) this.#expireUnsent(queue);
     if (this.#options.idempotent && this.#identity === null) return this.#identify();
     for (;;) {
       const byLeader = new Map<number, Sent[]>();
@@ -291,7 +308,7 @@ export class Producer {
   }
 
   #identify(): void {
-    if (this.#identifying) return;
+    if (this.#identifying || this.#unsettled === 0) return;
     this.#identifying = true;
     const ask = (): Promise<ProducerIdentity> =>
       this.#client.retry(async () => {
@@ -314,7 +331,12 @@ export class Producer {
       (error: unknown) => {
         this.#identifying = false;
         if (!(error instanceof ClientError)) throw error;
-        for (const queue of this.#queues.values()) for (const batch of queue.drop(true)) queue.settle(batch, error);
+        for (const queue of this.#queues.values()) {
+          queue.lastError = error;
+          if (error.retriable) this.#expire(queue, error);
+          else for (const batch of queue.drop(true)) queue.settle(batch, error);
+        }
+        if (error.retriable) this.#schedule(true);
       },
     );
   }
@@ -414,19 +436,34 @@ export class Producer {
       queue.unnumber();
       this.#numbersLost(queue, new ClientError('refused', `produce to ${queue.topic}-${queue.index} was refused`));
     }
-    const { sent, unsent } = queue.expire(this.#client.ports.clock.now());
-    const why = (batch: ProducerBatch): ClientError => {
-      const last = batch.lastError ?? error;
-      const { deliveryTimeoutMs } = this.#options;
-      return new ClientError(
-        'timeout',
-        `not acknowledged within ${deliveryTimeoutMs} ms${last === null ? '' : `: ${last.message}`}`,
-        { addresses: last?.addresses ?? [], cause: last },
-      );
-    };
-    for (const batch of [...sent, ...unsent]) queue.settle(batch, why(batch));
-    const [lost] = sent;
-    if (lost !== undefined) this.#numbersLost(queue, why(lost));
+    queue.lastError ??= error;
+    this.#expire(queue);
     this.#pump();
+  }
+
+  #expire(queue: PartitionQueue, reason?: ClientError): void {
+    const sent = queue.inflight === 0 ? queue.expireSent(this.#client.ports.clock.now()) : [];
+    if (sent.length > 0) {
+      const error = this.#timedOut(queue);
+      for (const batch of sent) queue.settle(batch, error);
+      this.#numbersLost(queue, error);
+    }
+    this.#expireUnsent(queue, reason);
+  }
+
+  #expireUnsent(queue: PartitionQueue, reason?: ClientError): void {
+    if (!queue.ready) return;
+    let error = reason;
+    for (const { delivered } of queue.expireUnsent(this.#client.ports.clock.now()))
+      delivered((error ??= this.#timedOut(queue)));
+  }
+
+  #timedOut(queue: PartitionQueue | null): ClientError {
+    const last = queue?.lastError ?? null;
+    return new ClientError(
+      'timeout',
+      `not acknowledged within ${this.#options.deliveryTimeoutMs} ms${last === null ? '' : `: ${last.message}`}`,
+      { addresses: last?.addresses ?? [], cause: last },
+    );
   }
 }

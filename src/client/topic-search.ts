@@ -21,6 +21,7 @@ export class TopicSearch {
   readonly #create: boolean;
   /** By topic, in order. */
   readonly #lines = new Map<string, WaitingForTopic[]>();
+  readonly #errors = new Map<string, ClientError>();
 
   /** @param create let an unknown topic be created by asking for it */
   constructor(client: KafkaClient, create: boolean) {
@@ -33,6 +34,11 @@ export class TopicSearch {
     return !this.#lines.has(topic) && this.#client.metadata.topics.has(topic);
   }
 
+  /** Why a topic that is being looked for was not found so far. */
+  lastError(topic: string): ClientError | undefined {
+    return this.#errors.get(topic);
+  }
+
   /** Calls `place` or `failed`, later. */
   wait(topic: string, waiting: WaitingForTopic): void {
     const line = this.#lines.get(topic);
@@ -43,10 +49,14 @@ export class TopicSearch {
   async #search(topic: string, line: WaitingForTopic[]): Promise<void> {
     const { clock } = this.#client.ports;
     this.#lines.set(topic, line);
+    const note = (error: unknown): never => {
+      if (error instanceof ClientError) this.#errors.set(topic, error);
+      throw error;
+    };
     for (let [first] = line; first !== undefined; [first] = line) {
       try {
         await this.#client.retry(
-          () => this.#client.topic(topic, { create: this.#create }),
+          () => this.#client.topic(topic, { create: this.#create }).catch(note),
           first.deadline - clock.now(),
         );
       } catch (error) {
@@ -59,5 +69,6 @@ export class TopicSearch {
       for (const { place } of line.splice(0)) place();
     }
     this.#lines.delete(topic);
+    this.#errors.delete(topic);
   }
 }

@@ -103,9 +103,8 @@ describe('a partition queue', () => {
     const { queue } = filled(3);
     const first = queue.take(1, 1, null);
     if (first) queue.fail(first, failure);
-    const { sent, unsent } = queue.expire(1001);
-    expect(sent.map(({ number }) => number)).toEqual([0]);
-    expect(unsent.map(({ number }) => number)).toEqual([1]);
+    expect(queue.expireSent(1001).map(({ number }) => number)).toEqual([0]);
+    expect(queue.expireUnsent(1001).map(({ record }) => String(record.value))).toEqual(['1']);
     expect(queue.idle).toBe(false);
   });
 

@@ -37,8 +37,10 @@ export interface ConnectOptions {
   readonly clientId?: string;
   readonly tls?: boolean | TlsOptions;
   readonly sasl?: SaslOptions;
-  /** How long a call is retried before it fails. Default: 30 seconds. */
+  /** How long each call may take, with its retries. 0: one attempt. Default: 30 seconds. */
   readonly timeout?: Duration;
+  /** How long `connect` retries until a node is ready. Default: one attempt. */
+  readonly wait?: Duration;
   /** For consumers and workers without their own. Default: print to standard error. */
   readonly onError?: ErrorListener;
   /** Traces sends to queues and jobs if the application has set up OpenTelemetry. Default: true. */

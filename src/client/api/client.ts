@@ -86,16 +86,16 @@ class ClusterClient implements Client {
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<boolean> {
     checkOptions('createTopic', options, ['partitions', 'replicationFactor', 'config']);
-    return createIfMissing(this.#kafka, newTopic(name, options));
+    return this.#kafka.within(createIfMissing(this.#kafka, newTopic(name, options)));
   }
 
   async queue<Data, Result>(name: string, options: QueueOptions = {}): Promise<Queue<Data, Result>> {
-    await this.#declare('queue', name, options);
+    await this.#kafka.within(this.#declare('queue', name, options));
     return new QueueHandle(this.#queues, { topic: name }) as Queue<Data, Result>;
   }
 
   async fanout<Data, Result>(name: string, options: QueueOptions = {}): Promise<Fanout<Data, Result>> {
-    await this.#declare('subscriptions', name, options);
+    await this.#kafka.within(this.#declare('subscriptions', name, options));
     return new FanoutHandle(this.#queues, name) as Fanout<Data, Result>;
   }
 
@@ -119,7 +119,7 @@ class ClusterClient implements Client {
     const { from = group === null ? 'latest' : 'earliest', onError = this.#onError } = options;
     const place: OffsetPlace =
       typeof from === 'string' ? oneOf('from', from, ['earliest', 'latest']) : { time: instant('from', from) };
-    const starts = await startOffsets(this.#kafka, text('topic', topic), place);
+    const starts = await this.#kafka.within(startOffsets(this.#kafka, text('topic', topic), place));
     return this.#start(() => new TopicConsumer(this.#kafka, { topic, group, starts, handler, onError }));
   }
 

@@ -4,6 +4,7 @@ import type { Decoded } from '../../kafka-wire/index.ts';
 import { HEADER_LIMITS, HEADERS } from '../../message/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { ClientError, refuseUnlessOk } from '../client-error.ts';
+import { Deadlines } from '../deadlines.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
 import { onQueueNode } from '../queue/queue-route.ts';
@@ -51,9 +52,16 @@ function sent(topic: string, partition: number, offset: number, duplicate: boole
   return { id: messageId({ topic, partition, offset }), topic, partition, offset, duplicate };
 }
 
+/** Not `refused`, which would say that the message is not stored. */
+function withoutVerdict(cause: ClientError): ClientError {
+  const what = 'the message is stored, but it is not known whether it is a duplicate';
+  return new ClientError('timeout', `${what}: ${cause.message}`, { cause });
+}
+
 export class DedupeSender {
   readonly #kafka: KafkaClient;
   readonly #producer: Producer;
+  readonly #deadlines: Deadlines;
   readonly #asking = new Set<Promise<void>>();
   /** Its own connections, because a question may wait. */
   #fork: KafkaClient | null = null;
@@ -62,13 +70,29 @@ export class DedupeSender {
   constructor(kafka: KafkaClient, producer: Producer) {
     this.#kafka = kafka;
     this.#producer = producer;
+    this.#deadlines = new Deadlines(kafka.ports.clock, kafka.strictTimeoutMs);
   }
 
   send(record: OutgoingRecord): Promise<Sent> {
-    return new Promise((resolve, reject) => {
+    return new Promise((resolved, rejected) => {
+      let isStored = false;
+      // Until it is stored, the producer has the same deadline and a better error.
+      const pending = this.#deadlines.start(() => {
+        if (isStored) reject(withoutVerdict(this.#kafka.timeoutError()));
+        else this.#deadlines.end(pending);
+      });
+      const resolve = (result: Sent): void => {
+        this.#deadlines.end(pending);
+        resolved(result);
+      };
+      const reject = (error: unknown): void => {
+        this.#deadlines.end(pending);
+        rejected(error);
+      };
       this.#producer.push(record, (result) => {
         if (result instanceof ClientError) return reject(result);
         const { topic, partition, offset } = result;
+        isStored = true;
         if (offset === null) resolve(forgotten(topic, partition));
         else this.#questionFor(topic, partition, offset).messages.push({ offset, resolve, reject });
       });
@@ -110,10 +134,7 @@ export class DedupeSender {
     return onQueueNode(kafka, topic, request).then(
       (verdicts) => this.#resolve(question, verdicts),
       (cause: unknown) => {
-        // Not `refused`, which would say that the message is not stored.
-        const what = 'the message is stored, but it is not known whether it is a duplicate';
-        const error =
-          cause instanceof ClientError ? new ClientError('timeout', `${what}: ${cause.message}`, { cause }) : cause;
+        const error = cause instanceof ClientError ? withoutVerdict(cause) : cause;
         for (const { reject } of messages) reject(error);
       },
     );

@@ -11,15 +11,20 @@ const view = (bytes: ArrayBufferView): Buffer => Buffer.from(bytes.buffer, bytes
 export function encodeValue(value: unknown): Uint8Array | null {
   if (value === null) return null;
   if (typeof value === 'string' || ArrayBuffer.isView(value)) return encodeText('value', value);
-  if (value instanceof ArrayBuffer) return Buffer.from(value);
+  // Not `instanceof`: under Jest, a buffer may come from another realm.
+  const type = (value as { readonly [Symbol.toStringTag]?: string } | undefined)?.[Symbol.toStringTag];
+  if (type === 'ArrayBuffer' || type === 'SharedArrayBuffer') return Buffer.from(new Uint8Array(value as ArrayBuffer));
   const json = JSON.stringify(value) as string | undefined;
   if (json === undefined) throw invalid('value', 'bytes, a string, null or a JSON value', value);
+  if (json === '{}' && type !== undefined && (type === 'Promise' || Number(Reflect.get(value as object, 'size')) > 0))
+    throw new TypeError(`value is a ${type}, which would be stored as {}; pass bytes, a string or a JSON value`);
   return Buffer.from(json);
 }
 
+/** Copies bytes, because the caller may reuse its buffer before they are sent. */
 export function encodeText(field: string, value: unknown): Uint8Array {
   if (typeof value === 'string') return Buffer.from(value);
-  if (ArrayBuffer.isView(value)) return Buffer.isBuffer(value) ? value : view(value);
+  if (ArrayBuffer.isView(value)) return Buffer.from(value instanceof Uint8Array ? value : view(value));
   throw invalid(field, 'a string or bytes', value);
 }
 

@@ -2,6 +2,7 @@
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import { invalidHeaders, isDedupeId, optionHeaders } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
+import { Deadlines } from '../deadlines.ts';
 import type { KafkaClient } from '../kafka-client.ts';
 import type { OutgoingRecord, Producer } from '../producer.ts';
 import { declareSubscription, setPaused } from '../queue/declare.ts';
@@ -158,8 +159,12 @@ class SourceHandle implements Receiver {
     this.context = context;
     this.#source = source;
     const settler = new Settler(context.kafka, source);
-    this.#settle = (receipt, action, durationMs, done, report) =>
+    const deadlines = new Deadlines(context.kafka.ports.clock, context.kafka.strictTimeoutMs);
+    this.#settle = (receipt, action, durationMs, settled, report) => {
+      const done: typeof settled = (outcome) => void (deadlines.end(pending) && settled(outcome));
+      const pending = deadlines.start(() => done(context.kafka.timeoutError()));
       settler.push({ receipt, action, durationMs, report, done });
+    };
   }
 
   work(handler: Handler<QueueMessage>, options: WorkOptions = {}): Runner {

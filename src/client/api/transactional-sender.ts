@@ -69,7 +69,7 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
     let id = '';
     this.#sending += 1;
     try {
-      id = await this.kafka.retry(() => prepareHalf(this.#preparer, this.#plan.group, record, this.#plan));
+      id = await this.#call(() => prepareHalf(this.#preparer, this.#plan.group, record, this.#plan));
       this.#running.add(id);
       const outcome = oneOf('the result of the transaction', await transaction(id), OUTCOMES);
       return { id, outcome: await this.#decide(id, outcome) };
@@ -90,6 +90,10 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
     await Promise.allSettled([checking]);
     while (this.#sending > 0) await this.wakeup.wait();
     await checking;
+  }
+
+  #call<T>(request: () => Promise<T>): Promise<T> {
+    return this.kafka.within(this.kafka.retry(request));
   }
 
   async #poll(): Promise<readonly UndecidedMessage[]> {
@@ -115,7 +119,7 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
   async #decide(id: string, outcome: TransactionOutcome): Promise<TransactionOutcome> {
     if (outcome === 'unknown') return outcome;
     try {
-      return (await this.kafka.retry(() => decideHalf(this.kafka, this.#plan.group, id, outcome))) ?? 'unknown';
+      return (await this.#call(() => decideHalf(this.kafka, this.#plan.group, id, outcome))) ?? 'unknown';
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       this.onError(error);

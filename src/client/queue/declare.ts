@@ -8,6 +8,9 @@ import type { QueueSource } from './queue-requests.ts';
 
 type Configs = Readonly<Record<string, string>>;
 
+/** Time for a committed change to reach a node other than the controller. */
+const PROPAGATION_MS = 1000;
+
 /** Resolves to false if the topic exists already. */
 export async function createIfMissing(kafka: KafkaClient, topic: NewTopic): Promise<boolean> {
   // Looking first spares the caller the permission to create a topic that exists.
@@ -85,7 +88,7 @@ export async function applyConfigs(kafka: KafkaClient, source: QueueSource, conf
 /** Resolves once the leaders have applied it. It always writes the config: a node that lags behind may show an earlier value. */
 export async function setPaused(kafka: KafkaClient, source: QueueSource, isPaused: boolean): Promise<void> {
   const configs = { 'queue.paused': String(isPaused) };
-  if (source.group === undefined) await applyResourceConfigs(kafka, source, configs, 'all');
+  if (source.group === undefined) await kafka.within(applyResourceConfigs(kafka, source, configs, 'all'));
   else await new QueueAdmin(kafka).configure(source, configs);
 }
 
@@ -124,10 +127,20 @@ async function applyResourceConfigs(
   const changes = written.map(([key, value]) => ({ key, value }));
   if (changes.length === 0) return;
   await kafka.retry(() => admin.alterConfigs(resource, changes));
+  const writtenAt = kafka.ports.clock.now();
+  // The controller has the change. If it shows another value, a later change has replaced it and no leader will ever show it.
+  const replaced = async (leader: number): Promise<typeof wanted> => {
+    const { controller, brokers } = kafka.metadata;
+    if (controller !== null && brokers.has(controller)) return differences(controller);
+    if (kafka.ports.clock.now() - writtenAt < PROPAGATION_MS) return [];
+    return differences([...brokers.keys()].find((node) => node !== leader) ?? leader);
+  };
   await kafka.retry(async () => {
     await kafka.refresh([topic]);
     for (const leader of new Set((await kafka.topic(topic)).partitions.flatMap((each) => each.leader ?? []))) {
-      const [missing] = await differences(leader);
+      const different = await differences(leader);
+      const excused = different.length === 0 ? [] : await replaced(leader);
+      const missing = different.find((entry) => !excused.includes(entry));
       if (missing !== undefined)
         throw new ClientError('timeout', `node ${leader} has not applied ${missing.join('=')}`);
     }

@@ -21,7 +21,7 @@ export function getJobs(
 ): Promise<JobsResponse> {
   const { topic, group = '' } = source;
   const { schema } = API_TABLE.messageGet;
-  return onQueueNode(kafka, topic, async (node) => {
+  const request = async (node: number): Promise<JobsResponse> => {
     if ((await kafka.link(node)).version(schema) === null) {
       const message = `node ${node} is too old to look up jobs and their results: upgrade the cluster`;
       throw new ClientError('refused', message, { code: 'UNSUPPORTED_VERSION' });
@@ -35,5 +35,6 @@ export function getJobs(
     if (response.topicId !== ZERO_UUID) onTopicId?.(response.topicId);
     refuseUnlessOk(response.errorCode, `look up a job of ${sourceName(source)}`, response.errorMessage);
     return response;
-  });
+  };
+  return onQueueNode(kafka, topic, request, Math.max(0, waitMs));
 }

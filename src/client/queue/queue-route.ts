@@ -1,7 +1,7 @@
 /** Chooses the node for a queue request. Every node serves every queue, but a partition's leader saves the relay. */
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
-import { receiveMessages } from './queue-requests.ts';
+import { receiveMessages, settleMessages } from './queue-requests.ts';
 import type { QueueSource, ReceivedMessage, ReceiveRequest } from './queue-requests.ts';
 
 /** A long wait is split, so that a node that has stopped responding is noticed. */
@@ -20,13 +20,19 @@ export async function queueNode(kafka: KafkaClient, topic: string, failed: numbe
   return node;
 }
 
-/** Retries `request` on other nodes until it succeeds or the client's call timeout is over. */
-export function onQueueNode<T>(kafka: KafkaClient, topic: string, request: (node: number) => Promise<T>): Promise<T> {
+/** Retries `request` on other nodes until it succeeds or the client's call timeout is over. A long poll adds `waitMs`. */
+export function onQueueNode<T>(
+  kafka: KafkaClient,
+  topic: string,
+  request: (node: number) => Promise<T>,
+  waitMs = 0,
+): Promise<T> {
   let last: number | null = null;
-  return kafka.retry(async () => {
+  const attempt = async (): Promise<T> => {
     last = await queueNode(kafka, topic, last);
     return request(last);
-  });
+  };
+  return kafka.within(kafka.retry(attempt), kafka.strictTimeoutMs + waitMs);
 }
 
 /** Waits up to `waitMs` for messages, across node failures. */
@@ -37,11 +43,26 @@ export async function receiveWithin(
 ): Promise<readonly ReceivedMessage[]> {
   const { clock } = kafka.ports;
   const deadline = clock.now() + request.waitMs;
-  for (;;) {
-    const messages = await onQueueNode(kafka, source.topic, (node) => {
-      const waitMs = Math.min(POLL_WAIT_MAX_MS, Math.max(0, Math.ceil(deadline - clock.now())));
-      return receiveMessages(kafka, node, source, { ...request, waitMs });
-    });
-    if (messages.length > 0 || clock.now() >= deadline) return messages;
+  const waitMs = (): number => Math.min(POLL_WAIT_MAX_MS, Math.max(0, Math.ceil(deadline - clock.now())));
+  let hasEnded = false;
+  const poll = async (node: number): Promise<readonly ReceivedMessage[]> => {
+    const messages = await receiveMessages(kafka, node, source, { ...request, waitMs: waitMs() });
+    // The call has timed out, so nobody would settle them before their locks expire.
+    if (hasEnded && messages.length > 0)
+      await settleMessages(
+        kafka,
+        node,
+        source,
+        messages.map((receipt) => ({ receipt, action: 'return' })),
+      );
+    return messages;
+  };
+  try {
+    for (;;) {
+      const messages = await onQueueNode(kafka, source.topic, poll, waitMs());
+      if (messages.length > 0 || clock.now() >= deadline) return messages;
+    }
+  } finally {
+    hasEnded = true;
   }
 }
