@@ -12,7 +12,7 @@ const rooms = '^(raft|storage|src)/';
  * Faces besides a room's own `index.ts`: inner folders that are a subject of their own, and the real ports, which
  * stay out of the index so that the simulator loads neither node:fs nor LevelDB.
  */
-const innerFaces = ['^storage/[^/]+/index\\.ts$', '^storage/(node-disk|level-key-value)\\.ts$'];
+const innerFaces = ['^storage/[^/]+/index\\.ts$', '^storage/(node-disk(|-windows)|level-key-value)\\.ts$'];
 
 /** The layers of `src/`, from the top. A folder imports only from the rows below its own. */
 const layers = [
@@ -133,10 +133,10 @@ const forbidden = [
       pathNot: [
         '^src/(platform/runtime/|cli/|client/connect\\.ts$|node/(real-ports|node-main|workers/\\w+-main)\\.ts$)',
         '^src/log/real-ports\\.ts$',
-        '^storage/level-key-value\\.ts$',
+        '^storage/(node-disk|level-key-value)\\.ts$',
       ],
     },
-    to: { path: ['^src/platform/runtime/', '^storage/(node-disk|level-key-value)\\.ts$'] },
+    to: { path: ['^src/platform/runtime/', '^storage/(node-disk(|-windows)|level-key-value)\\.ts$'] },
   },
   {
     name: 'nobody-imports-the-cli',

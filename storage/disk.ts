@@ -85,7 +85,10 @@ export interface Disk {
   exists(path: string): Promise<boolean>;
   /** Creates the directory and its missing parents. */
   makeDirectory(path: string): Promise<void>;
-  /** Replaces `to` when it exists; atomic with respect to crashes only after `syncDirectory` of the parent. */
+  /**
+   * Replaces `to` when it exists; atomic with respect to crashes only after `syncDirectory` of the parent.
+   * On Windows this waits until `to` is closed, and `removeTree` until the files below are: keep none open across the call.
+   */
   rename(from: string, to: string): Promise<void>;
   removeFile(path: string): Promise<void>;
   /** Removes the directory and all below it; no error when missing. */

@@ -9,9 +9,11 @@ import { Level } from 'level';
 import type { Disk, DiskFile } from './disk.ts';
 import { KeyValueError } from './key-value.ts';
 import type { KeyRange, KeyValueChange, KeyValueErrorKind, KeyValueOpener, OpenedKeyValue } from './key-value.ts';
+import { IS_WINDOWS } from './node-disk-windows.ts';
 import { NodeDisk } from './node-disk.ts';
 
 type Database = Level<string, Uint8Array>;
+type Directory = Pick<DiskFile, 'datasync' | 'close'>;
 
 /** The store holds kilobytes: small buffers keep an idle node small. */
 const CACHE_BYTES = 1024 * 1024;
@@ -28,10 +30,12 @@ function keyValueError(cause: unknown, path: string): KeyValueError {
     if (code === 'LEVEL_LOCKED') kind = 'locked';
     else if (code === 'LEVEL_CORRUPTION' || message.includes('Corruption')) kind = 'damaged';
     // A file of the store was removed, or CURRENT has a corrupt name in it.
-    else if (message.includes('No such file') && !message.includes('/LOCK:')) kind = 'damaged';
+    else if (/No such file|cannot find the file|File not found/.test(message) && !message.includes('/LOCK:'))
+      kind = 'damaged';
     // A read beyond the end of a mapped table: the file was truncated, or its index is corrupt.
     else if (message.includes('.ldb: Invalid argument')) kind = 'damaged';
-    else if (/No space left|quota exceeded|Too many open files/i.test(message)) kind = 'full';
+    else if (/No space left|not enough space|Disk (is )?full|quota exceeded|Too many open files/i.test(message))
+      kind = 'full';
   }
   return new KeyValueError(kind, path, message, { cause });
 }
@@ -47,10 +51,10 @@ async function refined<T>(path: string, work: Promise<T>): Promise<T> {
 class LevelKeyValue implements OpenedKeyValue {
   readonly #path: string;
   readonly #database: Database;
-  readonly #directory: DiskFile;
+  readonly #directory: Directory;
   #closed: Promise<unknown> | null = null;
 
-  constructor(path: string, database: Database, directory: DiskFile) {
+  constructor(path: string, database: Database, directory: Directory) {
     this.#directory = directory;
     this.#path = path;
     this.#database = database;
@@ -124,11 +128,17 @@ export class LevelKeyValueOpener implements KeyValueOpener {
     });
     await refined(path, database.open());
     try {
-      return new LevelKeyValue(path, database, await this.#disk.open(path, 'read'));
+      return new LevelKeyValue(path, database, await this.#openDirectory(path));
     } catch (error) {
       await database.close();
       throw keyValueError(error, path);
     }
+  }
+
+  /** Kept open, so that a sync needs no free descriptor. Windows cannot sync through a read-only one. */
+  #openDirectory(path: string): Promise<Directory> {
+    if (!IS_WINDOWS) return this.#disk.open(path, 'read');
+    return Promise.resolve({ datasync: () => this.#disk.syncDirectory(path), close: () => Promise.resolve() });
   }
 
   /** Without CURRENT, LevelDB would create an empty store and delete the tables of the old one. */

@@ -22,6 +22,7 @@ import {
 import { access, mkdir, readdir, readFile, rename, rm, statfs, unlink } from 'node:fs/promises';
 import { DiskError } from './disk.ts';
 import type { DirectoryEntry, Disk, DiskErrorKind, DiskFile, OpenMode, Pending } from './disk.ts';
+import * as windows from './node-disk-windows.ts';
 import { remainingBuffers } from './remaining-buffers.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import type { Clock } from './clock.ts';
@@ -29,6 +30,7 @@ import type { Clock } from './clock.ts';
 /** Largest write made on this thread, in bytes; above it the loop would stall on a cold page cache. */
 const WRITE_NOW_MAX = 128 * 1024;
 const READ_FILE_MAX = 64 * 1024 * 1024;
+const { IS_WINDOWS } = windows;
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
@@ -79,12 +81,11 @@ function called(path: string, start: (done: (error: Error | null) => void) => vo
 }
 
 function openDescriptor(path: string, mode: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    open(path, mode, FILE_MODE, (error, descriptor) => {
-      if (error === null) resolve(descriptor);
-      else reject(diskError(error, path));
+  const attempt = (): Promise<number> =>
+    new Promise((resolve, reject) => {
+      open(path, mode, FILE_MODE, (error, descriptor) => (error === null ? resolve(descriptor) : reject(error)));
     });
-  });
+  return refined(path, IS_WINDOWS ? windows.retryWhileInUse(attempt, ['EBUSY']) : attempt());
 }
 
 interface SyncTiming {
@@ -212,7 +213,7 @@ export class NodeDisk implements Disk {
   }
 
   async list(path: string): Promise<readonly DirectoryEntry[]> {
-    const found = await refined(path, readdir(path, { withFileTypes: true }));
+    const found = await refined(path, IS_WINDOWS ? windows.list(path) : readdir(path, { withFileTypes: true }));
     const entries = found.map((entry): DirectoryEntry => ({
       name: entry.name,
       kind: entry.isDirectory() ? 'directory' : 'file',
@@ -235,18 +236,19 @@ export class NodeDisk implements Disk {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await refined(from, rename(from, to));
+    await refined(from, IS_WINDOWS ? windows.rename(from, to) : rename(from, to));
   }
 
   async removeFile(path: string): Promise<void> {
-    await refined(path, unlink(path));
+    await refined(path, IS_WINDOWS ? windows.unlink(path) : unlink(path));
   }
 
   async removeTree(path: string): Promise<void> {
-    await refined(path, rm(path, { recursive: true, force: true }));
+    await refined(path, IS_WINDOWS ? windows.removeTree(path) : rm(path, { recursive: true, force: true }));
   }
 
   async syncDirectory(path: string): Promise<void> {
+    if (IS_WINDOWS) return refined(path, windows.syncDirectory(path));
     const descriptor = await openDescriptor(path, constants.O_RDONLY | constants.O_DIRECTORY);
     try {
       await called(path, (done) => fsync(descriptor, done));

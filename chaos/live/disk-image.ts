@@ -10,6 +10,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../raft/index.ts';
+import { isSystemEntry } from '../../storage/index.ts';
 import { SimDisk } from '../sim/index.ts';
 import type { CrashMode } from '../sim/index.ts';
 import { decodeRecords } from './disk-record.ts';
@@ -241,6 +242,7 @@ export class DiskImage {
   }
 
   #isRecorded(path: string, name: string): boolean {
+    if (isSystemEntry(name)) return false;
     return path !== '/' || (name !== 'meta' && !LEVELDB_FILES.some((file) => existsSync(join(this.#root, name, file))));
   }
 

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import * as windows from '../../../storage/node-disk-windows.ts';
 import { BackupError, TEMPORARY_FOLDER } from '../../backup/index.ts';
 import type { BackupStore, StoredObject } from '../../backup/index.ts';
 
@@ -38,7 +39,7 @@ export class DirectoryStore implements BackupStore {
         } finally {
           await file.close();
         }
-        await rename(temporary, path);
+        await (process.platform === 'win32' ? windows.rename : rename)(temporary, path);
       } catch (error) {
         await rm(temporary, { force: true });
         throw error;
@@ -96,7 +97,8 @@ export class DirectoryStore implements BackupStore {
   async #createDirectory(path: string): Promise<void> {
     const isInside = path.length > this.location.length;
     if (!isInside && (await stat(path).catch(nullIfMissing)) !== null) return;
-    await this.#ensureDirectory(dirname(path));
+    // On Windows the root may be missing too.
+    if (dirname(path) !== path) await this.#ensureDirectory(dirname(path));
     await mkdir(path, { recursive: true, mode: 0o700 });
     await syncDirectory(dirname(path));
   }
@@ -125,13 +127,12 @@ function nullIfMissing(error: NodeJS.ErrnoException): null {
 }
 
 async function syncDirectory(path: string): Promise<void> {
-  // Windows cannot sync a directory.
-  if (process.platform === 'win32') return;
+  if (process.platform === 'win32') return windows.syncDirectory(path);
   const directory = await open(path, 'r');
   try {
     await directory.sync();
   } catch (error) {
-    // Neither can some network file systems.
+    // Some network file systems cannot sync a directory.
     if (!['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   } finally {
     await directory.close();

@@ -7,11 +7,13 @@ const SEED_BYTES = 32;
 
 /** A generator that no other process repeats. Not for secrets: take those from the operating system. */
 export function nodeRandom(): Random {
-  return seededRandom(systemSeed().toString('hex'));
+  // On Windows, /dev/urandom is an ordinary path that any user may create.
+  const seed = process.platform === 'win32' ? null : deviceSeed();
+  return seededRandom((seed ?? process.getBuiltinModule('node:crypto').randomBytes(SEED_BYTES)).toString('hex'));
 }
 
 /** What node:crypto would give, without loading it: that takes 5 ms of a start. */
-function systemSeed(): Buffer {
+function deviceSeed(): Buffer | null {
   const seed = Buffer.alloc(SEED_BYTES);
   try {
     const file = openSync('/dev/urandom', 'r');
@@ -23,5 +25,5 @@ function systemSeed(): Buffer {
   } catch {
     // No such device here.
   }
-  return process.getBuiltinModule('node:crypto').randomBytes(SEED_BYTES);
+  return null;
 }

@@ -1,8 +1,12 @@
 /** The limit on open file descriptors of this process. Node has already raised the soft limit to the hard limit. */
 import { readFileSync } from 'node:fs';
 
+/** The size of the C runtime's descriptor table. Sockets do not use it. */
+const WINDOWS_LIMIT = 8192;
+
 /** Infinity if there is no limit or it is unknown. */
 export function openFileLimit(): number {
+  if (process.platform === 'win32') return WINDOWS_LIMIT;
   try {
     return Number(/^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
   } catch {
