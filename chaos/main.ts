@@ -33,6 +33,10 @@ async function main(args: readonly string[]): Promise<number> {
     process.stdout.write(`${usageOf(first)}\n`);
     return EXIT.nothing;
   }
+  if (process.platform === 'win32' && ['live', 'exec', 'damage'].includes(command))
+    throw new UsageError(
+      `chaos ${command} is not available on Windows: it needs Unix signals. Use WSL, or \`up --chaos\``,
+    );
   const cores = availableParallelism();
   const parts: RunParts = { entry, canaries: (pool, jobs) => canaries(jobs, baselineIn(pool)) };
   switch (command) {

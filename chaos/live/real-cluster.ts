@@ -15,6 +15,7 @@ import type { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientAccess } from '../../src/client/index.ts';
+import { processExists, requestStop } from '../../src/platform/runtime/index.ts';
 import type { CrashMode } from '../sim/index.ts';
 import type { ClusterState, EncodedRecord } from './controller/fault-controller.ts';
 import type { FaultProtocol } from './controller/request-actions.ts';
@@ -128,6 +129,8 @@ export async function startRealCluster(options: StartRealClusterOptions = {}): P
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     // They are for the test: a debugger that waits in every process would keep the nodes from starting.
     env: { ...process.env, NODE_OPTIONS: undefined },
+    // Windows would kill `up` with this process, before it has removed the data.
+    detached: process.platform === 'win32',
   });
   let log = '';
   up.stderr?.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-LOG_LENGTH_MAX)));
@@ -278,9 +281,9 @@ export class RealCluster {
     if (this.#hasFaults) return this.#inject('stop', { node });
     // With SIGUSR2 a node does not try to move its leaderships to nodes that are stopping too.
     const signal = node === 'all' ? 'SIGUSR2' : 'SIGTERM';
-    const pids = this.#idsOf(node).map((id) => this.#pidOf(id));
-    for (const pid of pids) if (sendSignal(pid, signal)) sendSignal(pid, 'SIGCONT');
-    while (pids.some((pid) => sendSignal(pid, 0))) await sleep(POLL_MS);
+    const pids = this.#idsOf(node).flatMap((id) => this.#pidOf(id) ?? []);
+    for (const pid of pids) requestStop(pid, signal);
+    while (pids.some(processExists)) await sleep(POLL_MS);
     // Resolves when `up` has seen the exits too.
     await this.kill(node);
   }
@@ -288,11 +291,11 @@ export class RealCluster {
   /** Starts dead nodes on their data and waits until they serve, which takes a majority. */
   async start(node: Nodes): Promise<void> {
     if (node === 'all' && this.#hasFaults) return this.#inject('start', { node });
-    const ids = this.#idsOf(node).filter((id) => node !== 'all' || !sendSignal(this.#pidOf(id), 0));
+    const ids = this.#idsOf(node).filter((id) => node !== 'all' || !isRunning(this.#pidOf(id)));
     await Promise.all(ids.map((id) => this.#call({ order: 'start', node: id })));
   }
 
-  /** SIGSTOP, until `resume` or `heal`. */
+  /** SIGSTOP, until `resume` or `heal`. Rejects on Windows. */
   pause(node: Nodes): Promise<void> {
     return this.#inject('pause', { node });
   }
@@ -438,14 +441,8 @@ export class RealCluster {
   }
 }
 
-/** False if there is no such process. Signal 0 only checks that. */
-function sendSignal(pid: number | undefined, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return pid !== undefined && process.kill(pid, signal);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
-    throw error;
-  }
+function isRunning(pid: number | undefined): boolean {
+  return pid !== undefined && processExists(pid);
 }
 
 function decoded(base64: string | null): Buffer | null {

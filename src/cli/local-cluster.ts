@@ -7,10 +7,12 @@
  *
  * A second `up` on the directory takes nodes and ports from there. Commands look for the folder and those above it.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { formatAddress } from '../platform/ports/index.ts';
+import { isAlive, renameOver } from '../platform/runtime/index.ts';
+import type { StartedProcess } from '../platform/runtime/index.ts';
 import { CliError, EXIT } from './exit-code.ts';
 
 export interface LocalNode {
@@ -23,13 +25,6 @@ export interface LocalNode {
   readonly dataDir: string;
   /** Of its last start; null: it was not started yet, or ended in order. */
   readonly process: StartedProcess | null;
-}
-
-/** A process, told apart from a later one with the same id. */
-export interface StartedProcess {
-  readonly pid: number;
-  /** When it began, as the kernel counts; empty where that cannot be read. */
-  readonly began: string;
 }
 
 export interface LocalCluster {
@@ -76,7 +71,7 @@ function folderHash(folder: string): string {
 function writeWhole(path: string, text: string): void {
   const temporary = `${path}.${process.pid}`;
   writeFileSync(temporary, text);
-  renameSync(temporary, path);
+  renameOver(temporary, path);
 }
 
 /** Null: there is none. Refuses a file that is none of ours. */
@@ -166,54 +161,6 @@ export function findStarted(folder: string): FoundCluster | null {
       if (cluster !== null) return { dataDir, cluster };
     }
     if (dirname(at) === at) return null;
-  }
-}
-
-/** Field 22 of /proc/<pid>/stat, counted behind the name, which may hold anything. */
-const BEGAN_AT = 19;
-
-/** When the process began; '' where the kernel does not tell; null: there is no such process. */
-function beganOf(pid: number): string | null {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    // Z: dead, and not yet reaped by its parent.
-    return fields[0] === 'Z' ? null : (fields[BEGAN_AT] ?? '');
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error)) throw error;
-    return existsSync('/proc/self/stat') ? null : signalled(pid);
-  }
-}
-
-function signalled(pid: number): string | null {
-  try {
-    process.kill(pid, 0);
-    return '';
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error)) throw error;
-    return null;
-  }
-}
-
-/** The mark of a process that was just started. */
-export function startedProcess(pid: number): StartedProcess {
-  return { pid, began: beganOf(pid) ?? '' };
-}
-
-/** Is that very process still there? */
-export function isAlive(started: StartedProcess | null): started is StartedProcess {
-  if (started === null) return false;
-  const began = beganOf(started.pid);
-  return began !== null && (began === started.began || started.began === '');
-}
-
-/** Sends a stop signal, then SIGCONT, because a paused process handles no signals. */
-export function requestStop(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal);
-    process.kill(pid, 'SIGCONT');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
   }
 }
 

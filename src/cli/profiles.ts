@@ -1,7 +1,8 @@
 /** Named sets of connection options. The file may hold passwords, so only its owner can read it. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { renameOver } from '../platform/runtime/index.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import { flotillaHome } from './local-cluster.ts';
 import { connectionOptions } from './program-shared.ts';
@@ -51,7 +52,7 @@ export function writeProfiles({ current, byName }: Profiles): void {
   mkdirSync(flotillaHome(), { recursive: true, mode: 0o700 });
   try {
     writeFileSync(temporary, text, { mode: 0o600, flag: 'wx', flush: true });
-    renameSync(temporary, file);
+    renameOver(temporary, file);
   } finally {
     rmSync(temporary, { force: true });
   }

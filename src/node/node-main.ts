@@ -29,6 +29,7 @@ import { ListenError } from '../platform/ports/index.ts';
 import type { HttpAnswerer, Listener, LogFields, LogLevel, LogSink, Ports } from '../platform/ports/index.ts';
 import {
   absolutePath,
+  acceptStopRequests,
   keepHeapRoom,
   NodeHttp,
   openFileLimit,
@@ -260,6 +261,7 @@ function afterStart(config: NodeConfig, real: RealPorts): void {
 type StartPath = 'alone' | 'controller' | 'broker' | 'supervisor';
 
 export async function runNode(hooks: NodeHooks = {}): Promise<StartPath> {
+  acceptStopRequests();
   if (process.argv[2] === WORKER_FLAG) return runWorker();
   const given = readArguments(process.argv.slice(2));
   const read = await readConfiguration(given);

@@ -6,7 +6,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { missingMajority, upDetached } from '../../src/cli/commands/local.ts';
 import { up, upLine, upTable } from '../../src/cli/commands/up.ts';
 import { CliError, fileRefusal } from '../../src/cli/exit-code.ts';
-import { startedProcess, writeLocalCluster } from '../../src/cli/local-cluster.ts';
+import { startedProcess } from '../../src/platform/runtime/index.ts';
+import { writeLocalCluster } from '../../src/cli/local-cluster.ts';
 import { nodeArguments, nodeEnvironment, planCluster } from '../../src/cli/up/cluster-plan.ts';
 import type { PlanOptions } from '../../src/cli/up/cluster-plan.ts';
 

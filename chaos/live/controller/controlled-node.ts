@@ -1,5 +1,6 @@
 /** One node of `up --chaos` as the fault controller sees it: its process, its IPC channel and its power supply. */
 import type { ChildProcess } from 'node:child_process';
+import { endChild } from '../../../src/platform/runtime/index.ts';
 import type { FromNode, NodeReport, ToNode } from '../node-messages.ts';
 import type { NodePower } from '../node-power.ts';
 
@@ -84,14 +85,13 @@ export class ControlledNode {
 
   resume(): void {
     this.#isPaused = false;
-    this.#child?.kill('SIGCONT');
+    if (process.platform !== 'win32') this.#child?.kill('SIGCONT');
   }
 
   /** Resolves when the process has exited. */
   end(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    this.#child?.kill(signal);
-    // A paused process handles no SIGTERM.
-    if (signal === 'SIGTERM') this.resume();
+    if (this.#child !== null) endChild(this.#child, signal);
+    if (signal === 'SIGTERM') this.#isPaused = false;
     return this.#exited;
   }
 

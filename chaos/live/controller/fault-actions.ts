@@ -111,10 +111,16 @@ export async function heal(cluster: FaultyCluster): Promise<void> {
   await cluster.untilDisksChecked(fullDisks);
 }
 
+const NO_PAUSE: FaultAction = {
+  fields: ['node'],
+  run: () =>
+    Promise.reject(new FaultError(409, 'pause is not available on Windows, which has no SIGSTOP; use isolate')),
+};
+
 const PROCESS_ACTIONS: Readonly<Record<string, FaultAction>> = {
   kill: onNodes('kill', (node) => node.end('SIGKILL')),
   stop: onNodes('stop', (node) => node.end('SIGTERM')),
-  pause: onNodes('pause', (node) => node.pause(), true),
+  pause: process.platform === 'win32' ? NO_PAUSE : onNodes('pause', (node) => node.pause(), true),
   resume: onNodes('resume', (node) => node.resume(), true),
   start: {
     fields: ['node', 'wait'],

@@ -1,9 +1,9 @@
 /** A directory with a CA, the certificates that it issued and the admin password. The CA and the password are never replaced. */
 import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { NODE_CERTIFICATE_NAME } from '../../platform/ports/index.ts';
-import { loadIssuer } from '../../platform/runtime/index.ts';
+import { loadIssuer, renameOver } from '../../platform/runtime/index.ts';
 import type { CertificateRequest, KeyedCertificate } from '../../platform/runtime/index.ts';
 import { readSecret, withTlsFiles } from '../connection-security.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -16,9 +16,15 @@ export const WORLD_READABLE = 0o644;
 /** Replaces the file in one step, because a running node may reload it at any time. */
 export function replaceFile(path: string, text: string, mode: number = OWNER_ONLY): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  if (existsSync(path) && !readdirSync(dirname(path)).includes(basename(path)))
+    throw new CliError(
+      EXIT.config,
+      `${path} would replace a file whose name differs only in case`,
+      'choose another name, or move that file',
+    );
   const temporary = `${path}.${randomBytes(4).toString('hex')}`;
   writeFileSync(temporary, text, { mode, flag: 'wx', flush: true });
-  renameSync(temporary, path);
+  renameOver(temporary, path);
 }
 
 export async function openAuthority(directory: string, ifMissing: 'create' | 'fail'): Promise<KeyedCertificate> {

@@ -20,7 +20,9 @@ export function chaos(args: readonly string[]): Promise<number> {
     );
   const child = spawn(process.execPath, ['--enable-source-maps', PROGRAM, ...args], { stdio: 'inherit' });
   // Ctrl-C on a terminal reaches both, and the child reports what ran so far. A second SIGINT would end it at once: it is told SIGTERM.
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => void child.kill('SIGTERM'));
+  // On Windows that would kill it, and Ctrl-C is the only signal.
+  const forward = (): void => void (process.platform !== 'win32' && child.kill('SIGTERM'));
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, forward);
   return new Promise((resolve, reject) => {
     child.on('error', reject);
     child.on('exit', (code) => resolve(code ?? EXIT.interrupted));

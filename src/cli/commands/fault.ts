@@ -2,8 +2,8 @@
 import { request } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { isAlive } from '../../platform/runtime/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import { isAlive } from '../local-cluster.ts';
 import type { FoundCluster } from '../local-cluster.ts';
 import { printable, render, table } from '../output.ts';
 import type { Format } from '../output.ts';

@@ -1,23 +1,22 @@
 /** `flotilla down`, `flotilla node start <id>` and `flotilla up --detach`: the local cluster from outside of `up`. */
 import { spawn } from 'node:child_process';
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { NodeReport } from '../../node/index.ts';
-import { expandHome } from '../../platform/runtime/index.ts';
+import { expandHome, isAlive, requestStop } from '../../platform/runtime/index.ts';
+import type { StartedProcess } from '../../platform/runtime/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import {
   adminUrl,
   findStarted,
-  isAlive,
   kafkaAddress,
   readLocalCluster,
   readStoppedCluster,
-  requestStop,
-  startedProcess,
   updateLocalCluster,
 } from '../local-cluster.ts';
-import type { FoundCluster, LocalCluster, StartedProcess } from '../local-cluster.ts';
+import type { FoundCluster, LocalCluster } from '../local-cluster.ts';
 import { asTyped, counted, PROGRAM, render } from '../output.ts';
 import type { Format } from '../output.ts';
 import { ChildNode, logFileOf, STOP_ALL } from '../up/child-node.ts';
@@ -171,10 +170,9 @@ function startChild(dataDir: string, cluster: FoundCluster['cluster'], id: numbe
       );
     };
     const child = new ChildNode(dataDir, cluster, node, { onReport, onExit }, { detached: true });
-    const mark = startedProcess(child.pid);
     updateLocalCluster(dataDir, (now) => ({
       ...now,
-      nodes: now.nodes.map((each) => (each.id === id ? { ...each, process: mark } : each)),
+      nodes: now.nodes.map((each) => (each.id === id ? { ...each, process: child.process } : each)),
     }));
   });
 }
@@ -192,10 +190,10 @@ export async function upDetached(options: DetachOptions): Promise<number> {
   const dataDir = options.temp === true ? null : resolve(expandHome(options.data ?? 'flotilla-data'));
   // The log is that of a cluster that runs: only `up` of a stopped one begins it anew.
   if (dataDir !== null) readStoppedCluster(dataDir);
-  const logDir = dataDir === null ? mkdtempSync(join(tmpdir(), 'flotilla-up-')) : join(dataDir, 'logs');
-  mkdirSync(logDir, { recursive: true });
-  const logFile = join(logDir, 'up.log');
-  const log = openSync(logFile, 'w');
+  const logFile =
+    dataDir === null ? join(tmpdir(), `flotilla-up-${randomUUID()}.log`) : join(dataDir, 'logs', 'up.log');
+  mkdirSync(dirname(logFile), { recursive: true });
+  const log = dataDir === null ? openSync(logFile, 'wx', 0o600) : openSync(logFile, 'w');
   const script = process.argv[1] ?? '';
   const child = spawn(process.execPath, [script, 'up', ...options.args, '-o', 'json'], {
     detached: true,
@@ -212,8 +210,8 @@ export async function upDetached(options: DetachOptions): Promise<number> {
     });
     child.on('exit', (code) => failed(refusalOf(code, logFile)));
   }).finally(() => {
-    // A temporary cluster leaves nothing behind.
-    if (dataDir === null) rmSync(logDir, { recursive: true, force: true });
+    // A temporary cluster leaves nothing behind. Windows can delete an open file, but not a directory around it.
+    if (dataDir === null) rmSync(logFile, { force: true });
   });
   stdout.destroy();
   child.unref();

@@ -4,12 +4,13 @@
  * With `-o json` one line on standard output when all nodes are ready: the contract for scripts. Notes go to standard
  * error. `--detach` starts the same in the background and returns.
  */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { isHttpProtocol, MANAGEMENT, PROTOCOL_NAMES, readEnvironment } from '../../config/index.ts';
 import type { ProtocolName } from '../../config/index.ts';
-import { expandHome, nodeRandom, reservePorts } from '../../platform/runtime/index.ts';
+import { acceptStopRequests, expandHome, nodeRandom, reservePorts } from '../../platform/runtime/index.ts';
 import { VERSION } from '../../version.ts';
 import { CliError, EXIT } from '../exit-code.ts';
 import { addressOf, adminUrl, kafkaAddress, readStoppedCluster, rememberStarted } from '../local-cluster.ts';
@@ -108,7 +109,7 @@ export function upTable(line: UpLine, controller: number | null, dataDir: string
     pid,
   ]);
   const shown = relative(process.cwd(), dataDir);
-  const place = shown !== '' && !shown.startsWith('..') ? `./${shown}` : dataDir;
+  const place = shown !== '' && !shown.startsWith('..') && !isAbsolute(shown) ? `.${sep}${shown}` : dataDir;
   return [
     `flotilla ${VERSION}: ${line.nodes.length === 1 ? 'one node' : `${line.nodes.length} nodes`} ready in ${(line.readyMs / 1000).toFixed(2)} s, data and logs in ${place}`,
     '',
@@ -120,7 +121,7 @@ export function upTable(line: UpLine, controller: number | null, dataDir: string
     ...(line.security === undefined ? [] : describeClientAccess(line.security)),
     'try:',
     `  ${PROGRAM} topic create orders --partitions 6`,
-    `  seq 1000 | ${PROGRAM} produce orders`,
+    `  ${process.platform === 'win32' ? 'echo hello' : 'seq 1000'} | ${PROGRAM} produce orders`,
     `  ${PROGRAM} consume orders --from beginning`,
     `  ${PROGRAM} cluster status`,
     ...(line.faults === undefined ? [] : [`  ${PROGRAM} fault --help`]),
@@ -174,7 +175,8 @@ export async function up(options: UpOptions): Promise<number> {
   try {
     return await upIn(dataDir, options);
   } finally {
-    rmSync(dataDir, { recursive: true, force: true });
+    // On Windows, files stay open for a moment after their process has exited.
+    await rm(dataDir, { recursive: true, force: true, maxRetries: 5 });
   }
 }
 
@@ -221,6 +223,7 @@ interface Running {
 
 async function supervise(running: Running, options: UpOptions): Promise<number> {
   const { dataDir, cluster, supervisor, faults } = running;
+  acceptStopRequests();
   const ended = endOnSignals(running);
   if (await supervisor.start()) {
     // Commands typed here do not mean the cluster of a test that runs.

@@ -7,6 +7,8 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import { endChild, startedProcess, startVariables } from '../../platform/runtime/index.ts';
+import type { StartedProcess } from '../../platform/runtime/index.ts';
 import type { LocalCluster, LocalNode } from '../local-cluster.ts';
 import { nodeArguments, nodeEnvironment } from './cluster-plan.ts';
 import type { NodeLaunch, NodeReport } from '../../node/index.ts';
@@ -44,6 +46,8 @@ export interface SpawnOptions {
 
 export class ChildNode {
   readonly id: number;
+  /** Null if it could not be spawned. */
+  readonly process: StartedProcess | null;
   readonly #child: ChildProcess;
   #gone = false;
 
@@ -53,16 +57,19 @@ export class ChildNode {
     const log = openSync(logFileOf(dataDir, node.id), 'a');
     const { launch } = options;
     const args = [...nodeArguments(cluster, node), ...(launch?.args ?? [])];
+    const variables = startVariables();
     this.#child = spawn(
       process.execPath,
       [launch?.program ?? nodeScript(), ...args, ...(options.detached ? ['--stay'] : [])],
       {
         stdio: ['ignore', log, log, 'ipc'],
-        env: { ...nodeEnvironment(process.env), ...launch?.environment },
+        env: { ...nodeEnvironment(process.env), ...launch?.environment, ...variables },
         detached: options.detached,
+        windowsHide: true,
       },
     );
     closeSync(log);
+    this.process = this.#child.pid === undefined ? null : startedProcess(this.#child.pid, variables);
     launch?.onSpawn(this.#child);
     this.#child.on('message', (message) => events.onReport(message as NodeReport));
     this.#child.on('exit', (code, signal) => {
@@ -82,10 +89,7 @@ export class ChildNode {
 
   /** In order, with the whole cluster, or at once. */
   end(how: typeof STOP_ALL | 'SIGKILL'): void {
-    if (this.#gone) return;
-    this.#child.kill(how);
-    // A paused process handles no signals.
-    this.#child.kill('SIGCONT');
+    endChild(this.#child, how);
   }
 
   /** Lets it live on without this process. */

@@ -9,16 +9,11 @@
  * A node that `flotilla node start` started again is not a child of this process; its id is in the cluster file, and it
  * is ended with the rest.
  */
+import { isAlive, requestStop, startedProcess } from '../../platform/runtime/index.ts';
+import type { StartedProcess } from '../../platform/runtime/index.ts';
 import { CliError, EXIT } from '../exit-code.ts';
-import {
-  isAlive,
-  readLocalCluster,
-  requestStop,
-  startedProcess,
-  updateLocalCluster,
-  writeLocalCluster,
-} from '../local-cluster.ts';
-import type { LocalCluster, LocalNode, StartedProcess } from '../local-cluster.ts';
+import { readLocalCluster, updateLocalCluster, writeLocalCluster } from '../local-cluster.ts';
+import type { LocalCluster, LocalNode } from '../local-cluster.ts';
 import { ChildNode, logFileOf, STOP_ALL } from './child-node.ts';
 import type { NodeExit } from './child-node.ts';
 import type { FaultPlugin, NodeReport } from '../../node/index.ts';
@@ -152,8 +147,7 @@ export class Supervisor {
   }
 
   #processOf(id: number): StartedProcess | null {
-    const pid = this.pidOf(id);
-    return pid === 0 ? null : startedProcess(pid);
+    return this.#children.get(id)?.process ?? null;
   }
 
   #changed(): Promise<void> {

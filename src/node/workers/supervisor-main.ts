@@ -8,7 +8,7 @@ import { workerNodeId, workerProblems, workerSettings } from '../../config/index
 import type { NodeConfig, ReadSettings, WorkerPlan } from '../../config/index.ts';
 import { ListenError } from '../../platform/ports/index.ts';
 import type { Listener } from '../../platform/ports/index.ts';
-import { listenTcp, usableCores } from '../../platform/runtime/index.ts';
+import { endChild, listenTcp, usableCores } from '../../platform/runtime/index.ts';
 import { listenRefusal } from '../listen-refusal.ts';
 import { CONFIG, refuse, report, shutdownOnSignals } from '../node-process.ts';
 import { STOP_ALL } from '../node-report.ts';
@@ -67,6 +67,7 @@ function spawnWorker(start: WorkerStart, { onMessage, onExit }: WorkerEvents): W
   const child = spawn(process.execPath, [...process.execArgv, workerScript(), WORKER_FLAG], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     serialization: 'advanced',
+    windowsHide: true,
   });
   // Also ends a worker that is paused or busy, and would not notice that its supervisor is gone.
   const killAtExit = (): void => void child.kill('SIGKILL');
@@ -83,8 +84,7 @@ function spawnWorker(start: WorkerStart, { onMessage, onExit }: WorkerEvents): W
     // A send fails only if the worker has exited, which `close` reports.
     send: (message, socket) =>
       void (child.connected && child.send(message, socket, { keepOpen: true }, () => undefined)),
-    // A paused process handles no signals.
-    kill: (signal) => void (child.kill(signal) && child.kill('SIGCONT')),
+    kill: (signal) => endChild(child, signal),
   };
   worker.send(start);
   return worker;

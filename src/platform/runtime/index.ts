@@ -16,6 +16,17 @@ export { nodeRandom } from './node-random.ts';
 export { nodeOpenTelemetry } from './open-telemetry-api.ts';
 export { openFileLimit } from './open-file-limit.ts';
 export { absolutePath, expandHome, realPath } from './user-path.ts';
+export {
+  acceptStopRequests,
+  endChild,
+  isAlive,
+  processExists,
+  requestStop,
+  startedProcess,
+  startVariables,
+} from './process-control.ts';
+export type { StartedProcess } from './process-control.ts';
+export { renameOver } from './rename-over.ts';
 export { readYamlFile } from './yaml-file.ts';
 export { readPropertiesFile } from './properties-file.ts';
 export { describeTlsError } from './socket-security.ts';

@@ -3,7 +3,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
-import { isAlive } from '../../../src/cli/local-cluster.ts';
+import { isAlive } from '../../../src/platform/runtime/index.ts';
 import { runCommand } from '../command.ts';
 import { until } from '../deadline.ts';
 import { freeBasePort } from '../free-ports.ts';
