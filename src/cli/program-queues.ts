@@ -75,6 +75,32 @@ function addQueueAdmin(queue: Command, on: On): void {
   on(remove, async (context, [name = ''], options) => (await load()).deleteQueue(context, name, options));
 }
 
+function addUpdate(queue: Command, on: On): void {
+  const update = withPolicy(
+    withGroup(onQueue(queue, 'update', 'change the given parts of the policy of a queue or subscription')),
+  )
+    .option('-c, --config <key=value>', 'set a config (repeatable)', gather)
+    .option('--unset <key>', 'remove a config, so that its default applies (repeatable)', gather);
+  examples(update, [
+    'queue update emails --max-attempts 5 --rate-limit 100/1s',
+    'queue update emails --unset queue.rate.limit',
+  ]);
+  on(update, async (context, [name = ''], options) =>
+    (await import('./commands/queue.ts')).updateQueue(context, name, options),
+  );
+}
+
+function addCancel(queue: Command, on: On): void {
+  const cancel = withGroup(onQueue(queue, 'cancel', 'discard one unfinished message'))
+    .option('--id <id>', 'the message id, such as emails:0:17', gather)
+    .option('--job-id <id>', 'the job id that it was sent with', gather)
+    .option('--running', 'also if a consumer holds it');
+  examples(cancel, ['queue cancel emails --id emails:0:17', 'queue cancel emails --job-id reminder-7 --running']);
+  on(cancel, async (context, [name = ''], options) =>
+    (await import('./commands/queue-cancel.ts')).cancelMessage(context, name, options),
+  );
+}
+
 function addPause(queue: Command, on: On): void {
   const commands = { pause: 'stop deliveries to all consumers', resume: 'deliver again after a pause' };
   for (const [action, description] of Object.entries(commands))
@@ -131,6 +157,7 @@ function addQueueMessages(queue: Command, on: On): void {
     )
     .option('--backoff <backoff>', 'delays between attempts: fixed:5s, or exponential:1s,max=1h,jitter=0.5')
     .option('--tag <tag>', 'tag for subscription filters')
+    .option('--job-id <id>', 'your own id: drop the message while a job with this id is unfinished')
     .option('--dedupe-id <id>', 'drop the message if one with this id was sent within the window')
     .option('--dedupe-window <duration>', 'how long the id is remembered (default: queue.dedupe.window.ms)')
     .option('--debounce <duration>', 'wait this long, and let a later message with the same --dedupe-id replace it')
@@ -236,9 +263,11 @@ function addLookupCommands(message: Command, on: On): void {
 export function addQueueCommands(program: Command, on: On): void {
   const queue = program.command('queue').description('manage work queues, and send and receive messages');
   addQueueAdmin(queue, on);
+  addUpdate(queue, on);
   addPause(queue, on);
   addSubscribe(queue, on);
   addQueueMessages(queue, on);
+  addCancel(queue, on);
   addHistoryCommands(queue, on);
   addDeadLetterCommands(program.command('dlq').description('inspect and redrive dead letters'), on);
   addLookupCommands(program.command('message').description('show, find and trace the messages of a queue'), on);

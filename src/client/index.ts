@@ -78,6 +78,7 @@ export { resultOrNull } from './leader-requests.ts';
 export { listOffsets } from './log-offsets.ts';
 export { decideHalf, pollCheckBacks, prepareHalf } from './queue/half-requests.ts';
 export { MessageAdmin } from './queue/message-admin.ts';
+export { findJob } from './api/job-ids.ts';
 export { getJob, JobError } from './api/job-results.ts';
 export type { Job } from './api/result-types.ts';
 export { HistoryAdmin } from './queue/history-admin.ts';

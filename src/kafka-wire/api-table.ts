@@ -21,7 +21,7 @@ import {
 import { backupBegin, backupEnd, backupRead, backupRenew } from './schema/backup-requests.ts';
 import { messageGet } from './schema/job-requests.ts';
 import { schemaRegistry } from './schema/schema-registry-request.ts';
-import { queueDuplicates } from './schema/dedupe-requests.ts';
+import { queueDuplicates, queueFindJob } from './schema/dedupe-requests.ts';
 import { mirrorControl, mirrorDescribe, mirrorSet } from './schema/mirror-requests.ts';
 import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
 import { restoreGroup, restoreMetadata } from './schema/restore-requests.ts';
@@ -190,6 +190,7 @@ export const API_TABLE = {
   queueReplay: whole(queueReplay),
   queueEraseHistory: whole(queueEraseHistory),
   queueDuplicates: whole(queueDuplicates),
+  queueFindJob: whole(queueFindJob),
   importCreate: whole(importCreate),
   importAppend: whole(importAppend),
   importFinish: whole(importFinish),

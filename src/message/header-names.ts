@@ -32,8 +32,12 @@ export const HEADERS = {
   dedupeWindow: 'flotilla-dedupe-window',
   /** A duration: a delay, during which a later message with the same id replaces this one. */
   debounce: 'flotilla-debounce',
+  /** The sender's own id. Later messages with it are dropped while this one is unfinished. */
+  jobId: 'flotilla-job-id',
 
   // The broker sets the rest.
+  /** On a redriven or replayed job: it takes this id again if that is free, and is delivered either way. */
+  resumedJobId: 'flotilla-resumed-job-id',
   /** Where a forwarded message came from. */
   originTopic: 'flotilla-origin-topic',
   originPartition: 'flotilla-origin-partition',
@@ -119,7 +123,7 @@ export const HEADER_LIMITS = {
   priority: 2 ** 32 - 1,
   attempts: 1_000_000,
   tagBytes: 128,
-  /** Of an ordering key, a deduplication id and each lookup key. */
+  /** Of an ordering key, a deduplication id, a job id and each lookup key. */
   keyBytes: 256,
   lookupKeys: 16,
 } as const;

@@ -23,7 +23,11 @@ export {
   DEDUPE_HEADERS,
   DEFAULT_DEDUPE_WINDOW_MS,
   isDedupeId,
-  SPENT_DEDUPE_ID,
+  isJobId,
+  isSpentId,
+  needsVerdict,
+  resumeJobId,
+  SPENT_JOB_ID,
   spendDedupeId,
 } from './dedupe-headers.ts';
 export { BACKOFF, BACKOFF_MAX_MS, backoffDelayMs, backoffSteps } from './backoff.ts';

@@ -32,6 +32,7 @@ export interface MessageOptions {
   readonly dedupeId?: string | undefined;
   readonly dedupeWindow?: Duration | undefined;
   readonly debounce?: Duration | undefined;
+  readonly jobId?: string | undefined;
 }
 
 /** Times and durations are in milliseconds, `delayLevel` too. */
@@ -50,6 +51,7 @@ export interface ParsedOptions {
   dedupeId?: string;
   dedupeWindow?: number;
   debounce?: number;
+  jobId?: string;
 }
 
 export interface ReadOptions {
@@ -75,6 +77,7 @@ const FORMATS: { readonly [Name in OptionName]-?: ValueFormat<NonNullable<Parsed
   dedupeId: KEY,
   dedupeWindow: POSITIVE_DURATION,
   debounce: POSITIVE_DURATION,
+  jobId: KEY,
 };
 const OPTION_NAMES = Object.keys(FORMATS) as readonly OptionName[];
 const OPTION_OF_HEADER = new Map<string, OptionName>(OPTION_NAMES.map((name) => [HEADERS[name], name]));

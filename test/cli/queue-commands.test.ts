@@ -4,6 +4,7 @@ import { startCluster } from '../../chaos/testing.ts';
 import { listDeadLetterQueues, redriveDeadLetters, showDeadLetters } from '../../src/cli/commands/dlq.ts';
 import { showMessage } from '../../src/cli/commands/message-show.ts';
 import { findMessages, traceMessage } from '../../src/cli/commands/message.ts';
+import { cancelMessage } from '../../src/cli/commands/queue-cancel.ts';
 import { peekQueue, receiveFromQueue, sendToQueue } from '../../src/cli/commands/queue-messages.ts';
 import {
   createQueue,
@@ -12,6 +13,8 @@ import {
   kickQueue,
   listQueues,
   purgeQueue,
+  subscribeGroup,
+  updateQueue,
 } from '../../src/cli/commands/queue.ts';
 import { queueMetrics } from '../../src/protocols/http/node-metrics.ts';
 import { cannedContext } from './canned-context.ts';
@@ -111,4 +114,38 @@ it('shows dead letters, redrives them at the given rate, and traces a message', 
     'rejected',
     'forwarded',
   ]);
+});
+
+it('cancels a message by either id, and a running one only on request', async () => {
+  const [first] = await run(sendToQueue, 'q', 'first', { jobId: 'a' });
+  expect(await run(sendToQueue, 'q', 'again', { jobId: 'a' })).toEqual([{ ...first, duplicate: true }]);
+  expect(await run(cancelMessage, 'q', { jobId: ['a'] })).toMatchObject([{ id: first.id, cancelled: true }]);
+  const [{ id }] = await run(sendToQueue, 'q', 'second', { jobId: 'a' });
+  await run(receiveFromQueue, 'q', { settle: 'none' });
+  for (const [options, text] of [
+    [{ id: [id] }, 'is running'],
+    [{ jobId: ['b'] }, 'does not exist'],
+    [{ jobId: [''] }, 'length of a job id'],
+    [{ id: ['other:0:0'] }, 'must name a message of q'],
+    [{ id: [id], jobId: ['a'] }, 'give one'],
+    [{}, 'give one'],
+  ])
+    await expect(run(cancelMessage, 'q', options)).rejects.toThrow(text);
+  await run(cancelMessage, 'q', { id: [id], running: true });
+  expect(await run(peekQueue, 'q', {})).toEqual([]);
+});
+
+it('updates only the given configs of a queue or an existing subscription', async () => {
+  await run(updateQueue, 'q', { maxAttempts: 3, ttl: '1h' });
+  await run(updateQueue, 'q', { lock: '5s', unset: ['queue.ttl.ms'] });
+  const [{ configs }] = await run(describeQueue, 'q');
+  expect(configs).toMatchObject({ 'queue.delivery.limit': '3', 'queue.lock.ms': '5000', 'queue.trace': 'true' });
+  expect(configs['queue.ttl.ms']).toBeUndefined();
+  await run(createQueue, 't', { subscriptions: true });
+  await run(subscribeGroup, 't', { group: 'g' });
+  await run(updateQueue, 't', { group: 'g', maxAttempts: 2 });
+  expect((await run(describeQueue, 't'))[0].subscriptions[0].configs).toEqual({ 'queue.delivery.limit': '2' });
+  await expect(run(updateQueue, 't', { group: 'h', maxAttempts: 2 })).rejects.toThrow('no subscription');
+  await expect(run(updateQueue, 'q', {})).rejects.toThrow('nothing to change');
+  await expect(run(updateQueue, 'q', { unset: ['queue.mode'] })).rejects.toThrow('queue.mode');
 });

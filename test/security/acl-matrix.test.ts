@@ -30,6 +30,7 @@ const CASES = [
   ['queueEraseHistory', 'delete topic', { group: '' }],
   ['queueEraseHistory', 'read topic, delete group'],
   ['queueDuplicates', 'write topic'],
+  ['queueFindJob', 'read topic'],
   ['halfPrepare', 'write transactional-id, write topic'],
   ['halfDecide halfCheckBacks', 'write transactional-id'],
   ['queueDescribe', 'describe topic'],

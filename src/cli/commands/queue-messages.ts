@@ -17,7 +17,7 @@ import type {
   SettleAction,
   SettleOutcome,
 } from '../../client/index.ts';
-import { errorSummary, invalidHeaders, isDedupeId, optionHeaders, readErrors } from '../../message/index.ts';
+import { errorSummary, invalidHeaders, needsVerdict, optionHeaders, readErrors } from '../../message/index.ts';
 import { queueLabel } from '../../operations/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
@@ -42,6 +42,7 @@ export interface SendOptions {
   readonly dedupeId?: string;
   readonly dedupeWindow?: string;
   readonly debounce?: string;
+  readonly jobId?: string;
   readonly header?: readonly string[];
 }
 
@@ -75,7 +76,7 @@ export async function sendToQueue(
   if (typeof input !== 'string') return produceInput(context, name, recordOptions, input);
   const { kafka } = context.access;
   const producer = new Producer(kafka, { deliveryTimeoutMs: context.timeoutMs });
-  const hasId = record.headers?.some(isDedupeId) === true;
+  const hasId = record.headers?.some(needsVerdict) === true;
   const sent = await (hasId ? new DedupeSender(kafka, producer).send(record) : sendRecord(producer, record));
   const outcome = sent.duplicate === true ? 'duplicate of' : 'sent';
   await show(context, { value: sent, table: () => printable(`${outcome} ${sent.id ?? `to ${queueLabel(queue)}`}`) });

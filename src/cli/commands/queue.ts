@@ -1,4 +1,4 @@
-/** `flotilla queue create | subscribe | list | describe | purge | kick | delete`. */
+/** `flotilla queue create | update | subscribe | list | describe | purge | kick | delete`. */
 import {
   ClientError,
   createIfMissing,
@@ -47,11 +47,14 @@ export interface CreateQueueOptions extends PolicyFlags {
   readonly ifNotExists?: boolean;
 }
 
-export interface SubscribeOptions extends PolicyFlags, GroupOption {
+export interface UpdateOptions extends PolicyFlags, GroupOption {
+  readonly unset?: readonly string[];
+}
+
+export interface SubscribeOptions extends UpdateOptions {
   readonly from?: 'earliest' | 'latest';
   readonly tag?: readonly string[];
   readonly where?: string;
-  readonly unset?: readonly string[];
 }
 
 const COUNT_HEADERS = ['ready', 'delayed', 'acquired', 'buried', 'consumers', 'oldest'];
@@ -115,7 +118,7 @@ export async function createQueue(context: CliContext, name: string, options: Cr
     throw new CliError(
       EXIT.data,
       `${name} already exists with queue.mode=${found.mode}`,
-      'choose another name, or change its policy with `flotilla config set topic`',
+      'choose another name, or change its policy with `flotilla queue update`',
     );
   const layout = { name, partitions: options.partitions ?? null, replicationFactor: topic.replicationFactor };
   const unapplied = Object.entries(configs).filter(
@@ -127,9 +130,7 @@ export async function createQueue(context: CliContext, name: string, options: Cr
     ...(created ? [] : await ignoredLayout(kafka, layout)),
     ...(created
       ? []
-      : unapplied.map(
-          ([key, value]) => `${key}=${value} is ignored: ${name} exists; see \`flotilla config set topic\``,
-        )),
+      : unapplied.map(([key, value]) => `${key}=${value} is ignored: ${name} exists; see \`flotilla queue update\``)),
   ];
   for (const warning of warnings) context.note(`flotilla: ${printable(warning)}`);
   await show(context, {
@@ -273,9 +274,9 @@ export function showChange(
   });
 }
 
-export async function subscribeGroup(context: CliContext, name: string, options: SubscribeOptions): Promise<void> {
-  const { from = 'earliest', tag, where, unset = [] } = options;
-  const filters = policyConfigs({ ...(tag !== undefined && { tags: tag }), ...(where !== undefined && { where }) });
+/** A null value removes the config. */
+function configChanges(options: UpdateOptions, filters: Record<string, string> = {}): Record<string, string | null> {
+  const { unset = [] } = options;
   const entries = [
     ...Object.entries({ ...policyOf(options), ...filters }),
     ...Object.entries(configValues(options.config ?? [], '--config')),
@@ -283,8 +284,28 @@ export async function subscribeGroup(context: CliContext, name: string, options:
   ];
   const twice = entries.find(([key], at) => entries.findIndex(([other]) => other === key) !== at);
   if (twice !== undefined) throw new CliError(EXIT.usage, `two options set ${twice[0]}: leave one out`);
+  return Object.fromEntries(entries);
+}
+
+export async function updateQueue(context: CliContext, name: string, options: UpdateOptions): Promise<void> {
+  const configs = configChanges(options);
+  const changes = Object.entries(configs).map(([key, value]) => ({ key, value }));
+  if (changes.length === 0) throw new CliError(EXIT.usage, 'nothing to change', 'see `flotilla queue update --help`');
+  requireConfigKeys('topic', Object.keys(configs));
+  const { kafka, admin } = context.access;
+  const { displayName, vhost } = await requireQueue(context, name);
+  if (options.group === undefined) await kafka.retry(() => admin.alterConfigs({ kind: 'topic', name }, changes));
+  else await new QueueAdmin(kafka).configure(await requireSource(context, name, options), configs);
+  const text = changes.map(({ key, value }) => (value === null ? `unset ${key}` : `set ${key}=${value}`)).join(', ');
+  await showChange(context, { topic: name, group: options.group, displayName, vhost }, { configs }, `${text} on`);
+}
+
+export async function subscribeGroup(context: CliContext, name: string, options: SubscribeOptions): Promise<void> {
+  const { from = 'earliest', tag, where } = options;
+  const filters = policyConfigs({ ...(tag !== undefined && { tags: tag }), ...(where !== undefined && { where }) });
+  const changes = configChanges(options, filters);
   const source = await requireSource(context, name, options);
-  await new QueueAdmin(context.access.kafka).subscribe(source, from, Object.fromEntries(entries));
+  await new QueueAdmin(context.access.kafka).subscribe(source, from, changes);
   await showChange(context, source, { subscribed: true }, 'subscribed to');
 }
 

@@ -6,6 +6,7 @@ import {
   headerText,
   readDeadLetter,
   readScheduledRun,
+  SPENT_JOB_ID,
 } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { ReceivedMessage, SettleAction } from '../queue/queue-requests.ts';
@@ -49,6 +50,10 @@ export class QueuedMessage extends RecordMessage {
 
   get tag(): string | null {
     return headerText(this.rawHeaders, HEADERS.tag);
+  }
+
+  get jobId(): string | null {
+    return headerText(this.rawHeaders, SPENT_JOB_ID);
   }
 
   get deadLetter(): DeadLetter | null {

@@ -29,7 +29,7 @@ export interface HistoryOptions extends HistoryRange {
 /** Needs `from` or `ids`. Without `cause`, it leaves out `forwarded`. */
 export interface ReplayOptions extends HistoryRange {
   /** Only these messages, at most 1,000. */
-  readonly ids?: readonly (string | Sent)[];
+  readonly ids?: readonly (Sent | Sent['id'])[];
   /** Also replays the copies of an earlier replay that a worker has handled. */
   readonly again?: boolean;
   /** Only counts. */

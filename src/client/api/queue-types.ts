@@ -90,6 +90,8 @@ export interface QueueMessage<Data = unknown, Result = unknown> extends Message 
   readonly attempts: number;
   readonly priority: number;
   readonly tag: string | null;
+  /** The `jobId` that it was sent with. */
+  readonly jobId: string | null;
   /** Set on a message from a dead-letter queue. */
   readonly deadLetter: DeadLetter | null;
   /** Set on a message that a schedule has sent. */
@@ -156,7 +158,7 @@ export interface PeekOptions {
 
 /** `attempts` counts the deliveries so far. */
 export interface PeekedMessage
-  extends Message, Pick<QueueMessage, 'attempts' | 'priority' | 'tag' | 'deadLetter' | 'schedule'> {
+  extends Message, Pick<QueueMessage, 'attempts' | 'priority' | 'tag' | 'jobId' | 'deadLetter' | 'schedule'> {
   /** Of its last ten attempts in this queue, oldest first. */
   readonly errors: readonly AttemptError[];
   readonly state: NonNullable<PeekOptions['state']>;

@@ -16,6 +16,9 @@ import { RowWriter } from './id-rows.ts';
 import type { IdRows } from './id-rows.ts';
 import { appendClaims } from './id-scanner.ts';
 import type { ScannedBatch } from './id-scanner.ts';
+import { JobCollector } from './job-collector.ts';
+import { resolveConflicts } from './job-probe.ts';
+import type { JobPlace, JobProbe, JobStage, Resolutions } from './job-probe.ts';
 
 /** Messages that one turn or one call decides. */
 const CLAIMS_MAX = 4096;
@@ -27,6 +30,7 @@ export interface DedupeLink {
   windowMs(): number;
   claim(rows: IdRows): Promise<Duplicates | null>;
   replace(partition: number, offsets: readonly number[]): Promise<boolean>;
+  readonly probe: JobProbe;
   onEvicted(): void;
 }
 
@@ -42,6 +46,10 @@ export interface DedupeHost {
   /** Applies the event, and appends it in this turn or the next. */
   write(event: DedupeEvent): void;
   commit(): Promise<boolean>;
+  /** Like `commit`, but also proves that this node still leads. */
+  confirmLeadership(): Promise<boolean>;
+  /** Null while the state does not reflect these messages. */
+  stages(jobs: readonly JobPlace[]): readonly JobStage[] | null;
   schedule(): void;
   /** Null if the index turned out to be damaged. */
   guard<T>(action: () => T): T | null;
@@ -56,13 +64,21 @@ interface Claims {
 /** Null: this node lost the partition first. */
 type Reply<T> = (result: T | null | Promise<T | null>) => void;
 
+interface ClaimCall {
+  readonly rows: IdRows;
+  readonly resolutions: Resolutions;
+  readonly reply: Reply<Duplicates>;
+}
+
 export class Deduplicator {
   readonly #host: DedupeHost;
   readonly #link: DedupeLink;
   readonly #hash: IdHash;
+  readonly #jobHash: IdHash;
+  readonly #collector: JobCollector;
   #owner: IdOwner | null = null;
   /** Calls that wait for the next turn. */
-  #claims: { readonly rows: IdRows; readonly reply: Reply<Duplicates> }[] = [];
+  #claims: ClaimCall[] = [];
   #replacements: { readonly offsets: readonly number[]; readonly reply: Reply<true> }[] = [];
   /** At the owner: replaced messages whose partition has yet to confirm. */
   readonly #owed = new Map<number, number[]>();
@@ -84,6 +100,8 @@ export class Deduplicator {
     this.#host = host;
     this.#link = link;
     this.#hash = new IdHash(host.partition.id.topicId);
+    this.#jobHash = new IdHash(host.partition.id.topicId, 'job');
+    this.#collector = new JobCollector(host, link.probe);
   }
 
   /** Ids that this partition remembers for its topic. */
@@ -92,10 +110,24 @@ export class Deduplicator {
   }
 
   /** At the owner. Resolves once the answer is committed. */
-  claim(rows: IdRows): Promise<Duplicates | null> {
+  claim(rows: IdRows, resolutions: Resolutions = new Map()): Promise<Duplicates | null> {
     if (this.#closed) return Promise.resolve(null);
     this.#host.schedule();
-    return new Promise((reply) => this.#claims.push({ rows, reply }));
+    return new Promise((reply) => this.#claims.push({ rows, resolutions, reply }));
+  }
+
+  /** At the owner: the last job that took this id. Null while the ids are being loaded. */
+  async findJob(jobId: Uint8Array): Promise<{ readonly job: JobPlace | null } | null> {
+    if (!(await this.#host.confirmLeadership()) || this.#closed) return null;
+    const id = { hashA: 0, hashB: 0, hashC: 0 };
+    this.#jobHash.fill(id, jobId, 0, jobId.length, false);
+    return this.#host.guard(() => (this.#owner?.isLoaded === true ? { job: this.#owner.holder(id) } : null));
+  }
+
+  /** A deposed leader would report a cancelled job as unfinished, and a new one as lost. */
+  async stages(jobs: readonly JobPlace[]): Promise<readonly JobStage[] | null> {
+    const stages = this.#host.guard(() => this.#host.stages(jobs));
+    return stages !== null && (await this.#host.confirmLeadership()) ? stages : null;
   }
 
   /** Finishes these debounced messages, unless they have been delivered. */
@@ -151,7 +183,10 @@ export class Deduplicator {
     }
     if (owner?.isLoaded === false) return 0;
     const before = this.#decidedBelow();
+    if (this.#answered !== null) this.#writeVerdicts(this.#answered.claims, this.#answered.duplicates);
+    this.#answered = null;
     if (owner === null) this.#ask();
+    else this.#collector.step(owner);
     const hasMore = owner !== null && this.#decide(owner);
     for (const { offsets, reply } of this.#replacements.splice(0)) {
       this.#host.write({ type: 'replaced', offsets });
@@ -188,24 +223,33 @@ export class Deduplicator {
   /** On partition 0. Returns whether work is left. */
   #decide(owner: IdOwner): boolean {
     const claims = this.#gather(Infinity);
-    if (claims !== null) this.#writeVerdicts(claims, owner.claim(claims.rows));
+    if (claims !== null && owner.conflicts(claims.rows).length > 0)
+      this.#waitFor(this.#untilAnswered(claims, this.claim(claims.rows)));
+    else if (claims !== null) this.#writeVerdicts(claims, owner.claim(claims.rows));
     const [asked] = this.#claims;
-    if (asked !== undefined) asked.reply(this.#onceCommitted(owner.claim(asked.rows)));
+    if (asked !== undefined) asked.reply(this.#answer(owner, asked));
     this.#claims.shift();
     if (this.#replacedHere.length > 0) this.#host.write({ type: 'replaced', offsets: this.#replacedHere.splice(0) });
     return this.#claims.length > 0 || (claims !== null && this.#host.state.undecided() !== null);
   }
 
-  /** On the other partitions. */
-  #ask(): void {
-    if (this.#answered !== null) this.#writeVerdicts(this.#answered.claims, this.#answered.duplicates);
-    this.#answered = null;
-    const claims = this.#gather(this.#host.partition.highWatermark);
-    if (claims !== null) this.#waitFor(this.#untilAnswered(claims));
+  /** A call with conflicts goes to the back of the line once they are resolved, so it delays no other partition. */
+  #answer(owner: IdOwner, { rows, resolutions }: ClaimCall): Promise<Duplicates | null> {
+    const conflicts = owner.conflicts(rows, resolutions);
+    if (conflicts.length === 0) return this.#onceCommitted(owner.claim(rows, resolutions));
+    return resolveConflicts(this.#link.probe, conflicts, resolutions).then((isResolved) =>
+      isResolved ? this.claim(rows, resolutions) : null,
+    );
   }
 
-  async #untilAnswered(claims: Claims): Promise<void> {
-    const duplicates = await this.#link.claim(claims.rows);
+  /** On the other partitions. */
+  #ask(): void {
+    const claims = this.#gather(this.#host.partition.highWatermark);
+    if (claims !== null) this.#waitFor(this.#untilAnswered(claims, this.#link.claim(claims.rows)));
+  }
+
+  async #untilAnswered(claims: Claims, answer: Promise<Duplicates | null>): Promise<void> {
+    const duplicates = await answer;
     if (duplicates === null) await this.#pause();
     else this.#answered = { claims, duplicates };
   }
@@ -215,7 +259,12 @@ export class Deduplicator {
     const { state, partition } = this.#host;
     let batch = this.#isWaiting ? null : state.undecided();
     if (batch === null) return null;
-    const source = { hash: this.#hash, partition: partition.id.index, windowMs: this.#link.windowMs() };
+    const source = {
+      hash: this.#hash,
+      jobHash: this.#jobHash,
+      partition: partition.id.index,
+      windowMs: this.#link.windowMs(),
+    };
     const writer = new RowWriter(Math.min(batch.end - batch.next, CLAIMS_MAX));
     const parts: Claims['parts'][number][] = [];
     for (let room = CLAIMS_MAX; batch !== null && room > 0; batch = state.undecided(batch.end)) {

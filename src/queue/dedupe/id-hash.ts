@@ -14,9 +14,10 @@ export class IdHash {
   readonly #key0: number;
   readonly #key1: number;
 
-  constructor(topicId: string) {
+  /** Each kind of id has its own key, so a job id never matches a deduplication id. */
+  constructor(topicId: string, kind: 'dedupe' | 'job' = 'dedupe') {
     this.#key0 = hashOf(topicId) | 0;
-    this.#key1 = hashOf(`dedupe ${topicId}`) | 0;
+    this.#key1 = hashOf(`${kind} ${topicId}`) | 0;
   }
 
   /** Sets `id` to the hash of the bytes from `from` to below `to`. */

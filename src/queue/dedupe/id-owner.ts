@@ -3,12 +3,25 @@
  *
  * A message is a duplicate if its window overlaps that of the id's current row. The windows count from the append times, so a claim
  * gets the same answer however late it is repeated. When in doubt, the message is let through.
+ * A message with a job id is a duplicate if the job of the current row is unfinished, which the caller finds out (job-probe.ts).
  */
 import type { DedupeEvent, Duplicates } from './dedupe-entry.ts';
 import { IdLocator } from './id-locator.ts';
-import { endOf, isDebounced, NO_ROWS, RowReader, RowWriter } from './id-rows.ts';
-import type { IdRow, IdRows } from './id-rows.ts';
+import {
+  endOf,
+  HEAD_BYTES,
+  isDebounced,
+  isJob,
+  JOB_END,
+  NO_ROWS,
+  RESUMED_JOB_SPAN,
+  RowReader,
+  RowWriter,
+} from './id-rows.ts';
+import type { HashedId, IdRow, IdRows } from './id-rows.ts';
 import type { IdStore } from './id-store.ts';
+import { placeOf } from './job-probe.ts';
+import type { Conflict, JobPlace, Resolutions } from './job-probe.ts';
 
 /** Beyond this, the oldest ids of a topic are forgotten early. */
 export const IDS_MAX = 50_000_000;
@@ -29,14 +42,19 @@ export interface OwnerHost {
 interface Found {
   readonly chunk: number;
   readonly row: RowReader;
+  /** Its job is gone, so it no longer counts. */
+  readonly isForgotten: boolean;
 }
 
+export interface JobRow extends JobPlace, Readonly<HashedId> {}
+
 /** By time, then by position: a total order, so two debounced messages cannot replace each other. */
-function compare(row: IdRow, other: IdRow): number {
+function compare(row: JobPlace, other: JobPlace): number {
   return row.time - other.time || row.partition - other.partition || row.offset - other.offset;
 }
 
 const overlap = (row: IdRow, other: IdRow): boolean => row.time < endOf(other) && other.time < endOf(row);
+const bitOf = ({ position }: RowReader): bigint => 1n << BigInt(Math.floor(position / HEAD_BYTES));
 const minuteOf = (time: number): number => Math.floor(time / 60_000);
 
 export class IdOwner {
@@ -45,6 +63,8 @@ export class IdOwner {
   readonly #locator = new IdLocator();
   /** Current rows by the minute in which they can be dropped. */
   readonly #ending = new Map<number, number>();
+  /** By chunk, a bit for each row whose job is gone. It is not replicated: the next owner asks again. */
+  readonly #forgotten = new Map<number, bigint>();
   #minute = -Infinity;
   #wallNow = 0;
   #live = 0;
@@ -78,6 +98,14 @@ export class IdOwner {
     return this.count * ROW_BYTES;
   }
 
+  get hasJobs(): boolean {
+    return (this.#ending.get(minuteOf(JOB_END + LATE_MS)) ?? 0) > 0;
+  }
+
+  get lastChunk(): number {
+    return this.#tail;
+  }
+
   /** Whether the clock was set back so far that it would take live rows for ended. It must then be replaced. */
   isAhead(wallNow: number): boolean {
     return this.#wallNow > wallNow + LATE_MS / 2;
@@ -98,13 +126,58 @@ export class IdOwner {
     }
   }
 
-  /** Records the claims that are first, and returns the others. */
-  claim(rows: IdRows): Duplicates {
+  /** The last job that took this id. It may be finished. */
+  holder(id: HashedId): JobPlace | null {
+    const current = this.#find(id);
+    return current === null || current.isForgotten ? null : placeOf(current.row);
+  }
+
+  /** What has yet to be resolved before these rows can be claimed. */
+  conflicts(rows: IdRows, resolutions?: Resolutions): Conflict[] {
+    const conflicts: Conflict[] = [];
+    for (const row = new RowReader(this.hasJobs ? rows : NO_ROWS); row.next();) {
+      const holder = isJob(row) ? this.holder(row) : null;
+      if (holder === null || compare(row, holder) === 0) continue;
+      const resolved = resolutions?.get(row.offset);
+      if (resolved === undefined || (resolved.isFree && compare(resolved.holder, holder) !== 0))
+        conflicts.push({ claimant: placeOf(row), holder });
+    }
+    return conflicts;
+  }
+
+  /** The job rows of some chunks from `from` on, and the chunk after them. */
+  jobRows(from: number): { readonly rows: readonly JobRow[]; readonly next: number } {
+    const rows: JobRow[] = [];
+    const first = Math.max(from, this.#keepFrom);
+    const next = first + STEP_CHUNKS / 2;
+    for (let chunk = first; chunk < next; chunk += 1) {
+      if (this.#store.chunk(chunk)?.end !== JOB_END) continue;
+      for (const row = new RowReader(this.#store.rows(chunk)); row.next();) {
+        const { hashA, hashB, hashC, partition, offset, time } = row;
+        if (isJob(row) && !this.#isForgotten(chunk, row)) rows.push({ hashA, hashB, hashC, partition, offset, time });
+      }
+    }
+    return { rows, next };
+  }
+
+  forgetJob(job: JobRow): void {
+    const current = this.#find(job);
+    if (current === null || current.isForgotten || compare(job, current.row) !== 0) return;
+    this.#forgotten.set(current.chunk, (this.#forgotten.get(current.chunk) ?? 0n) | bitOf(current.row));
+    this.#count(current.row, -1);
+  }
+
+  /** Records the claims that are first, and returns the others. There must be no {@link conflicts}. */
+  claim(rows: IdRows, resolutions?: Resolutions): Duplicates {
     const duplicates: number[] = [];
     for (const row = new RowReader(rows); row.next();) {
       const current = this.#find(row);
       const order = current === null ? 1 : compare(row, current.row);
-      if (current !== null && order !== 0 && !isDebounced(row) && overlap(row, current.row)) {
+      if (isJob(row)) {
+        const holder = order === 0 ? null : this.#claimJob(row, current, resolutions);
+        if (holder !== null && row.span !== RESUMED_JOB_SPAN)
+          duplicates.push(row.offset, holder.partition, holder.offset);
+      } else if (current !== null && order !== 0 && !isDebounced(row) && overlap(row, current.row)) {
         duplicates.push(row.offset, current.row.partition, current.row.offset);
       } else if (order > 0) {
         if (current !== null) this.#replace(row, current.row);
@@ -125,7 +198,7 @@ export class IdOwner {
     let result: 'done' | 'more' | 'evicted' = 'more';
     for (let step = 0; step < STEP_CHUNKS && result !== 'done'; step += 1) {
       const head = this.#store.chunk(this.#keepFrom);
-      const isSparse = this.#storedRows() > 2 * this.#live + 4 * this.#store.chunkRows;
+      const isSparse = this.#live === 0 || this.#storedRows() > 2 * this.#live + 4 * this.#store.chunkRows;
       if (head !== null && head.end + LATE_MS <= this.#wallNow) this.#drop(head.number, 'ended');
       else if (head !== null && isSparse && mayRepeat) this.#drop(head.number, 'repeated');
       else if (head !== null && this.#live > IDS_MAX) {
@@ -149,19 +222,35 @@ export class IdOwner {
     this.#flush(true);
   }
 
+  /** Returns the job that keeps the id, or null if the row has taken it. */
+  #claimJob(row: IdRow, current: Found | null, resolutions: Resolutions | undefined): JobPlace | null {
+    const resolved = resolutions?.get(row.offset);
+    if (resolved?.isFree === false) return resolved.holder;
+    // A holder that nobody has asked about is an earlier row of this call.
+    if (current?.isForgotten === false && (resolved === undefined || compare(resolved.holder, current.row) !== 0))
+      return current.row;
+    this.#add(row, current);
+    return null;
+  }
+
+  #isForgotten(chunk: number, row: RowReader): boolean {
+    const bits = this.#forgotten.get(chunk);
+    return bits !== undefined && (bits & bitOf(row)) !== 0n;
+  }
+
   #replace(row: IdRow, current: IdRow): void {
     if (isDebounced(row) && compare(row, current) > 0 && overlap(row, current))
       this.#host.onReplaced(current.partition, current.offset);
   }
 
   /** The id's current row, which is its last. While the chunk `loaded` is loaded, only its rows below `below` count. */
-  #find(id: IdRow, loaded = -1, below = 0): Found | null {
+  #find(id: HashedId, loaded = -1, below = 0): Found | null {
     let found: Found | null = null;
     for (const chunk of this.#locator.chunks(id.hashA, id.hashB)) {
       if (found !== null && found.chunk >= chunk) continue;
       const fresh = chunk === this.#tail && this.#fresh !== null ? RowReader.find(this.#fresh.rows, id) : null;
       const row = fresh ?? RowReader.find(this.#store.rows(chunk), id, chunk === loaded ? below : undefined);
-      if (row !== null) found = { chunk, row };
+      if (row !== null) found = { chunk, row, isForgotten: fresh === null && this.#isForgotten(chunk, row) };
     }
     return found;
   }
@@ -175,7 +264,7 @@ export class IdOwner {
 
   #index(row: IdRow, chunk: number, previous: Found | null): void {
     this.#locator.put(row.hashA, row.hashB, chunk, previous?.chunk ?? -1);
-    if (previous !== null) this.#count(previous.row, -1);
+    if (previous?.isForgotten === false) this.#count(previous.row, -1);
     this.#count(row, 1);
   }
 
@@ -184,10 +273,11 @@ export class IdOwner {
     if (chunk === this.#tail) this.#startChunk();
     for (const row = new RowReader(fate === 'ended' ? NO_ROWS : this.#store.rows(chunk)); row.next();) {
       const current = endOf(row) + LATE_MS <= this.#wallNow ? null : this.#find(row);
-      if (current?.chunk !== chunk || current.row.position !== row.position) continue;
+      if (current?.chunk !== chunk || current.row.position !== row.position || current.isForgotten) continue;
       if (fate === 'repeated') this.#add(row, current);
       else this.#count(row, -1);
     }
+    this.#forgotten.delete(chunk);
     this.#keepFrom = chunk + 1;
     this.#locator.dropBelow(this.#keepFrom);
   }

@@ -27,9 +27,15 @@ export interface IdRow extends Readonly<HashedId> {
 
 export const NO_ROWS: IdRows = new Uint8Array(0);
 const HASH_BYTES = 12;
-const HEAD_BYTES = HASH_BYTES + 1;
+export const HEAD_BYTES = HASH_BYTES + 1;
 
-export const endOf = ({ time, span }: IdRow): number => time + span;
+/** A job id has one of these instead of a window. Its row lasts until the owner finds that the job is gone. */
+export const JOB_SPAN = 0;
+export const RESUMED_JOB_SPAN = -1;
+export const JOB_END = 2 ** 50;
+
+export const isJob = ({ span }: IdRow): boolean => span <= JOB_SPAN;
+export const endOf = (row: IdRow): number => (isJob(row) ? JOB_END : row.time + row.span);
 export const isDebounced = ({ hashC }: IdRow): boolean => (hashC & 1) === 1;
 
 /** Little-endian. */
@@ -86,7 +92,7 @@ export class RowReader implements IdRow {
   }
 
   /** Stands on the last row with this id that starts below `end`; null if there is none. */
-  static find(rows: IdRows, { hashA, hashB, hashC }: IdRow, end = rows.length): RowReader | null {
+  static find(rows: IdRows, { hashA, hashB, hashC }: HashedId, end = rows.length): RowReader | null {
     let found: RowReader | null = null;
     for (let at = 0, detailed = 0, since = 0; at < end; since += 1) {
       const detailBytes = rows[at + HASH_BYTES] ?? 0;

@@ -3,6 +3,7 @@ import { VarintCursor } from '../../../storage/batch/index.ts';
 import type { BatchHeader } from '../../../storage/batch/index.ts';
 import { HEADER_LIMITS, HEADERS, readOptions } from '../../message/index.ts';
 import type { IdHash } from './id-hash.ts';
+import { JOB_SPAN, RESUMED_JOB_SPAN } from './id-rows.ts';
 import type { RowWriter } from './id-rows.ts';
 
 /** A batch that has passed the checks of a produce request. */
@@ -12,12 +13,16 @@ export interface ScannedBatch {
   readonly body: Uint8Array;
 }
 
-/** `only`: every record has a valid id and no other header. */
+/** `only`: every record has a valid deduplication id and no other header. */
 export type IdUse = 'none' | 'some' | 'only';
 
 const ID = Buffer.from(HEADERS.dedupeId);
 const WINDOW = Buffer.from(HEADERS.dedupeWindow);
 const DEBOUNCE = Buffer.from(HEADERS.debounce);
+const JOB_ID = Buffer.from(HEADERS.jobId);
+const RESUMED_JOB_ID = Buffer.from(HEADERS.resumedJobId);
+/** The end of both names. */
+const ANY_JOB_ID = Buffer.from('job-id');
 
 function isAt(bytes: Uint8Array, at: number, length: number, name: Uint8Array): boolean {
   if (length !== name.length) return false;
@@ -32,6 +37,8 @@ class Scanner {
   /** -1: the record has no id. */
   idAt = -1;
   idLength = 0;
+  /** Null unless the id is a job id. */
+  jobSpan: number | null = null;
   /** Of the value of the window or debounce header; -1: there is none. */
   spanAt = -1;
   spanLength = 0;
@@ -67,6 +74,11 @@ class Scanner {
       if (isAt(bytes, keyAt, keyLength, ID)) {
         this.idAt = cursor.position;
         this.idLength = length;
+        this.jobSpan = null;
+      } else if (isAt(bytes, keyAt, keyLength, JOB_ID) || isAt(bytes, keyAt, keyLength, RESUMED_JOB_ID)) {
+        this.idAt = cursor.position;
+        this.idLength = length;
+        this.jobSpan = keyLength === JOB_ID.length ? JOB_SPAN : RESUMED_JOB_SPAN;
       } else if (isAt(bytes, keyAt, keyLength, WINDOW) || isAt(bytes, keyAt, keyLength, DEBOUNCE)) {
         this.spanAt = cursor.position;
         this.spanLength = length;
@@ -78,7 +90,8 @@ class Scanner {
 }
 
 export function idUseOf({ body, header }: ScannedBatch): IdUse {
-  if (!Buffer.from(body.buffer, body.byteOffset, body.length).includes(ID)) return 'none';
+  const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
+  if (!bytes.includes(ID) && !bytes.includes(ANY_JOB_ID)) return 'none';
   const scanner = new Scanner(body);
   let isOnly = header.recordCount === header.lastOffsetDelta + 1;
   let hasIds = false;
@@ -86,7 +99,7 @@ export function idUseOf({ body, header }: ScannedBatch): IdUse {
     scanner.next();
     const { idAt, idLength, headers, offsetDelta } = scanner;
     hasIds ||= idAt >= 0;
-    isOnly &&= idAt >= 0 && headers === 1 && offsetDelta === index;
+    isOnly &&= idAt >= 0 && headers === 1 && offsetDelta === index && scanner.jobSpan === null;
     isOnly &&= idLength > 0 && idLength <= HEADER_LIMITS.keyBytes;
   }
   return isOnly ? 'only' : hasIds ? 'some' : 'none';
@@ -94,6 +107,7 @@ export function idUseOf({ body, header }: ScannedBatch): IdUse {
 
 export interface ClaimSource {
   readonly hash: IdHash;
+  readonly jobHash: IdHash;
   readonly partition: number;
   /** For messages without a window of their own. */
   readonly windowMs: number;
@@ -104,7 +118,7 @@ export function appendClaims(
   { body, header }: ScannedBatch,
   from: number,
   end: number,
-  { hash, partition, windowMs }: ClaimSource,
+  { hash, jobHash, partition, windowMs }: ClaimSource,
   rows: RowWriter,
 ): void {
   const scanner = new Scanner(body);
@@ -113,15 +127,16 @@ export function appendClaims(
   for (let offset = header.baseOffset; offset < from; offset += 1) scanner.skip();
   for (let offset = from; offset < end; offset += 1) {
     scanner.next();
-    const { idAt, idLength, spanAt, spanLength, isDebounced } = scanner;
+    const { idAt, idLength, spanAt, spanLength, isDebounced, jobSpan } = scanner;
     if (idAt < 0) continue;
     if (spanAt >= 0 && !isAt(body, spanAt, spanLength, span.text)) {
       const text = body.subarray(spanAt, spanAt + spanLength);
       const { dedupeWindow = windowMs } = readOptions([{ key: HEADERS.dedupeWindow, value: text }]).options;
       span = { text, ms: Math.ceil(dedupeWindow) };
     }
-    hash.fill(row, body, idAt, idAt + idLength, isDebounced);
-    row.span = spanAt < 0 ? windowMs : span.ms;
+    if (jobSpan === null) hash.fill(row, body, idAt, idAt + idLength, isDebounced);
+    else jobHash.fill(row, body, idAt, idAt + idLength, false);
+    row.span = jobSpan ?? (spanAt < 0 ? windowMs : span.ms);
     row.offset = offset;
     rows.add(row);
   }

@@ -9,4 +9,5 @@ export { IDS_MAX } from './id-owner.ts';
 export type { IdRows } from './id-rows.ts';
 export { idUseOf } from './id-scanner.ts';
 export type { IdUse } from './id-scanner.ts';
+export type { JobPlace, JobStage } from './job-probe.ts';
 export { RecentIds } from './recent-ids.ts';

@@ -8,6 +8,7 @@ import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { haveSameOrigin } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { PeekedMessage, Subscription } from '../index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import type { Owed } from './backlogs.ts';
@@ -326,7 +327,8 @@ export class Forwarder implements LaneOwner {
   }
 
   #carried(message: PeekedMessage): readonly RecordHeader[] {
-    return forwardedHeaders(this.#source(), message, this.context.clock.wallNow());
+    const hasJobIds = this.context.image().featureLevel >= FeatureLevel.V4;
+    return forwardedHeaders(this.#source(), message, this.context.clock.wallNow(), hasJobIds);
   }
 
   #lane(target: PartitionRef): Lane {

@@ -138,7 +138,7 @@ export class HalfMessages {
     const payload = { ...message, key: message.key ?? null };
     const refusal =
       engine.forwardCheck.refuseMessage(topic, payload) ??
-      engine.forwardCheck.refuseDelay(target.value, payload, clock.wallNow());
+      engine.forwardCheck.refuseOptions(target.value, payload, clock.wallNow());
     if (refusal !== null) return queueError(refusal.code, refusal.message);
     const half = await this.#ensure(name.value);
     if (half.kind === 'error') return half;

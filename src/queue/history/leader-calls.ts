@@ -1,5 +1,6 @@
 /** The calls that the history service makes to the leader of one partition. Each may be repeated. */
 import type { Partition } from '../../partition/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import { LEADER_CHANGED } from '../forwarding/index.ts';
@@ -58,7 +59,7 @@ const REQUESTS = {
   'history-erase': hasFields(IN_GROUP),
 };
 
-export function defineHistoryCalls({ queues, engine, clock }: ForwardingContext): HistoryCalls {
+export function defineHistoryCalls({ queues, engine, clock, image }: ForwardingContext): HistoryCalls {
   /** `serve` resolves to null if the subscription is no longer served. */
   const define = <Request extends InGroup, Response>(
     method: keyof typeof REQUESTS,
@@ -97,7 +98,7 @@ export function defineHistoryCalls({ queues, engine, clock }: ForwardingContext)
       const outcome = await history.replay(
         request.group,
         request,
-        replayCopier(request.group, request.again, clock.wallNow()),
+        replayCopier(request.group, request.again, clock.wallNow(), image().featureLevel >= FeatureLevel.V4),
       );
       if (outcome === null) return null;
       return outcome.kind === 'replayed' ? ok(outcome) : errorOfRefusal(outcome);

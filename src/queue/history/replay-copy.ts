@@ -1,5 +1,5 @@
 /** Decides whether a finished message is replayed, and what its copy looks like. Pure. */
-import { HEADERS, REPLAY_HEADER, replayedOffset, textHeader } from '../../message/index.ts';
+import { HEADERS, REPLAY_HEADER, replayedOffset, resumeJobId, textHeader } from '../../message/index.ts';
 import { PER_HOP } from '../forwarding/forward-plan.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import type { Copier } from '../index.ts';
@@ -10,14 +10,15 @@ const UNHANDLED: readonly string[] = ['purged', 'deleted', 'expired', 'overflow'
 const DROPPED: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEADERS.delayLevel, ...PER_HOP];
 
 /** Unless `again`, it skips the copies of an earlier replay that have been handled, so that repeating a replay runs nothing twice. */
-export function replayCopier(group: string, again: boolean, wallNow: number): Copier {
+export function replayCopier(group: string, again: boolean, wallNow: number, hasJobIds: boolean): Copier {
   return ({ cause, dueAt, record: { offset, key, value, headers } }) => {
     if (!again && !UNHANDLED.includes(cause) && replayedOffset(headers) !== null) return null;
+    const kept = headers.filter((header) => !DROPPED.includes(header.key));
     return {
       key,
       value,
       headers: [
-        ...headers.filter((header) => !DROPPED.includes(header.key)),
+        ...(hasJobIds && group === QUEUE_GROUP ? resumeJobId(kept) : kept),
         textHeader(REPLAY_HEADER, offset),
         ...(dueAt > wallNow ? [textHeader(HEADERS.deliverAt, dueAt)] : []),
         ...(group === QUEUE_GROUP ? [] : [textHeader(HEADERS.onlyGroup, group)]),

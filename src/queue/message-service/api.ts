@@ -44,6 +44,8 @@ export interface Messages {
 
   /** Which of these messages were duplicates, once their verdicts are committed. Needs WRITE. */
   duplicates(topic: string, range: SentRange): Promise<Result<KnownDuplicates>>;
+  /** The last job that took this id. It may be finished. Needs READ and feature level 4. */
+  findJob(queue: string, jobId: string): Promise<Result<MessageId | null>>;
 
   /** The messages with this record key or lookup key, newest first. Needs `queue.trace=true` and READ. */
   find(topic: string, key: Uint8Array, max: number): Promise<Result<readonly FoundMessage[]>>;

@@ -84,6 +84,7 @@ export class NodeMessages implements MessageService {
       decide: (group, id, decision) => this.#half.decide(access, group, id, decision),
       checkBacks: (group, options) => this.#half.checkBacks(access, group, options),
       duplicates: (topic, range) => this.#dedupe.duplicates(access, topic, range),
+      findJob: (queue, jobId) => this.#dedupe.findJob(access, queue, jobId),
       find: (topic, key, max) => this.#lookup.find(access, topic, key, max),
       trace: (topic, id) => this.#lookup.trace(access, topic, id),
     };

@@ -11,7 +11,7 @@ import { dueTime, HEADERS, isAsserted, readOptions } from '../../message/index.t
 import { partitionSettings } from '../../partition/index.ts';
 import type { NodeTopicDefaults, PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
-import { delayBeyondRetention } from './publish-check.ts';
+import { delayBeyondRetention, unusableJobId } from './publish-check.ts';
 
 export type Payload = Pick<NewRecord, 'key' | 'value' | 'headers'>;
 
@@ -66,8 +66,10 @@ export class ForwardCheck {
     return refusal && { ...refusal, message: this.#forProducer(refusal, name) };
   }
 
-  /** For a message that keeps its delay headers when it is forwarded to `topic`. */
-  refuseDelay(topic: Topic, { headers = [] }: Payload, wallNow: number): ForwardRefusal | null {
+  /** For a message that keeps its delay and its job id when it is forwarded to `topic`. */
+  refuseOptions(topic: Topic, { headers = [] }: Payload, wallNow: number): ForwardRefusal | null {
+    const unusable = unusableJobId(headers, queueMode(topic), this.#image().featureLevel);
+    if (unusable !== null) return invalid(unusable);
     if (headers.length === 0 || queueMode(topic) === null) return null;
     const dueAt = dueTime(readOptions(headers).options, wallNow);
     const reason =

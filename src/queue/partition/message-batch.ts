@@ -12,7 +12,7 @@ import {
 } from '../../../storage/batch/index.ts';
 import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
-import { isDedupeId, isForwardedBatch, withoutAsserted } from '../../message/index.ts';
+import { isForwardedBatch, needsVerdict, withoutAsserted } from '../../message/index.ts';
 import { idUseOf } from '../dedupe/index.ts';
 import type { IdUse } from '../dedupe/index.ts';
 import { hashOf, packBackoff, plainRun, UNDECIDED_OWNER } from '../machine/index.ts';
@@ -159,7 +159,7 @@ export class MessageBatch {
         run.state = 'delayed';
         run.mark = Math.ceil(dueAt);
       }
-      if (ids !== 'none' && record.headers.some(isDedupeId)) undecided(run);
+      if (ids !== 'none' && record.headers.some(needsVerdict)) undecided(run);
       const previous = runs.at(-1);
       if (previous !== undefined && canMerge(previous, run)) previous.last = run.last;
       else runs.push(run);

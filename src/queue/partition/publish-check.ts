@@ -1,9 +1,19 @@
 /** What a queue partition checks in a published batch, beyond the checks of every topic. */
 import { BATCH_HEADER_SIZE, stampUnverified, walkRawRecords } from '../../../storage/batch/index.ts';
+import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { finish } from '../../../storage/index.ts';
-import { dueTime, HEADERS, invalidHeaders, isAsserted, readOptions, unportableHeader } from '../../message/index.ts';
+import {
+  dueTime,
+  HEADERS,
+  invalidHeaders,
+  isAsserted,
+  isJobId,
+  readOptions,
+  unportableHeader,
+} from '../../message/index.ts';
 import type { BatchFit } from '../../message/index.ts';
 import type { PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { MessageBatch } from './message-batch.ts';
 
 /** Uncompressed. With the headers that forwarding adds, a message must still fit into the largest batch. */
@@ -16,14 +26,28 @@ export function delayBeyondRetention({ log }: PartitionSettings, delayMs: number
   return `a delay of ${Math.ceil(delayMs)} ms is not shorter than ${retention}: raise retention.ms or use a queue`;
 }
 
+/** Why a topic in this `queue.mode` cannot honour the job id among these headers; null if it can, or there is none. */
+export function unusableJobId(
+  headers: readonly RecordHeader[],
+  mode: PartitionSettings['queue'],
+  featureLevel: number,
+): string | null {
+  if (!headers.some(isJobId)) return null;
+  if (featureLevel < FeatureLevel.V4) return `${HEADERS.jobId} needs feature level 4: run \`flotilla cluster upgrade\``;
+  return mode === 'queue'
+    ? null
+    : `${HEADERS.jobId} needs a queue; on a topic with subscriptions, use ${HEADERS.dedupeId}`;
+}
+
 /** With `marksAsserted`, a batch that has headers which only the broker may write is marked as unverified, in place. */
 export function refuseMessages(
   bytes: Uint8Array,
   settings: PartitionSettings,
   wallNow: number,
   marksAsserted: boolean,
-  isBelowLevel3 = false,
+  featureLevel: number,
 ): PartitionRefusal | null {
+  const isBelowLevel3 = featureLevel < FeatureLevel.V3;
   const batch = new MessageBatch(bytes);
   const oversized =
     batch.body.length > MESSAGE_BYTES_MAX && recordSizes(batch).find((size) => size > MESSAGE_BYTES_MAX);
@@ -34,7 +58,11 @@ export function refuseMessages(
   if (batch.isPlain()) return null;
   const ids = batch.idUse();
   if (ids !== 'none' && batch.header.transactional)
-    return { kind: 'invalid-record', reason: `${HEADERS.dedupeId} cannot be used in a Kafka transaction`, records: [] };
+    return {
+      kind: 'invalid-record',
+      reason: `${HEADERS.dedupeId} and ${HEADERS.jobId} cannot be used in a Kafka transaction`,
+      records: [],
+    };
   if (ids === 'only' && !isBelowLevel3) return null;
   let refusal: { readonly reason: string; readonly records: number[] } | null = null;
   for (const [index, { offset, headers }] of batch.records.entries()) {
@@ -43,6 +71,7 @@ export function refuseMessages(
       return { kind: 'invalid-record', reason: `record ${index} has offset delta ${delta}`, records: [index] };
     if (headers.length === 0) continue;
     let reason = invalidHeaders(headers, wallNow) ?? (isBelowLevel3 ? unportableHeader(headers) : null);
+    reason ??= unusableJobId(headers, settings.queue, featureLevel);
     if (reason === null && settings.log.delete)
       reason = delayBeyondRetention(settings, (dueTime(readOptions(headers).options, wallNow) ?? wallNow) - wallNow);
     if (reason === null) continue;

@@ -158,10 +158,10 @@ export class QueuePartition implements QueueHooks {
       return this.#refuseUnserved();
     }
     if (this.#leader === null) this.#readTail();
-    const isBelowLevel3 = this.#options.featureLevel() < FeatureLevel.V3;
-    const marksAsserted = origin.isVerified !== true && !isBelowLevel3;
+    const featureLevel = this.#options.featureLevel();
+    const marksAsserted = origin.isVerified !== true && featureLevel >= FeatureLevel.V3;
     return (
-      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, isBelowLevel3) ??
+      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel) ??
       this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
       this.#refuseLoad() ??
       this.#refuseLength(batch, offsets) ??

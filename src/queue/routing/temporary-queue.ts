@@ -4,7 +4,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { QueueSettings } from '../../cluster/metadata/routing/index.ts';
-import { backoffDelayMs, invalidHeaders, isDedupeId, spendDedupeId } from '../../message/index.ts';
+import { backoffDelayMs, HEADERS, invalidHeaders, isDedupeId, isJobId, spendDedupeId } from '../../message/index.ts';
 import type { Filter } from '../../message/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { RecentIds } from '../dedupe/index.ts';
@@ -146,6 +146,7 @@ export class TemporaryQueue {
     const timestamp = Math.floor(this.#host.clock.wallNow());
     const invalid = invalidHeaders(given, timestamp);
     if (invalid !== null) return queueError('invalid', invalid);
+    if (given.some(isJobId)) return queueError('invalid', `${HEADERS.jobId} cannot be used in a temporary queue`);
     const bytes = memoryOf(message);
     if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes)) {
       this.#host.totals.discard('memory');

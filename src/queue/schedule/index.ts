@@ -166,7 +166,7 @@ export class NodeSchedules {
       invalid(invalidScheduleName(name) ?? invalidTiming(request)) ??
       refuseMessage(message, clock.wallNow()) ??
       engine.forwardCheck.refuseMessage(topic.name, message) ??
-      engine.forwardCheck.refuseDelay(topic, message, clock.wallNow());
+      engine.forwardCheck.refuseOptions(topic, message, clock.wallNow());
     if (refusal !== null) return queueError(refusal.code, refusal.message);
     return ok({ name, cron, timeZone, everyMs, missed, value, headers: message.headers });
   }

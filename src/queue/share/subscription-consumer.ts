@@ -5,7 +5,7 @@
  * other partitions. A late acquisition goes to the next fetch, and one that was never sent does not count as an attempt.
  */
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
-import { SPENT_DEDUPE_ID } from '../../message/index.ts';
+import { isSpentId } from '../../message/index.ts';
 import type { Clock } from '../../../storage/index.ts';
 import { among, IDLE_STATUS } from '../machine/index.ts';
 import type { Receipt } from '../machine/index.ts';
@@ -160,7 +160,7 @@ export function acquisitionOf(
 function batchOf(records: readonly Delivery['record'][], stored: Uint8Array): Uint8Array {
   const header = readBatchHeader(stored);
   const isWhole = header.recordCount === records.length && header.lastOffsetDelta === records.length - 1;
-  if (isWhole && !records.some(({ headers }) => headers.at(-1)?.key === SPENT_DEDUPE_ID)) return stored;
+  if (isWhole && !records.some(({ headers }) => headers.some(isSpentId))) return stored;
   const baseOffset = records[0]?.offset ?? header.baseOffset;
   return buildBatch({
     baseOffset,

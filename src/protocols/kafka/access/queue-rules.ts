@@ -66,6 +66,7 @@ export const QUEUE_RULES = {
     ({ topic }, access) => check(access, 'write', 'topic', topic),
     (denial) => ({ ...denial, duplicates: [] }),
   ),
+  queueFindJob: whole(checkTopic, (denial) => denial),
   halfPrepare: whole(
     (request, access) => checkProducerGroup(request, access) ?? check(access, 'write', 'topic', request.topic),
     (denial) => denial,

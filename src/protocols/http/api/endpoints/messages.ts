@@ -110,6 +110,9 @@ const publish = endpoint({
     dedupeId: Type.Optional(Type.String({ description: 'Later messages with this id are dropped for a time.' })),
     dedupeWindow: Type.Optional(Duration),
     debounce: Type.Optional(Duration),
+    jobId: Type.Optional(
+      Type.String({ description: 'Later messages with this id are dropped while this one is unfinished.' }),
+    ),
   }),
   body: schemas.NewRecords,
   rawBody: rawRecord,

@@ -28,6 +28,14 @@ export function lookupHandlers(broker: QueueBroker, service: MessageService): re
       }));
       return respond({ ...NO_ERROR, messages });
     }),
+    apiHandler(
+      API_TABLE.queueFindJob,
+      async ({ topic, jobId }, { caller }) => {
+        const result = broker.fencedError() ?? (await service.as(caller, 'QueueFindJob').findJob(topic, jobId));
+        return respond(result.kind === 'ok' ? { ...NO_ERROR, ...result.value } : statusOf(broker, topic, result));
+      },
+      PIPELINED,
+    ),
     apiHandler(API_TABLE.messageTrace, async ({ topic, partition, offset }, { caller }) => {
       const result = await service.as(caller, 'MessageTrace').trace(topic, { partition, offset });
       if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), events: [] });
