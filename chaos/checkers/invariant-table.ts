@@ -85,6 +85,8 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   J4: "deliveries respect a pause, the rate and concurrency limits, and each job's attempts and backoff",
   J5: 'a replay brings back each message in its range once, and none that is unfinished or erased',
   J6: 'a worker aborts a job that it can no longer finish, and keeps no job from idle workers',
+  J7: 'a job id names at most one unfinished job, and is free once that job has ended',
+  J8: 'a postponed job waits for its delay, and uses no attempt',
   S1: 'replicas that apply the same commands have the same states and results',
   S2: 'a snapshot restores the state that was saved',
   S3: 'commands and queries are linearizable',

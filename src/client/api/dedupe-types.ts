@@ -8,6 +8,8 @@ export interface DedupeOptions {
   readonly dedupeWindow?: Duration;
   /** Delays the message. A later one with the same `dedupeId` within this time replaces it, and waits in its turn. */
   readonly debounce?: Duration;
+  /** Your own id, for `get`, `result` and `cancel`. While its job is unfinished, a `send` with it resolves to that job. Queues only. */
+  readonly jobId?: string;
 }
 
 export interface QueueDedupeOptions {

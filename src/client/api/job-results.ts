@@ -15,6 +15,7 @@ import type { FoundJob } from '../queue/job-requests.ts';
 import { sourceName } from '../queue/queue-requests.ts';
 import type { QueueSource } from '../queue/queue-requests.ts';
 import { checkOptions, durationWithin, invalid } from './arguments.ts';
+import { findJob } from './job-ids.ts';
 import { messageId, RecordMessage } from './message.ts';
 import type { MessagePlace } from './message.ts';
 import type { AttemptError, Job, JobState, ResultOptions } from './result-types.ts';
@@ -76,6 +77,8 @@ export async function getJob(
 interface Caller {
   /** From the first response. A new queue of the same name uses the same job ids again. */
   topicId?: string;
+  hasEnded?: boolean;
+  leave?: () => void;
   resolve(result: unknown): void;
   reject(error: unknown): void;
 }
@@ -97,6 +100,10 @@ interface PartitionWaits {
 const isOutage = (error: unknown): boolean =>
   error instanceof ClientError && error.retriable && error.code !== 'UNKNOWN_TOPIC_OR_PARTITION';
 
+const UNKNOWN = 'it does not exist, or it was finished before results were kept or longer ago than keepResults';
+const noResult = (job: string, why: string): ClientError =>
+  new ClientError('refused', `job ${job} has no result: ${why}`, { code: 'RESOURCE_NOT_FOUND' });
+
 /** Lends a client with its own connections. */
 export type WithPoller = <T>(poll: (poller: KafkaClient) => Promise<T>) => Promise<T>;
 
@@ -114,7 +121,8 @@ export class ResultWaiter {
     this.#withPoller = withPoller;
   }
 
-  wait(place: MessagePlace, options: ResultOptions): Promise<unknown> {
+  /** A string is a caller's own job id. */
+  wait(job: MessagePlace | string, options: ResultOptions): Promise<unknown> {
     checkOptions('result', options, ['timeout', 'signal']);
     const { signal } = options;
     const timeoutMs = durationWithin('timeout', options.timeout);
@@ -122,29 +130,51 @@ export class ResultWaiter {
       throw invalid('signal', 'an AbortSignal', signal);
     signal?.throwIfAborted();
     const { clock } = this.#kafka.ports;
-    const { partition, offset } = place;
-    const waits = this.#partitions.get(partition) ?? { jobs: new Map<number, Awaited>(), polls: new Set<number>() };
-    const job = waits.jobs.get(offset) ?? { callers: new Set<Caller>(), isPolled: false, unknownSince: null };
-    this.#partitions.set(partition, waits);
-    waits.jobs.set(offset, job);
+    const name = typeof job === 'string' ? JSON.stringify(job) : messageId(job);
     return new Promise((resolve, reject) => {
       const ending = (end: (value: unknown) => void) => (value: unknown) => {
         timer?.cancel();
         signal?.removeEventListener('abort', abort);
-        job.callers.delete(caller);
-        if (job.callers.size === 0) waits.jobs.delete(offset);
+        caller.hasEnded = true;
+        caller.leave?.();
         end(value);
       };
       const caller: Caller = { resolve: ending(resolve), reject: ending(reject) };
       const abort = (): void => caller.reject(signal?.reason);
       const expire = (): void =>
-        caller.reject(new ClientError('timeout', `job ${messageId(place)} has no result after ${timeoutMs} ms`));
+        caller.reject(new ClientError('timeout', `job ${name} has no result after ${timeoutMs} ms`));
       const timer = timeoutMs === undefined ? null : clock.setTimer(millis(timeoutMs), expire);
       signal?.addEventListener('abort', abort);
-      job.callers.add(caller);
-      // The calls of one turn share a request.
-      if (waits.polls.size < 2) void Promise.resolve().then(() => this.#poll(partition, waits));
+      if (typeof job === 'string') this.#find(job, caller).catch((error: unknown) => caller.reject(error));
+      else this.#join(job, caller);
     });
+  }
+
+  async #find(jobId: string, caller: Caller): Promise<void> {
+    for (;;) {
+      const [found] = await Promise.allSettled([findJob(this.#kafka, this.#source.topic, jobId)]);
+      if (caller.hasEnded === true) return;
+      if (found.status === 'fulfilled')
+        return found.value === null
+          ? caller.reject(noResult(JSON.stringify(jobId), UNKNOWN))
+          : this.#join(found.value, caller);
+      if (!isOutage(found.reason)) return caller.reject(found.reason);
+      await this.#kafka.sleep(SHORT_WAIT_MS);
+    }
+  }
+
+  #join({ partition, offset }: MessagePlace, caller: Caller): void {
+    const waits = this.#partitions.get(partition) ?? { jobs: new Map<number, Awaited>(), polls: new Set<number>() };
+    const job = waits.jobs.get(offset) ?? { callers: new Set<Caller>(), isPolled: false, unknownSince: null };
+    this.#partitions.set(partition, waits);
+    waits.jobs.set(offset, job);
+    job.callers.add(caller);
+    caller.leave = () => {
+      job.callers.delete(caller);
+      if (job.callers.size === 0) waits.jobs.delete(offset);
+    };
+    // The calls of one turn share a request.
+    if (waits.polls.size < 2) void Promise.resolve().then(() => this.#poll(partition, waits));
   }
 
   async #poll(partition: number, waits: PartitionWaits): Promise<void> {
@@ -199,14 +229,9 @@ export class ResultWaiter {
   #settle(awaited: Awaited, job: Job, isUnknown: boolean): void {
     const now = this.#kafka.ports.clock.now();
     if (isUnknown && now - (awaited.unknownSince ??= now) < LATE_RESULT_MS) return;
-    const missing = isUnknown
-      ? 'it does not exist, or it was finished before results were kept or longer ago than keepResults'
-      : job.resultDropped;
+    const missing = isUnknown ? UNKNOWN : job.resultDropped;
     for (const caller of awaited.callers) {
-      if (missing !== null)
-        caller.reject(
-          new ClientError('refused', `job ${job.id} has no result: ${missing}`, { code: 'RESOURCE_NOT_FOUND' }),
-        );
+      if (missing !== null) caller.reject(noResult(job.id, missing));
       else if (job.state === 'completed') caller.resolve(job.result);
       else caller.reject(new JobError(job));
     }

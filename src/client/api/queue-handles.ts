@@ -1,6 +1,6 @@
 /** The objects that `client.queue`, `client.fanout` and `subscribe` return. */
 import { QUEUE_LIMITS } from '../../kafka-wire/index.ts';
-import { invalidHeaders, isDedupeId, optionHeaders } from '../../message/index.ts';
+import { invalidHeaders, needsVerdict, optionHeaders } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import { Deadlines } from '../deadlines.ts';
 import type { KafkaClient } from '../kafka-client.ts';
@@ -33,6 +33,7 @@ import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
 import type { FinishedMessage, HistoryOptions, Replayed, ReplayOptions } from './history-types.ts';
 import { readHistory, replayHistory } from './history.ts';
+import { checkedJobId, findJob } from './job-ids.ts';
 import { getJob, ResultWaiter } from './job-results.ts';
 import type { MessagePlace } from './message.ts';
 import { encodeHeaders, encodeKey, encodeValue, parseMessageId, sendRecord } from './message.ts';
@@ -96,6 +97,7 @@ const SEND_OPTIONS = [
   'dedupeId',
   'dedupeWindow',
   'debounce',
+  'jobId',
 ];
 const IDLE_POLLERS_MAX = 4;
 
@@ -104,6 +106,7 @@ export function queueRecord(topic: string, value: unknown, options: SendOptions,
   checkOptions('send', options, SEND_OPTIONS);
   const onlyId = onlyIdHeaders(options);
   if (onlyId !== null) return { topic, key: encodeKey(options.key), value: encodeValue(value), headers: onlyId };
+  if (options.jobId !== undefined) checkedJobId(options.jobId);
   const headers = encodeHeaders(options.headers);
   if (Object.keys(options).some((name) => name !== 'key' && name !== 'headers'))
     headers.push(
@@ -119,7 +122,9 @@ export function queueRecord(topic: string, value: unknown, options: SendOptions,
 
 /** Every message of `send` and `sendBulk` passes through here. */
 function store(context: QueueContext, record: OutgoingRecord): Promise<Sent> {
-  return record.headers?.some(isDedupeId) === true ? context.dedupe.send(record) : sendRecord(context.producer, record);
+  return record.headers?.some(needsVerdict) === true
+    ? context.dedupe.send(record)
+    : sendRecord(context.producer, record);
 }
 
 function storeTraced(context: QueueContext, record: OutgoingRecord): Promise<Sent> {
@@ -196,15 +201,23 @@ class SourceHandle implements Receiver {
   }
 
   async get(job: JobRef): Promise<Job | null> {
-    return getJob(this.context.kafka, this.#source, this.#placeOf('job', job));
+    const place = await this.#placeOf('job', job);
+    return place && getJob(this.context.kafka, this.#source, place);
   }
 
   async result(job: JobRef, options: ResultOptions = {}): Promise<unknown> {
     this.#waiter ??= new ResultWaiter(this.context.kafka, this.#source, (poll) => this.#withPoller(poll));
-    return this.#waiter.wait(this.#placeOf('job', job), options);
+    return this.#waiter.wait(this.#parse('job', job), options);
   }
 
-  #placeOf(field: string, message: JobRef): MessagePlace {
+  async #placeOf(field: string, job: JobRef): Promise<MessagePlace | null> {
+    const parsed = this.#parse(field, job);
+    return typeof parsed === 'string' ? findJob(this.context.kafka, this.name, parsed) : parsed;
+  }
+
+  /** A position, or a caller's own job id. */
+  #parse(field: string, message: JobRef): MessagePlace | string {
+    if (typeof message === 'object' && message !== null && !('id' in message)) return checkedJobId(message.jobId);
     const id = typeof message === 'string' ? message : (message?.id ?? null);
     const place = id === null ? null : parseMessageId(id);
     if (place?.topic !== this.name) throw invalid(field, `the id of a message that was sent to ${this.name}`, id);
@@ -225,8 +238,9 @@ class SourceHandle implements Receiver {
   async cancel(message: JobRef, options: CancelOptions = {}): Promise<boolean> {
     // `ids.map(queue.cancel, queue)` passes an index.
     if (typeof options !== 'number') checkOptions('cancel', options, ['running']);
-    const place = this.#placeOf('message', message);
-    return new QueueAdmin(this.context.kafka).cancel(this.#source, place, flag('running', options.running ?? false));
+    const running = flag('running', options.running ?? false);
+    const place = await this.#placeOf('message', message);
+    return place !== null && new QueueAdmin(this.context.kafka).cancel(this.#source, place, running);
   }
 
   peek(options: PeekOptions = {}): Promise<PeekedMessage[]> {

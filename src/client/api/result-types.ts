@@ -49,8 +49,8 @@ export interface Job<Data = unknown, Result = unknown> {
   readonly resultDropped: string | null;
 }
 
-/** What `send` resolved to, or its `id`. An `id` that is null is refused with a `TypeError`. */
-export type JobRef = Sent | Sent['id'];
+/** What `send` resolved to, its `id`, or the `jobId` that it was given. An `id` that is null is refused with a `TypeError`. */
+export type JobRef = Sent | Sent['id'] | { readonly jobId: string };
 
 export interface ResultOptions {
   /** Default: no limit. The job itself is not affected. */
