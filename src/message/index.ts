@@ -30,6 +30,8 @@ export {
   SPENT_JOB_ID,
   spendDedupeId,
 } from './dedupe-headers.ts';
+export { errorGroupKey } from './error-groups.ts';
+export type { ErrorText } from './error-groups.ts';
 export { BACKOFF, BACKOFF_MAX_MS, backoffDelayMs, backoffSteps } from './backoff.ts';
 export type { Backoff } from './backoff.ts';
 export { FILTER_LIMITS } from './filter/filter.ts';

@@ -1,5 +1,5 @@
 /** Groups the retrying, buried and dead-lettered messages of a queue by their last error. The caller reads the messages. */
-import { readDeadLetter } from '../message/index.ts';
+import { errorGroupKey, readDeadLetter } from '../message/index.ts';
 import type { AttemptError } from '../message/index.ts';
 
 /** Messages that callers read in each state and each dead-letter queue. */
@@ -29,6 +29,8 @@ export interface FailureGroup {
   readonly retrying: number;
   readonly buried: number;
   readonly deadLettered: number;
+  /** Those that hold its dead letters. */
+  readonly deadLetterQueues: readonly string[];
   readonly firstTime: number;
   readonly lastTime: number;
   /** The latest message. A dead letter's is that in its dead-letter queue. */
@@ -54,10 +56,6 @@ function failureOf(
   return { ...(letter.error ?? bare(letter.reason)), kind: 'deadLettered' };
 }
 
-/** Numbers of three digits stay, because they are usually status codes. */
-const pattern = (message: string): string =>
-  message.replaceAll(/[\da-f]{8}(?:-?[\da-f]{4})+|\d+/gi, (number) => (number.length === 3 ? number : '#'));
-
 /** `messages` are from the source itself and from its dead-letter queues. The largest groups come first. */
 export function groupFailures(
   source: Parameters<typeof failureOf>[0],
@@ -68,7 +66,7 @@ export function groupFailures(
     const failure = failureOf(source, each);
     if (failure === null) continue;
     const { name, message, stack, time, kind } = failure;
-    const key = JSON.stringify([name, pattern(message)]);
+    const key = errorGroupKey(failure);
     const latest = {
       message,
       stack,
@@ -82,10 +80,14 @@ export function groupFailures(
       retrying: 0,
       buried: 0,
       deadLettered: 0,
+      deadLetterQueues: [],
       firstTime: time,
     };
     const counts = { count: group.count + 1, [kind]: group[kind] + 1, firstTime: Math.min(group.firstTime, time) };
-    groups.set(key, { ...group, ...(time > group.lastTime && latest), ...counts });
+    const deadLetterQueues = [
+      ...new Set([...group.deadLetterQueues, ...(kind === 'deadLettered' ? [each.topic] : [])]),
+    ];
+    groups.set(key, { ...group, ...(time > group.lastTime && latest), ...counts, deadLetterQueues });
   }
   return [...groups.values()].sort((left, right) => right.count - left.count).slice(0, GROUPS_MAX);
 }
