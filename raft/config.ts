@@ -20,6 +20,8 @@ export interface GroupConfig {
   readonly electionTimeoutMax: Millis;
   /** quorum: how long a restarted voter waits to compare logs with absent voters. Absent: disks are trusted. */
   readonly compareWait?: Millis;
+  /** quorum: an election that needs that wait to expire skips this many terms, which absent voters may have used. Absent: none. */
+  readonly uncomparedTermMargin?: number;
   /** quorum: when the leader dies, the other voters campaign in turn, this far apart. Absent: each draws a random pause. */
   readonly campaignSpacing?: Millis;
   /** isr: a follower that has not been caught up for this long leaves the ISR. */

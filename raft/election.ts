@@ -21,7 +21,7 @@ import type { PreVote, PreVoteReply, Vote, VoteReply } from './message.ts';
 import { draftSequence, isTermDurable, send, sendInTerm, sendWhenDurable } from './output.ts';
 import { majorityValue, tally, type Tally } from './quorum.ts';
 import { addProgress, advanceAll } from './replication.ts';
-import { maySupport, noteComplete, notePreVote } from './restart-guard.ts';
+import { isCompared, maySupport, noteComplete, notePreVote } from './restart-guard.ts';
 import {
   type CandidateRole,
   type CoreState,
@@ -123,9 +123,16 @@ function settlePreVote(state: CoreState): void {
   if (tallyOf(state, state.role) === 'won') startElection(state, false);
 }
 
+/** Without a full comparison, the terms after the log's last may have had leaders whose records this log lacks. */
+function termFloor(state: CoreState): number {
+  const { role, config, log } = state;
+  if (role.kind !== 'prospective' || (role.uncompared !== true && isCompared(state, preVoteOf(state)))) return 0;
+  return lastPosition(log).term + (config.uncomparedTermMargin ?? 0);
+}
+
 /** A majority would vote for this node, or the leader told it to take over. */
 export function startElection(state: CoreState, transfer: boolean): void {
-  becomeCandidate(state, transfer, term(state.term + 1));
+  becomeCandidate(state, transfer, term(Math.max(state.term + 1, termFloor(state))));
   const { role } = state;
   assert(role.kind === 'candidate', 'candidate expected');
   role.voteSequence = draftSequence(state);
@@ -176,6 +183,8 @@ function answerPreVote(state: CoreState, from: NodeId, message: PreVote): void {
   const mayVote =
     !isWritingVote(state) && !isBelowFloor(state, message.log) && isUpToDate(message.log, lastPosition(state.log));
   const granted = votersOf(state) !== null && !isSticky(state) && message.term > state.term && mayVote;
+  if (granted && state.config.uncomparedTermMargin !== undefined && !isCompared(state, message))
+    return send(state, from, { kind: 'pre-vote-reply', term: message.term, granted, uncompared: true });
   send(state, from, { kind: 'pre-vote-reply', term: granted ? message.term : state.term, granted });
 }
 
@@ -191,6 +200,7 @@ export function onPreVoteReply(state: CoreState, from: NodeId, reply: PreVoteRep
   }
   if (reply.granted && reply.term !== state.term + 1) return;
   role.votes.set(from, reply.granted);
+  if (reply.uncompared === true) role.uncompared = true;
   settlePreVote(state);
 }
 

@@ -31,6 +31,8 @@ export interface PreVoteReply {
   /** The replier's own term (on refusal), or the term asked for (on grant). */
   readonly term: Term;
   readonly granted: boolean;
+  /** Granted only because the comparison wait has expired (`restart-guard.ts`). */
+  readonly uncompared?: true;
 }
 export interface Vote {
   readonly kind: 'vote';

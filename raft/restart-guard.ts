@@ -8,7 +8,7 @@
  *
  * Two exceptions keep the group available:
  * - A witness speaks for the absent voters. It was caught up when a process exit cost the group its leader, and still runs.
- * - After `compareWait` with a majority present, the plain Raft rule applies.
+ * - After `compareWait` with a majority present, the plain Raft rule applies. The candidate then skips `uncomparedTermMargin` terms.
  */
 import { millis, type NodeId, type Offset } from './ids.ts';
 import { isUpToDate, lastPosition } from './log-view.ts';
@@ -21,14 +21,18 @@ export function createRestartGuard(restarted: boolean): RestartGuard {
   return { unverified: restarted, preVotes: new Map(), wait: null, caughtUpAt: null, witness: false };
 }
 
-/** Whether this voter may vote for `candidate`, which campaigns in `term` with `log`. */
-export function maySupport(
-  state: CoreState,
-  { candidate, term, log }: Pick<PreVote, 'candidate' | 'term' | 'log'>,
-): boolean {
+type Candidacy = Pick<PreVote, 'candidate' | 'term' | 'log'>;
+
+/** Whether this voter may vote for the candidate. */
+export function maySupport(state: CoreState, candidacy: Candidacy): boolean {
+  const wait = state.guard?.wait ?? null;
+  return (wait !== null && wait.lastHeard >= wait.until) || isCompared(state, candidacy);
+}
+
+/** Whether this voter may vote for `candidate`, which campaigns in `term` with `log`, without waiting for absent voters. */
+export function isCompared(state: CoreState, { candidate, term, log }: Candidacy): boolean {
   const { guard } = state;
   if (guard === null || !guard.unverified) return true;
-  if (guard.wait !== null && guard.wait.lastHeard >= guard.wait.until) return true;
   const voters = votersOf(state) ?? [];
   const others = voters.filter((voter) => !isSelf(state, voter));
   if (others.length === 0) return true;

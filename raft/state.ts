@@ -55,6 +55,8 @@ export interface FollowerRole {
 /** Asking whether an election could be won, without disturbing anybody (thesis 9.6). */
 export interface ProspectiveRole {
   readonly kind: 'prospective';
+  /** A voter granted its pre-vote only because its comparison wait had expired. */
+  uncompared?: true;
   readonly votes: Map<NodeId, boolean>;
   electionAt: Millis;
 }

@@ -22,7 +22,7 @@ import { sameReplicas } from './whole-logs.ts';
 /** Virtual milliseconds, of the default timeouts: ten elections, session + 5 s, session + 10 s, one minute. */
 export const BOUNDS = { controller: 12_000, leaders: 7000, writes: 12_000, inSync: 60_000 } as const;
 
-/** The default of `election.compare.wait.ms`. */
+/** `election.compare.wait.ms` in the simulator. */
 const COMPARE_WAIT_MS = 8000;
 
 /** From a new controller to the leaders that it appoints. */

@@ -53,6 +53,7 @@ const SMALL = [
   'group.consumer.heartbeat.interval.ms=500',
   'log.retention.check.interval.ms=2000',
   'disk.stall.timeout.ms=2400',
+  'election.compare.wait.ms=8000',
   'log.level=debug',
 ];
 

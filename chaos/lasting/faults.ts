@@ -45,6 +45,16 @@ function ofNode(deeds: LastingFault['deeds']): LastingFault {
   return { deeds, servedAfterMs: LINK_MS, named: ({ victim }) => new RegExp(`node ${victim} .* link`) };
 }
 
+/** Wrong by more than the default retention. */
+function ofClock(direction: 'ahead' | 'behind'): LastingFault {
+  const day = direction === 'ahead' ? 86_400_000 : -86_400_000;
+  return {
+    deeds: ({ victim, random }) => [{ kind: 'skew', node: victim, milliseconds: (8 + random.below(400)) * day }],
+    servedAfterMs: LINK_MS,
+    named: ({ victim }) => new RegExp(`clock of node ${victim} .* ${direction}`),
+  };
+}
+
 export const LASTING_FAULTS = {
   'cut-link': ofLink(({ victim, peer }) => bothWays(victim, peer).map(block)),
   'cut-one-way': ofLink(({ victim, peer }) => [block(link(victim, peer))]),
@@ -79,6 +89,8 @@ export const LASTING_FAULTS = {
     deeds: ({ victim, others, random }) => [victim, ...others].map((node) => slowSync(node, 300 + random.below(1200))),
     servedAfterMs: null,
   },
+  'clock-ahead': ofClock('ahead'),
+  'clock-behind': ofClock('behind'),
 } satisfies Readonly<Record<string, LastingFault>>;
 
 export type LastingFaultName = keyof typeof LASTING_FAULTS;

@@ -14,6 +14,7 @@ import { nodePorts } from './listeners.ts';
 import type { NodePorts } from './listeners.ts';
 import type { SecuritySettings } from '../security/index.ts';
 import { securitySettings } from './security-settings.ts';
+import { isLoopback } from './open-listeners.ts';
 import { allowedHosts } from './admin-access.ts';
 
 export interface VoterAddress {
@@ -131,6 +132,8 @@ export type NodeConfigResult =
 /** An IPv6 address stands in brackets, as in URLs. */
 const VOTER = /^(\d{1,10})@(?:\[([0-9a-fA-F:.%]+)\]|([^\s[\]@:]+)):(\d{1,5})$/;
 const NODE_ID_MAX = 2 ** 31 - 1;
+/** The nodes of a cluster on one machine do not wait for another machine to boot. */
+const LOCAL_COMPARE_WAIT = millis(8000);
 
 function parseJoin(texts: readonly string[] | null, problems: string[]): readonly Endpoint[] {
   return (texts ?? []).flatMap((text) => {
@@ -226,12 +229,13 @@ function topicDefaults({ whole, optional }: Reading): TopicDefaults {
   };
 }
 
-function timing({ time }: Reading): Timing {
+function timing({ time }: Reading, { places }: ReadSettings, { peer }: NodePorts): Timing {
+  const isLocal = isLoopback(peer.advertised.host) && !places.has('election.compare.wait.ms');
   return {
     heartbeat: time('peer.heartbeat.ms'),
     electionTimeoutMin: time('election.timeout.min.ms'),
     electionTimeoutMax: time('election.timeout.max.ms'),
-    compareWait: time('election.compare.wait.ms'),
+    compareWait: isLocal ? LOCAL_COMPARE_WAIT : time('election.compare.wait.ms'),
     brokerSession: time('broker.session.timeout.ms'),
     lagMax: time('replica.lag.time.max.ms'),
     diskStall: time('disk.stall.timeout.ms'),
@@ -310,7 +314,7 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
       flushInterval: time('flush.interval.ms'),
       topics: topicDefaults(reading),
       votersFixed: settings['voters.addresses.fixed'] === true,
-      timing: timing(reading),
+      timing: timing(reading, read, ports),
       replication: {
         appendBytesMax: byteCount(whole('replica.append.max.bytes')),
         inflightBytesMax: byteCount(whole('replica.inflight.max.bytes')),

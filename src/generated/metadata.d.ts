@@ -5772,6 +5772,9 @@ export namespace flotilla {
             /** Image groupConfigs. */
             groupConfigs: flotilla.metadata.GroupConfigs.$Properties[];
 
+            /** Image uncomparedElections. */
+            uncomparedElections: number;
+
             /** Image voters. */
             voters: flotilla.metadata.Voter.$Properties[];
 
@@ -5853,6 +5856,9 @@ export namespace flotilla {
                 /** Image groupConfigs */
                 groupConfigs?: (flotilla.metadata.GroupConfigs.$Properties[]|null);
 
+                /** Image uncomparedElections */
+                uncomparedElections?: (number|null);
+
                 /** Image voters */
                 voters?: (flotilla.metadata.Voter.$Properties[]|null);
 
@@ -5892,6 +5898,7 @@ export namespace flotilla {
               nextProducerId?: number|null;
               uncleanElections?: number|null;
               groupConfigs?: flotilla.metadata.GroupConfigs.$Shape[]|null;
+              uncomparedElections?: number|null;
               voters?: flotilla.metadata.Voter.$Shape[]|null;
               assignedVoters?: number[]|null;
               security?: flotilla.metadata.SecurityState.$Shape|null;

@@ -8402,6 +8402,7 @@ export const flotilla = $root.flotilla = (() => {
             Image.prototype.nextProducerId = 0;
             Image.prototype.uncleanElections = 0;
             Image.prototype.groupConfigs = $util.emptyArray;
+            Image.prototype.uncomparedElections = 0;
             Image.prototype.voters = $util.emptyArray;
             Image.prototype.assignedVoters = $util.emptyArray;
             Image.prototype.security = null;
@@ -8445,6 +8446,8 @@ export const flotilla = $root.flotilla = (() => {
                 if (message.groupConfigs != null && message.groupConfigs.length)
                     for (let i = 0; i < message.groupConfigs.length; ++i)
                         $root.flotilla.metadata.GroupConfigs.encode(message.groupConfigs[i], writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+                if (message.uncomparedElections != null && $Object.hasOwnProperty.call(message, "uncomparedElections") && (typeof message.uncomparedElections === "object" ? message.uncomparedElections.low || message.uncomparedElections.high : message.uncomparedElections !== 0))
+                    writer.uint32(/* id 13, wireType 0 =*/104).uint64(message.uncomparedElections);
                 if (message.voters != null && message.voters.length)
                     for (let i = 0; i < message.voters.length; ++i)
                         $root.flotilla.metadata.Voter.encode(message.voters[i], writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
@@ -8594,6 +8597,15 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.groupConfigs && message.groupConfigs.length))
                                 message.groupConfigs = [];
                             message.groupConfigs.push($root.flotilla.metadata.GroupConfigs.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = $number(reader.uint64())) === "object" ? value.low || value.high : value !== 0)
+                                message.uncomparedElections = value;
+                            else
+                                delete message.uncomparedElections;
                             continue;
                         }
                     case 20: {

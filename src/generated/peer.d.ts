@@ -1017,6 +1017,9 @@ export namespace flotilla {
             /** VoteReply granted. */
             granted: boolean;
 
+            /** VoteReply uncompared. */
+            uncompared: boolean;
+
             /**
              * Encodes the specified VoteReply message. Does not implicitly {@link flotilla.peer.VoteReply.verify|verify} messages.
              * @param message VoteReply message or plain object to encode
@@ -1046,6 +1049,9 @@ export namespace flotilla {
 
                 /** VoteReply granted */
                 granted?: (boolean|null);
+
+                /** VoteReply uncompared */
+                uncompared?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

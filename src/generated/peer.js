@@ -1450,6 +1450,7 @@ export const flotilla = $root.flotilla = (() => {
             };
             VoteReply.prototype.term = 0;
             VoteReply.prototype.granted = false;
+            VoteReply.prototype.uncompared = false;
             VoteReply.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1461,6 +1462,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.term);
                 if (message.granted != null && $Object.hasOwnProperty.call(message, "granted") && message.granted !== false)
                     writer.uint32(/* id 2, wireType 0 =*/16).bool(message.granted);
+                if (message.uncompared != null && $Object.hasOwnProperty.call(message, "uncompared") && message.uncompared !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.uncompared);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1509,6 +1512,15 @@ export const flotilla = $root.flotilla = (() => {
                                 message.granted = value;
                             else
                                 delete message.granted;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.uncompared = value;
+                            else
+                                delete message.uncompared;
                             continue;
                         }
                     }

@@ -5,6 +5,7 @@ import { byteCount, METADATA_GROUP } from '../../raft/index.ts';
 import type { GroupConfig, GroupId, Incarnation, Policy, Random, Voter } from '../../raft/index.ts';
 import { PLAIN_LIFE } from '../../storage/index.ts';
 import type { LogSettings } from '../../storage/index.ts';
+import { ID_MARGINS } from '../cluster/metadata/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 
 const INFLIGHT_APPENDS_MAX = 64;
@@ -28,6 +29,7 @@ export function groupConfig(config: NodeConfig, policy: Policy, owner: GroupOwne
     electionTimeoutMin: timing.electionTimeoutMin,
     electionTimeoutMax: timing.electionTimeoutMax,
     compareWait: timing.compareWait,
+    uncomparedTermMargin: ID_MARGINS.term,
     lagMax: timing.lagMax,
     diskStallTimeout: timing.diskStall,
     appendBytesMax: replication.appendBytesMax,

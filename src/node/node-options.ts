@@ -4,7 +4,7 @@
 import type { Incarnation } from '../../raft/index.ts';
 import type { LogFailure, Store } from '../../storage/index.ts';
 import type { NodeConfig } from '../config/index.ts';
-import type { NodePorts } from '../protocols/index.ts';
+import type { ClusterPorts } from '../protocols/index.ts';
 
 /** Why a node stopped by itself. */
 export type NodeEnd =
@@ -14,7 +14,7 @@ export type NodeEnd =
 
 export interface ClusterNodeOptions {
   readonly config: NodeConfig;
-  readonly ports: NodePorts;
+  readonly ports: ClusterPorts;
   readonly store: Store;
   /** Identity of this life of the process. */
   readonly incarnation: Incarnation;

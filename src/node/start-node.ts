@@ -12,7 +12,7 @@ import type { NodeConfig } from '../config/index.ts';
 import { listenRefusal } from './listen-refusal.ts';
 import { ListenError } from '../platform/ports/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
-import type { NodePorts } from '../protocols/index.ts';
+import type { ClusterPorts } from '../protocols/index.ts';
 import { ClusterClock } from '../replication/time/index.ts';
 import { ClusterNode } from './cluster-node.ts';
 import type { NodeEnd } from './node-options.ts';
@@ -115,7 +115,7 @@ async function damageAtStart(opened: Store | StoreRefusal, started: StartResult)
   return end?.kind === 'damaged' && end.cause === 'damaged' ? end.reason : null;
 }
 
-async function startOn(config: NodeConfig, ports: NodePorts, opened: Store | StoreRefusal): Promise<StartResult> {
+async function startOn(config: NodeConfig, ports: ClusterPorts, opened: Store | StoreRefusal): Promise<StartResult> {
   if ('kind' in opened) return refusalOf(opened);
   const running = run(config, ports, opened);
   try {
@@ -137,7 +137,7 @@ async function startOn(config: NodeConfig, ports: NodePorts, opened: Store | Sto
   return { kind: 'running', running };
 }
 
-function run(config: NodeConfig, ports: NodePorts, store: Store): RunningNode {
+function run(config: NodeConfig, ports: ClusterPorts, store: Store): RunningNode {
   const incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
   let becomeReady: () => void = () => undefined;
   let end: (end: NodeEnd) => void = () => undefined;

@@ -28,14 +28,14 @@ import type { ClientServer, ProtocolStats } from '../server/index.ts';
 import type { IgnoredOptions } from './ignored-options.ts';
 
 /** A running node's wall clock is the cluster time. */
-export interface NodePorts extends Ports {
+export interface ClusterPorts extends Ports {
   readonly clock: ClusterClock;
 }
 
 export interface NodeServices {
   readonly options: {
     readonly config: NodeConfig;
-    readonly ports: NodePorts;
+    readonly ports: ClusterPorts;
     readonly store: Store;
     readonly incarnation: Incarnation;
   };

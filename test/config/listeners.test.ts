@@ -76,6 +76,14 @@ it.each([
   expect(text).not.toContain('hunter2');
 });
 
+it.each([
+  ['host=a', 30_000],
+  ['', 8000],
+  ['election.compare.wait.ms=30000', 30_000],
+])('with "%s", waits %i ms to compare logs', (lines, expected) => {
+  expect(configure(lines).config.timing.compareWait).toBe(expected);
+});
+
 it('finds ports that are open to the network', () => {
   const open = (lines) =>
     openListeners(new Map(configure(lines).config.settings.map(({ key, value }) => [key, value])));

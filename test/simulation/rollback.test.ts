@@ -51,6 +51,7 @@ describe('a node that was rolled back', () => {
         await stage.end();
         expect(cluster.image()?.topicsByName.has('later')).toBe(true);
         expect(cluster.image()?.uncleanElections).toBe(0);
+        expect(cluster.image()?.schemas.nextId).toBe(1);
       });
     });
   });
@@ -69,6 +70,50 @@ describe('a node that was rolled back', () => {
       const logs = new Set(entries.map(({ log }) => log?.split('-')[0]));
       // Only node 3 was eligible for `min1`, which waited for it.
       expect(logs).toEqual(new Set(['@metadata', 'isr', 'quorum', 'later']));
+    });
+  });
+
+  it.each([3, 4])('reuses no id at level %i, even if the first controller dies before it decides', async (level) => {
+    await tell({ settings: ['election.compare.wait.ms=1000', `feature.level.initial=${level}`] }, async (stage) => {
+      const { cluster } = stage;
+      await stage.topic('fan', { partitions: 1, configs: { 'queue.mode': 'subscriptions' } });
+      await rollBack(stage, true);
+      stage.invariants.isResting = true;
+      cluster.startDead([3]);
+      const hasJumped = () => cluster.nodes().some(({ node }) => node.image().mustSkipIds === true);
+      await cluster.until(hasJumped, 10_000, 'an election');
+      for (const node of [1, 2]) cluster.powerLoss(node);
+      // This election compares all three logs.
+      cluster.startDead();
+      await cluster.run(8000);
+      const image = cluster.image();
+      expect(image?.term).toBeLessThan(2000);
+      expect(image?.nextProducerId).toBeGreaterThanOrEqual(50_000_000);
+      expect(image?.schemas.nextId).toBe(10_001);
+      expect(image?.topicsByName.get('fan')?.subscriptions).toEqual({ version: 1_000_001, byGroup: new Map() });
+      expect(cluster.record('isr', 0)?.leaderTerm).toBeGreaterThan(1000);
+      expect(image?.uncomparedElections).toBe(level === 4 ? 1 : 0);
+    });
+  });
+
+  it('reuses no id if a lagging voter that kept running is elected with its vote', async () => {
+    await tell({ settings: ['election.compare.wait.ms=1000'] }, async (stage) => {
+      const { cluster } = stage;
+      const lagging = cluster.controller() === 2 ? 3 : 2;
+      const { disk } = cluster.machine(1);
+      const snapshot = disk.snapshot();
+      await stage.topic('seen');
+      cluster.machine(lagging).pause();
+      await cluster.run(5000);
+      stage.invariants.isResting = true;
+      for (const node of [1, 5 - lagging]) cluster.powerLoss(node);
+      cluster.machine(lagging).resume();
+      await cluster.run(5000);
+      disk.restore(snapshot);
+      cluster.startDead([5 - lagging]);
+      await cluster.untilReady();
+      expect(cluster.controller()).toBe(lagging);
+      expect(cluster.image()?.nextProducerId).toBeGreaterThanOrEqual(50_000_000);
     });
   });
 

@@ -10,7 +10,15 @@ import { Buffer } from 'node:buffer';
 import { AdminClient, ClientError, findCoordinator, ImportAdmin, importingTopics } from '../../client/index.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { randomId } from '../../cluster/controller/index.ts';
-import { applyRecords, collisionKey, decodeImage, metadataClock, queueMode } from '../../cluster/metadata/index.ts';
+import {
+  applyRecords,
+  collisionKey,
+  decodeImage,
+  ID_MARGINS,
+  metadataClock,
+  queueMode,
+  skipSchemaIds,
+} from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupCrypto } from '../envelope.ts';
@@ -170,6 +178,8 @@ async function write(
     for (const text of (await sendMetadata(client, entries, { nextProducerId })).skipped) skipped.push(text);
   };
   if (full) await send([...definitions.clusterConfigEntries(plan), ...definitions.schemaEntries(image)]);
+  // Producers of the lost cluster may have cached schema ids that it gave out after the backup.
+  if (full && !sameCluster) await send([[skipSchemaIds(image.schemas)]]);
   // It needs the permission to describe the group. It is no part of the checks, because it may create the offsets topic.
   await forEachLimited(coordinators.groups, GROUPS_AT_ONCE, async ({ groupId }) => {
     await findCoordinator(client, 'group', groupId);
@@ -233,7 +243,7 @@ async function createTopics(admin: ImportAdmin, manifest: Manifest, { plan, meta
         configs: Object.fromEntries(configs),
         internal: source.internal,
         topicId: id,
-        termAbove: lastTerm + metadataEnd,
+        termAbove: lastTerm + metadataEnd + ID_MARGINS.term,
       })),
     );
 }

@@ -117,6 +117,9 @@ export function statusTable(status: SeenStatus): string {
     ['below min.insync', namesText(status.underMinIsr)],
     ['leaderless', namesText(status.leaderless)],
     ['unclean elections', status.uncleanElections],
+    ...((status.uncomparedElections ?? 0) > 0
+      ? [['uncompared elections', status.uncomparedElections ?? 0] as const]
+      : []),
     ...toleranceFacts(status),
     ...status.brokers.flatMap((broker) => describeSkew(broker) ?? []).map((line) => ['clock skew', line] as const),
     ...status.brokers.flatMap(quarantineLines).map((line) => ['quarantined', line] as const),

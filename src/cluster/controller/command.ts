@@ -281,6 +281,7 @@ export type AdminCommand =
 /** The controller's own: never comes from outside. */
 export type InternalCommand =
   | { readonly kind: 'create-cluster' }
+  | { readonly kind: 'skip-ids' }
   | { readonly kind: 'advance-reassignments' }
   /** `others` are fenced in the same step. */
   | ({
@@ -365,6 +366,7 @@ export interface Answers {
   readonly 'change-backup': ItemResult<{ readonly end: number }>;
   readonly 'restore-metadata': RestoreAnswer;
   readonly 'create-cluster': null;
+  readonly 'skip-ids': null;
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;
   readonly 'leave-full-disks': null;

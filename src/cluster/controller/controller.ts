@@ -241,6 +241,10 @@ export class Controller {
     };
     sink.log('info', 'this node is the controller', { term });
     if (this.#applied.clusterId === null) void this.submit({ kind: 'create-cluster' });
+    if (this.#applied.mustSkipIds === true) {
+      sink.log('warn', 'controller elected without a full comparison; skipping ids that may have been used', { term });
+      void this.submit({ kind: 'skip-ids' });
+    }
     this.#fenceRestarted(this.#active, now);
     this.#releaseWaiting();
     // Brokers that died before this controller came to office, its predecessor above all: the hint came too early.

@@ -5,7 +5,6 @@
  * that exists is never changed, so the command can be repeated.
  */
 import { Buffer } from 'node:buffer';
-import { present } from '../../../raft/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import {
   applyRecords,
@@ -28,6 +27,7 @@ import { decideAlterConfigs } from './decide-config.ts';
 import { refused, SECURITY_ENTRIES_MAX } from './decide-items.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
 import { decideRouting } from './decide-routing.ts';
+import { producerIdRecords } from './decide-skip-ids.ts';
 import { decideSubscription } from './decide-subscription.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import type { RestoreAnswer, RestoreMetadata } from './restore-command.ts';
@@ -82,12 +82,6 @@ export function decideRestore(
     records: command.validateOnly ? [] : [...records, ...schemas],
     answer: done({ skipped, metadataEnd: image.end, nextProducerId: image.nextProducerId }),
   };
-}
-
-function producerIdRecords(image: MetadataImage, next: number): readonly MetadataRecord[] {
-  if (next <= image.nextProducerId) return [];
-  const { node, incarnation } = present([...image.brokers.values()][0], 'a registered broker');
-  return [{ kind: 'producer-ids-allocated', node, incarnation, next }];
 }
 
 /** A conflict refuses the command: with another schema under its id, a restored record would be decoded wrongly. */

@@ -41,6 +41,7 @@ import { decideMirror } from './decide-mirror.ts';
 import { decideRestore } from './decide-restore.ts';
 import { decideRouting } from './decide-routing.ts';
 import { decideSchemas } from './decide-schemas.ts';
+import { decideSkipIds } from './decide-skip-ids.ts';
 import { decideSubscription } from './decide-subscription.ts';
 import { decideAlterQuotas } from './decide-quota.ts';
 
@@ -99,6 +100,7 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
     decideBalanceLeaders(image, BALANCE_MOVES_MAX, context, command.excluded ?? []),
   'leave-full-disks': (image, command, context) =>
     decideLeaveFullDisks(image, BALANCE_MOVES_MAX, context, command.nodes),
+  'skip-ids': decideSkipIds,
   'elect-lossy': decideElectLossy,
 };
 

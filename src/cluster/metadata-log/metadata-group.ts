@@ -303,6 +303,7 @@ export class MetadataGroup implements SnapshotSender {
     this.#options.events.onImage(image);
     this.#settleAppends();
     this.#settleReads();
+    if (image.mustSkipIds === true) return;
     if (this.#machine.appliedBytes >= this.#options.snapshotEveryBytes && !this.#snapshotting)
       void this.#takeSnapshot();
   }

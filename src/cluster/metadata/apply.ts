@@ -11,6 +11,8 @@
  */
 import { assert, offset, present, unreachable } from '../../../raft/index.ts';
 import type { Incarnation, NodeId, Offset, Term, Voter } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { isTermJump } from './id-margins.ts';
 import type { Broker, MetadataImage, Partition, Topic } from './image.ts';
 import { applyMirrorRecord } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
@@ -42,6 +44,7 @@ interface Draft {
   groupConfigs: Map<string, ReadonlyMap<string, string>> | null;
   nextProducerId: number;
   uncleanElections: number;
+  uncomparedElections: number;
   readonly security: SecurityRecord[];
   routing: MetadataImage['routing'];
   schemas: MetadataImage['schemas'];
@@ -70,6 +73,7 @@ export function applyRecords(
     groupConfigs: null,
     nextProducerId: image.nextProducerId,
     uncleanElections: image.uncleanElections,
+    uncomparedElections: image.uncomparedElections,
     security: [],
     routing: image.routing,
     schemas: image.schemas,
@@ -80,11 +84,19 @@ export function applyRecords(
   return finish(draft, offset(base + records.length), inTerm);
 }
 
-/** The image after a batch without metadata records (no-op of a leader, voters): only its position moves. */
+/** The image after a batch without metadata records (no-op of a leader, voters). Every term begins with one. */
 export function withPosition(image: MetadataImage, end: Offset, inTerm: Term): MetadataImage {
   assert(end >= image.end, () => `position ${end} is below the image's end ${image.end}`);
   assert(inTerm >= image.term, () => `position of term ${inTerm} after term ${image.term}`);
-  return { ...image, end, term: inTerm };
+  const moved = { ...image, end, term: inTerm };
+  if (image.clusterId === null || !isTermJump(image.term, inTerm)) return moved;
+  countUncompared(moved);
+  return { ...moved, mustSkipIds: true };
+}
+
+/** Snapshots below level 4 have no such count. */
+function countUncompared(draft: Pick<Draft, 'featureLevel' | 'uncomparedElections'>): void {
+  if (draft.featureLevel >= FeatureLevel.V4) draft.uncomparedElections += 1;
 }
 
 type BrokerRecord = Extract<MetadataRecord, { readonly kind: `broker-${string}` }>;
@@ -281,6 +293,7 @@ function changePartition(draft: Draft, record: PartitionChanged, at: Offset): vo
     const { leaderTerm } = record.leadership;
     assert(leaderTerm > before.leaderTerm, () => `leader of term ${leaderTerm} after ${before.leaderTerm}`);
     if (record.leadership.unclean) draft.uncleanElections += 1;
+    if (record.leadership.uncomparedTerm === leaderTerm) countUncompared(draft);
   }
   topic.partitions[record.partition] = changedPartition(before, record, at);
 }
@@ -324,6 +337,7 @@ function recordQuorumLeader(draft: Draft, record: QuorumLeaderReported): void {
   assert(before.replication === 'quorum', () => `partition ${record.partition} of ${record.topicId} has no votes`);
   assert(record.leaderTerm >= before.leaderTerm, () => `term ${record.leaderTerm} after ${before.leaderTerm}`);
   const { leader, leaderIncarnation, leaderTerm } = record;
+  if (before.leaderTerm > 0 && isTermJump(before.leaderTerm, leaderTerm)) countUncompared(draft);
   topic.partitions[record.partition] = {
     ...before,
     leader,
@@ -395,6 +409,7 @@ function finish(draft: Draft, end: Offset, inTerm: Term): MetadataImage {
     groupConfigs: draft.groupConfigs ?? base.groupConfigs,
     nextProducerId: draft.nextProducerId,
     uncleanElections: draft.uncleanElections,
+    uncomparedElections: draft.uncomparedElections,
     security: applySecurity(base.security, draft.security),
     routing: draft.routing,
     schemas: draft.schemas,

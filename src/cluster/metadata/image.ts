@@ -160,6 +160,10 @@ export interface MetadataImage {
   readonly nextProducerId: number;
   /** Elections that accepted possible loss, over the cluster's life. */
   readonly uncleanElections: number;
+  /** Elections of a controller or partition leader without a full comparison of logs, since feature level 4. */
+  readonly uncomparedElections: number;
+  /** The term has jumped and no record has followed yet (`id-margins.ts`). No snapshot is taken of such an image. */
+  readonly mustSkipIds?: true;
   readonly security: SecurityImage;
   readonly routing: RoutingTable;
   readonly schemas: SchemaState;
@@ -185,6 +189,7 @@ export function emptyImage(): MetadataImage {
     groupConfigs: new Map(),
     nextProducerId: 0,
     uncleanElections: 0,
+    uncomparedElections: 0,
     security: emptySecurity(),
     routing: emptyRouting(),
     schemas: emptySchemas(),

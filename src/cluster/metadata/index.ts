@@ -136,4 +136,5 @@ export type { BackupHold } from './backups.ts';
 export { mirrorCopyOf } from './mirror-copies.ts';
 export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from './mirrors.ts';
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
+export { ID_MARGINS, skipSchemaIds } from './id-margins.ts';
 export { metadataClock } from './metadata-clock.ts';

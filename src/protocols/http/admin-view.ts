@@ -107,6 +107,8 @@ export interface ClusterStatusView {
   readonly leaderless: BoundedList<PartitionName>;
   /** Elections that accepted possible loss, over the life of the cluster. */
   readonly uncleanElections: number;
+  /** Elections without a full comparison of logs. Absent in responses of older releases. */
+  readonly uncomparedElections?: number;
   /** Absent in responses of release 0.1. */
   readonly membership?: MembershipView;
   readonly verdict: Verdict;

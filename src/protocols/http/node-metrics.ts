@@ -57,6 +57,11 @@ export function nodeMetrics(
     gauge('under_min_isr_partitions', 'Partitions below min.insync.replicas.', status.underMinIsr.count),
     gauge('leaderless_partitions', 'Partitions without a leader.', status.leaderless.count),
     counter('unclean_elections_total', 'Elections that accepted possible loss.', status.uncleanElections),
+    counter(
+      'uncompared_elections_total',
+      'Elections without a full comparison of logs.',
+      status.uncomparedElections ?? 0,
+    ),
     ...clockMetrics(status),
     ...backupMetrics(node.image().backups.lastCompleted),
     counter('journal_rounds_total', 'Journal rounds, each one write and one sync.', storage.journalRounds),

@@ -161,6 +161,7 @@ export class NodeView implements AdminView {
       underMinIsr: boundedList(underMin),
       leaderless: boundedList(leaderless),
       uncleanElections: image.uncleanElections,
+      uncomparedElections: image.uncomparedElections,
       membership: membershipView(image, hasController),
       verdict: unavailable ? 'unavailable' : reasons.length > 0 ? 'degraded' : 'healthy',
       reasons,

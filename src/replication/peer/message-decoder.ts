@@ -45,7 +45,12 @@ function messageOf(item: WireItem): Message | null {
       ...(item.preVote.witness === true ? { witness: true } : {}),
     };
   }
-  if (item.preVoteReply) return { kind: 'pre-vote-reply', ...decodeVoteReply(item.preVoteReply) };
+  if (item.preVoteReply)
+    return {
+      kind: 'pre-vote-reply',
+      ...decodeVoteReply(item.preVoteReply),
+      ...(item.preVoteReply.uncompared === true && { uncompared: true }),
+    };
   if (item.vote) return decodeVote(item.vote);
   if (item.voteReply) return { kind: 'vote-reply', ...decodeVoteReply(item.voteReply) };
   if (item.reset) return decodeReset(item.reset);

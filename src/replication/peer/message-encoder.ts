@@ -46,7 +46,10 @@ export function encodeMessage(group: GroupId, message: Message): WireItem {
         },
       };
     case 'pre-vote-reply':
-      return { group, preVoteReply: { term: message.term, granted: message.granted } };
+      return {
+        group,
+        preVoteReply: { term: message.term, granted: message.granted, uncompared: message.uncompared ?? null },
+      };
     case 'vote': {
       const { term, candidate, log, transfer } = message;
       return { group, vote: { term, candidate, log, transfer } };

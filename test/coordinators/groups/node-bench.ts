@@ -102,6 +102,7 @@ export function image(topics: readonly Topic[]): MetadataImage {
     groupConfigs: new Map(),
     nextProducerId: 0,
     uncleanElections: 0,
+    uncomparedElections: 0,
   };
 }
 
