@@ -5,11 +5,9 @@ export type {
   Connection,
   ConnectionHandler,
   Disk,
-  formatAddress,
   Host,
   KeyValueOpener,
   Listener,
-  ListenError,
   ListenErrorKind,
   LogFields,
   LogLevel,
@@ -20,4 +18,5 @@ export type {
   Timer,
   TopicPatterns,
 } from './platform/ports/index.ts';
+export { formatAddress, ListenError } from './platform/ports/index.ts';
 export { VERSION } from './version.ts';
