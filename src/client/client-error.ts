@@ -8,6 +8,7 @@
  */
 import { ERROR_CODES, errorName } from '../kafka-wire/index.ts';
 import type { ErrorName } from '../kafka-wire/index.ts';
+import { shareIdentity } from './error-identity.ts';
 
 export type ClientErrorKind = 'unreachable' | 'timeout' | 'refused' | 'closed' | 'protocol' | 'tls';
 
@@ -36,6 +37,7 @@ export class ClientError extends Error {
     return this.kind === 'unreachable' || this.kind === 'timeout';
   }
 }
+shareIdentity(ClientError, 'ClientError');
 
 /** The error for a Kafka error code, 0 excluded. `what` was asked for; `detail` is what the broker said of it. */
 export function refusal(code: number, what: string, detail: string | null = null): ClientError {

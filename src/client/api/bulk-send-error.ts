@@ -1,5 +1,6 @@
 /** The error of `sendBulk`, which tells the caller which messages were stored and which were not. */
 import { ClientError } from '../client-error.ts';
+import { shareIdentity } from '../error-identity.ts';
 import type { Sent } from './topic-types.ts';
 
 /** Some messages of a `sendBulk` failed. `kind` and `code` are those of the first failure. */
@@ -14,3 +15,4 @@ export class BulkSendError extends ClientError {
     this.results = results;
   }
 }
+shareIdentity(BulkSendError, 'BulkSendError');

@@ -14,6 +14,7 @@ import { getJobs } from '../queue/job-requests.ts';
 import type { FoundJob } from '../queue/job-requests.ts';
 import { sourceName } from '../queue/queue-requests.ts';
 import type { QueueSource } from '../queue/queue-requests.ts';
+import { shareIdentity } from '../error-identity.ts';
 import { checkOptions, durationWithin, invalid } from './arguments.ts';
 import { findJob } from './job-ids.ts';
 import { messageId, RecordMessage } from './message.ts';
@@ -47,6 +48,7 @@ export class JobError extends Error {
     this.errors = errors;
   }
 }
+shareIdentity(JobError, 'JobError');
 
 function jobOf(topic: string, partition: number, found: FoundJob): Job {
   const [progress, result] = [decodeReport(found.progress), decodeReport(found.result)];
