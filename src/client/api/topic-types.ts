@@ -28,7 +28,7 @@ export interface Message {
 export type Handler<M extends Message = Message> = (message: M) => unknown;
 
 /** Receives errors that are retried. `message` is set if a handler threw. */
-export type ErrorListener = (error: unknown, message?: Message) => void;
+export type ErrorListener = (error: unknown, message?: Message & { readonly attempts?: number }) => void;
 
 export interface TopicOptions {
   readonly partitions?: number;

@@ -27,10 +27,11 @@ export interface Transactions extends Runner {
    * Stores the message invisibly, runs `transaction`, and then publishes or discards the message as that says. If it throws, or
    * the outcome is `'unknown'`, a check-back decides later.
    */
-  send(
+  send<const Outcome extends TransactionOutcome>(
     topic: string,
     value: unknown,
-    transaction: (id: string) => TransactionOutcome | Promise<TransactionOutcome>,
+    // Without the type parameter, TypeScript widens the result of `async () => 'commit'` to a string.
+    transaction: (id: string) => Outcome | Promise<Outcome>,
     options?: SendOptions,
   ): Promise<{ readonly id: string; readonly outcome: TransactionOutcome }>;
 }
