@@ -34,7 +34,7 @@ try {
     .split('\n')
     .at(-1);
   writeFileSync(join(folder, 'package.json'), '{}');
-  run(folder, 'npm', 'install', '--offline', '--ignore-scripts', '--no-audit', '--no-fund', `./${tarball}`);
+  run(folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', `./${tarball}`);
   console.log(`Node ${process.version}, 3 processes, ${rounds} rounds`);
   for (const format of ['mjs', 'cjs'] as const) {
     writeFileSync(join(folder, `empty.${format}`), 'console.log(String(process.memoryUsage.rss()));');

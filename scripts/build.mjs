@@ -5,14 +5,16 @@
  *   dist/bin/node.js       one node, entry src/node/entry/index.ts    small modules cost 100 ms at every start, a bundle 25, this 4
  *   dist/bin/power-node.js, faults.js    the node and the fault controller of `up --chaos`; production loads neither
  *   dist/bin/http-api.js, console/       the HTTP API and the browser app; a node loads them on first use
- *   dist/lib/**            raft, storage, src and chaos as modules with declarations, for `import 'flotilla'`; and the
+ *   dist/lib/**            raft, storage, src and chaos as modules with declarations, for tests; and the
  *                          planted bugs of `flotilla chaos mutants`, compiled (scripts/compile-mutants.mjs)
+ *   dist/lib/exports/      what users import (scripts/build-exports.mjs)
+ *   dist/flotilla-client/  the client's own package (scripts/build-client.mjs)
  *
  *   node scripts/build.mjs                        everything, from clean
  *   node scripts/build.mjs --if-stale             only what is older than its sources
  *   node scripts/build.mjs --if-stale --bin       only the bundles
  *
- * Native addons stay outside of the bundles: they are found in node_modules at run time.
+ * The bundles contain the packages of inlined-packages.json. They load `dependencies` from node_modules at run time.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -30,8 +32,9 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
-import { buildCommonJs, declarationsOf } from './build-commonjs.mjs';
 import { buildConsole } from './build-console.mjs';
+import { buildExports } from './build-exports.mjs';
+import { licensesOf } from './build-licenses.mjs';
 import { compileMutants } from './compile-mutants.mjs';
 
 // esbuild and tsc are Go programs. Collecting garbage less often nearly halves their CPU time.
@@ -39,6 +42,7 @@ process.env.GOGC ??= '400';
 process.env.GOMEMLIMIT ??= '1GiB';
 
 const root = resolve(import.meta.dirname, '..');
+const readJson = (file) => JSON.parse(readFileSync(join(root, file), 'utf8'));
 const rooms = ['raft', 'storage', 'src', 'chaos'];
 /** The chaos suite runs these. */
 const examples = ['examples/key-value/machine.js', 'examples/key-value/machine.d.ts'];
@@ -55,13 +59,13 @@ const nativeAddons = {
     bundler.onResolve({ filter: /^\.\/binding(\.js)?$/ }, (found) =>
       /[\\/]classic-level$/.test(found.resolveDir) ? { path: 'classic-level/binding.js', external: true } : undefined,
     );
-    bundler.onResolve({ filter: /^@node-rs\/crc32/ }, (found) => ({ path: found.path, external: true }));
   },
 };
 
 const common = {
   absWorkingDir: root,
   bundle: true,
+  external: Object.keys(readJson('package.json').dependencies).filter((name) => name !== 'classic-level'),
   // Less to read and parse: a third of a node's start. Names stay, so that stack traces can be read.
   minifyWhitespace: true,
   minifySyntax: true,
@@ -154,12 +158,12 @@ async function buildBundles() {
   mkdirSync(target, { recursive: true });
   const plugins = [nativeAddons, apart, protocolsApart];
   const optional = { ...protocolEntries(), mirror: 'src/mirror/engine/index.ts' };
-  await build({ ...common, outdir: target, plugins: [...plugins, onlyUsedFiles], entryPoints: optional });
   await build({
     ...common,
     outdir: target,
-    plugins,
+    plugins: [...plugins, onlyUsedFiles],
     entryPoints: {
+      ...optional,
       tools: 'src/cli/commands/tools.ts',
       issue: 'src/platform/runtime/issue.ts',
       'http-api': 'src/protocols/http/api/index.ts',
@@ -176,6 +180,7 @@ async function buildBundles() {
   for (const [name, entry] of Object.entries(entries))
     await buildEntry(target, name, entry, [...plugins, onlyUsedFiles]);
   await buildConsole(join(target, 'console'));
+  writeFileSync(join(target, 'licenses.txt'), licensesOf(root, readJson('scripts/inlined-packages.json')));
   writeFileSync(join(target, 'package.json'), '{"type":"commonjs"}\n');
 }
 
@@ -226,19 +231,7 @@ function filesBelow(folder) {
   if (!existsSync(join(root, folder))) return [];
   return readdirSync(join(root, folder), { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => relative(root, join(entry.parentPath, entry.name)));
-}
-
-/** No program can import the types that the package's exports do not reach, and they are most of the files. */
-function removeUnusedDeclarations() {
-  const library = join(root, 'dist/lib');
-  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const entries = Object.values(exports).flatMap(
-    ({ types }) => types?.slice('./dist/lib/'.length, -'.d.ts'.length) ?? [],
-  );
-  const used = declarationsOf(library, entries);
-  for (const file of readdirSync(library, { recursive: true }))
-    if (file.endsWith('.d.ts') && !used.has(file)) rmSync(join(library, file));
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)).replaceAll('\\', '/'));
 }
 
 async function buildLibrary() {
@@ -251,8 +244,7 @@ async function buildLibrary() {
     mkdirSync(join(root, 'dist/lib', dirname(file)), { recursive: true });
     cpSync(join(root, file), join(root, 'dist/lib', file));
   }
-  removeUnusedDeclarations();
-  await buildCommonJs(root, common, [nativeAddons, onlyUsedFiles]);
+  await buildExports(root, common, [nativeAddons, onlyUsedFiles]);
   writeBuildId();
   compileMutants();
 }
@@ -261,7 +253,7 @@ async function buildLibrary() {
 function writeBuildId() {
   const git = (...args) =>
     execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
-  let commit = `v${JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version}`;
+  let commit = `v${readJson('package.json').version}`;
   try {
     const changes = git('status', '--porcelain', '--untracked-files=no').trim();
     commit = `${git('rev-parse', '--short=12', 'HEAD').trim()}${changes === '' ? '' : '+'}`;
@@ -275,12 +267,7 @@ function isStale(product) {
   const stamp = join(root, 'dist', product, '.built');
   if (!existsSync(stamp)) return true;
   const built = statSync(stamp).mtimeMs;
-  const scripts = [
-    'scripts/build.mjs',
-    'scripts/build-commonjs.mjs',
-    'scripts/build-console.mjs',
-    'scripts/compile-mutants.mjs',
-  ];
+  const scripts = filesBelow('scripts').filter((file) => /build|compile-mutants|inlined-packages/.test(file));
   const others = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json', ...scripts];
   const files = [...rooms.flatMap(filesBelow), ...examples];
   // A folder's time moves when a file in it is removed.

@@ -1,6 +1,6 @@
 /**
  * A copy of the build with one bug in it, in a folder of its own: modules are linked, not copied, where the file system allows;
- * the changed ones are written anew. Nothing of the package itself is touched.
+ * the changed ones are written anew. Nothing of the package itself is touched. An installed package has its modules in an archive.
  *
  * ```
  *  <temporary>/package.json   node_modules ─▶ the package's   dist/lib/** linked, but for the changed modules
@@ -19,8 +19,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { brotliDecompressSync } from 'node:zlib';
 import type { Mutant, Splice } from './mutant.ts';
 
 export interface MutantCopy {
@@ -42,10 +44,16 @@ export function copyWith(root: string, mutant: Mutant | null): MutantCopy {
   const remove = (): void => rmSync(folder, { recursive: true, force: true });
   try {
     copyFileSync(join(root, 'package.json'), join(folder, 'package.json'));
-    symlinkSync(dependenciesOf(root), join(folder, 'node_modules'), 'junction');
     const library = join(folder, 'dist/lib');
-    linkTree(join(root, 'dist/lib'), library, new Set((mutant?.splices ?? []).map(({ file }) => file)));
-    for (const splice of mutant?.splices ?? []) writeSpliced(root, library, splice);
+    const isPacked = !existsSync(join(root, 'dist/lib/raft'));
+    if (isPacked) {
+      linkDependencies(root, folder);
+      unpack(join(root, 'dist/lib/chaos/mutants/modules.json.br'), library);
+    } else {
+      symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction');
+      linkTree(join(root, 'dist/lib'), library, new Set((mutant?.splices ?? []).map(({ file }) => file)));
+    }
+    for (const splice of mutant?.splices ?? []) writeSpliced(isPacked ? folder : root, library, splice);
     return { program: join(library, 'chaos/mutants/seed-runner.js'), remove };
   } catch (error) {
     remove();
@@ -53,12 +61,25 @@ export function copyWith(root: string, mutant: Mutant | null): MutantCopy {
   }
 }
 
-/** An installed package has its dependencies in itself, or beside itself. */
-function dependenciesOf(root: string): string {
-  const own = join(root, 'node_modules');
-  if (existsSync(join(own, 'protobufjs'))) return own;
-  const around = dirname(root);
-  return basename(around) === 'node_modules' ? around : own;
+/** An installed package may have some dependencies in itself and the others beside itself or further up. */
+function linkDependencies(root: string, folder: string): void {
+  const fromRoot = createRequire(join(root, 'package.json'));
+  const { dependencies } = fromRoot('./package.json') as { readonly dependencies: object };
+  for (const name of Object.keys(dependencies)) {
+    const parent = fromRoot.resolve.paths(name)?.find((each) => existsSync(join(each, name)));
+    if (parent === undefined) throw new CopyError(`the package ${name} is missing: reinstall flotilla`);
+    const target = join(folder, 'node_modules', name);
+    mkdirSync(dirname(target), { recursive: true });
+    symlinkSync(join(parent, name), target, 'junction');
+  }
+}
+
+function unpack(archive: string, to: string): void {
+  const files = JSON.parse(brotliDecompressSync(readFileSync(archive)).toString()) as Readonly<Record<string, string>>;
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(to, path)), { recursive: true });
+    writeFileSync(join(to, path), text);
+  }
 }
 
 function linkTree(from: string, to: string, without: ReadonlySet<string>): void {

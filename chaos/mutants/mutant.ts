@@ -8,7 +8,6 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 /** What a campaign is to draw instead of its own: makes the bug's schedule likely. */
 export interface Hint {
@@ -48,8 +47,8 @@ export interface Mutant {
 }
 
 /** The package's own folder, found from any module of it, bundled or not. */
-export function packageRoot(from: string = fileURLToPath(import.meta.url)): string {
-  for (let folder = dirname(from); folder !== dirname(folder); folder = dirname(folder)) {
+export function packageRoot(from: string = import.meta.dirname): string {
+  for (let folder = from; folder !== dirname(folder); folder = dirname(folder)) {
     const path = join(folder, 'package.json');
     if (!existsSync(path)) continue;
     const { name } = JSON.parse(readFileSync(path, 'utf8')) as { readonly name?: unknown };

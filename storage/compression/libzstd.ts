@@ -4,8 +4,7 @@
  * The packages' JavaScript wrappers are not used: they load asynchronously, keep one instance for ever, and zstddec's ignores error
  * codes. This file depends on their internal layout, so both versions are pinned. See docs/internals/compression.md.
  */
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { decoderBinary, encoderBinary } from './zstd-binaries.ts';
 
 /** The type declarations for Node do not include this global. */
 declare const WebAssembly: {
@@ -33,25 +32,14 @@ export interface ZstdEncoder extends Heap {
 }
 
 const PAGE_BYTES = 65_536;
-const packages = createRequire(import.meta.url);
 const compiled: { decoder?: object; encoder?: object } = {};
-
-function decoderBinary(): Uint8Array {
-  const path = packages.resolve('zstddec/stream');
-  // The binary is a base64 string in the script; "AGFzbQ" is WebAssembly's magic number.
-  const base64 = /"(AGFzbQ[^"]+)"/.exec(readFileSync(path, 'latin1'))?.[1];
-  if (base64 === undefined) throw new Error(`${path} contains no WebAssembly module; reinstall flotilla`);
-  return Buffer.from(base64, 'base64');
-}
 
 function decoderModule(): object {
   return (compiled.decoder ??= new WebAssembly.Module(decoderBinary()));
 }
 
 function encoderModule(): object {
-  return (compiled.encoder ??= new WebAssembly.Module(
-    readFileSync(packages.resolve('@bokuweb/zstd-wasm').replace(/index\.node\.js$/, 'zstd.wasm')),
-  ));
+  return (compiled.encoder ??= new WebAssembly.Module(encoderBinary()));
 }
 
 /** Reads both binaries now, unless they are loaded. The simulator allows no file access during a run. */

@@ -1,7 +1,9 @@
 /** Commands of a build that have other processes behind them: Ctrl-C reaches all. */
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { until } from '../e2e/deadline.ts';
 import { CHILDREN_INTERRUPTED } from '../e2e/early-interrupt.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -36,3 +38,22 @@ it.each(['chaos run --seeds 2', 'up --temp --base-port 0'])(
     expect(status, output.join('')).toBe(130);
   },
 );
+
+it.each([
+  ['Ctrl-C', 'SIGINT', -1],
+  ['SIGTERM to its process group', 'SIGTERM', -1],
+  ['SIGTERM to npm alone', 'SIGTERM', 1],
+] as const)('npm start stops its nodes on %s', async (_name, signal, sign) => {
+  const words = 'start --ignore-scripts -- --temp --nodes 1 --base-port 0'.split(' ');
+  const npm = spawn('npm', words, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+  // The pipes close when the last process that inherited them has exited.
+  const closed = once(npm, 'close');
+  let output = '';
+  for (const stream of [npm.stdout, npm.stderr]) stream.on('data', (text) => (output += text));
+  await until('the cluster', 120_000, () => /^console /m.test(output));
+  const node = Number(/http:\S+ +(\d+)$/m.exec(output)?.[1]);
+  expect(process.kill(node, 0)).toBe(true);
+  process.kill(sign * Number(npm.pid), signal);
+  await closed;
+  expect(() => process.kill(node, 0)).toThrow('ESRCH');
+});

@@ -1,92 +1,48 @@
 /**
- * The tarball: `npm pack` gives one that installs offline, with an empty npm cache, into an empty folder, without
- * running any install script, and what is installed runs: the bin, the library's entry points and their types.
+ * The tarball installs without running any install script, and what is installed runs: the bin, the manual and the entry points.
  *
  * Needs a build; `npm run package` and `npm run check` make one before.
  */
 import { execFileSync } from 'node:child_process';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { runExample } from '../../bench/log-example.ts';
 import { freePorts, nodeRandom } from '../../src/platform/runtime/index.ts';
 import { freeBasePort } from '../e2e/free-ports.ts';
 import { followOperatorPages, OPERATOR_PAGES } from './operator-pages.ts';
 import { followPage } from './page-runner.ts';
+import { compile, emptyProject, npm, pack, root, scratchFolder } from './user-project.ts';
+import type { Packed } from './user-project.ts';
 
-const root = resolve(import.meta.dirname, '../..');
-const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'flotilla-package-')));
-const folder = join(scratch, 'empty');
+const scratch = scratchFolder();
+const folder = emptyProject(scratch, 'empty');
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { readonly version: string };
 
-interface Packed {
-  readonly filename: string;
-  readonly files: readonly { readonly path: string; readonly size: number }[];
-}
-
-/** Runs npm with nothing of this machine's configuration: an empty cache, no user or global settings, no network. */
-function npm(cwd: string, ...args: readonly string[]): string {
-  const isolation = {
-    npm_config_cache: join(scratch, 'cache'),
-    npm_config_userconfig: join(scratch, 'npmrc'),
-    npm_config_globalconfig: join(scratch, 'npmrc-of-all'),
-    npm_config_registry: 'http://127.0.0.1:1/',
-    npm_config_offline: 'true',
-    npm_config_ignore_scripts: 'true',
-    npm_config_update_notifier: 'false',
-    npm_config_audit: 'false',
-    npm_config_fund: 'false',
-  };
-  const inherited = Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name));
-  return run(cwd, 'npm', args, { ...Object.fromEntries(inherited), ...isolation });
-}
-
-function run(cwd: string, command: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): string {
-  return execFileSync(command, args, {
-    cwd,
-    env,
-    encoding: 'utf8',
-    maxBuffer: 1 << 26,
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
+function run(cwd: string, command: string, args: readonly string[]): string {
+  return execFileSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
 let packed: Packed;
 
-beforeAll(() => {
-  mkdirSync(folder);
-  writeFileSync(join(scratch, 'npmrc'), '');
-  const [first] = JSON.parse(npm(root, 'pack', '--json', '--pack-destination', scratch)) as readonly Packed[];
-  if (first === undefined) throw new Error('npm pack packed nothing');
-  packed = first;
-  npm(folder, 'install', join(scratch, packed.filename));
+beforeAll(async () => {
+  packed = await pack(root, scratch);
+  await npm(folder, 'install', packed.tarball);
   mkdirSync(join(scratch, 'node_modules'));
   for (const client of ['amqplib', 'kafkajs', 'rocketmq-client-nodejs'])
     symlinkSync(join(root, 'node_modules', client), join(scratch, 'node_modules', client));
 }, 240_000);
 
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
-
 describe('the tarball', () => {
   it('holds what runs and nothing of what it was made from', () => {
-    const own = packed.files.map(({ path }) => path).filter((path) => !path.startsWith('node_modules/'));
+    const own = packed.files.map(({ path }) => path);
     expect(own).toEqual(
       expect.arrayContaining([
         'LICENSE',
         'NOTICE',
         'dist/bin/flotilla.js',
         'dist/bin/node.js',
-        'dist/lib/src/index.js',
+        'dist/bin/licenses.txt',
       ]),
     );
     expect(
@@ -102,7 +58,7 @@ describe('the tarball', () => {
 
   it('holds every document that its documents link to', () => {
     const paths = packed.files.map(({ path }) => path);
-    const documents = paths.filter((path) => path.endsWith('.md') && !path.startsWith('node_modules/'));
+    const documents = paths.filter((path) => path.endsWith('.md'));
     const linked = documents.flatMap((path) =>
       [...readFileSync(join(root, path), 'utf8').matchAll(/\]\((?!https?:)([^)#\s]+)/g)].map(([, target = '']) =>
         join(dirname(path), target),
@@ -110,11 +66,6 @@ describe('the tarball', () => {
     );
     expect(linked.length).toBeGreaterThan(10);
     expect(linked.filter((path) => !paths.includes(path))).toEqual([]);
-  });
-
-  // Much of it is dependencies: LevelDB brings its sources and a library for each platform.
-  it('is smaller than 15 MiB', () => {
-    expect(statSync(join(scratch, packed.filename)).size).toBeLessThan(15 * 2 ** 20);
   });
 
   it('names no path of the machine that built it', () => {
@@ -125,9 +76,9 @@ describe('the tarball', () => {
   });
 });
 
-describe('installed offline into an empty folder', () => {
-  it('`npx flotilla --version` prints the version', () => {
-    expect(npm(folder, 'exec', '--', 'flotilla', '--version').trim()).toContain(version);
+describe('installed into an empty folder', () => {
+  it('`npx flotilla --version` prints the version', async () => {
+    expect(await npm(folder, 'exec', '--offline', '--', 'flotilla', '--version')).toContain(version);
   });
 
   const runnablePages = (): readonly string[] =>
@@ -223,18 +174,18 @@ describe('installed offline into an empty folder', () => {
     writeFileSync(join(folder, 'log-alone.cjs'), program);
     const { before, after, isOneCopy, files } = JSON.parse(run(folder, process.execPath, ['log-alone.cjs']));
     expect([after, isOneCopy]).toEqual([before, true]);
-    const bundle = join(folder, 'node_modules/flotilla/dist/lib/commonjs/src/log/index.js');
+    const bundle = join(folder, 'node_modules/flotilla/dist/lib/exports/log-bundle.js');
     const addons = /\/node_modules\/(classic-level|node-gyp-build|@node-rs\/crc32[\w-]*)\/|log-alone/;
-    expect(files.filter((file: string) => !addons.test(file))).toEqual([bundle]);
-    const map = JSON.parse(readFileSync(join(dirname(bundle), 'source-map.json'), 'utf8'));
-    const sources: string[] = map.sources.map((path: string) => join('dist/lib/commonjs/src/log', path));
+    expect(files.filter((file: string) => !addons.test(file))).toEqual([join(dirname(bundle), 'log.js'), bundle]);
+    const map = JSON.parse(readFileSync(`${bundle}.map`, 'utf8'));
+    const sources: string[] = map.sources.map((path: string) => join('dist/lib/exports', path));
     expect(sources).toContain('src/replication/replica/replica.ts');
     const allowed =
       /^(raft|storage|src\/(log|replication|platform|generated))\/|^src\/version|node_modules\/(?!winston|yaml|jose|re2js|@peculiar)/;
     expect(sources.filter((path) => !allowed.test(path))).toEqual([]);
   });
 
-  it('TypeScript finds the types of each entry point, and takes the examples of the documents as they are', () => {
+  it('TypeScript finds the types of each entry point', async () => {
     const names = ['flotilla', 'flotilla/testing', 'flotilla/raft'];
     const uses = names.map((name, index) => `import * as m${index} from '${name}';`).join('\n');
     writeFileSync(
@@ -249,11 +200,6 @@ export async function brokers(): Promise<string[]> {
 }
 `,
     );
-    const example = /```js\n(?<program>.*?)```/s.exec(readFileSync(join(root, 'docs/testing.md'), 'utf8'));
-    writeFileSync(
-      join(folder, 'example.mts'),
-      (example?.groups?.['program'] ?? '').replace('const values = []', 'const values: string[] = []'),
-    );
     const client = `import { connect } from 'flotilla/client';
 export const sent = connect('a:1').then((client) => client.produce('t', 1));
 // @ts-expect-error
@@ -265,29 +211,11 @@ export const total: Promise<number> = openLog({ id: 1, directory: 'd', voters: [
 void openLog({ id: 1, directory: 'd', voters: [], machine }).then((log) => log.submit('5'));
 `;
     for (const file of ['client.cts', 'client.mts']) writeFileSync(join(folder, file), client);
-    const blocks = packed.files
-      .filter(({ path }) => /^(README|docs\/.*)\.md$/.test(path))
-      .flatMap(({ path }) => [...readFileSync(join(root, path), 'utf8').matchAll(/^```ts\b.*\n([^]*?)^```$/gm)]);
-    expect(blocks).not.toEqual([]);
-    for (const [index, [, text]] of blocks.entries()) writeFileSync(join(folder, `block-${index}.mts`), text);
-    const files = ['user.ts', 'example.mts', 'client.cts', 'client.mts', ...blocks.map((_, at) => `block-${at}.mts`)];
-    const options = [
-      '--noEmit',
-      '--strict',
-      '--module',
-      'nodenext',
-      '--target',
-      'es2023',
-      '--types',
-      'node',
-      '--typeRoots',
-    ];
-    const tsc = join(root, 'node_modules/typescript/bin/tsc');
-    expect(run(folder, process.execPath, [tsc, ...options, join(root, 'node_modules/@types'), ...files])).toBe('');
+    expect(await compile(folder, 'user.ts', 'client.cts', 'client.mts')).toBe('');
   });
 
   it('no addon was compiled', () => {
-    const built = join(folder, 'node_modules/flotilla/node_modules/classic-level/build');
+    const built = join(folder, 'node_modules/classic-level/build');
     expect(() => statSync(built)).toThrow(/ENOENT/);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * `flotilla chaos …`: the chaos suite, which is a program of its own beside the product (`dist/lib/chaos/main.js`): it reads the
+ * `flotilla chaos …`: the chaos suite, which is a program of its own beside the product (`dist/lib/exports/chaos.js`): it reads the
  * arguments and has the last word on the exit code.
  */
 import { spawn } from 'node:child_process';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { CliError, EXIT } from '../exit-code.ts';
 
 /** From `dist/bin`, where this runs. */
-const PROGRAM = join(import.meta.dirname, '..', 'lib', 'chaos', 'main.js');
+const PROGRAM = join(import.meta.dirname, '..', 'lib', 'exports', 'chaos.js');
 
 /** Answers its exit code. */
 export function chaos(args: readonly string[]): Promise<number> {
@@ -18,7 +18,7 @@ export function chaos(args: readonly string[]): Promise<number> {
       `${PROGRAM} is missing`,
       'run `npm run build` in a checkout, or reinstall the package',
     );
-  const child = spawn(process.execPath, ['--enable-source-maps', PROGRAM, ...args], { stdio: 'inherit' });
+  const child = spawn(process.execPath, [PROGRAM, ...args], { stdio: 'inherit' });
   // Ctrl-C on a terminal reaches both, and the child reports what ran so far. A second SIGINT would end it at once: it is told SIGTERM.
   // On Windows that would kill it, and Ctrl-C is the only signal.
   const forward = (): void => void (process.platform !== 'win32' && child.kill('SIGTERM'));

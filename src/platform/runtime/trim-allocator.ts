@@ -16,9 +16,8 @@ export async function trimAllocator(log: LogSink): Promise<void> {
   if (process.platform !== 'linux') return;
   try {
     // The package's own entry makes a diagnostic report to identify the C library, which blocks on a name lookup for each socket.
-    const { open, load, DataType } = createRequire(import.meta.url)(
-      `@yuuang/ffi-rs-linux-${process.arch}-gnu`,
-    ) as typeof Ffi;
+    const entry = createRequire(import.meta.url).resolve('ffi-rs');
+    const { open, load, DataType } = createRequire(entry)(`@yuuang/ffi-rs-linux-${process.arch}-gnu`) as typeof Ffi;
     open({ library: LIBC, path: LIBC });
     await load({
       library: LIBC,

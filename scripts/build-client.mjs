@@ -1,0 +1,90 @@
+/**
+ * Builds the client, and the package `dist/flotilla-client` from the same files.
+ * Users bundle the client again, so it reads no file of its own and imports only Node's modules.
+ */
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+import { licensesOf } from './build-licenses.mjs';
+import { buildTypes } from './build-types.mjs';
+
+export const CLIENT_ENTRY = 'src/client/connect';
+const FILES = { cjs: 'client.js', esm: 'client.mjs' };
+const CODECS = ['hysnappy', 'zstddec', '@bokuweb/zstd-wasm'];
+
+/**
+ * Optional packages are looked up at run time, from wherever the code is by then. A CommonJS bundle has no `import.meta.url`,
+ * and webpack rewrites the calls of a `createRequire` that it recognises.
+ */
+const CREATE_REQUIRE = `import Module from 'node:module';
+export const createRequire = (url) =>
+  Reflect.get(Module, 'createRequire')(url ?? (typeof __filename === 'string' ? __filename : process.execPath));`;
+
+/** An esbuild plugin that resolves the imports which match `filter` to `contents`. */
+function substitute(name, filter, contents) {
+  return {
+    name,
+    setup(bundler) {
+      bundler.onResolve({ filter, namespace: 'file' }, () => ({ path: name, namespace: name }));
+      bundler.onLoad({ filter: /^/, namespace: name }, () => ({ contents }));
+    },
+  };
+}
+
+async function inlinedZstd(root) {
+  const binaries = await import(pathToFileURL(join(root, 'dist/lib/storage/compression/zstd-binaries.js')).href);
+  return Object.entries(binaries)
+    .map(([name, read]) => `export const ${name} = () => Buffer.from('${read().toString('base64')}', 'base64');`)
+    .join('\n');
+}
+
+export async function buildClient(root, target, options) {
+  const plugins = [
+    substitute('zstd-binaries', /\/zstd-binaries\.ts$/, await inlinedZstd(root)),
+    substitute('create-require', /^node:module$/, CREATE_REQUIRE),
+    // `NodeCrypto` imports it to verify tokens, which only a node does.
+    substitute('no-jose', /^jose$/, ''),
+    ...options.plugins,
+  ];
+  for (const [format, file] of Object.entries(FILES))
+    await build({
+      ...options,
+      ...(format === 'esm' && { format, define: {}, supported: {} }),
+      entryPoints: [`${CLIENT_ENTRY}.ts`],
+      outfile: join(target, file),
+      plugins,
+    });
+  writePackage(root, target);
+}
+
+function writePackage(root, bundles) {
+  const target = join(root, 'dist/flotilla-client');
+  rmSync(target, { recursive: true, force: true });
+  mkdirSync(target);
+  for (const file of Object.values(FILES)) cpSync(join(bundles, file), join(target, file));
+  buildTypes(root, target, { client: CLIENT_ENTRY });
+  cpSync(join(root, 'LICENSE'), join(target, 'LICENSE'));
+  cpSync(join(root, 'src/client/README.md'), join(target, 'README.md'));
+  writeFileSync(join(target, 'licenses.txt'), licensesOf(root, CODECS));
+  const full = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const only = (table, name) => ({ [name]: table[name] });
+  const manifest = {
+    name: 'flotilla-client',
+    version: full.version,
+    description: 'The Node.js client of Flotilla: topics, consumer groups and job queues',
+    license: full.license,
+    type: 'commonjs',
+    engines: full.engines,
+    main: './client.js',
+    types: './client.d.ts',
+    exports: {
+      '.': JSON.parse(JSON.stringify(full.exports['./client']).replaceAll('dist/lib/exports/', '')),
+      './package.json': './package.json',
+    },
+    optionalDependencies: only(full.dependencies, '@node-rs/crc32'),
+    peerDependencies: only(full.peerDependencies, '@opentelemetry/api'),
+    peerDependenciesMeta: only(full.peerDependenciesMeta, '@opentelemetry/api'),
+  };
+  writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+}

@@ -1,0 +1,112 @@
+/**
+ * Builds `dist/lib/exports`, which has the package's entry points. The modules beside it are for tests, and are not packed.
+ * Jest cannot require an ES module, so `flotilla/log` and `flotilla/testing` are CommonJS bundles that `import` loads too.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { buildClient, CLIENT_ENTRY } from './build-client.mjs';
+import { buildModuleArchive } from './build-module-archive.mjs';
+import { buildTypes } from './build-types.mjs';
+
+const ENTRIES = {
+  index: 'src/index',
+  raft: 'raft/index',
+  client: CLIENT_ENTRY,
+  log: 'src/log/index',
+  testing: 'chaos/testing',
+};
+
+/**
+ * Writes NAME.js, which exports `expression`, and NAME.mjs. Both explain a failure to load from inside a user's bundle.
+ * A static import would make Node scan the whole bundle for its exports first.
+ */
+function writeLoaders(target, name, expression, needs) {
+  const message = JSON.stringify(
+    `flotilla/${name} cannot be bundled, because it needs ${needs}. Mark it as external and install flotilla beside the bundle ` +
+      `(esbuild: --external:flotilla/${name}; webpack: externals: { 'flotilla/${name}': 'node-commonjs flotilla/${name}' }).`,
+  );
+  writeFileSync(
+    join(target, `${name}.js`),
+    String.raw`try {
+  module.exports = ${expression};
+} catch (cause) {
+  if (typeof __filename === 'string' && /exports[\\/]${name}\.js$/.test(__filename)) throw cause;
+  throw new Error(${message}, { cause });
+}
+`,
+  );
+  const names = Object.keys(createRequire(import.meta.url)(join(target, `${name}.js`))).join(', ');
+  writeFileSync(
+    join(target, `${name}.mjs`),
+    `import { createRequire } from 'node:module';
+
+function load() {
+  try {
+    return createRequire(import.meta.url)('../exports/${name}.js');
+  } catch (cause) {
+    // webpack keeps the URL that this file had when it was bundled.
+    if (import.meta.url?.includes('/exports/${name}.mjs') && typeof __webpack_require__ !== 'function') throw cause;
+    throw new Error(${message}, { cause });
+  }
+}
+
+export const { ${names} } = load();
+`,
+  );
+}
+
+/** Short names save 3 MiB in every process that loads the bundle; its source map restores them under `--enable-source-maps`. */
+async function buildLog(target, options) {
+  await build({
+    ...options,
+    entryPoints: [`${ENTRIES.log}.ts`],
+    outfile: join(target, 'log-bundle.js'),
+    minifyIdentifiers: true,
+    sourcemap: true,
+    // Node prints the name of an uncaught error's class.
+    footer: { js: "Object.defineProperty(module.exports.LogError, 'name', { value: 'LogError' });" },
+  });
+  writeLoaders(target, 'log', "require('./log-bundle.js')", "LevelDB's native addon");
+}
+
+/** `flotilla/testing` and `flotilla chaos` share one copy of the broker. Each evaluates only the modules that it imports. */
+async function buildSimulator(root, target, options) {
+  const contents = `exports.testing = () => require('./${ENTRIES.testing}.ts'); exports.chaos = () => require('./chaos/main.ts');`;
+  const { metafile } = await build({
+    ...options,
+    stdin: { contents, resolveDir: root },
+    outfile: join(target, 'simulator.js'),
+    banner: { js: "'use strict';" },
+    external: [...options.external, 'fast-check', 'kafkajs'],
+    // The module archive needs the files that Node would resolve.
+    conditions: [],
+    metafile: true,
+  });
+  writeLoaders(target, 'testing', "require('./simulator.js').testing()", 'other files of its package');
+  writeFileSync(join(target, 'chaos.js'), "require('./simulator.js').chaos();\n");
+  buildModuleArchive(root, metafile);
+}
+
+/** Call after `dist/lib` is compiled. `plugins` leave out the native addons and unused source files. */
+export async function buildExports(root, common, plugins) {
+  const target = join(root, 'dist/lib/exports');
+  mkdirSync(target);
+  writeFileSync(join(target, 'package.json'), '{"type":"commonjs"}\n');
+  // Node prints the line of an uncaught error.
+  const options = { ...common, plugins, lineLimit: 200, sourcemap: false };
+  await build({
+    ...options,
+    entryPoints: { index: `${ENTRIES.index}.ts`, raft: `${ENTRIES.raft}.ts` },
+    outdir: target,
+    outExtension: { '.js': '.mjs' },
+    format: 'esm',
+    minifyWhitespace: false,
+    minifySyntax: false,
+  });
+  await buildClient(root, target, options);
+  await buildLog(target, options);
+  await buildSimulator(root, target, { ...options, plugins: [] });
+  buildTypes(root, target, ENTRIES);
+}
