@@ -1,4 +1,5 @@
 /** Asks admin servers with node:http, loaded when it is first needed. */
+import type { ClientRequest } from 'node:http';
 import type { AdminRequest, AskAdmin } from './admin-servers.ts';
 import { CliError, EXIT } from './exit-code.ts';
 import { describeTlsError } from '../platform/runtime/index.ts';
@@ -12,20 +13,56 @@ const EXIT_BY_STATUS: Readonly<Record<number, number>> = {
   409: EXIT.data,
 };
 
-/** @param timeoutMs for one response */
-export function adminClient(timeoutMs: number, security: AdminSecurity = {}): AskAdmin {
-  return (address, path, request = { method: 'GET' }) => ask(address, path, request, timeoutMs, security);
+/** As on the Kafka port. A host that is off drops packets instead of refusing them. */
+const CONNECT_TIMEOUT_MS = 3000;
+
+interface Client {
+  readonly timeoutMs: number;
+  readonly security: AdminSecurity;
+  readonly pending: Set<ClientRequest>;
+}
+
+/**
+ * `close` fails the pending requests. A socket that is still connecting would keep the process alive, even if it is unreferenced.
+ *
+ * @param timeoutMs for one response
+ */
+export function adminClient(
+  timeoutMs: number,
+  security: AdminSecurity = {},
+): AskAdmin & { readonly close: () => void } {
+  const client: Client = { timeoutMs, security, pending: new Set() };
+  const send: AskAdmin = (address, path, request = { method: 'GET' }) => ask(address, path, request, client);
+  const close = (): void => {
+    for (const request of client.pending) request.destroy(new Error('the request was cancelled'));
+  };
+  return Object.assign(send, { close });
+}
+
+function watch(request: ClientRequest, { timeoutMs, pending }: Client): void {
+  const connecting = setTimeout(
+    () => request.destroy(new Error(`no connection after ${CONNECT_TIMEOUT_MS} ms`)),
+    CONNECT_TIMEOUT_MS,
+  ).unref();
+  pending.add(request);
+  // While a command runs, something else keeps the process alive.
+  request.on('socket', (socket) => socket.unref().once('connect', () => clearTimeout(connecting)));
+  request.on('timeout', () => request.destroy(new Error(`timed out after ${timeoutMs} ms`)));
+  request.on('close', () => {
+    clearTimeout(connecting);
+    pending.delete(request);
+  });
 }
 
 async function ask(
   address: string,
   path: string,
   { method, json, confirm }: AdminRequest,
-  timeoutMs: number,
-  security: AdminSecurity,
+  client: Client,
   // Over plain HTTP, credentials are sent only to a server that has asked for them.
-  logsIn = security.tls !== undefined,
+  logsIn = client.security.tls !== undefined,
 ): Promise<unknown> {
+  const { timeoutMs, security } = client;
   const { tls } = security;
   const { request: open } = await (tls === undefined ? import('node:http') : import('node:https'));
   const authorization = logsIn ? await security.authorization?.() : undefined;
@@ -67,14 +104,12 @@ async function ask(
             return resolve(value);
           }
           if (status === 401 && !logsIn && security.authorization !== undefined)
-            return resolve(ask(address, path, { method, json, confirm }, timeoutMs, security, true));
+            return resolve(ask(address, path, { method, json, confirm }, client, true));
           reject(refusalOf(address, path, status, text));
         });
       },
     );
-    // A command that has its answer from elsewhere ends; while it runs, something else keeps the process alive.
-    request.on('socket', (socket) => socket.unref());
-    request.on('timeout', () => request.destroy(new Error(`timed out after ${timeoutMs} ms`)));
+    watch(request, client);
     request.on('error', (error) =>
       isTlsFailure(error) ? reject(tlsFailure(address, error)) : unreachable(error.message),
     );

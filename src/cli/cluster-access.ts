@@ -25,6 +25,7 @@ export type Reach = 'answers' | 'silent' | 'refuses';
 export interface SeenNode {
   readonly reach: Reach;
   readonly failure: string | null;
+  readonly refusedSends: QuorumView['refusedSends'];
   readonly quarantine: QuorumView['quarantine'];
 }
 
@@ -35,7 +36,7 @@ export interface AccessOptions {
   readonly bootstrap: readonly string[];
   /** Admin addresses that are known already. */
   readonly adminAddresses: readonly string[];
-  readonly ask: AskAdmin;
+  readonly ask: AskAdmin & { readonly close?: () => void };
   readonly timeoutMs: number;
 }
 
@@ -96,6 +97,7 @@ export class ClusterAccess {
 
   close(): void {
     for (const client of this.#clients) client.close();
+    this.#options.ask.close?.();
   }
 
   /** Status as the controller sees it, or, when that cannot be reached, as any node does; brokers by id. */
@@ -113,7 +115,10 @@ export class ClusterAccess {
     const nodes = status.brokers.map(async ({ node, admin }): Promise<readonly [number, SeenNode]> => {
       const quorum = (await this.getOrNull(admin, '/v1/quorum')) as QuorumView | null;
       const reach = quorum !== null || node === status.node ? 'answers' : this.isSilent(admin) ? 'silent' : 'refuses';
-      return [node, { reach, failure: quorum?.failure ?? null, quarantine: quorum?.quarantine }];
+      return [
+        node,
+        { reach, failure: quorum?.failure ?? null, refusedSends: quorum?.refusedSends, quarantine: quorum?.quarantine },
+      ];
     });
     return { status, nodes: new Map(await Promise.all(nodes)) };
   }

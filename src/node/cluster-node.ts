@@ -126,6 +126,7 @@ export class ClusterNode implements NodeServices {
   readonly #boundPorts = new Map<string, number>();
   #metadata: MetadataGroup | null = null;
   #metadataLeader: { readonly leader: NodeId | null; readonly term: Term | null } = { leader: null, term: null };
+  lowOnSpace: readonly NodeId[] = [];
   #serving = false;
   #stopped = false;
 
@@ -394,7 +395,10 @@ export class ClusterNode implements NodeServices {
         space: {
           isLow: () => isLowOnSpace(store, config.limits.freeBytesMin, this.hosting.all()),
           isFull: () => store.status().isFull,
-          onLowNodes: (nodes) => this.#voters.onLowSpace(nodes),
+          onLowNodes: (nodes) => {
+            this.lowOnSpace = nodes;
+            this.#voters.onLowSpace(nodes);
+          },
         },
         onState: (state) => this.#onLifecycle(state),
       },

@@ -54,6 +54,10 @@ async function seenStatus(access: ClusterAccess): Promise<SeenStatus> {
   for (const { node, admin, fenced, leaders } of brokers) {
     const seen = nodes.get(node);
     if (!fenced && seen?.reach === 'silent') reasons.push(`node ${node} is not responding at ${admin}`);
+    if (seen?.refusedSends != null && node !== status.node) {
+      reasons.push(seen.refusedSends);
+      isBlocked = true;
+    }
     if (seen === undefined || seen.failure === null) continue;
     reasons.push(`node ${node} cannot write to disk: ${seen.failure}`);
     isBlocked ||= leaders > 0;

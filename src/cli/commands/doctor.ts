@@ -80,9 +80,11 @@ async function clockOffset(context: CliContext, { node, admin }: BrokerStatus): 
   return clock instanceof CliError ? [] : [{ node, low: clock.time - context.now(), high: clock.time - sent }];
 }
 
-async function checkCluster(context: CliContext): Promise<readonly Finding[]> {
+/** @param addresses settles once the client has asked for the brokers */
+async function checkCluster(context: CliContext, addresses: Promise<unknown>): Promise<readonly Finding[]> {
   const status = await attempt(context, context.access.status());
   if (status instanceof CliError) {
+    await addresses;
     // A denial, or no response at all, is an error of the command and not a finding.
     if (status.exitCode === EXIT.denied || context.access.kafka.metadata.brokers.size === 0) throw status;
     return [
@@ -121,13 +123,16 @@ function findingsTable(findings: readonly Finding[]): string {
 
 export async function doctor(context: CliContext, options: DoctorOptions): Promise<number> {
   const checking = { ...context, attempt: <T>(request: Promise<T>) => attempt(context, request) };
-  const findings = bySeverity([
-    ...(await checkKafkaAddresses(context)),
-    ...(await checkCluster(context)),
-    ...(
-      await Promise.all([checkConsumers(checking, options), checkQueues(checking, options), checkImports(checking)])
-    ).flat(),
+  const addresses = checkKafkaAddresses(context);
+  // Together, so that a silent host is waited for once.
+  const checks = await Promise.all([
+    addresses,
+    checkCluster(context, addresses),
+    checkConsumers(checking, options),
+    checkQueues(checking, options),
+    checkImports(checking),
   ]);
+  const findings = bySeverity(checks.flat());
   const result = findings.at(-1)?.severity ?? 'ok';
   await show(context, { value: { result, findings }, items: findings, table: () => findingsTable(findings) });
   return result === 'error' || (result === 'warning' && options.strict === true) ? EXIT.unhealthy : EXIT.ok;

@@ -141,6 +141,8 @@ export interface QuorumView {
   readonly endOffset: number;
   /** Why the answering node can write nothing, such as a full disk; null: it can. */
   readonly failure: string | null;
+  /** Set while queues that the answering node leads refuse sends for lack of disk space. Absent in responses of older releases. */
+  readonly refusedSends?: string | null;
   /** Data that the answering node has set aside. Absent in responses of older releases. */
   readonly quarantine?: BoundedList<QuarantineEntry>;
   readonly members: readonly QuorumMember[];

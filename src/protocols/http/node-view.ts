@@ -42,6 +42,7 @@ import {
   workloadMetrics,
 } from './node-metrics.ts';
 import type { ObservedNode } from './observed-node.ts';
+import { refusedSends } from './space-view.ts';
 import type { LagReport } from '../../coordinators/index.ts';
 
 function named(topic: Topic, record: PartitionRecord): PartitionName {
@@ -141,12 +142,15 @@ export class NodeView implements AdminView {
       if (isr && record.isr.length < minInsyncReplicas(image, topic, record)) underMin.push(named(topic, record));
     }
     const brokers = [...image.brokers.values()].map((broker) => this.#broker(image, broker, metadata));
+    const refused = metadata === null ? null : refusedSends(this.#node);
     const reasons = [
       ...reasonsOf(hasController, under.length, underMin.length, leaderless.length, brokers),
       ...voterProblems(image),
+      ...(metadata === null ? [] : this.#node.lowOnSpace.map((node) => `node ${node} is low on disk space`)),
+      ...(refused === null ? [] : [refused]),
       ...brokers.flatMap((broker) => describeSkew(broker, SKEW_ERROR_MS) ?? []),
     ];
-    const unavailable = !hasController || underMin.length > 0 || leaderless.length > 0;
+    const unavailable = !hasController || underMin.length > 0 || leaderless.length > 0 || refused !== null;
     return {
       node: this.#node.options.config.node,
       clusterId: image.clusterId,
@@ -221,6 +225,7 @@ export class NodeView implements AdminView {
       logStart: status.logStart,
       endOffset: status.logEnd,
       failure: writeFailure(this.#node),
+      refusedSends: refusedSends(this.#node),
       quarantine: boundedList(this.#node.options.store.status().quarantine),
       members: [...voters.map(({ node }) => member(node, 'voter')), ...others.map((node) => member(node, 'observer'))],
     };

@@ -4,6 +4,8 @@ import type { NodeServices, ProtocolServer } from '../index.ts';
 
 export interface ObservedNode extends NodeServices {
   readonly protocols: Readonly<Record<string, ProtocolServer>>;
+  /** The nodes that are low on disk space, as the controller last said. */
+  readonly lowOnSpace: readonly number[];
   /** Counters of the client listener. */
   readonly server: {
     readonly connections: number;
