@@ -58,6 +58,12 @@ groups:
         annotations:
           summary: 'A clock in {{ $labels.job }} is off by {{ $value | humanizeDuration }}'
           description: '`flotilla cluster status` names the node. Run an NTP client on it.'
+      - alert: FlotillaCertificateExpiring
+        expr: flotilla_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          description: 'Replace the file. The node reloads it without a restart.'
       - alert: FlotillaNotWritable
         expr: flotilla_writable == 0
         for: 1m

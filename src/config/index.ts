@@ -15,12 +15,13 @@ export {
   followedProtocol,
   isHttpProtocol,
   MANAGEMENT,
+  PASSWORD_PROTOCOLS,
   PROTOCOL_NAMES,
   PROTOCOLS,
   SCHEMA_REGISTRY,
 } from './protocols.ts';
 export type { AdapterName, ProtocolName } from './protocols.ts';
-export { isLoopback, openListeners } from './open-listeners.ts';
+export { isLoopback, openListeners, plaintextLogins } from './open-listeners.ts';
 export {
   autoWorkerCount,
   CLUSTER_NODES_MAX,

@@ -1,8 +1,8 @@
-/** Finds ports that other machines can use without authenticating, for the node's log and `flotilla doctor`. */
+/** Finds ports that other machines can use without authenticating or without TLS, for the node's log and `flotilla doctor`. */
 import { formatAddress } from '../platform/ports/index.ts';
 import { nodePorts } from './listeners.ts';
-import type { PortConfig } from './listeners.ts';
-import { PROTOCOLS } from './protocols.ts';
+import type { NodePorts, PortConfig } from './listeners.ts';
+import { PASSWORD_PROTOCOLS, PROTOCOLS } from './protocols.ts';
 import { adminRequiresLogin } from './admin-access.ts';
 
 const LOOPBACK = /^(localhost|::1|(::ffff:)?127(\.\d{1,3}){3})$/i;
@@ -13,6 +13,30 @@ export function isLoopback(host: string): boolean {
 
 function isOpen({ host, tls }: PortConfig): boolean {
   return !isLoopback(host) && (tls?.clientAuth !== 'required' || tls.acceptsPlaintext === true);
+}
+
+/** One finding, with its fix, for each port on which passwords or tokens can cross the network unencrypted. */
+export function plaintextLogins(
+  { listeners, admin, protocols }: NodePorts,
+  mechanisms: readonly string[],
+  hasUsers: boolean,
+): readonly string[] {
+  if (!hasUsers && !listeners.some((listener) => adminRequiresLogin([listener]))) return [];
+  const finding = (name: string, port: PortConfig, fix: string): readonly string[] =>
+    isLoopback(port.host) || (port.tls !== null && port.tls.acceptsPlaintext !== true)
+      ? []
+      : [`${name} on ${formatAddress(port)} accepts passwords without TLS; ${fix}`];
+  // SCRAM sends only a proof.
+  const sendsSecrets = mechanisms.some((mechanism) => !mechanism.startsWith('SCRAM'));
+  return [
+    ...listeners
+      .filter(({ protocol }) => sendsSecrets && protocol === 'SASL_PLAINTEXT')
+      .flatMap((each) => finding(`listener ${each.name}`, each, 'use SASL_SSL')),
+    ...protocols
+      .filter(({ name }) => PASSWORD_PROTOCOLS.includes(name))
+      .flatMap((each) => finding(`the ${each.name} port`, each, `set ${each.name}.tls=true`)),
+    ...finding('the admin port', admin, 'set admin.tls=true'),
+  ];
 }
 
 /** One finding for each open port, with its fix. */

@@ -151,6 +151,9 @@ type HttpProtocolName = typeof MANAGEMENT | typeof SCHEMA_REGISTRY;
 export type AdapterName = Exclude<ProtocolName, HttpProtocolName>;
 export const PROTOCOL_NAMES = Object.keys(PROTOCOLS) as readonly ProtocolName[];
 
+/** Their clients send passwords as they are, so a secure cluster serves them over TLS. */
+export const PASSWORD_PROTOCOLS = PROTOCOL_NAMES.filter((name) => PROTOCOLS[name].login === 'password');
+
 export type ProtocolSettingKey = {
   [Name in ProtocolName]: `${Name}.${'host' | 'port' | 'tls'}` | keyof (typeof PROTOCOLS)[Name]['settings'];
 }[ProtocolName];

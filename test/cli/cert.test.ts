@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { certNode } from '../../src/cli/commands/cert.ts';
+import { nodeConfig, plaintextLogins, PROTOCOL_NAMES, readSettings } from '../../src/config/index.ts';
 
 it('renews with the same CA, and says when it keeps settings that differ from the options', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'flotilla-cert-'));
@@ -20,6 +21,15 @@ it('renews with the same CA, and says when it keeps settings that differ from th
   };
   await issue('/a');
   const [ca, first, settings] = ['ca.crt', 'node.pem', 'security.yaml'].map(read);
+  const flags = ['node.id=1', 'data.dir=d', 'host=a', `protocols=${PROTOCOL_NAMES.join()}`];
+  flags.push(
+    ...settings
+      .trim()
+      .split('\n')
+      .map((line) => line.replace(/: "(.*)"/, '=$1')),
+  );
+  const { config } = nodeConfig(readSettings({ file: null, environment: {}, flags }));
+  expect(plaintextLogins(config, ['PLAIN'], true)).toEqual([]);
   expect(await issue('/a')).not.toContain('Kept');
   expect(read('node.pem')).not.toBe(first);
   expect(new X509Certificate(read('node.pem')).verify(new X509Certificate(ca).publicKey)).toBe(true);

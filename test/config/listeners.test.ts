@@ -1,6 +1,6 @@
 /** Listener settings, and Kafka's server.properties. */
 import { expect, it } from 'vitest';
-import { nodeConfig, openListeners, readSettings } from '../../src/config/index.ts';
+import { nodeConfig, openListeners, plaintextLogins, readSettings } from '../../src/config/index.ts';
 
 function configure(lines) {
   const properties = new Map(
@@ -82,6 +82,21 @@ it.each([
   ['election.compare.wait.ms=30000', 30_000],
 ])('with "%s", waits %i ms to compare logs', (lines, expected) => {
   expect(configure(lines).config.timing.compareWait).toBe(expected);
+});
+
+it('finds ports that take passwords without TLS', () => {
+  const fixes = (lines, mechanism = 'PLAIN', hasUsers = false) =>
+    plaintextLogins(configure(lines).config, [mechanism], hasUsers).map((finding) => finding.split('; ')[1]);
+  const secured = 'host=a ssl.certificate.location=c security.protocol=SASL_SSL';
+  expect(fixes(`${secured} admin.tls=true protocols=all,rabbitmq-management,schema-registry`)).toEqual(
+    ['amqp', 'rabbitmq-management', 'schema-registry', 'stomp'].map((name) => `set ${name}.tls=true`),
+  );
+  expect(fixes(`${secured} admin.tls=allow`)).toEqual(['set admin.tls=true']);
+  expect(fixes('host=a security.protocol=SASL_PLAINTEXT')).toContain('use SASL_SSL');
+  expect(fixes('host=a security.protocol=SASL_PLAINTEXT', 'SCRAM-SHA-512')).not.toContain('use SASL_SSL');
+  expect(fixes('security.protocol=SASL_PLAINTEXT protocols=all')).toEqual([]);
+  expect(fixes('host=a protocols=amqp')).toEqual([]);
+  expect(fixes('host=a protocols=amqp', 'PLAIN', true)).toContain('set amqp.tls=true');
 });
 
 it('finds ports that are open to the network', () => {

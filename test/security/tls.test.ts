@@ -55,8 +55,21 @@ async function serve(change = {}, identity = node, trusted = ca.cert) {
   });
   onTestFinished(() => listener.close());
   const logged = (text) => until(text, 20_000, () => JSON.stringify(lines).includes(text));
-  return { port: listener.port, network, files, lines, accepted, logged };
+  return { port: listener.port, network, files, lines, accepted, logged, tls };
 }
+
+it('reports the expiry of the certificate and its CA, ignores an unused root, and follows a renewal', async () => {
+  const { tls, files, logged } = await serve({ reloadIntervalMs: 10 }, node, expired.cert + ca.cert);
+  const issuedAt = tls.certificates().find(({ file }) => file === files.certificate).validFrom;
+  const daysLeft = (path) =>
+    Math.round((tls.certificates().find(({ file }) => file === path).validTo - issuedAt) / 86_400_000);
+  expect(daysLeft(files.certificate)).toBe(1);
+  expect(daysLeft(files.ca)).toBeGreaterThan(365);
+  const renewed = await issue('node', [HOST], 90);
+  replaceFile(files.certificate, renewed.key + renewed.cert);
+  await logged('TLS certificate reloaded');
+  expect(daysLeft(files.certificate)).toBe(90);
+});
 
 /** Resolves with the echo, or with why there was none. */
 function ping(network, { port }) {

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { followedProtocol, PASSWORD_PROTOCOLS } from '../../config/index.ts';
 import { NODE_CERTIFICATE_NAME } from '../../platform/ports/index.ts';
 import { absolutePath } from '../../platform/runtime/index.ts';
 import { clientAccess, describeClientAccess, secureNodeSettings } from '../certificates/secure-settings.ts';
@@ -26,6 +27,11 @@ export interface CertOptions {
 const HOSTS_MAX = 100;
 const DNS_NAME = /^(\*\.)?\w[\w-]{0,62}(\.\w[\w-]{0,62})*$/;
 const CLIENT_NAME = /^\w[\w.@-]{0,63}$/;
+
+/** Also for protocols that are enabled later. A port that follows another takes its mode. */
+const PROTOCOL_TLS = PASSWORD_PROTOCOLS.filter((name) => followedProtocol(name) === null).map(
+  (name) => [`${name}.tls`, 'true'] as const,
+);
 
 function parseHosts(list: string): readonly string[] {
   const hosts = list.split(',').map((host) => host.trim().toLowerCase());
@@ -58,7 +64,7 @@ export async function certNode(
     );
   const authority = await openAuthority(root, 'create');
   const password = await writeAdminFiles(root);
-  const settings = secureNodeSettings(options.installDir, 'node.pem').map(
+  const settings = [...secureNodeSettings(options.installDir, 'node.pem'), ...PROTOCOL_TLS].map(
     ([key, value]) => `${key}: ${JSON.stringify(value)}\n`,
   );
   const nodes: { readonly hosts: readonly string[]; readonly directory: string; readonly expires: string }[] = [];
@@ -79,7 +85,10 @@ export async function certNode(
       nodes.map(({ hosts, directory, expires }) => [hosts.join(','), directory, expires]),
     ),
     '',
-    ...kept.map((file) => `Kept ${file}, which was edited or has another --install-dir. Delete it to get a new one.`),
+    ...kept.map(
+      (file) =>
+        `Kept ${file}, which was edited, is from an older release or has another --install-dir. Delete it to get a new one.`,
+    ),
     `Copy each directory to ${options.installDir} on its machine, and start the node:`,
     `  ${PROGRAM} node --config node.yaml --config ${join(options.installDir, 'security.yaml')}`,
     '',

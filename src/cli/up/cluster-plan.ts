@@ -8,6 +8,7 @@ import {
   enabledProtocols,
   nodeConfig,
   followedProtocol,
+  PASSWORD_PROTOCOLS,
   PROTOCOL_NAMES,
   PROTOCOLS,
   readEnvironment,
@@ -146,9 +147,6 @@ export function freePortsNeeded(
   const needsFree = options.basePort === 0 || (isNew && basePortOf(options.basePort, before) === 0);
   return needsFree ? (before?.nodes.length ?? options.nodes ?? DEFAULT_NODES) * (3 + protocols.length) : 0;
 }
-
-/** Their clients send passwords as they are, so a secure cluster serves them over TLS. */
-const PASSWORD_PROTOCOLS = PROTOCOL_NAMES.filter((name) => PROTOCOLS[name].login === 'password');
 
 function protocolPort(name: ProtocolName, index: number, basePort: number, free: number[]): number {
   if (basePort === 0) return free.shift() ?? 0;

@@ -33,7 +33,16 @@ export interface TlsPolicy {
   readonly peerNames?: readonly string[];
 }
 
+/** Times are milliseconds since 1970. */
+interface CertificateValidity {
+  readonly file: string;
+  readonly validFrom: number;
+  readonly validTo: number;
+}
+
 export interface Tls {
+  /** One entry for each certificate file and CA file in use. */
+  certificates(): readonly CertificateValidity[];
   network(policy: TlsPolicy): Network;
   /** When the certificate that is in use expires, in ISO 8601. */
   expiresAt(policy: TlsPolicy): string;

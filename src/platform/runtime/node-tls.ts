@@ -5,6 +5,8 @@ import { connect, createSecureContext } from 'node:tls';
 import type { ConnectionOptions, SecureContext } from 'node:tls';
 import { present } from '../../../raft/index.ts';
 import type { LogSink, Network, Tls, TlsPolicy } from '../ports/index.ts';
+import { certificateValidity } from './certificate-validity.ts';
+import type { Validities } from './certificate-validity.ts';
 import type { NodeNetwork } from './node-network.ts';
 import type { SocketSecurity } from './socket-security.ts';
 import { contextOptions, TlsAcceptor } from './tls-acceptor.ts';
@@ -32,6 +34,8 @@ export class NodeTls implements Tls {
   readonly #log: LogSink;
   /** By the JSON of their paths. */
   readonly #credentials = new Map<string, ReloadingCredentials>();
+  /** Parsing a large CA bundle is too slow for every scrape. */
+  readonly #validity = new WeakMap<Credentials, Validities>();
 
   constructor(network: NodeNetwork, log: LogSink) {
     this.#network = network;
@@ -56,6 +60,17 @@ export class NodeTls implements Tls {
 
   network(policy: TlsPolicy): Network {
     return this.#network.secured(this.security(policy));
+  }
+
+  certificates(): Validities {
+    const all = [...this.#credentials.values()].flatMap(({ files, current }) => {
+      const validity = this.#validity.get(current) ?? certificateValidity(files, current);
+      this.#validity.set(current, validity);
+      return validity;
+    });
+    // Of a file with several uses, the earliest expiry stays.
+    all.sort((left, right) => right.validTo - left.validTo);
+    return [...new Map(all.map((each) => [each.file, each])).values()];
   }
 
   expiresAt({ files }: TlsPolicy): string {

@@ -92,6 +92,10 @@ export class ReloadingCredentials {
     this.#warnOfExpiry();
   }
 
+  get files(): TlsFiles {
+    return this.#files;
+  }
+
   close(): void {
     clearTimeout(this.#timer ?? undefined);
     this.#timer = null;

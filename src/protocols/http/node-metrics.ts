@@ -63,6 +63,7 @@ export function nodeMetrics(
       status.uncomparedElections ?? 0,
     ),
     ...clockMetrics(status),
+    ...certificateMetrics(node),
     ...backupMetrics(node.image().backups.lastCompleted),
     counter('journal_rounds_total', 'Journal rounds, each one write and one sync.', storage.journalRounds),
     gauge('journal_bytes', 'Journal bytes written since the last checkpoint.', storage.journalBytes),
@@ -122,6 +123,17 @@ function clockMetrics({ node, brokers }: ClusterStatusView): readonly MetricSamp
     gauge('clock_skew_seconds', 'Clock of this machine minus the cluster time.', own / 1000),
     gauge('clock_skew_max_seconds', 'Largest absolute clock skew of any connected node.', largest / 1000),
   ];
+}
+
+function certificateMetrics({ options: { ports } }: ObservedNode): readonly MetricSample[] {
+  return (ports.tls?.certificates() ?? []).map(({ file, validTo }) =>
+    gauge(
+      'certificate_expiry_timestamp_seconds',
+      'When a TLS certificate or CA in use expires, by file.',
+      validTo / 1000,
+      { file },
+    ),
+  );
 }
 
 function backupMetrics(lastCompleted: number | null): readonly MetricSample[] {

@@ -41,6 +41,11 @@ function startPrometheus() {
   ]);
 }
 
+const certificates = join(directory, 'certs');
+async function issueCertificate(days: number): Promise<void> {
+  assert.equal((await runCommand(['cert', 'node', 'localhost', '--dir', certificates, '--days', `${days}`])).code, 0);
+}
+
 const startNode = ({ id, kafka, peer, admin }) =>
   startFlotilla(['node'], {
     FLOTILLA_NODE_ID: id,
@@ -49,6 +54,8 @@ const startNode = ({ id, kafka, peer, admin }) =>
     FLOTILLA_PEER_PORT: peer,
     FLOTILLA_ADMIN_PORT: admin,
     FLOTILLA_VOTERS: nodes.map((node) => `${node.id}@127.0.0.1:${node.peer}`).join(','),
+    FLOTILLA_ADMIN_TLS: 'allow',
+    FLOTILLA_SSL_CERTIFICATE_LOCATION: join(certificates, 'nodes', 'localhost', 'node.pem'),
     FLOTILLA_OFFSETS_TOPIC_NUM_PARTITIONS: 3,
   });
 
@@ -81,6 +88,7 @@ async function expectAlerts(...expected) {
   console.log(`ok: active alerts: ${expected.join(', ') || 'none'}`);
 }
 
+await issueCertificate(1);
 const stopPrometheus = startPrometheus();
 const stops = nodes.map(startNode);
 for (const target of targets) await untilReady(target);
@@ -135,6 +143,8 @@ for (const { expr } of rules)
   for (const selector of expr.match(/\b(flotilla_\w+|up)(\{.*?\})?/g)) await expectData(selector);
 console.log(`ok: ${panelQueries.length} dashboard queries and the selectors of ${rules.length} rules return data`);
 
+await expectAlerts('CertificateExpiring');
+await issueCertificate(365);
 await expectAlerts();
 await flotilla(sourceKafka, 'topic delete deleted');
 await expectAlerts('MirrorFailed');
