@@ -41,9 +41,23 @@ export function countDelivery(
   return (ending === 'failed' ? used - run.interruptions : used) >= deliveryLimit ? 'exhausted' : 'failed';
 }
 
+/** The jitter of {@link lostDelay}. It separates a message that crashes its consumer from those that were held with it. */
+export const LOST_JITTER = 0.5;
+
+/**
+ * The delay of a message whose consumer was lost. The first time there is none, because most crashes have another cause. Without
+ * one after that, a message that crashes its consumer would be first in line after each restart.
+ */
+export function lostDelay(run: Run, policy: SubscriptionPolicy): number {
+  return scheduledDelay(run, policy, run.attempts - run.requeues - 1);
+}
+
 /** The delay after the current delivery, by the message's own backoff or else the retry schedule, before its jitter. */
-export function scheduledDelay(run: Run, { retryScheduleMs }: SubscriptionPolicy): number {
-  const failures = run.attempts - run.requeues - run.interruptions;
+export function scheduledDelay(
+  run: Run,
+  { retryScheduleMs }: SubscriptionPolicy,
+  failures = run.attempts - run.requeues - run.interruptions,
+): number {
   const steps = run.backoff === 0 ? retryScheduleMs : backoffSteps(unpackBackoff(run.backoff));
   return steps[Math.min(failures, steps.length) - 1] ?? 0;
 }

@@ -18,6 +18,8 @@ export interface MachineConsumerOptions {
   readonly selector?: ((headers: readonly RecordHeader[]) => boolean) | undefined;
   /** An expired lock does not count towards the delivery limit. */
   readonly requeueOnExpiry?: boolean | undefined;
+  /** From their second attempt on, messages that it loses by a disconnect or an expired lock wait for their retry delay. */
+  readonly delaysLost?: boolean | undefined;
   /**
    * With a single active consumer. `exempt`: it gets messages beside the active one. `eager`: once it is active, it does not wait for
    * the messages of a cancelled predecessor.

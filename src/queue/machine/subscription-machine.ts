@@ -468,7 +468,7 @@ export class SubscriptionMachine extends SubscriptionView {
 
   #abandon({ options, status }: MachineConsumer, receipts: readonly Receipt[]): void {
     const shared = receipts.length > 1 || status.holdsOthers ? 'interrupted' : 'lost';
-    this.#transitions.abandon(receipts, options.isolation === 'none' ? 'failed' : shared);
+    this.#transitions.abandon(receipts, options.isolation === 'none' ? 'failed' : shared, options.delaysLost);
   }
 
   /** The messages stay locked without their consumer, for at most `limitMs`. */

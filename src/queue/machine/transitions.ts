@@ -4,7 +4,15 @@
  * Each decision is a {@link Change}. It is applied to the state at once and collected for the host to replicate.
  */
 import { HISTORY_CAUSES } from '../../message/index.ts';
-import { backoffDelay, countDelivery, jitterOf, randomShare, scheduledDelay } from './attempts.ts';
+import {
+  backoffDelay,
+  countDelivery,
+  jitterOf,
+  LOST_JITTER,
+  lostDelay,
+  randomShare,
+  scheduledDelay,
+} from './attempts.ts';
 import type { Ending } from './attempts.ts';
 import type { MachineConsumer } from './consumers.ts';
 import { Locks } from './locks.ts';
@@ -45,6 +53,8 @@ type Range = Pick<Run, 'first' | 'last'>;
 export type Target = Change['state'];
 
 const RELEASE: Settlement = { kind: 'release' };
+/** Told from {@link RELEASE} by its identity, since no holder can ask for it. */
+const DELAYED_RELEASE: Settlement = { kind: 'release' };
 const PRIORITY_MAX = 2 ** 32 - 1;
 const DELAY_MS_MAX = 2 ** 46;
 
@@ -126,8 +136,8 @@ export class Transitions {
   }
 
   /** Releases messages whose consumer has gone. */
-  abandon(receipts: readonly Receipt[], ending: Ending): void {
-    this.settle(receipts, RELEASE, 'consumer-gone', ending);
+  abandon(receipts: readonly Receipt[], ending: Ending, delaysLost = false): void {
+    this.settle(receipts, delaysLost ? DELAYED_RELEASE : RELEASE, 'consumer-gone', ending);
   }
 
   /** `cause` and `ending` describe a release that the holder did not ask for. */
@@ -189,7 +199,8 @@ export class Transitions {
       // The grace period follows a failure of the cluster, not of the consumer.
       const ending = lock === undefined || lock.isInGrace ? 'requeued' : lock.expiry;
       this.#revoke(offset);
-      this.#settleRange({ first: offset, last: offset }, RELEASE, 'lock-expired', ending);
+      const release = lock?.consumer?.options.delaysLost === true ? DELAYED_RELEASE : RELEASE;
+      this.#settleRange({ first: offset, last: offset }, release, 'lock-expired', ending);
     }
   }
 
@@ -219,9 +230,11 @@ export class Transitions {
       }
       const asked = clamp(release?.delayMs ?? 0, DELAY_MS_MAX);
       const isScheduled = release === null || (run.backoff !== 0 && count === 'failed' && asked === 0);
+      const lostMs = settlement === DELAYED_RELEASE && ending !== 'requeued' ? lostDelay(run, policy) : 0;
       const delayMs =
-        (isScheduled ? scheduledDelay(run, policy) : asked) || backoffDelay(run, policy, count === 'requeued');
-      const jitter = isScheduled ? jitterOf(run, policy) : 0;
+        (isScheduled ? scheduledDelay(run, policy) : asked || lostMs) ||
+        backoffDelay(run, policy, count === 'requeued');
+      const jitter = isScheduled ? jitterOf(run, policy) : lostMs > 0 ? LOST_JITTER : 0;
       const uncounted = count === 'failed' ? undefined : count;
       const wallNow = Math.ceil(this.#clock.wallNow());
       const state = delayMs === 0 ? 'ready' : 'delayed';

@@ -32,7 +32,15 @@ export interface ConsumeRequest
     SubscriptionRef,
     Pick<
       engine.ConsumerOptions,
-      'holder' | 'lockMs' | 'priority' | 'requeueOnExpiry' | 'isolation' | 'singleActive' | 'unsettled' | 'waitedMs'
+      | 'holder'
+      | 'lockMs'
+      | 'priority'
+      | 'requeueOnExpiry'
+      | 'delaysLost'
+      | 'isolation'
+      | 'singleActive'
+      | 'unsettled'
+      | 'waitedMs'
     > {
   /** Checked by the consumer's node. */
   readonly selector?: string | undefined;

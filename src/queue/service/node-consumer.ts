@@ -256,7 +256,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
     for (const lane of this.#lanes)
       if (lane.target.partition === partition && lane.target.topicId === topicId && isSame(lane.source, source))
         return lane;
-    const { lockMs, start, selector, priority, requeueOnExpiry, singleActive, independent } = this.#options;
+    const { lockMs, start, selector, priority, requeueOnExpiry, delaysLost, singleActive, independent } = this.#options;
     const isolation = independent === true ? 'none' : 'on-request';
     const group = source.group ?? QUEUE_GROUP;
     const holder = this.#context.newHolder();
@@ -267,6 +267,7 @@ export class NodeConsumer implements Consumer, LaneOwner {
       selector,
       priority,
       requeueOnExpiry,
+      delaysLost,
       singleActive,
       isolation,
       holder,

@@ -148,6 +148,8 @@ export interface ConsumerOptions {
   readonly singleActive?: 'exempt' | 'eager' | undefined;
   /** An expired lock does not count towards the delivery limit. Needs feature level 3. */
   readonly requeueOnExpiry?: boolean | undefined;
+  /** From their second attempt on, messages that it loses by a disconnect or an expired lock wait for their retry delay. */
+  readonly delaysLost?: boolean | undefined;
   /** Its messages fail independently of each other, so every lost one counts, and none is delivered alone. */
   readonly independent?: boolean | undefined;
   /** Among partitions whose next messages are equally urgent, takes the oldest message instead of rotating. */

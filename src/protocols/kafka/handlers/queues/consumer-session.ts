@@ -71,6 +71,7 @@ export class ConsumerSession {
     const opened = queues.consume({
       sources: [source],
       prefetch,
+      delaysLost: true,
       ...(lockMs > 0 && { lockMs }),
       onDeliveries: (deliveries) => this.#onDeliveries(deliveries),
       onRevoked: (receipts) => this.#onRevoked(receipts),
