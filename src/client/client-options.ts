@@ -1,5 +1,5 @@
 /** What a client needs from outside, and how patient it is. */
-import type { Clock, Network, Random } from '../platform/ports/index.ts';
+import type { Clock, Network, Random, StartThread } from '../platform/ports/index.ts';
 import type { Address } from './address.ts';
 import type { SaslLogin } from './sasl.ts';
 
@@ -10,6 +10,10 @@ export interface ClientPorts {
   readonly random: Random;
   /** Whether the stacks of errors are sent. They name paths and lines, on which a simulated run must not depend. */
   readonly sendsStacks?: boolean;
+  /** Calls back once the microtask queue is empty. Default: `clock.defer`, which costs a turn of the event loop. */
+  readonly afterMicrotasks?: (callback: () => void) => void;
+  /** Absent in the simulator. */
+  readonly startThread?: StartThread;
 }
 
 export interface ClientOptions {

@@ -1,5 +1,5 @@
 /** `import { connect } from 'flotilla/client'`: the public client on real sockets and the real clock. */
-import { emitWarning } from 'node:process';
+import { emitWarning, nextTick } from 'node:process';
 import {
   loadTls,
   NodeClock,
@@ -7,6 +7,7 @@ import {
   NodeNetwork,
   nodeOpenTelemetry,
   nodeRandom,
+  startNodeThread,
 } from '../platform/runtime/index.ts';
 import type { SocketSecurity } from '../platform/runtime/index.ts';
 import { parseAddress } from './address.ts';
@@ -52,7 +53,14 @@ export async function connect(bootstrap: string | readonly string[], options: Co
     : undefined;
   const network = new NodeNetwork(() => undefined).secured(await socketSecurity(tls));
   const kafka = new KafkaClient(
-    { clock: new NodeClock(), network, random: nodeRandom(), sendsStacks: true },
+    {
+      clock: new NodeClock(),
+      network,
+      random: nodeRandom(),
+      sendsStacks: true,
+      afterMicrotasks,
+      startThread: startNodeThread,
+    },
     {
       bootstrap: addresses(bootstrap),
       clientId: text('clientId', clientId),
@@ -72,6 +80,11 @@ export async function connect(bootstrap: string | readonly string[], options: Co
     throw withLikelyCause(error, { tls: tls !== false, sasl: sasl !== undefined });
   }
   return openClient(kafka, onError, warn, findTracer);
+}
+
+/** A tick that a microtask schedules runs once all microtasks have. */
+function afterMicrotasks(callback: () => void): void {
+  void Promise.resolve(callback).then(nextTick);
 }
 
 function warn(message: string): void {

@@ -62,6 +62,8 @@ export interface ConsumerOptions extends Pick<OpenOptions, 'isVerified'> {
   /** `committed`: nothing of transactions that are open or were aborted; default `uncommitted`. */
   readonly isolation?: 'committed' | 'uncommitted';
   readonly onEvent?: (event: ConsumerEvent) => void;
+  /** A paused partition is not fetched. Call `wake` when one may have resumed. */
+  readonly isPaused?: (partition: number, topic: string) => boolean;
 }
 
 export interface ConsumedRecords {
@@ -99,11 +101,15 @@ const OUT_OF_RANGE = errorCode('OFFSET_OUT_OF_RANGE');
 const UNKNOWN_TOPIC_ID = errorCode('UNKNOWN_TOPIC_ID');
 /** Stands for the leader of partitions without one. */
 const NOBODY = -1;
+/** A partition that resumes waits for the fetch from its leader that is under way. */
+const PAUSED_WAIT_MS = 100;
 
 export class Consumer {
   readonly #client: KafkaClient;
   readonly #admin: AdminClient;
-  readonly #options: Required<Omit<ConsumerOptions, 'assignments' | 'onEvent' | 'isVerified'>>;
+  readonly #options: Required<Omit<ConsumerOptions, 'assignments' | 'onEvent' | 'isVerified' | 'isPaused'>>;
+  readonly #isPaused: (reading: Reading) => boolean;
+  #wake: (() => void) | null = null;
   readonly #isVerified: OpenOptions['isVerified'];
   /** Whoever gave records goes to the end: an answer is bounded, and those behind must get their share. */
   readonly #readings: Reading[] = [];
@@ -124,6 +130,7 @@ export class Consumer {
     this.#admin = new AdminClient(client);
     this.#onEvent = options.onEvent ?? ((): void => undefined);
     this.#isVerified = options.isVerified;
+    this.#isPaused = ({ partition, topic }): boolean => options.isPaused?.(partition, topic) === true;
     this.#options = {
       maxWaitMs: options.maxWaitMs ?? 500,
       requestTimeoutMs: options.requestTimeoutMs ?? client.requestTimeoutMs,
@@ -188,8 +195,12 @@ export class Consumer {
         this.#unknownSince = null;
         this.#startFetches();
         if (this.#isFinished()) return this.#takeReady();
+        if (this.#fetches.size === 0 && this.#readings.some(this.#isPaused)) return this.#takeReady();
         if (this.#fetches.size === 0) throw refusal(errorCode('LEADER_NOT_AVAILABLE'), 'fetch');
-        this.#fetches.delete(await Promise.race(this.#fetches.values()));
+        const woken = new Promise<void>((resolve) => (this.#wake = resolve));
+        const node = await Promise.race([...this.#fetches.values(), woken]);
+        if (node === undefined) return this.#takeReady();
+        this.#fetches.delete(node);
       } catch (error) {
         await this.#onTrouble(error, started);
       }
@@ -200,6 +211,11 @@ export class Consumer {
       )
         return [];
     }
+  }
+
+  /** Ends a poll that waits for fetches. They continue, and the next poll has their records. */
+  wake(): void {
+    this.#wake?.();
   }
 
   #isFinished(): boolean {
@@ -250,7 +266,7 @@ export class Consumer {
   #startFetches(): void {
     const byLeader = new Map<number, Reading[]>();
     for (const reading of this.#readings) {
-      if (reading.fetching || (reading.position ?? -1) >= reading.until) continue;
+      if (reading.fetching || (reading.position ?? -1) >= reading.until || this.#isPaused(reading)) continue;
       const leader = this.#client.leaderOf(reading.topic, reading.partition)?.leader ?? NOBODY;
       if (this.#fetches.has(leader)) continue;
       byLeader.set(leader, [...(byLeader.get(leader) ?? []), reading]);
@@ -307,7 +323,7 @@ export class Consumer {
       return { topic, topicId: reading.topicId ?? undefined, partitions: [asked] };
     });
     const body = {
-      maxWaitMs,
+      maxWaitMs: this.#readings.some(this.#isPaused) ? Math.min(maxWaitMs, PAUSED_WAIT_MS) : maxWaitMs,
       minBytes,
       maxBytes: bytesMax,
       isolationLevel: isolation === 'committed' ? 1 : 0,

@@ -1,5 +1,5 @@
 /** Membership in a consumer group for one topic: the classic protocol with the range assignor. */
-import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
+import { API_TABLE, errorCode, errorName } from '../kafka-wire/index.ts';
 import type { ErrorName } from '../kafka-wire/index.ts';
 import { ClientError, refuseUnlessOk } from './client-error.ts';
 import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from './consumer-protocol.ts';
@@ -10,8 +10,9 @@ import type { PartitionOffset } from './leader-requests.ts';
 const PROTOCOL = { protocolType: 'consumer', protocolName: 'range' };
 const SESSION_TIMEOUT_MS = 10_000;
 const HEARTBEAT_INTERVAL_MS = 1000;
-const REBALANCE_TIMEOUT_MS = 60_000;
-/** A join waits for the slowest member, and Java consumers may take five minutes by default. */
+/** How long a rebalance waits for a member's running handlers, as for a Java consumer. */
+export const REBALANCE_TIMEOUT_MS = 300_000;
+/** A join waits for the slowest member. */
 const JOIN_TIMEOUT_MS = 305_000;
 const REJOIN_ERRORS: readonly (ErrorName | null)[] = [
   'MEMBER_ID_REQUIRED',
@@ -20,18 +21,35 @@ const REJOIN_ERRORS: readonly (ErrorName | null)[] = [
   'REBALANCE_IN_PROGRESS',
 ];
 
+/** From a completed join to the next join, also while the group rebalances. */
+interface Session {
+  readonly memberId: string;
+  readonly generationId: number;
+  node: number;
+  heartbeatAt: number;
+}
+
 export class GroupMembership {
   readonly #client: KafkaClient;
   readonly #groups: GroupAdmin;
   readonly #groupId: string;
   readonly #topic: string;
+  readonly #onError: (error: ClientError) => void;
+  #session: Session | null = null;
   #memberId = '';
   #generationId = -1;
   #isStable = false;
   /** Partition counts that the current assignment was computed from; empty unless this member is the group leader. */
   #assignedCounts: ReadonlyMap<string, number> = new Map();
 
-  constructor(client: KafkaClient, groupId: string, topic: string) {
+  /** `onError` hears of a lost membership and of refused commits. */
+  constructor(
+    client: KafkaClient,
+    groupId: string,
+    topic: string,
+    onError: (error: ClientError) => void = () => undefined,
+  ) {
+    this.#onError = onError;
     this.#client = client;
     this.#groups = new GroupAdmin(client);
     this.#groupId = groupId;
@@ -40,12 +58,19 @@ export class GroupMembership {
 
   /** The assignment is outdated: stop reading and call {@link join}. */
   get mustRejoin(): boolean {
-    return !this.#isStable || [...this.#assignedCounts].some(([topic, count]) => this.#partitionCount(topic) !== count);
+    for (const [topic, count] of this.#assignedCounts) this.#isStable &&= this.#partitionCount(topic) === count;
+    return !this.#isStable;
   }
 
-  /** Resolves to the assigned partitions. Heartbeats run in the background until the next rebalance. */
+  /** False once the group has gone on without this member, whose commits it then refuses. */
+  get isMember(): boolean {
+    return this.#session !== null;
+  }
+
+  /** Resolves to the assigned partitions. Heartbeats run in the background until the next join. */
   async join(): Promise<readonly number[]> {
     this.#isStable = false;
+    this.#session = null;
     for (;;) {
       try {
         return await this.#client.retry(() => this.#joinOnce());
@@ -61,12 +86,20 @@ export class GroupMembership {
       await this.#groups.commit(this.#groupId, offsets, { id: this.#memberId, generation: this.#generationId });
       return true;
     } catch (error) {
-      this.#rejoinOrThrow(error);
+      this.#lose(this.#rejoinOrThrow(error), `group ${this.#groupId} refused a commit`);
       return false;
     }
   }
 
+  /** For a caller that keeps timers from running. */
+  heartbeatIfDue(): void {
+    const session = this.#session;
+    if (session !== null && this.#client.ports.clock.now() - session.heartbeatAt >= HEARTBEAT_INTERVAL_MS)
+      void this.#heartbeat(session);
+  }
+
   async leave(): Promise<void> {
+    this.#session = null;
     this.#isStable = false;
     const [groupId, memberId] = [this.#groupId, this.#memberId];
     if (memberId === '') return;
@@ -82,10 +115,19 @@ export class GroupMembership {
     });
   }
 
-  #rejoinOrThrow(error: unknown): void {
-    if (!(error instanceof ClientError) || !REJOIN_ERRORS.includes(error.code)) throw error;
+  #rejoinOrThrow(error: unknown): ErrorName {
+    if (!(error instanceof ClientError) || error.code === null || !REJOIN_ERRORS.includes(error.code)) throw error;
     if (error.code === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
     this.#isStable = false;
+    return error.code;
+  }
+
+  #lose(code: ErrorName, what: string): void {
+    this.#session = null;
+    const message =
+      `${what} (${code}), so messages since the last commit may be handled again. A member is removed when it is cut off or ` +
+      `blocks the event loop for ${SESSION_TIMEOUT_MS / 1000} s, or delays a rebalance for ${REBALANCE_TIMEOUT_MS / 1000} s`;
+    this.#onError(new ClientError('refused', message, { code }));
   }
 
   #partitionCount(topic: string): number {
@@ -112,7 +154,8 @@ export class GroupMembership {
     refuseUnlessOk(synced.errorCode, `sync group ${groupId}`);
     this.#generationId = generationId;
     this.#isStable = true;
-    void this.#heartbeat(node, generationId);
+    this.#session = { memberId, generationId, node, heartbeatAt: this.#client.ports.clock.now() };
+    void this.#keepAlive(this.#session);
     return decodeAssignment(synced.assignment).flatMap(({ topic, partitions }) =>
       topic === this.#topic ? partitions : [],
     );
@@ -140,18 +183,33 @@ export class GroupMembership {
     });
   }
 
-  /** Any failure leads to a new join, which finds the coordinator again and reports errors that persist. */
-  async #heartbeat(node: number, generationId: number): Promise<void> {
-    const isCurrent = (): boolean => this.#isStable && this.#generationId === generationId;
-    const request = { groupId: this.#groupId, memberId: this.#memberId, generationId };
+  async #keepAlive(session: Session): Promise<void> {
     for (;;) {
-      await this.#client.sleep(HEARTBEAT_INTERVAL_MS);
-      if (!isCurrent()) return;
+      await this.#client.sleep(
+        Math.max(0, session.heartbeatAt + HEARTBEAT_INTERVAL_MS - this.#client.ports.clock.now()),
+      );
+      if (this.#session !== session || this.#client.closed) return;
       this.#client.keepFresh(this.#assignedCounts.keys());
-      const [result] = await Promise.allSettled([
-        this.#client.on(node, API_TABLE.heartbeat.schema, request, SESSION_TIMEOUT_MS),
-      ]);
-      if (isCurrent() && (result.status === 'rejected' || result.value.errorCode !== 0)) this.#isStable = false;
+      await this.#heartbeat(session);
     }
+  }
+
+  /** Any failure asks for a new join, which reports errors that persist. Until then the member keeps its session alive. */
+  async #heartbeat(session: Session): Promise<void> {
+    const { memberId, generationId, node } = session;
+    const groupId = this.#groupId;
+    session.heartbeatAt = this.#client.ports.clock.now();
+    const [result] = await Promise.allSettled([
+      this.#client.on(node, API_TABLE.heartbeat.schema, { groupId, memberId, generationId }, SESSION_TIMEOUT_MS / 2),
+    ]);
+    const code = result.status === 'fulfilled' ? result.value.errorCode : null;
+    if (this.#session !== session || code === 0) return;
+    this.#isStable = false;
+    const name = code === null ? null : errorName(code);
+    if (name === 'REBALANCE_IN_PROGRESS') return;
+    if (name === 'UNKNOWN_MEMBER_ID' || name === 'ILLEGAL_GENERATION')
+      return this.#lose(name, `this consumer lost its membership of group ${groupId}`);
+    const [found] = await Promise.allSettled([this.#groups.coordinator(groupId)]);
+    if (found.status === 'fulfilled') session.node = found.value;
   }
 }

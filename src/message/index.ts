@@ -62,6 +62,7 @@ export {
   readErrorReport,
   readErrors,
   REPORT_LIMITS,
+  truncated,
 } from './job-reports.ts';
 export type { AttemptError, ErrorDetails } from './job-reports.ts';
 export { buildReplayBatch, HISTORY_CAUSES, isReplayBatch, REPLAY_HEADER, replayedOffset } from './history.ts';

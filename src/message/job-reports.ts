@@ -54,7 +54,7 @@ const tagged = (kind: ReportedValue['kind'], text: string): Buffer =>
   Buffer.from(String.fromCharCode(VALUE_KINDS.indexOf(kind)) + text);
 
 /** Never splits a character. */
-function truncated(text: string, bytesMax: number): string {
+export function truncated(text: string, bytesMax: number): string {
   const bytes = Buffer.from(text.slice(0, bytesMax + 1));
   if (bytes.length <= bytesMax) return bytes.toString();
   let end = bytesMax - 3;

@@ -1,7 +1,10 @@
 /** The life cycle that consumers and workers share: they retry while the cluster is unavailable, and stop gracefully. */
+import { errorSummary } from '../../message/index.ts';
 import { ClientError } from '../client-error.ts';
 import type { KafkaClient } from '../kafka-client.ts';
-import { checkOptions, milliseconds } from './arguments.ts';
+import { describeError } from '../queue/thrown-error.ts';
+import { checkFunction, checkOptions, milliseconds } from './arguments.ts';
+import type { Pacer } from './pacer.ts';
 import type { ErrorListener, Runner, StopOptions } from './topic-types.ts';
 import { Wakeup } from './wakeup.ts';
 
@@ -13,9 +16,26 @@ export function stopTimeout(options: StopOptions): number {
   return milliseconds('timeout', options.timeout ?? STOP_TIMEOUT_MS);
 }
 
+/** What the tasks of one client share. */
+export interface TaskHost {
+  readonly kafka: KafkaClient;
+  readonly pacer: Pacer;
+  readonly onWarning: (message: string) => void;
+}
+
+/** A listener that throws or rejects must not end the loop that called it. */
+function guarded(listener: ErrorListener, { onWarning }: TaskHost): ErrorListener {
+  const summary = (error: unknown): string => errorSummary(describeError(error));
+  return (...reported) =>
+    void new Promise((resolve) => resolve(listener(...reported))).catch((failure: unknown) =>
+      onWarning(`onError failed with "${summary(failure)}" while it handled "${summary(reported[0])}"`),
+    );
+}
+
 export abstract class BackgroundTask implements Runner {
   /** Its own connections, so that its long polls delay no other request. */
   protected readonly kafka: KafkaClient;
+  protected readonly pacer: Pacer;
   protected readonly wakeup: Wakeup;
   protected readonly onError: ErrorListener;
   protected stopping = false;
@@ -24,10 +44,12 @@ export abstract class BackgroundTask implements Runner {
   readonly ended: Promise<void>;
   #hasEnded = false;
 
-  constructor(parent: KafkaClient, onError: ErrorListener) {
-    this.kafka = parent.fork();
-    this.wakeup = new Wakeup(parent.ports.clock);
-    this.onError = onError;
+  constructor(host: TaskHost, onError: ErrorListener) {
+    checkFunction('onError', onError);
+    this.kafka = host.kafka.fork();
+    this.pacer = host.pacer;
+    this.wakeup = new Wakeup(this.kafka.ports.clock);
+    this.onError = guarded(onError, host);
     const running = Promise.resolve().then(() => this.#runToEnd());
     this.ended = Promise.allSettled([running]).then(() => undefined);
     this.done = running.then(() => undefined);

@@ -12,6 +12,7 @@ import type { BackgroundTask } from './background-task.ts';
 import type { Client } from './client-types.ts';
 import { DedupeSender } from './dedupe-sender.ts';
 import { encodeHeaders, encodeKey, encodeValue, sendRecord } from './message.ts';
+import { Pacer } from './pacer.ts';
 import { FanoutHandle, QueueHandle } from './queue-handles.ts';
 import type { QueueContext } from './queue-handles.ts';
 import type { Fanout, Queue, QueueOptions } from './queue-types.ts';
@@ -78,6 +79,8 @@ class ClusterClient implements Client {
       producer,
       dedupe: new DedupeSender(kafka, producer),
       idlePollers: [],
+      pacer: new Pacer(kafka.ports),
+      onWarning,
       onError,
       findTracer,
       start: (create) => this.#start(create),
@@ -120,12 +123,12 @@ class ClusterClient implements Client {
     const place: OffsetPlace =
       typeof from === 'string' ? oneOf('from', from, ['earliest', 'latest']) : { time: instant('from', from) };
     const starts = await this.#kafka.within(startOffsets(this.#kafka, text('topic', topic), place));
-    return this.#start(() => new TopicConsumer(this.#kafka, { topic, group, starts, handler, onError }));
+    return this.#start(() => new TopicConsumer(this.#queues, { topic, group, starts, handler, onError }));
   }
 
   transactions(group: string, options: TransactionOptions): Transactions {
     const plan = senderPlan(group, options, this.#onError);
-    return this.#start(() => new TransactionalSender(this.#kafka, plan));
+    return this.#start(() => new TransactionalSender(this.#queues, plan));
   }
 
   async close(options: StopOptions = {}): Promise<void> {

@@ -1,6 +1,7 @@
 /** Wraps a handler so that it skips messages that it has already processed. Delivery itself is at least once. */
 import { checkFunction, checkOptions, integer, text } from './arguments.ts';
-import type { Handler, Message } from './topic-types.ts';
+import { attemptOf } from './attempt.ts';
+import type { Message } from './topic-types.ts';
 
 /** A `Set<string>` fits. A database table shares the ids between processes and keeps them across restarts. */
 export interface DeduplicationStore {
@@ -29,25 +30,51 @@ function recentIds(capacity: number): DeduplicationStore {
   };
 }
 
-/** An id is stored only after its handler has succeeded. A duplicate that arrives meanwhile waits and shares the result. */
-export function deduplicate<M extends Message>(
-  handler: Handler<M>,
+/** Null if the run did not succeed. */
+type Success<Result> = { readonly result: Result | undefined } | null;
+
+/**
+ * An id is stored only after its handler has finished the work. A duplicate that arrives meanwhile waits: it shares the result of
+ * a success, and runs itself after a failure or a timeout. A duplicate of a stored id resolves to undefined.
+ */
+export function deduplicate<M extends Message, Result = void>(
+  handler: ((message: M) => PromiseLike<Result>) | ((message: M) => Result),
   options: DeduplicateOptions<M> = {},
-): (message: M) => Promise<void> {
+): (message: M) => Promise<Result | undefined> {
   checkFunction('handler', handler);
   checkOptions('deduplicate', options, ['by', 'store', 'capacity']);
   const { by = (message: M): string => message.id, capacity = 100_000 } = options;
   const store = options.store ?? recentIds(integer('capacity', capacity, 1, 10_000_000));
-  const running = new Map<string, Promise<void>>();
-  const once = async (id: string, message: M): Promise<void> => {
-    if (await store.has(id)) return;
-    await handler(message);
-    await store.add(id);
+  const running = new Map<string, Promise<Success<Result>>>();
+  const run = async (id: string, message: M): Promise<Result | undefined> => {
+    let resolve: (success: Success<Result>) => void;
+    const outcome = new Promise<Success<Result>>((settle) => (resolve = settle));
+    const end = (success: Success<Result>): void => {
+      if (running.get(id) === outcome) running.delete(id);
+      resolve(success);
+    };
+    running.set(id, outcome);
+    const attempt = attemptOf(message);
+    // After a lost lock the handler still runs within its time, and the redelivery is the duplicate to hold back.
+    attempt?.onAbort(({ kind }) => (kind === 'lock-lost' ? undefined : end(null)));
+    try {
+      if (await store.has(id)) return undefined;
+      const result = await handler(message);
+      if (attempt?.isUnfinished === true) return result;
+      await store.add(id);
+      end({ result });
+      return result;
+    } finally {
+      end(null);
+    }
   };
   return async (message) => {
     const id = text('the result of by()', by(message));
-    const run = running.get(id) ?? once(id, message).finally(() => running.delete(id));
-    running.set(id, run);
-    return run;
+    for (let earlier = running.get(id); earlier !== undefined; earlier = running.get(id)) {
+      const aborted = new Promise<never>((_resolve, reject) => attemptOf(message)?.onAbort(reject));
+      const success = await Promise.race([aborted, earlier]);
+      if (success !== null) return success.result;
+    }
+    return run(id, message);
   };
 }

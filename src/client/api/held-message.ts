@@ -11,8 +11,10 @@ import {
 import { ClientError } from '../client-error.ts';
 import type { ReceivedMessage, SettleAction } from '../queue/queue-requests.ts';
 import type { Report, SettleOutcome } from '../queue/settler.ts';
-import { describeError } from '../queue/worker-results.ts';
+import { describeError } from '../queue/thrown-error.ts';
 import { checkOptions, invalid, milliseconds } from './arguments.ts';
+import { ATTEMPT } from './attempt.ts';
+import type { Attempt } from './attempt.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
 import { RecordMessage } from './message.ts';
 import type { DeadLetter, QueueMessage } from './queue-types.ts';
@@ -77,10 +79,14 @@ export class QueuedMessage extends RecordMessage {
   }
 }
 
-export class HeldMessage extends QueuedMessage implements QueueMessage {
-  lockLost = false;
+export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt {
+  #isLockLost = false;
+  #sawLockLost = false;
+  #settledBy: SettleAction | null = null;
+  #abortListeners: ((reason: JobAbortedError) => void)[] | null = null;
   readonly #received: ReceivedMessage;
   readonly #settle: Settle;
+  readonly #reportsFailures: boolean;
   #result: Promise<boolean> | null = null;
   /** One report is sent at a time. The next takes the latest value. */
   #progress: { report: Uint8Array; isSent: boolean; readonly stored: Promise<boolean> } | null = null;
@@ -88,8 +94,10 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
   #controller: AbortController | null = null;
   #abortReason: JobAbortedError | null = null;
 
-  constructor(topic: string, received: ReceivedMessage, settle: Settle) {
+  /** @param reportsFailures `settle` passes them to `onError`, so a settlement that nobody awaits need not end the process */
+  constructor(topic: string, received: ReceivedMessage, settle: Settle, reportsFailures = false) {
     super(topic, received);
+    this.#reportsFailures = reportsFailures;
     this.#received = received;
     this.#settle = settle;
   }
@@ -101,6 +109,29 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     return this.#controller.signal;
   }
 
+  get lockLost(): boolean {
+    return (this.#sawLockLost = this.#isLockLost);
+  }
+
+  /** For the worker: a handler that has seen `lockLost` may have given up. */
+  get isLockLost(): boolean {
+    return this.#isLockLost;
+  }
+
+  get [ATTEMPT](): Attempt {
+    return this;
+  }
+
+  get isUnfinished(): boolean {
+    if (this.#settledBy !== null) return this.#settledBy !== 'ack';
+    return this.#sawLockLost || (this.usesSignal && this.#abortReason !== null);
+  }
+
+  onAbort(listener: (reason: JobAbortedError) => void): void {
+    (this.#abortListeners ??= []).push(listener);
+    if (this.#abortReason !== null) listener(this.#abortReason);
+  }
+
   get usesSignal(): boolean {
     return this.#controller !== null;
   }
@@ -110,43 +141,46 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     return this.#controller !== null && this.#abortReason !== null && this.#abortReason.kind !== 'timeout';
   }
 
-  /** Only the first reason counts. */
+  /** The signal keeps the first reason. Listeners get each, since a timeout can follow a lost lock. */
   abort(reason: JobAbortedError): void {
     this.#abortReason ??= reason;
     this.#controller?.abort(this.#abortReason);
+    for (const listener of this.#abortListeners ?? []) listener(reason);
   }
 
   loseLock(): void {
-    this.lockLost = true;
+    if (this.#isLockLost) return;
+    this.#isLockLost = true;
     this.abort(new JobAbortedError('lock-lost', 'the lock of the job expired, or the job was cancelled'));
   }
 
   ack(options?: { readonly result?: unknown }): Promise<boolean> {
     const result = optionOf(options, 'result');
     const report = result === undefined ? undefined : encodeReport('result', result);
-    return (this.#result ??= this.#send('ack', undefined, report));
+    return this.#result ?? this.#settled(this.#send('ack', undefined, report));
   }
 
   retry(options: { readonly delay?: Duration; readonly error?: unknown } = {}): Promise<boolean> {
     checkOptions('retry', options, ['delay', 'error']);
     const delayMs = options.delay === undefined ? undefined : milliseconds('delay', options.delay);
-    return (this.#result ??= this.#send('retry', delayMs, reportedError(options)));
+    return this.#result ?? this.#settled(this.#send('retry', delayMs, reportedError(options)));
   }
 
   postpone(delay: Duration): Promise<boolean> {
     const delayMs = milliseconds('delay', delay);
     if (delayMs > DURATION_MAX_MS) throw invalid('delay', `at most ${DURATION_MAX_MS} ms`, delay);
-    return (this.#result ??= this.#send('postpone', delayMs).catch((error: unknown) =>
-      this.#retryInstead(delayMs, error),
-    ));
+    return (
+      this.#result ??
+      this.#settled(this.#send('postpone', delayMs).catch((error: unknown) => this.#retryInstead(delayMs, error)))
+    );
   }
 
   reject(options?: { readonly error?: unknown }): Promise<boolean> {
-    return (this.#result ??= this.#send('reject', undefined, reportedError(options)));
+    return this.#result ?? this.#settled(this.#send('reject', undefined, reportedError(options)));
   }
 
   bury(options?: { readonly error?: unknown }): Promise<boolean> {
-    return (this.#result ??= this.#send('bury', undefined, reportedError(options)));
+    return this.#result ?? this.#settled(this.#send('bury', undefined, reportedError(options)));
   }
 
   async renew(): Promise<boolean> {
@@ -184,7 +218,13 @@ export class HeldMessage extends QueuedMessage implements QueueMessage {
     throw error;
   }
 
+  #settled(result: Promise<boolean>): Promise<boolean> {
+    if (this.#reportsFailures) void Promise.allSettled([result]);
+    return (this.#result = result);
+  }
+
   #send(action: SettleAction, durationMs?: number, report?: Report): Promise<boolean> {
+    if (action !== 'renew') this.#settledBy ??= action;
     return new Promise((resolve, reject) => {
       this.#settle(
         this.#received,

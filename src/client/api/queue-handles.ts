@@ -15,18 +15,9 @@ import { sourceName } from '../queue/queue-requests.ts';
 import type { QueueSource } from '../queue/queue-requests.ts';
 import { receiveWithin } from '../queue/queue-route.ts';
 import { Settler } from '../queue/settler.ts';
-import {
-  checkFunction,
-  checkOptions,
-  durationWithin,
-  flag,
-  integer,
-  invalid,
-  milliseconds,
-  oneOf,
-  text,
-} from './arguments.ts';
-import type { BackgroundTask } from './background-task.ts';
+import { handlerModule, THREADS_MAX } from '../threads/thread-pool.ts';
+import { checkOptions, durationWithin, flag, integer, invalid, milliseconds, oneOf, text } from './arguments.ts';
+import type { BackgroundTask, TaskHost } from './background-task.ts';
 import { onlyIdHeaders } from './dedupe-sender.ts';
 import type { DedupeSender } from './dedupe-sender.ts';
 import { HeldMessage } from './held-message.ts';
@@ -68,8 +59,7 @@ import type { FindTracer } from './tracing.ts';
 import { QueueWorker } from './worker.ts';
 
 /** What the handles of one client share. */
-export interface QueueContext {
-  readonly kafka: KafkaClient;
+export interface QueueContext extends TaskHost {
   /** Never creates a topic: a deleted queue must not come back as a plain one. */
   readonly producer: Producer;
   readonly dedupe: DedupeSender;
@@ -172,15 +162,14 @@ class SourceHandle implements Receiver {
     };
   }
 
-  work(handler: Handler<QueueMessage>, options: WorkOptions = {}): Runner {
-    checkFunction('handler', handler);
+  work(handler: Handler<QueueMessage> | URL, options: WorkOptions = {}): Runner {
+    const isInline = typeof handler === 'function';
     checkOptions('work', options, ['concurrency', 'prefetch', 'orderBy', 'lock', 'timeout', 'onError']);
     const { concurrency = 1, prefetch, orderBy, onError = this.context.onError } = options;
-    checkFunction('onError', onError);
     const plan = {
       source: this.#source,
-      handler,
-      concurrency: integer('concurrency', concurrency, 1, QUEUE_LIMITS.messages),
+      handler: isInline ? handler : handlerModule(handler, this.context.kafka.ports),
+      concurrency: integer('concurrency', concurrency, 1, isInline ? QUEUE_LIMITS.messages : THREADS_MAX),
       prefetch: prefetch === undefined ? undefined : integer('prefetch', prefetch, concurrency, QUEUE_LIMITS.messages),
       lockMs: durationWithin('lock', options.lock),
       timeoutMs: durationWithin('timeout', options.timeout),
@@ -188,7 +177,7 @@ class SourceHandle implements Receiver {
       onError,
       findTracer: this.context.findTracer,
     };
-    return this.context.start(() => new QueueWorker(this.context.kafka, plan));
+    return this.context.start(() => new QueueWorker(this.context, plan));
   }
 
   async receive(options: ReceiveOptions = {}): Promise<QueueMessage[]> {

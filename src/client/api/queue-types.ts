@@ -184,6 +184,8 @@ export interface BulkMessage<Data = unknown> {
 
 export interface Receiver<Data = unknown, Result = unknown> extends HistoryCalls, Pausable, Results<Data, Result> {
   readonly name: string;
+  /** Runs the default export of a module in worker threads, one for each running job. The `timeout` ends the thread. */
+  work(module: URL, options?: WorkOptions): Runner;
   /** A handler that returns acknowledges its message. One that throws has it retried, and in the end dead-lettered. */
   work(handler: (job: QueueMessage<Data, Result>) => Result | PromiseLike<Result>, options?: WorkOptions): Runner;
   /** Locks messages for the caller to settle. Their locks are not renewed automatically. */

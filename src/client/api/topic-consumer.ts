@@ -1,23 +1,28 @@
 /**
  * Calls a handler for each record of a topic, in order within a partition, alone or as a member of a group.
  *
+ * Fetching, each partition's handler and committing run side by side, so none waits for a slow or failing handler.
  * An offset is committed only after the handler has succeeded, so a crash can repeat records but cannot skip any.
  */
+import { ClientError } from '../client-error.ts';
 import { Consumer } from '../consumer.ts';
-import type { ConsumedRecords, ConsumerEvent } from '../consumer.ts';
+import type { ConsumerEvent } from '../consumer.ts';
 import { GroupAdmin } from '../group-admin.ts';
-import { GroupMembership } from '../group-membership.ts';
+import { GroupMembership, REBALANCE_TIMEOUT_MS } from '../group-membership.ts';
 import type { KafkaClient } from '../kafka-client.ts';
-import type { PartitionOffset } from '../leader-requests.ts';
 import { resolveOffsets } from '../log-offsets.ts';
 import type { OffsetPlace } from '../log-offsets.ts';
 import { BackgroundTask } from './background-task.ts';
-import { RecordMessage } from './message.ts';
-import type { ErrorListener, Handler, Message } from './topic-types.ts';
+import type { TaskHost } from './background-task.ts';
+import { PartitionRunner } from './partition-runner.ts';
+import type { RunnerContext } from './partition-runner.ts';
+import type { ErrorListener, Handler } from './topic-types.ts';
 
-const RETRY_MIN_MS = 100;
-const RETRY_MAX_MS = 5000;
 const IDLE_MS = 250;
+const COMMIT_INTERVAL_MS = 250;
+/** Of fetched records that wait for the handler. Below the first, a busy partition is fetched once ahead. */
+const READ_AHEAD_BYTES = 16 << 20;
+const BUFFERED_BYTES_MAX = 128 << 20;
 
 export interface ConsumerPlan {
   readonly topic: string;
@@ -39,97 +44,148 @@ export class TopicConsumer extends BackgroundTask {
   /** A fetch that waits for records would delay heartbeats and commits on the same connection. */
   readonly #fetcher: KafkaClient;
   readonly #member: GroupMembership | null;
-  /** By partition: the offset after the last record that was handled. */
-  readonly #positions = new Map<number, number>();
+  readonly #context: RunnerContext;
+  /** They outlive an assignment, because a handler may. */
+  readonly #runners = new Map<number, PartitionRunner>();
+  /** The partitions that are read under the current assignment. */
+  readonly #active = new Set<PartitionRunner>();
+  #consumer: Consumer | null = null;
 
-  constructor(parent: KafkaClient, plan: ConsumerPlan) {
-    super(parent, plan.onError);
+  constructor(host: TaskHost, plan: ConsumerPlan) {
+    super(host, plan.onError);
+    const { topic, group, handler } = plan;
+    const { kafka, onError, pacer, wakeup } = this;
     this.#plan = plan;
-    this.#fetcher = this.kafka.fork();
-    this.#member = plan.group === null ? null : new GroupMembership(this.kafka, plan.group, plan.topic);
+    this.#fetcher = kafka.fork();
+    this.#member = group === null ? null : new GroupMembership(kafka, group, topic, onError);
+    const isInterrupted = (): boolean => this.#interrupted();
+    const onDrained = (): void => {
+      wakeup.notify();
+      this.#consumer?.wake();
+    };
+    this.#context = { topic, handler, onError, pacer, wakeup, bufferedBytes: 0, isInterrupted, onDrained };
+    kafka.onClose(pacer.betweenHandlers(() => this.#member?.heartbeatIfDue()));
   }
 
   protected async run(): Promise<void> {
     const member = this.#member;
-    await this.repeat(() => (member === null ? this.#readAll() : this.#readAssigned(member)));
+    const all = async (): Promise<readonly number[]> =>
+      (await this.#fetcher.topic(this.#plan.topic)).partitions.map(({ index }) => index);
+    try {
+      await this.repeat(() => (member === null ? this.#read(all, null) : this.#readAssigned(member)));
+    } finally {
+      while ([...this.#runners.values()].some(({ backlog }) => backlog > 0)) await this.wakeup.wait();
+    }
     // Leaving only speeds up the rebalance: without it the session expires.
-    await member?.leave().catch(this.onError);
+    if (!this.kafka.closed) await member?.leave().catch(this.onError);
   }
 
   #interrupted(): boolean {
     return this.stopping || this.#member?.mustRejoin === true;
   }
 
-  async #readAll(): Promise<void> {
-    const consumer = this.#newConsumer();
-    for (let known = 0; !this.stopping;) {
-      const { partitions } = await this.#fetcher.topic(this.#plan.topic);
-      for (; known < partitions.length; known += 1) this.#assign(consumer, known);
-      await this.#handleAll(await consumer.poll());
-    }
-  }
-
   async #readAssigned(member: GroupMembership): Promise<void> {
     const { topic, group } = this.#plan;
     const assigned = await member.join();
-    this.#positions.clear();
+    const offsets = new Map<number, number>();
     for (const committed of await new GroupAdmin(this.kafka).offsets(group ?? '', true))
-      if (committed.topic === topic) this.#positions.set(committed.partition, committed.offset);
+      if (committed.topic === topic) offsets.set(committed.partition, committed.offset);
     await this.#fetcher.refresh([topic]);
-    const consumer = this.#newConsumer();
-    for (const partition of assigned) this.#assign(consumer, partition);
     // Without this commit, the next owner of a partition would look up "latest" again and skip records.
-    let moved = assigned.flatMap((partition) =>
-      this.#positions.has(partition) ? [] : { topic, partition, offset: this.#plan.starts[partition] ?? 0 },
+    const starts = assigned.flatMap((partition) =>
+      offsets.has(partition) ? [] : { topic, partition, offset: this.#plan.starts[partition] ?? 0 },
     );
-    for (;;) {
-      if (moved.length > 0) await member.commit(moved);
-      if (this.#interrupted()) return;
-      if (assigned.length === 0) await this.wakeup.wait(IDLE_MS);
-      else moved = await this.#handleAll(await consumer.poll());
+    if (starts.length > 0 && !(await member.commit(starts))) return;
+    for (const { partition, offset } of starts) {
+      offsets.set(partition, offset);
+      this.#runner(partition).committed = null;
     }
+    const reading = this.#read(() => assigned, offsets);
+    for (const result of await Promise.allSettled([reading, this.#commitUntilHandover(member)]))
+      if (result.status === 'rejected') throw result.reason as unknown;
   }
 
-  #newConsumer(): Consumer {
+  /** Feeds the runners until a stop, a rebalance or an error. Their last handlers may still run afterwards. */
+  async #read(
+    partitions: () => Promise<readonly number[]> | readonly number[],
+    offsets: ReadonlyMap<number, number> | null,
+  ): Promise<void> {
     const onEvent = ({ kind, topic, partition, from, to }: ConsumerEvent): void =>
       this.onError(new Error(`${topic}-${partition}: offset ${from} is ${kind}; continuing at ${to}`));
-    return new Consumer(this.#fetcher, { assignments: [], isolation: 'committed', onEvent });
-  }
-
-  #assign(consumer: Consumer, partition: number): void {
-    const offset = this.#positions.get(partition) ?? this.#plan.starts[partition] ?? 0;
-    consumer.add({ topic: this.#plan.topic, partition, from: { offset } });
-  }
-
-  /** Resolves to the positions that advanced. */
-  async #handleAll(polled: readonly ConsumedRecords[]): Promise<PartitionOffset[]> {
-    const { topic } = this.#plan;
-    const moved: PartitionOffset[] = [];
-    const handlePartition = async (partition: number): Promise<void> => {
-      let offset: number | null = null;
-      for (const record of polled.flatMap((each) => (each.partition === partition ? each.records : []))) {
-        if (!(await this.#handle(new RecordMessage(topic, partition, record)))) break;
-        offset = record.offset + 1;
+    const isPaused = (partition: number): boolean => this.#isFull(this.#runner(partition));
+    const consumer = new Consumer(this.#fetcher, { assignments: [], isolation: 'committed', onEvent, isPaused });
+    this.#consumer = consumer;
+    this.#active.clear();
+    try {
+      while (!this.#interrupted()) {
+        for (const partition of await partitions())
+          this.#activate(consumer, partition, offsets?.get(partition) ?? null);
+        if ([...this.#active].every((runner) => this.#isFull(runner))) await this.wakeup.wait(IDLE_MS);
+        else for (const { partition, records } of await consumer.poll()) this.#runner(partition).push(records);
       }
-      if (offset === null) return;
-      this.#positions.set(partition, offset);
-      moved.push({ topic, partition, offset });
-    };
-    await Promise.all([...new Set(polled.map(({ partition }) => partition))].map(handlePartition));
-    return moved;
-  }
-
-  /** Retries until the handler succeeds. Resolves to false if a stop or a rebalance comes first. */
-  async #handle(message: Message): Promise<boolean> {
-    for (let pauseMs = RETRY_MIN_MS; !this.#interrupted(); pauseMs = Math.min(RETRY_MAX_MS, pauseMs * 2)) {
-      try {
-        await this.#plan.handler(message);
-        return true;
-      } catch (error) {
-        this.onError(error, message);
-      }
-      await this.wakeup.wait(pauseMs);
+    } finally {
+      this.#consumer = null;
+      for (const runner of this.#active) runner.cancel();
+      this.wakeup.notify();
     }
-    return false;
+  }
+
+  #runner(partition: number): PartitionRunner {
+    const runner =
+      this.#runners.get(partition) ?? new PartitionRunner(this.#context, partition, this.#plan.starts[partition] ?? 0);
+    this.#runners.set(partition, runner);
+    return runner;
+  }
+
+  /** Starts to read a partition, unless a handler from an earlier assignment still runs in it. */
+  #activate(consumer: Consumer, partition: number, committed: number | null): void {
+    const runner = this.#runner(partition);
+    if (this.#active.has(runner) || runner.backlog > 0) return;
+    // If nobody has moved the group's offset, what this member handled but could not commit is not repeated.
+    if (committed !== null && committed !== runner.committed) runner.position = committed;
+    runner.committed = committed;
+    runner.restart();
+    this.#active.add(runner);
+    consumer.add({ topic: this.#plan.topic, partition, from: { offset: runner.position } });
+  }
+
+  #isFull({ backlog }: PartitionRunner): boolean {
+    return backlog > 1 || this.#context.bufferedBytes >= (backlog === 0 ? BUFFERED_BYTES_MAX : READ_AHEAD_BYTES);
+  }
+
+  /** Commits by time and when a partition has caught up, until reading has ended and the last handlers are committed. */
+  async #commitUntilHandover(member: GroupMembership): Promise<void> {
+    const { clock } = this.kafka.ports;
+    let readAt = clock.now();
+    const isOver = (): boolean =>
+      this.#consumer === null &&
+      ([...this.#active].every(({ backlog }) => backlog === 0) ||
+        (!this.stopping && clock.now() - readAt > REBALANCE_TIMEOUT_MS));
+    const isDue = (): boolean =>
+      isOver() || [...this.#active].some(({ backlog, position, committed }) => backlog === 0 && position !== committed);
+    for (let isLast = false; !isLast;) {
+      await this.wakeup.until(isDue, COMMIT_INTERVAL_MS);
+      if (!member.isMember || this.kafka.closed) return;
+      if (this.#consumer !== null) readAt = clock.now();
+      isLast = isOver();
+      await this.#commit(member);
+    }
+  }
+
+  async #commit(member: GroupMembership): Promise<void> {
+    const moved = [...this.#active].flatMap(({ partition, position, committed }) =>
+      position === committed ? [] : { topic: this.#plan.topic, partition, offset: position },
+    );
+    try {
+      if (moved.length === 0 || !(await member.commit(moved))) return;
+      for (const { partition, offset } of moved) this.#runner(partition).committed = offset;
+    } catch (error) {
+      if (!(error instanceof ClientError) || !error.retriable) {
+        this.stopping = true;
+        throw error;
+      }
+      this.onError(error);
+      await this.wakeup.wait(COMMIT_INTERVAL_MS);
+    }
   }
 }

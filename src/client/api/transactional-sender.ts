@@ -1,10 +1,10 @@
 /** A member of a producer group: it sends half messages, and answers the broker's check-backs for the whole group. */
 import { ClientError } from '../client-error.ts';
-import type { KafkaClient } from '../kafka-client.ts';
 import { decideHalf, pollCheckBacks, prepareHalf } from '../queue/half-requests.ts';
 import type { CheckTimes, UndecidedMessage } from '../queue/half-requests.ts';
 import { checkFunction, checkOptions, durationWithin, oneOf, text } from './arguments.ts';
 import { BackgroundTask } from './background-task.ts';
+import type { TaskHost } from './background-task.ts';
 import { RecordContent } from './message.ts';
 import { queueRecord } from './queue-handles.ts';
 import type { SendOptions } from './queue-types.ts';
@@ -50,10 +50,12 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
   readonly #poller = this.kafka.fork();
   /** Ids whose transaction is running here. A check-back would not see it yet. */
   readonly #running = new Set<string>();
+  /** Ids whose `check` is running, so that one that hangs takes only one place. */
+  readonly #checking = new Set<string>();
   #sending = 0;
 
-  constructor(parent: KafkaClient, plan: SenderPlan) {
-    super(parent, plan.onError);
+  constructor(host: TaskHost, plan: SenderPlan) {
+    super(host, plan.onError);
     this.#plan = plan;
   }
 
@@ -82,13 +84,13 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
 
   protected async run(): Promise<void> {
     const checking = this.repeat(async () => {
-      const messages = await this.kafka.retry(() => this.#poll());
-      await Promise.all(messages.map((message) => this.#answer(message)));
+      if (this.#checking.size >= CHECKS_AT_ONCE) return this.wakeup.wait();
+      for (const message of await this.kafka.retry(() => this.#poll())) void this.#answer(message);
     });
     await this.untilStopping(checking);
     this.#poller.close();
     await Promise.allSettled([checking]);
-    while (this.#sending > 0) await this.wakeup.wait();
+    while (this.#sending + this.#checking.size > 0) await this.wakeup.wait();
     await checking;
   }
 
@@ -98,7 +100,7 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
 
   async #poll(): Promise<readonly UndecidedMessage[]> {
     try {
-      return await pollCheckBacks(this.#poller, this.#plan.group, CHECKS_AT_ONCE, POLL_WAIT_MS);
+      return await pollCheckBacks(this.#poller, this.#plan.group, CHECKS_AT_ONCE - this.#checking.size, POLL_WAIT_MS);
     } catch (error) {
       if (this.#poller.closed) return [];
       throw error;
@@ -106,13 +108,18 @@ export class TransactionalSender extends BackgroundTask implements Transactions 
   }
 
   async #answer(message: UndecidedMessage): Promise<void> {
-    if (this.#running.has(message.id)) return;
+    if (this.#running.has(message.id) || this.#checking.has(message.id)) return;
+    this.#checking.add(message.id);
+    await this.pacer.turn(message);
     try {
       const outcome = await this.#plan.check(new CheckBackMessage(message));
       await this.#decide(message.id, oneOf('the result of check()', outcome, OUTCOMES));
     } catch (error) {
       this.onError(error);
     }
+    this.#checking.delete(message.id);
+    this.pacer.finished();
+    this.wakeup.notify();
   }
 
   /** The local transaction has happened, so a failure here must not look like its failure: a check-back will finish the job. */

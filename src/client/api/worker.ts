@@ -21,8 +21,12 @@ import type { QueueSource, Receipt, ReceivedMessage } from '../queue/queue-reque
 import { queueNode } from '../queue/queue-route.ts';
 import { Settler } from '../queue/settler.ts';
 import type { ConsumerSession, Report, SettleOutcome } from '../queue/settler.ts';
-import { describeError, WorkerResults } from '../queue/worker-results.ts';
+import { describeError } from '../queue/thrown-error.ts';
+import { WorkerResults } from '../queue/worker-results.ts';
+import { ThreadPool } from '../threads/thread-pool.ts';
+import type { HandlerModule } from '../threads/thread-pool.ts';
 import { BackgroundTask } from './background-task.ts';
+import type { TaskHost } from './background-task.ts';
 import { HeldMessage } from './held-message.ts';
 import type { Settle } from './held-message.ts';
 import { JobAbortedError } from './job-aborted-error.ts';
@@ -37,16 +41,14 @@ const POLL_WAIT_MS = 2000;
 const BACKLOG_POLL_WAIT_MS = 200;
 /** Messages beyond the prefetch are returned once the next one has waited this long. */
 const HOARD_MS = 500;
-/** Handlers that never wait would otherwise keep acknowledgements, renewals and polls from being sent. */
-const YIELD_EVERY_MS = 100;
 /** For handlers to react to their signal, after the timeout of `stop`. */
 const ABORT_GRACE_MS = 1000;
 /** A lock is looked at this often during its duration, and renewed once that fraction has passed. */
-const RENEWALS_PER_LOCK = 4;
+const RENEWALS_PER_LOCK = 8;
 
 export interface WorkerPlan {
   readonly source: QueueSource;
-  readonly handler: Handler<QueueMessage>;
+  readonly handler: Handler<QueueMessage> | HandlerModule;
   readonly concurrency: number;
   readonly prefetch: number | undefined;
   readonly lockMs: number | undefined;
@@ -61,8 +63,13 @@ interface Lease {
   readonly received: ReceivedMessage;
   readonly message: HeldMessage;
   readonly receivedAt: number;
+  /** When the lock was last confirmed, and when it was last asked for. */
   lockedAt: number;
-  isRenewing: boolean;
+  renewedAt: number;
+  /** Renewals without a response. */
+  renewals: number;
+  /** Its lock may have expired before it was read, so it starts only after a renewal. */
+  isDoubtful: boolean;
   /** A node has said so. The message's `lockLost` is also set when no node responds. */
   isLost: boolean;
 }
@@ -81,6 +88,7 @@ interface Session extends ConsumerSession {
 export class QueueWorker extends BackgroundTask {
   readonly #plan: WorkerPlan;
   readonly #handler: Handler<HeldMessage>;
+  readonly #threads: ThreadPool | null = null;
   readonly #settler: Settler;
   readonly #results: WorkerResults;
   readonly #prefetch: AdaptivePrefetch;
@@ -89,28 +97,42 @@ export class QueueWorker extends BackgroundTask {
   #waiting: Lease[] = [];
   #nextWaiting = 0;
   readonly #slots = new Set<Slot>();
+  /** A new slot waits for its first turn. It starts the next one, so slots are made only while the others are busy. */
+  #isStarting = false;
+  #polledAt = Number.POSITIVE_INFINITY;
   #settling = 0;
   #session: Session | null = null;
   #failedNode: number | null = null;
   #renewal: { readonly timer: Timer; readonly intervalMs: number } | null = null;
 
-  constructor(parent: KafkaClient, plan: WorkerPlan) {
-    super(parent, plan.onError);
-    const { handler, timeoutMs, onError } = plan;
+  constructor(host: TaskHost, plan: WorkerPlan) {
+    super(host, plan.onError);
     this.#plan = plan;
-    this.#handler =
-      timeoutMs === undefined ? handler : withTimeout(handler, timeoutMs, this.kafka.ports.clock, onError);
+    if (typeof plan.handler === 'function') this.#handler = this.#timed(plan.handler);
+    else {
+      const threads = new ThreadPool(plan.handler, this.kafka.ports.clock, this.onError);
+      this.#threads = threads;
+      // The start of a thread does not count towards the timeout.
+      this.#handler = async (message): Promise<unknown> => {
+        const thread = await threads.acquire();
+        return this.#timed((job) => threads.run(thread, job))(message);
+      };
+    }
     this.#settler = new Settler(this.kafka, plan.source);
     this.#results = new WorkerResults(this.#settler, () => this.#now());
     this.#settler.results = this.#results;
     this.#prefetch = new AdaptivePrefetch(plan.concurrency, this.#now());
+    this.kafka.onClose(this.pacer.betweenHandlers(() => this.#sendDue()));
     this.kafka.onClose(() => {
       this.#renewal?.timer.cancel();
       this.#abortRunning();
+      this.#threads?.close();
     });
   }
 
   protected async run(): Promise<void> {
+    // A module that cannot be loaded stops the worker before it costs any job an attempt.
+    if (!this.kafka.closed) this.#threads?.release(await this.#threads.acquire());
     let isConfigured = false;
     const polling = this.repeat(async () => {
       if (!isConfigured) await applyConfigs(this.kafka, this.#plan.source, this.#plan.configs);
@@ -133,6 +155,11 @@ export class QueueWorker extends BackgroundTask {
     await super.abandon();
   }
 
+  #timed(handler: Handler<HeldMessage>): Handler<HeldMessage> {
+    const { timeoutMs } = this.#plan;
+    return timeoutMs === undefined ? handler : withTimeout(handler, timeoutMs, this.kafka.ports.clock, this.onError);
+  }
+
   #abortRunning(): void {
     for (const { message } of this.#slots)
       message?.abort(new JobAbortedError('shutdown', 'the worker was stopped before the handler finished'));
@@ -153,6 +180,8 @@ export class QueueWorker extends BackgroundTask {
     const inherited = this.#session === null ? [...this.#leases.values()] : [];
     const session = this.#session ?? this.#open(await queueNode(this.kafka, source.topic, this.#failedNode));
     try {
+      // Between busy handlers a renewal can be written, but no connection can be opened.
+      await this.kafka.link(session.node);
       const mayHoard = this.#plan.prefetch === undefined && this.#nextWaiting < this.#waiting.length;
       const waitMs = mayHoard ? BACKLOG_POLL_WAIT_MS : POLL_WAIT_MS;
       const limitedPrefetch = adaptive < prefetch ? adaptive : 0;
@@ -165,11 +194,14 @@ export class QueueWorker extends BackgroundTask {
         results: this.#results,
       };
       if (!this.stopping) {
+        // A response brings what the node has locked since it answered the previous poll.
+        const lockedSince = Math.min(this.#polledAt, this.#now());
+        this.#polledAt = this.#now();
         const { messages, revoked } = await pollMessages(session.poller, session.node, source, request);
         // The node returns these, since the session was dropped without them.
         if (this.#session !== session) return;
         session.received += messages.length;
-        this.#accept(messages);
+        this.#accept(messages, Math.max(0, this.pacer.activeAt - lockedSince));
         if (revoked.length > 0) this.#revoke(revoked);
         // After an empty response the node has nothing on its way here that could overtake what is returned.
         if (mayHoard && messages.length === 0) this.#returnSurplus(prefetch);
@@ -247,43 +279,55 @@ export class QueueWorker extends BackgroundTask {
     for (const lease of this.#leases.values()) if (revoked.has(keyOf(lease.received))) lose(lease);
   }
 
-  #accept(messages: readonly ReceivedMessage[]): void {
+  /** @param unreadMs how long handlers may have delayed these messages, whose locks were running meanwhile */
+  #accept(messages: readonly ReceivedMessage[], unreadMs: number): void {
     if (messages.length === 0) return;
     const lockedAt = this.#now();
     [this.#waiting, this.#nextWaiting] = [this.#waiting.slice(this.#nextWaiting), 0];
     for (const received of messages) {
-      const message = new HeldMessage(this.#plan.source.topic, received, this.#settleHeld);
-      const lease = { received, message, receivedAt: lockedAt, lockedAt, isRenewing: false, isLost: false };
+      const message = new HeldMessage(this.#plan.source.topic, received, this.#settleHeld, true);
+      const lease = {
+        received,
+        message,
+        receivedAt: lockedAt,
+        lockedAt,
+        renewedAt: lockedAt - unreadMs,
+        renewals: 0,
+        isDoubtful: unreadMs >= received.lockMs,
+        isLost: false,
+      };
       this.#leases.set(received, lease);
       this.#waiting.push(lease);
       this.#scheduleRenewal(received.lockMs);
     }
+    if (messages.some(({ lockMs }) => unreadMs >= lockMs / RENEWALS_PER_LOCK)) this.#sendDue();
   }
 
   #startHandlers(): void {
-    while (!this.stopping && this.#slots.size < this.#plan.concurrency && this.#nextWaiting < this.#waiting.length)
-      void this.#work();
+    if (!this.#isStarting && this.#slots.size < this.#plan.concurrency && this.#hasWork()) void this.#work();
+  }
+
+  #hasWork(): boolean {
+    return !this.stopping && this.#waiting[this.#nextWaiting]?.isDoubtful === false;
   }
 
   async #work(): Promise<void> {
     const slot: Slot = { message: null };
     this.#slots.add(slot);
-    let yieldedAt = this.#now();
-    while (!this.stopping) {
+    this.#isStarting = true;
+    await this.pacer.turn(slot);
+    this.#isStarting = false;
+    while (this.#hasWork()) {
+      if (!this.pacer.hasTurn(slot)) await this.pacer.turn(slot);
       const lease = this.#waiting[this.#nextWaiting];
-      if (lease === undefined) break;
-      const now = this.#now();
-      if (now - yieldedAt >= YIELD_EVERY_MS) {
-        await this.kafka.sleep(1);
-        yieldedAt = this.#now();
-        continue;
-      }
+      if (lease === undefined || !this.#hasWork()) break;
       this.#nextWaiting += 1;
       const { received, message, lockedAt } = lease;
-      if (message.lockLost || now - lockedAt >= received.lockMs) {
+      if (message.isLockLost || this.#now() - lockedAt >= received.lockMs) {
         this.#return(received);
         continue;
       }
+      this.#startHandlers();
       let hasFailed = false;
       let value: unknown;
       slot.message = message;
@@ -296,21 +340,26 @@ export class QueueWorker extends BackgroundTask {
       }
       slot.message = null;
       this.#prefetch.finished(received.value?.length ?? 0);
-      if (!this.#leases.has(received)) continue;
-      if (message.wasInterrupted) this.#return(received, true);
-      else {
-        const report = hasFailed ? describeError(value) : this.#resultOf(lease, value);
-        this.#settle(
-          received,
-          hasFailed ? 'retry' : 'ack',
-          undefined,
-          (outcome) => this.#report(outcome, message),
-          report,
-        );
-      }
+      if (this.#leases.has(received)) this.#finish(lease, hasFailed, value);
+      this.pacer.finished();
     }
     this.#slots.delete(slot);
     if (this.stopping) this.wakeup.notify();
+  }
+
+  #finish(lease: Lease, hasFailed: boolean, value: unknown): void {
+    const { received, message } = lease;
+    if (message.wasInterrupted) this.#return(received, true);
+    else {
+      const report = hasFailed ? describeError(value) : this.#resultOf(lease, value);
+      this.#settle(
+        received,
+        hasFailed ? 'retry' : 'ack',
+        undefined,
+        (outcome) => this.#report(outcome, message),
+        report,
+      );
+    }
   }
 
   #handle(message: HeldMessage): unknown {
@@ -330,11 +379,18 @@ export class QueueWorker extends BackgroundTask {
   readonly #settleHeld: Settle = (receipt, action, durationMs, done, report) => {
     const lease = this.#leases.get(receipt);
     if (action === 'renew' && report !== undefined && lease === undefined) return done('stale');
+    const resume = (outcome: SettleOutcome): void => {
+      // The handler may not be waiting for its call.
+      if (outcome instanceof ClientError && action !== 'renew' && lease !== undefined)
+        this.#report(outcome, lease.message);
+      // One response answers many handlers, which may all compute next.
+      void this.pacer.turn(receipt).then(() => done(outcome));
+    };
     this.#settle(
       receipt,
       action,
       durationMs,
-      done,
+      resume,
       action === 'ack' ? this.#resultOf(lease, undefined, report) : report,
     );
   };
@@ -366,25 +422,41 @@ export class QueueWorker extends BackgroundTask {
     this.#renewal?.timer.cancel();
     const timer = this.kafka.ports.clock.setTimer(millis(intervalMs), () => {
       this.#renewal = null;
+      if (this.#leases.size === 0) return;
+      this.#sendDue(1);
+      for (const { received } of this.#leases.values()) this.#scheduleRenewal(received.lockMs);
+      // Confirmations may be waiting in the socket.
       const now = this.#now();
-      for (const lease of this.#leases.values()) {
-        const { message, received, lockedAt } = lease;
-        // No node has confirmed the lock. A handler without a signal runs on anyway, so its worker keeps trying.
-        if (now - lockedAt >= received.lockMs && message.usesSignal) message.loseLock();
-        if (now - lockedAt >= received.lockMs / RENEWALS_PER_LOCK) this.#renew(lease);
-        this.#scheduleRenewal(received.lockMs);
-      }
+      this.kafka.ports.clock.defer(() => this.#abortUnconfirmed(now));
     });
     this.#renewal = { timer, intervalMs };
   }
 
-  #renew(lease: Lease): void {
-    if (lease.isRenewing || lease.message.lockLost) return;
-    lease.isRenewing = true;
+  /** A handler without a signal runs on anyway, so its worker keeps trying. */
+  #abortUnconfirmed(now: number): void {
+    for (const { message, received, lockedAt } of this.#leases.values())
+      if (now - lockedAt >= received.lockMs && message.usesSignal) message.loseLock();
+  }
+
+  /** Between handlers a renewal does not wait for the previous one, whose response may be unread. */
+  #sendDue(inFlightMax = Number.POSITIVE_INFINITY): void {
+    const now = this.#now();
+    for (const lease of this.#leases.values())
+      if (now - lease.renewedAt >= lease.received.lockMs / RENEWALS_PER_LOCK) this.#renew(lease, inFlightMax);
+    // Without a session each request would look for a node by itself.
+    if (this.#session !== null) this.#settler.flush();
+  }
+
+  #renew(lease: Lease, inFlightMax = 1): void {
+    if (lease.renewals >= inFlightMax || lease.message.isLockLost) return;
+    lease.renewals += 1;
+    lease.renewedAt = this.#now();
     this.#settle(lease.received, 'renew', undefined, (outcome) => {
-      lease.isRenewing = false;
+      lease.renewals -= 1;
       if (outcome === 'ok') lease.lockedAt = this.#now();
       else if (!(outcome instanceof ClientError) && this.#leases.has(lease.received)) lose(lease);
+      lease.isDoubtful = false;
+      this.#startHandlers();
     });
   }
 }

@@ -55,12 +55,21 @@ export class Settler {
     this.#schedule();
   }
 
+  /** Sends what waits at once. While handlers block the event loop, the turn does not end and no response is read. */
+  flush(): void {
+    while (this.#waiting.length > 0) this.#sendNext();
+  }
+
+  #sendNext(): void {
+    void this.#send(this.#waiting.splice(0, this.#countThatFits()));
+  }
+
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.length === 0 || this.#inFlight >= IN_FLIGHT_MAX) return;
     this.#isScheduled = true;
     this.#kafka.ports.clock.defer(() => {
       this.#isScheduled = false;
-      void this.#send(this.#waiting.splice(0, this.#countThatFits()));
+      if (this.#waiting.length > 0) this.#sendNext();
       this.#schedule();
     });
   }

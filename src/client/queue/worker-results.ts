@@ -5,10 +5,10 @@
  * `result()` turns that on, and its job may finish before the worker hears of it. So the worker remembers the small values of its
  * last jobs, and then acknowledges those jobs again with their results.
  */
-import { droppedReport, encodeReport, errorDetails } from '../../message/index.ts';
-import type { ErrorDetails } from '../../message/index.ts';
+import { droppedReport, encodeReport } from '../../message/index.ts';
 import type { Receipt } from './queue-requests.ts';
 import type { Settler } from './settler.ts';
+import { describeError } from './thrown-error.ts';
 
 const RECENT_JOBS = 1024;
 const RECENT_MS = 10_000;
@@ -20,17 +20,6 @@ const POOL_BYTES = 64 << 10;
 /** Partition, offset, token and time. */
 const FIELDS = 4;
 const UNFIT = Symbol('unfit');
-
-/** Takes whatever was thrown. */
-export function describeError(error: unknown): ErrorDetails {
-  try {
-    if (typeof error !== 'object' || error === null) return errorDetails({ message: String(error) });
-    const { name, message, stack } = error as Partial<Error>;
-    return errorDetails({ name, message: message ?? JSON.stringify(error), stack });
-  } catch {
-    return errorDetails({ message: 'the thrown value cannot be read' });
-  }
-}
 
 /** A job does not fail because of its value. The caller of `result()` gets the reason instead. */
 function resultReport(value: unknown): Uint8Array {

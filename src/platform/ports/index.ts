@@ -18,6 +18,7 @@ export { mapInTurns } from './map-in-turns.ts';
 export { sleep } from './sleep.ts';
 export { isTlsHandshake, networkFor, NODE_CERTIFICATE_NAME, SECURITY_PROTOCOLS } from './tls.ts';
 export type { ClientAuth, SecurityProtocol, Tls, TlsFiles, TlsPolicy } from './tls.ts';
+export type { StartThread, Thread, ThreadListener } from './thread-port.ts';
 export type { TopicPatterns } from './topic-patterns.ts';
 export type {
   CertificateSubject,

@@ -10,6 +10,7 @@ export type { NodeLogOptions } from './node-log.ts';
 export { listenTcp, NodeNetwork } from './node-network.ts';
 export { usableCores } from './cpu-limit.ts';
 export { NodeCron } from './node-cron.ts';
+export { startNodeThread } from './node-thread.ts';
 export { NodeWorker } from './node-worker.ts';
 export { NodePatterns } from './node-patterns.ts';
 export { nodeRandom } from './node-random.ts';

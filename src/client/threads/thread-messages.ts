@@ -1,0 +1,104 @@
+/** What a worker exchanges with `thread-script.ts`. Values travel as JSON, so `toJSON` has the same effect as without threads. */
+import type { QueueMessage } from '../api/queue-types.ts';
+
+export const JOB_METHODS = ['ack', 'retry', 'postpone', 'reject', 'bury', 'renew', 'progress'] as const;
+export type JobMethod = (typeof JOB_METHODS)[number];
+
+/** A new member of `QueueMessage` does not compile until it is copied or listed as a method. */
+type JobFields = Omit<QueueMessage, JobMethod | 'text' | 'json' | 'signal' | 'lockLost' | 'value' | 'rawKey'> &
+  Readonly<Record<'value' | 'rawKey', Uint8Array | null>>;
+
+type ErrorFields = Readonly<Record<string, unknown>>;
+
+export type Packed =
+  | { readonly kind: 'plain'; readonly value: unknown }
+  | { readonly kind: 'json'; readonly text: string }
+  | { readonly kind: 'invalid'; readonly reason: string }
+  | { readonly kind: 'options'; readonly entries: readonly (readonly [string, Packed])[] }
+  | {
+      readonly kind: 'error';
+      readonly fields: ErrorFields;
+      readonly cause?: Packed;
+      readonly errors?: readonly Packed[];
+    };
+
+export interface JobCall {
+  readonly kind: 'call';
+  readonly run: number;
+  readonly id: number;
+  readonly method: JobMethod;
+  readonly argument: Packed;
+}
+
+export type FromThread =
+  | { readonly kind: 'ready' }
+  /** The handler has read `job.signal`. */
+  | { readonly kind: 'signal'; readonly run: number }
+  | JobCall
+  | { readonly kind: 'returned'; readonly value: Packed }
+  | { readonly kind: 'threw'; readonly value: Packed; readonly isAbort: boolean };
+
+export type ToThread =
+  | { readonly kind: 'run'; readonly run: number; readonly fields: JobFields }
+  | { readonly kind: 'abort'; readonly run: number; readonly reason: ErrorFields }
+  | { readonly kind: 'reply'; readonly id: number; readonly value?: boolean; readonly error?: ErrorFields }
+  | { readonly kind: 'exit' };
+
+/** Cloning a view would copy the whole response that it is part of. */
+const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && new Uint8Array(bytes);
+
+export function jobFields(job: QueueMessage): JobFields {
+  const { id, topic, partition, offset, timestamp, key, headers, attempts, priority, tag, deadLetter, schedule } = job;
+  const rawHeaders = job.rawHeaders.map((header) => ({ key: header.key, value: copy(header.value) }));
+  const bytes = { value: copy(job.value), rawKey: copy(job.rawKey), rawHeaders };
+  return {
+    id,
+    topic,
+    partition,
+    offset,
+    timestamp,
+    key,
+    headers,
+    attempts,
+    priority,
+    tag,
+    deadLetter,
+    schedule,
+    jobId: job.jobId,
+    ...bytes,
+  };
+}
+
+/** Of an error of the client. Cloning it would drop its name and fields. */
+export function errorFields(error: unknown): ErrorFields {
+  const { name, message, stack, kind, code } = error as ErrorFields;
+  return { name, message, stack, kind, code };
+}
+
+export function unpack(packed: Packed): unknown {
+  switch (packed.kind) {
+    case 'plain':
+      return packed.value;
+    case 'json':
+      return JSON.parse(packed.text);
+    case 'invalid':
+      // It fails where the original would have: when it is encoded.
+      return {
+        toJSON: (): never => {
+          throw new TypeError(packed.reason);
+        },
+      };
+    case 'options':
+      return Object.fromEntries(packed.entries.map(([key, value]) => [key, unpack(value)]));
+    case 'error': {
+      const {
+        fields: { name = 'Error', ...fields },
+        cause,
+        errors,
+      } = packed;
+      const error = new Error('', cause && { cause: unpack(cause) });
+      Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
+      return Object.assign(error, fields, errors && { errors: errors.map(unpack) });
+    }
+  }
+}

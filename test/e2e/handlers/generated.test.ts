@@ -1,0 +1,200 @@
+/**
+ * Generated handlers, options and members that join and leave, on real processes. Everything finishes, and nothing runs twice
+ * unless it failed, timed out or was in a process that exited.
+ *
+ *   HANDLER_RUNS=20    that many larger cases of each kind, from a random seed or HANDLER_SEED
+ *   HANDLER_ROOT=DIR   the client of another built checkout, without threads and `postpone`
+ */
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
+import type { RealCluster } from '../../../chaos/live/real-cluster.ts';
+import { connect } from '../../../src/client/connect.ts';
+import type { Client } from '../../../src/client/connect.ts';
+import { until } from '../deadline.ts';
+
+const { HANDLER_RUNS, HANDLER_SEED, HANDLER_ROOT } = process.env;
+const isLong = HANDLER_RUNS !== undefined;
+const isCurrent = HANDLER_ROOT === undefined;
+const seed = Number(HANDLER_SEED ?? (isLong ? Date.now() % 2 ** 31 : 1));
+const WAIT_MS = 100_000;
+
+type Kind = 'queue' | 'group';
+type Plan = ReturnType<typeof plans> extends fc.Arbitrary<infer Value> ? Value : never;
+interface Entry {
+  readonly event: string;
+  readonly number?: number;
+  readonly text?: string;
+  readonly pid: number;
+}
+
+const rarely = <Value>(usual: fc.Arbitrary<Value>, rare: fc.Arbitrary<Value>, weight: number): fc.Arbitrary<Value> =>
+  fc.oneof({ arbitrary: usual, weight }, { arbitrary: rare, weight: 1 });
+
+/** One handler never blocks for a lock or a session, but several together do. */
+function plans(kind: Kind) {
+  const isQueue = kind === 'queue';
+  const byHand = isQueue ? ['retry', 'give up', 'hang', ...(isCurrent ? ['postpone'] : [])] : [];
+  // A group takes a session timeout to notice an exit.
+  const mishaps = fc.constantFrom('throw', 'throw', ...byHand, ...(isQueue || isLong ? ['exit'] : []));
+  const message = fc.record({
+    waitMs: rarely(fc.constantFrom(null, 0, 10), fc.constantFrom(300, isLong ? 12_000 : 1200), 12),
+    computeMs: fc.constantFrom(0, 300, isLong ? 1200 : 500),
+    mishap: rarely(fc.constant(null), mishaps, isQueue ? 3 : 8),
+    acks: fc.constantFrom(false, isQueue),
+  });
+  const member = fc.record({
+    concurrency: fc.constantFrom(1, 4, 32),
+    prefetch: fc.constantFrom(undefined, 32),
+    inThreads: fc.constantFrom(false, false, isQueue && isCurrent),
+    deduplicates: fc.boolean(),
+    onErrorThrows: fc.constantFrom(false, false, true),
+    /** In handler calls of all members. The first member joins at once, and the last one stays. */
+    joinsAfter: fc.nat(12),
+    staysFor: fc.option(fc.nat(12), { freq: 2 }),
+  });
+  return fc.record({
+    partitions: fc.integer({ min: 1, max: 4 }),
+    messages: fc.array(message, { minLength: isLong ? 24 : 14, maxLength: isLong ? 40 : 18 }),
+    members: fc.array(member, { minLength: 1, maxLength: 3 }),
+  });
+}
+
+let cluster: RealCluster;
+let client: Client;
+beforeAll(async () => {
+  cluster = await startRealCluster({ nodes: 1, faults: false });
+  client = await connect(cluster.bootstrap);
+});
+afterAll(async () => {
+  await client.close();
+  await cluster.stop();
+});
+
+/** The processes of one case. One that exits as planned is started again. */
+class Members {
+  readonly running = new Map<number, ChildProcess>();
+  readonly exited = new Set<number>();
+  readonly failures: string[] = [];
+  readonly #setup: object;
+  readonly #leaving = new Set<number>();
+
+  constructor(setup: object) {
+    this.#setup = setup;
+  }
+
+  start(index: number, member: object): void {
+    const env = { ...process.env, MEMBER: JSON.stringify({ ...this.#setup, ...member }) };
+    const child = spawn(process.execPath, [join(import.meta.dirname, 'member.mjs')], { env });
+    let output = '';
+    child.stderr.on('data', (chunk) => (output += chunk));
+    this.running.set(index, child);
+    child.on('close', (code) => {
+      this.running.delete(index);
+      if (code === 9) this.exited.add(child.pid);
+      else if (code !== 0) this.failures.push(`a member ended with ${code}: ${output.slice(-800)}`);
+      if (code === 9 && !this.#leaving.has(index)) this.start(index, member);
+    });
+  }
+
+  stop(index: number): void {
+    this.#leaving.add(index);
+    this.running.get(index)?.stdin.destroy();
+  }
+}
+
+function repeats(entries: readonly Entry[], exited: ReadonlySet<number>): string[] {
+  return entries.flatMap(({ event, number, pid }, at) => {
+    if (event !== 'start') return [];
+    const own = entries.filter((each) => each.number === number && !exited.has(each.pid));
+    const starts = own.filter((each) => each.event === 'start');
+    const excuses = own.filter((each) => each.event === 'mishap' || each.event === 'timeout');
+    return starts.indexOf(entries[at]) > excuses.length ? `message ${number} ran again in process ${pid}` : [];
+  });
+}
+
+async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
+  const { partitions, messages } = plan;
+  const journal = join(cluster.dataDir, `${name}.jsonl`);
+  writeFileSync(journal, '');
+  const read = (): Entry[] =>
+    readFileSync(journal, 'utf8')
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
+  const numbersOf = (event: string): number[] => read().flatMap((each) => (each.event === event ? each.number : []));
+  const queue =
+    kind === 'queue' ? await client.queue(name, { partitions, lock: '4s', retry: Array(30).fill(50) }) : null;
+  if (queue === null) await client.createTopic(name, { partitions });
+  const send = (value: object, number: number) =>
+    queue?.send({ ...value, number }, { key: `${number}` }) ??
+    client.produce(name, { ...value, number }, { partition: number % partitions });
+  await Promise.all(messages.map(send));
+  const needsTimeout = messages.some(({ mishap }) => mishap === 'hang' || mishap === 'give up');
+  const timeout = needsTimeout ? 1000 + Math.max(...messages.map((each) => each.waitMs + each.computeMs)) : undefined;
+  const root = resolve(HANDLER_ROOT ?? join(import.meta.dirname, '../../..'));
+  const members = new Members({ root, bootstrap: cluster.bootstrap, name, kind, journal });
+  const waiting = new Set(plan.members);
+  const unfinished = (): number[] => {
+    const done = new Set(numbersOf('done'));
+    return [...messages.keys()].filter((number) => !done.has(number));
+  };
+  const step = async (): Promise<boolean> => {
+    const calls = numbersOf('start').length;
+    for (const [index, member] of plan.members.entries()) {
+      const { joinsAfter, staysFor, prefetch, inThreads } = member;
+      const options = { concurrency: Math.min(member.concurrency, inThreads ? 4 : Infinity), prefetch, timeout };
+      if ((calls >= joinsAfter || members.running.size === 0) && waiting.delete(member))
+        members.start(index, { ...member, options });
+      if (index < plan.members.length - 1 && calls > joinsAfter + (staysFor ?? Infinity)) members.stop(index);
+    }
+    if (members.failures.length > 0 || calls > 5 * messages.length) return true;
+    if (queue === null) return unfinished().length === 0;
+    return Object.values(await queue.counts()).every((count) => count === 0);
+  };
+  try {
+    await until(`${name} is finished`, WAIT_MS, step);
+    for (const index of plan.members.keys()) members.stop(index);
+    await until('the members have stopped', WAIT_MS, () => members.running.size === 0);
+  } finally {
+    for (const child of members.running.values()) child.kill('SIGKILL');
+  }
+  const errors = read().filter(({ event, text }) => event === 'error' && !/planned failure|with code 9/.test(text));
+  const found = [
+    ...members.failures,
+    ...unfinished().map((number) => `message ${number} never finished`),
+    ...repeats(read(), members.exited),
+    ...errors.map(({ text }) => text),
+  ];
+  expect(found, found.join('\n')).toEqual([]);
+  if (queue !== null) return;
+  const firsts = [...new Set(numbersOf('done'))].sort((left, right) => (left % partitions) - (right % partitions));
+  expect(firsts).toEqual([...messages.keys()].sort((left, right) => (left % partitions) - (right % partitions)));
+  if (members.exited.size === 0) await checkCommitted(name, partitions);
+}
+
+/** A new member gets only what is produced now. */
+async function checkCommitted(name: string, partitions: number): Promise<void> {
+  const seen: string[] = [];
+  for (let partition = 0; partition < partitions; partition += 1) await client.produce(name, 'new', { partition });
+  const consumer = await client.consume(name, (message) => seen.push(message.text()), { group: name });
+  await until('the new member has read', WAIT_MS, () => seen.length >= partitions);
+  await consumer.stop();
+  expect(seen).toEqual(Array(partitions).fill('new'));
+}
+
+// Handlers block without using the CPU, so the cases run side by side. They take too long to shrink.
+const cases = Array.from({ length: Number(HANDLER_RUNS ?? 2) }, (_, run) => seed + run);
+it.concurrent.each(cases.flatMap((each) => (['queue', 'group'] as const).map((kind) => [kind, each] as const)))(
+  'finishes a %s without needless repeats: seed %i',
+  (kind, each) =>
+    fc.assert(
+      fc.asyncProperty(plans(kind), (plan) => check(kind, `${kind}-${each}`, plan)),
+      { seed: each, numRuns: 1, unbiased: true, endOnFailure: true },
+    ),
+  3 * WAIT_MS,
+);
