@@ -134,7 +134,7 @@ it('restores queues with their delays, dead letters, ids, schedules, subscriptio
     for (const value of ['dead', 'held']) await run(queue.send(value));
     const [dead] = await run(queue.receive({ max: 2, wait: 500 }));
     await run(dead.reject());
-    await run(queue.send('late', { delay: '20s' }));
+    await run(queue.send('late', { delay: '20s', jobId: 'late' }));
     await run(queue.schedule('yearly', '@yearly', 'tick'));
     const events = await run(client.fanout('events'));
     await run(events.subscribe('gone'));
@@ -159,6 +159,7 @@ it('restores queues with their delays, dead letters, ids, schedules, subscriptio
     const [app, after] = [application(target), new Rig(target)];
     const restored = await app.run(app.client.queue('q'));
     expect(await app.run(restored.send('again', { dedupeId: 'a' }))).toMatchObject({ duplicate: true });
+    expect(await app.run(restored.send('again', { jobId: 'late' }))).toMatchObject({ duplicate: true });
     expect((await after.stats('q')).counts).toMatchObject({ delayed: 1 });
     expect(await app.run(restored.schedules())).toMatchObject([{ name: 'yearly' }]);
     expect((await app.run(restored.history())).map((each) => each.text())).toContain('done');
@@ -620,7 +621,7 @@ it('restores schemas under their ids, unless one of them means something else in
     expect(topicsOf(used)).toEqual([]);
     await backup.restore(empty);
     const { byId, subjects, nextId } = empty.cluster.image().schemas;
-    expect([byId.get('7').text, [...subjects.keys()], nextId]).toEqual(['"string"', ['"string"'], 8]);
+    expect([byId.get('7').text, [...subjects.keys()], nextId]).toEqual(['"string"', ['"string"'], 10_008]);
   }));
 
 it('restores the repository that the first format wrote', async () => {

@@ -85,6 +85,8 @@ export class Deduplicator {
   /** At the owner: its own replaced messages. They are finished in the same record as the replacing row. */
   readonly #replacedHere: number[] = [];
   #answered: { readonly claims: Claims; readonly duplicates: Duplicates } | null = null;
+  /** Undecided jobs that the owner has probed since the current claim was sent. */
+  readonly #probed = new Set<number>();
   /** For a read, a commit or the owner's answer. */
   #isWaiting = false;
   #loaded: { readonly base: number; readonly batch: ScannedBatch } | null = null;
@@ -127,6 +129,7 @@ export class Deduplicator {
   /** A deposed leader would report a cancelled job as unfinished, and a new one as lost. */
   async stages(jobs: readonly JobPlace[]): Promise<readonly JobStage[] | null> {
     const stages = this.#host.guard(() => this.#host.stages(jobs));
+    for (const [at, { offset }] of jobs.entries()) if (stages?.[at] === 'undecided') this.#probed.add(offset);
     return stages !== null && (await this.#host.confirmLeadership()) ? stages : null;
   }
 
@@ -183,8 +186,7 @@ export class Deduplicator {
     }
     if (owner?.isLoaded === false) return 0;
     const before = this.#decidedBelow();
-    if (this.#answered !== null) this.#writeVerdicts(this.#answered.claims, this.#answered.duplicates);
-    this.#answered = null;
+    this.#applyAnswer();
     if (owner === null) this.#ask();
     else this.#collector.step(owner);
     const hasMore = owner !== null && this.#decide(owner);
@@ -249,9 +251,22 @@ export class Deduplicator {
   }
 
   async #untilAnswered(claims: Claims, answer: Promise<Duplicates | null>): Promise<void> {
+    this.#probed.clear();
     const duplicates = await answer;
     if (duplicates === null) await this.#pause();
     else this.#answered = { claims, duplicates };
+  }
+
+  /**
+   * A late repeat of a claim can make a job the holder of its id while the answer "duplicate" is on its way. If the owner has probed
+   * that job, it may have dropped others in its favour, so the claim is made again.
+   */
+  #applyAnswer(): void {
+    if (this.#answered === null) return;
+    const { claims, duplicates } = this.#answered;
+    this.#answered = null;
+    if (!duplicates.some((offset, at) => at % DUPLICATE_WIDTH === 0 && this.#probed.has(offset)))
+      this.#writeVerdicts(claims, duplicates);
   }
 
   /** The next claims of messages below `limit`. If there are none yet, it asks for a turn when there are. */

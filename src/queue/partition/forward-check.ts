@@ -7,7 +7,7 @@ import type { NewRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { queueSettings } from '../../cluster/metadata/routing/index.ts';
-import { dueTime, HEADERS, isAsserted, readOptions } from '../../message/index.ts';
+import { dueTime, HEADERS, isAsserted, readOptions, SPENT_JOB_ID } from '../../message/index.ts';
 import { partitionSettings } from '../../partition/index.ts';
 import type { NodeTopicDefaults, PartitionRefusal, PartitionSettings } from '../../partition/index.ts';
 import { MessageBatch } from './message-batch.ts';
@@ -27,7 +27,14 @@ const DELAY_HEADERS: readonly string[] = [HEADERS.deliverAt, HEADERS.delay, HEAD
 const SMALLEST: Payload = { key: new Uint8Array(), value: null };
 
 /** Forwarding changes these headers, besides the asserted ones. */
-const CHANGED_HEADERS: ReadonlySet<string> = new Set([...DELAY_HEADERS, HEADERS.ttl, HEADERS.priority]);
+const CHANGED_HEADERS: ReadonlySet<string> = new Set([
+  ...DELAY_HEADERS,
+  HEADERS.ttl,
+  HEADERS.priority,
+  HEADERS.jobId,
+  HEADERS.resumedJobId,
+  SPENT_JOB_ID,
+]);
 
 /** What counts against the target's `max.message.bytes`. The broker's own headers do not, so it is the same at every hop. */
 export function messageBytes({ key, value, headers = [] }: Payload): number {
