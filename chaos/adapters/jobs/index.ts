@@ -3,6 +3,7 @@ import type { Scenario } from '../scenario.ts';
 import { jobHistory } from './history.ts';
 import { dedupeJobs } from './dedupe.ts';
 import { jobsFlow } from './flow.ts';
+import { jobIds } from './ids.ts';
 import { jobResults } from './results.ts';
 import { scheduledJobs } from './schedule.ts';
 import { jobWorkers } from './workers.ts';
@@ -11,6 +12,7 @@ export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'jobs-history': jobHistory,
   'jobs-dedupe': dedupeJobs,
   'jobs-flow': jobsFlow,
+  'jobs-ids': jobIds,
   'jobs-results': jobResults,
   'jobs-schedule': scheduledJobs,
   'jobs-workers': jobWorkers,
