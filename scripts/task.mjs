@@ -44,6 +44,7 @@ const TASKS = {
   'migrate:rabbitmq': ['bin', 'interop/amqp/migration.ts', 'import and drain a running RabbitMQ'],
   'mirror:speed': ['bin', 'bench/mirror.ts', "compare a mirror's speed with a producer's"],
   'monitoring:check': ['bin', 'test/e2e/deploy/check-monitoring.ts', 'check the alert rules and the dashboard'],
+  platform: ['none', 'test/e2e/platform/main.ts', 'install the tarball and use it with any Node, also under Wine'],
   'replace-nodes': ['bin', 'test/e2e/operations/replace-nodes.ts', 'replace three real nodes under load'],
   saturation: ['bin', 'bench/saturation.ts', 'write beside busy processes and expect no leader change'],
   'testing:runners': ['all', 'test/e2e/testing/test-runners.ts', 'use flotilla/testing under other test runners'],
