@@ -24,6 +24,7 @@ import { failureOf } from './failure.ts';
 import type { Failure } from './failure.ts';
 import { FAULTS } from './faults.ts';
 import { leaveOut } from './left-out.ts';
+import { loseMetadata } from './lost-metadata.ts';
 import { Nemesis } from './nemesis.ts';
 import { isBeyond } from './profiles.ts';
 import { drawShape } from './shape.ts';
@@ -118,6 +119,8 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
       await prepareEnd(stage, shape, schedule);
       await leaveOut(stage, shape, draw.fork('left out'));
       recovery = await stage.end({ patience: shape.timeouts, ...(adapters && kafkaTopicsOnly(stage)) });
+      if (mayLoseMetadata(shape) && draw.fork('loses metadata').below(4) === 0)
+        await loseMetadata(stage, draw.fork('lost metadata'));
     } else loud = await endBeyond(stage, declared);
   } catch (error) {
     const what = error instanceof SimulationError ? error.message : cluster.world.describeFailure(error);
@@ -214,6 +217,10 @@ async function finishSlowStarts({ cluster }: Stage, { decisions }: Schedule): Pr
   const slowed = decisions.flatMap((decision) => (decision.kind === 'slow-sync' ? [decision.node] : []));
   const started = (): boolean => slowed.every((node) => cluster.node(node) !== null);
   if (!started()) await cluster.world.run(started, { milliseconds: SLOW_SYNC_MS });
+}
+
+function mayLoseMetadata({ profile, nodes, voters, faults }: CampaignShape): boolean {
+  return profile === 'default' && nodes === 3 && voters === 3 && faults.some((name) => name.startsWith('rollback-'));
 }
 
 function changedVoters({ decisions }: Schedule): boolean {
