@@ -22,12 +22,15 @@ function enterProject(): void {
 
 function install(): void {
   writeFileSync('package.json', '{"name":"user","private":true}\n');
-  const offline = existsSync('../npm-cache') ? ['--offline', '--cache=../npm-cache'] : [];
+  const isWine = existsSync('../npm-cache');
+  const offline = isWine ? ['--offline', '--cache=../npm-cache'] : [];
   const npm = (...args: readonly string[]): string =>
     node([npmScript(), '--no-audit', '--no-fund', ...offline, ...args]).stdout;
   npm('install', `../${tarball}`, FAST_CHECK);
   npm('ci');
-  assert.match(npm('exec', '--no', '--', 'flotilla', '--version'), /\d+\.\d+\.\d+/);
+  // Wine 8's cmd runs none of the `.cmd` files that npm writes.
+  if (isWine) assert(existsSync('node_modules/.bin/flotilla.cmd'));
+  else assert.match(npm('exec', '--no', '--', 'flotilla', '--version'), /\d+\.\d+\.\d+/);
 }
 
 async function passes(name: string, step: () => Promise<void> | void): Promise<boolean> {
