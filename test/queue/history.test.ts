@@ -37,7 +37,7 @@ it('adds, removes, forgets and lists like a sorted list', () => {
       if (forget !== undefined) history.forget(forget);
       model = model.filter((each) => each.offset !== remove && (forget === undefined || order(each, forget) > 0));
       if (add === undefined || model.some(({ offset }) => offset >= add && offset < add + count)) continue;
-      history.add(plainRun(add, add + count - 1, SIZE), 'acked', time);
+      history.add(plainRun(add, add + count - 1, SIZE), { cause: 'acked', mark: time, runMs: 2 ** 32 - 1 });
       for (let offset = add; offset < add + count; offset += 1) model.push({ time, offset, location: add });
     }
     const expected = model.filter((each) => order(each, cursor) < 0).sort((left, right) => order(right, left));

@@ -45,6 +45,8 @@ class Model {
     if (kind === 'ack') this.move(message, null);
     else if (kind === 'release') this.fail(message, delayMs);
     else if (kind === 'retry') this.fail(message, RETRY_MS[Math.min(message.attempts, 2) - 1]);
+    else if (kind === 'return' && delayMs > 0)
+      this.move(message, 'delayed', { attempts: message.attempts - 1, dueAt: this.clock.time + delayMs });
     else if (kind === 'return') this.move(message, 'ready', { attempts: message.attempts - 1 });
     else if (kind === 'reject') this.deadLetter(message);
     else if (kind === 'bury') this.move(message, 'buried');

@@ -43,6 +43,11 @@ function rangeOf(context: CliContext, { from, to, cause }: RangeOptions): Histor
   return range;
 }
 
+function causeText(cause: string, forwardCause: string | null): string {
+  if (forwardCause === null) return cause;
+  return `${forwardCause === 'redrive' || forwardCause === 'due' ? 'forwarded' : 'dead-lettered'} (${forwardCause})`;
+}
+
 export async function showHistory(
   context: CliContext,
   name: string,
@@ -52,12 +57,12 @@ export async function showHistory(
   const source = await requireSource(context, name, options);
   const messages = await new HistoryAdmin(context.access.kafka, source).list(range, options.max ?? 10);
   const items = messages.map((message) => {
-    const { cause, attempts, finishedAt } = message;
-    return { ...messageJson(name, message), cause, attempts, finishedAt };
+    const { cause, attempts, finishedAt, forwardCause, runMs } = message;
+    return { ...messageJson(name, message), cause, attempts, finishedAt, forwardCause, runMs: runMs || null };
   });
-  const rows = messages.map(({ cause, attempts, finishedAt, key, value }, at) => [
+  const rows = messages.map(({ cause, forwardCause, attempts, finishedAt, key, value }, at) => [
     items[at]?.id ?? null,
-    cause,
+    causeText(cause, forwardCause),
     `${durationText(Math.max(0, Math.round(context.now() - finishedAt)))} ago`,
     attempts,
     preview(key),

@@ -38,6 +38,10 @@ export interface ReplayOptions extends HistoryRange {
 
 export interface FinishedMessage extends Message {
   readonly cause: FinishCause;
+  /** Why it was `forwarded`. A failed job has `attempts`, `rejected`, `expired` or `overflow`, and a moved one `redrive` or `due`. */
+  readonly forwardCause: string | null;
+  /** Milliseconds from its last delivery to its acknowledgement; null if that is not known. */
+  readonly runMs: number | null;
   /** Milliseconds since 1970. */
   readonly finishedAt: number;
   /** Its deliveries. */

@@ -20,12 +20,16 @@ import type { MessagePlace } from './message.ts';
 
 class HistoryMessage extends RecordMessage implements FinishedMessage {
   readonly cause: FinishCause;
+  readonly forwardCause: string | null;
+  readonly runMs: number | null;
   readonly finishedAt: number;
   readonly attempts: number;
 
   constructor(topic: string, entry: HistoryEntry) {
     super(topic, entry.partition, entry);
     this.cause = entry.cause as FinishCause;
+    this.forwardCause = entry.forwardCause;
+    this.runMs = entry.runMs || null;
     this.finishedAt = entry.finishedAt;
     this.attempts = entry.attempts;
   }

@@ -29,6 +29,9 @@ export const queueHistory = {
       attempts: 'int32',
       cause: 'string',
       finishedAt: 'int64',
+      forwardCause: 'string? 0+ tag 0 = null',
+      /** 0: not known. */
+      runMs: 'int64 0+ tag 1 = 0',
     }),
     cursor: 'string? = null',
   },

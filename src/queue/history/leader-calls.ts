@@ -13,7 +13,12 @@ import { OK, ok, queueError } from '../service/index.ts';
 import type { LeaderCall as Call, Result, StoredMessage } from '../service/index.ts';
 import { replayCopier } from './replay-copy.ts';
 
-export interface HistoryMessage extends StoredMessage, Pick<FinishedMessage, 'cause' | 'attempts' | 'finishedAt'> {}
+/** An older leader leaves out the optional fields. */
+export interface HistoryMessage
+  extends
+    StoredMessage,
+    Pick<FinishedMessage, 'cause' | 'attempts' | 'finishedAt'>,
+    Partial<Pick<FinishedMessage, 'runMs' | 'forwardCause'>> {}
 
 interface InGroup {
   readonly group: string;
@@ -86,11 +91,13 @@ export function defineHistoryCalls({ queues, engine, clock, image }: ForwardingC
     list: define('history-list', async (history, request: ListRequest, { id }) => {
       const page = await history.list(request.group, request, request.before, request.max, request.bytesMax);
       if (page === null) return null;
-      const messages = page.messages.map(({ record, cause, attempts, finishedAt }) => ({
+      const messages = page.messages.map(({ record, cause, attempts, finishedAt, runMs, forwardCause }) => ({
         ...storedMessage(id.index, record),
         cause,
         attempts,
         finishedAt,
+        runMs,
+        forwardCause,
       }));
       return ok({ messages, rest: page.rest });
     }),

@@ -10,7 +10,7 @@ import type { Decoder, Encoder, Pager, Row, TableRoot } from '../index-store/ind
 import { CAUSE_CODES } from './run.ts';
 import type { Run } from './run.ts';
 import { CAUSES } from './types.ts';
-import type { Cause } from './types.ts';
+import type { Cause, Change } from './types.ts';
 
 /** Consecutive messages of one batch that were finished together. */
 export interface FinishedRun extends Readonly<
@@ -19,6 +19,10 @@ export interface FinishedRun extends Readonly<
   readonly finishedAt: number;
   /** 0 unless the messages were delayed when they were finished. */
   readonly dueAt: number;
+  /** From the last delivery to the acknowledgement; 0: not known. */
+  readonly runMs: number;
+  /** Null unless they were forwarded, at feature level 4 or later. */
+  readonly forwardCause: Cause | null;
 }
 
 /** A place in the order of finishing. */
@@ -28,9 +32,33 @@ export interface HistoryPosition {
 }
 
 const ROW_WIDTH = 9;
+/** From feature level 4, the cell of the cause also holds the cause of forwarding and the run time. */
+const CAUSE_BASE = 128;
 
-function rowOf({ first, last, finishedAt, cause, attempts, dueAt, location, size }: FinishedRun): Row {
-  return [last, 0, last - first, finishedAt, CAUSE_CODES[cause], attempts, dueAt, location, size];
+function rowOf({
+  first,
+  last,
+  finishedAt,
+  cause,
+  forwardCause,
+  runMs,
+  attempts,
+  dueAt,
+  location,
+  size,
+}: FinishedRun): Row {
+  const details = (forwardCause === null ? 0 : CAUSE_CODES[forwardCause]) + CAUSE_BASE * runMs;
+  return [
+    last,
+    0,
+    last - first,
+    finishedAt,
+    CAUSE_CODES[cause] + CAUSE_BASE * details,
+    attempts,
+    dueAt,
+    location,
+    size,
+  ];
 }
 
 function runOf([
@@ -44,11 +72,14 @@ function runOf([
   location = 0,
   size = 0,
 ]: Row): FinishedRun {
+  const forwardCode = Math.floor(code / CAUSE_BASE) % CAUSE_BASE;
   return {
     first: last - span,
     last,
     finishedAt,
-    cause: present(CAUSES[code], 'a cause'),
+    cause: present(CAUSES[code % CAUSE_BASE], 'a cause'),
+    forwardCause: forwardCode === 0 ? null : present(CAUSES[forwardCode], 'a cause'),
+    runMs: Math.floor(code / CAUSE_BASE ** 2),
     attempts,
     dueAt,
     location,
@@ -127,8 +158,21 @@ export class History {
     return found;
   }
 
-  add({ first, last, state, mark, attempts, location, size }: Run, cause: Cause, finishedAt: number): void {
-    this.#insert({ first, last, finishedAt, cause, attempts, dueAt: state === 'delayed' ? mark : 0, location, size });
+  add(run: Run, { cause, mark: finishedAt, runMs }: Change): void {
+    const { first, last, state, mark, attempts, location, size } = run;
+    const forwardCause = cause === 'forwarded' && runMs !== undefined ? run.cause : null;
+    this.#insert({
+      first,
+      last,
+      finishedAt,
+      cause,
+      forwardCause,
+      runMs: runMs ?? 0,
+      attempts,
+      dueAt: state === 'delayed' ? mark : 0,
+      location,
+      size,
+    });
   }
 
   /** Removes the messages up to and including a position. Replicas may have split the same messages into different runs. */

@@ -12,6 +12,8 @@ export interface Lock {
   readonly consumer: MachineConsumer | null;
   readonly durationMs: number;
   readonly deadline: number;
+  /** Not known for the acquisition of an earlier leader. */
+  readonly acquiredAt?: number | undefined;
   /** The deadline is the end of the grace period. */
   readonly isInGrace: boolean;
   /** It is from an earlier leader and was not renewed, so its duration is not known. */

@@ -201,7 +201,16 @@ export class SubscriptionMachine extends SubscriptionView {
       const durationMs = ownMs ?? lock.durationMs;
       const deadline = lock.consumer === null ? this.#environment.now() + durationMs : lock.deadline;
       const expiry = expiryOf(consumer);
-      this.locks.set(offset, offset, { token, owner, consumer, durationMs, deadline, isInGrace: false, expiry });
+      this.locks.set(offset, offset, {
+        token,
+        owner,
+        consumer,
+        durationMs,
+        deadline,
+        isInGrace: false,
+        expiry,
+        acquiredAt: lock.acquiredAt,
+      });
       return false;
     });
   }
@@ -545,7 +554,8 @@ export class SubscriptionMachine extends SubscriptionView {
     const { first, last, priority, location, size, requeues } = run;
     const { owner, options } = consumer;
     const lockMs = run.lockMs || (options.lockMs ?? this.policy.lockMs);
-    const deadline = this.#environment.now() + lockMs;
+    const acquiredAt = this.#environment.now();
+    const deadline = acquiredAt + lockMs;
     const { groups } = this.#selection;
     const opensGroup = groups !== null && run.key !== 0 && groups.ownerOf(run.key) === undefined;
     const { holder } = options;
@@ -558,9 +568,19 @@ export class SubscriptionMachine extends SubscriptionView {
       priority: null,
       holder,
       uncounted: undefined,
+      runMs: undefined,
     });
     const expiry = expiryOf(consumer);
-    this.locks.set(first, last, { token, owner, consumer, durationMs: lockMs, deadline, isInGrace: false, expiry });
+    this.locks.set(first, last, {
+      token,
+      owner,
+      consumer,
+      durationMs: lockMs,
+      deadline,
+      isInGrace: false,
+      expiry,
+      acquiredAt,
+    });
     this.permits?.spend(last - first + 1, token);
     consumer.tookSuspect = isSuspect;
     const attempts = run.attempts + 1;

@@ -239,7 +239,7 @@ export class SubscriptionState {
         increase(this.totals.finished, CAUSE_CODES[cause], next - run.first);
         if (cause === 'forwarded')
           increase(this.totals.finished, FORWARDED_BASE + CAUSE_CODES[run.cause], next - run.first);
-        if (mark !== 0) this.history.add(run, cause, mark);
+        if (mark !== 0) this.history.add(run, change);
         this.#leaveKey(run);
       } else {
         countAttempt(run, change);

@@ -122,6 +122,7 @@ export abstract class SubscriptionView {
               token: lock.token,
               remainingMs: Math.max(0, lock.deadline - this.#clock.now()),
             },
+      ...(lock?.acquiredAt !== undefined && { runMs: Math.ceil(this.#clock.now() - lock.acquiredAt) }),
       history: historyOf(run),
     };
   }

@@ -49,13 +49,14 @@ export interface TransitionObserver {
   onFinishing(change: Change): void;
 }
 
-type Range = Pick<Run, 'first' | 'last'>;
+type Range = Pick<Run, 'first' | 'last'> & Pick<Lock, 'acquiredAt'>;
 export type Target = Change['state'];
 
 const RELEASE: Settlement = { kind: 'release' };
 /** Told from {@link RELEASE} by its identity, since no holder can ask for it. */
 const DELAYED_RELEASE: Settlement = { kind: 'release' };
 const PRIORITY_MAX = 2 ** 32 - 1;
+const RUN_MS_MAX = 2 ** 32 - 1;
 const DELAY_MS_MAX = 2 ** 46;
 
 function clamp(value: number, max: number): number {
@@ -106,6 +107,7 @@ export class Transitions {
       previous.mark === change.mark &&
       previous.priority === change.priority &&
       previous.uncounted === change.uncounted &&
+      previous.runMs === change.runMs &&
       previous.holder === change.holder;
     if (continues) this.#changes[this.#changes.length - 1] = { ...previous, last: change.last };
     else this.#changes.push(change);
@@ -148,7 +150,8 @@ export class Transitions {
     ending: Ending = 'failed',
   ): Outcome[] {
     const outcomes: Outcome[] = [];
-    const range = { first: 0, last: -1 };
+    const range = { first: 0, last: -1, acquiredAt: undefined as number | undefined };
+    const isTimed = (this.policy.historyMs ?? 0) > 0;
     const flush = (): void => {
       if (range.last >= range.first) this.#settleRange(range, settlement, cause, ending);
       range.first = range.last + 1;
@@ -174,11 +177,12 @@ export class Transitions {
       }
       this.locks.delete(offset);
       if (settlement.kind === 'return' && settlement.wasStarted !== true) this.onReturned?.(token);
-      if (offset !== range.last + 1) {
+      if (offset !== range.last + 1 || (isTimed && lock.acquiredAt !== range.acquiredAt)) {
         flush();
         range.first = offset;
       }
       range.last = offset;
+      if (isTimed) range.acquiredAt = lock.acquiredAt;
     }
     flush();
     return outcomes;
@@ -252,6 +256,11 @@ export class Transitions {
     else this.#move(range, 'delayed', 'returned', undefined, Math.ceil(this.#clock.wallNow()) + delayMs);
   }
 
+  #runMs(acquiredAt: number | undefined): number | undefined {
+    if (this.policy.hasRunTimes !== true) return undefined;
+    return acquiredAt === undefined ? 0 : Math.max(1, clamp(this.#clock.now() - acquiredAt, RUN_MS_MAX));
+  }
+
   /** Not 0 if the message enters the history. */
   #finishMark(cause: Cause): number {
     const isKept = (this.policy.historyMs ?? 0) > 0 && (HISTORY_CAUSES as readonly Cause[]).includes(cause);
@@ -259,7 +268,7 @@ export class Transitions {
   }
 
   #move(
-    { first, last }: Range,
+    { first, last, acquiredAt }: Range,
     state: Target,
     cause: Cause,
     newPriority?: number,
@@ -273,6 +282,7 @@ export class Transitions {
           ? this.#finishMark(cause)
           : dueAt;
     const priority = newPriority === undefined ? null : clamp(newPriority, PRIORITY_MAX);
-    this.record({ first, last, state, cause, mark, priority, holder: null, uncounted });
+    const runMs = state === 'done' && mark !== 0 ? this.#runMs(acquiredAt) : undefined;
+    this.record({ first, last, state, cause, mark, priority, holder: null, uncounted, runMs });
   }
 }

@@ -86,6 +86,8 @@ export interface SubscriptionPolicy {
   };
   /** Whether {@link UNCOUNTED} deliveries may be stored, which needs feature level 3. */
   readonly hasRequeues?: boolean;
+  /** Whether the history may store run times and causes of forwarding, which needs feature level 4. */
+  readonly hasRunTimes?: boolean;
   /** How long the outcomes of finished messages are kept; null: not set. */
   readonly resultsMs?: number | null;
   readonly deadLetter: 'topic' | 'bury' | 'drop';
@@ -170,6 +172,8 @@ export interface MessageInfo {
   readonly lockMs: number;
   /** Set while it is acquired. `holder` is null until it is reclaimed after a failover. */
   readonly lock: { readonly holder: string | null; readonly token: number; readonly remainingMs: number } | null;
+  /** The time since its delivery, if this leader made it. */
+  readonly runMs?: number;
   /** How often each happened to this message. Each count stops at 8191. */
   readonly history: {
     readonly timeouts: number;
@@ -214,4 +218,6 @@ export interface Change {
   readonly holder: string | null;
   /** Set when the change ends a delivery that does not count. */
   readonly uncounted?: Uncounted | undefined;
+  /** From feature level 4, set when the messages enter the history: how long their consumer held them, or 0. */
+  readonly runMs?: number | undefined;
 }

@@ -58,7 +58,8 @@ function writeChanges(encoder: Encoder, changes: readonly Change[]): void {
     const uncounted = change.uncounted === undefined ? 0 : UNCOUNTED.indexOf(change.uncounted) + 1;
     encoder.number(CAUSE_CODES[change.cause] + UNCOUNTED_UNIT * uncounted);
     encoder.number(change.mark - (previous?.mark ?? 0));
-    encoder.number(change.priority ?? -1);
+    // A finished message has no priority, so its run time takes that place.
+    encoder.number(change.priority ?? change.runMs ?? -1);
     previous = change;
     if (change.state !== 'acquired') continue;
     encoder.number(Number(change.holder !== holder));
@@ -90,9 +91,10 @@ function readChanges(decoder: Decoder): readonly Change[] {
       state,
       cause,
       mark,
-      priority: priority < 0 ? null : priority,
+      priority: priority < 0 || state === 'done' ? null : priority,
       holder: state === 'acquired' ? holder : null,
       uncounted,
+      runMs: priority >= 0 && state === 'done' ? priority : undefined,
     };
   });
 }

@@ -3,7 +3,10 @@ import type { LogRecord, NewRecord } from '../../../storage/batch/index.ts';
 import type { PartitionRefusal } from '../../partition/index.ts';
 import type { Cause, FinishedRun, HistoryPosition } from '../machine/index.ts';
 
-export interface FinishedMessage extends Pick<FinishedRun, 'cause' | 'attempts' | 'finishedAt' | 'dueAt'> {
+export interface FinishedMessage extends Pick<
+  FinishedRun,
+  'cause' | 'attempts' | 'finishedAt' | 'dueAt' | 'runMs' | 'forwardCause'
+> {
   readonly record: LogRecord;
 }
 

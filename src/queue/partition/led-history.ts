@@ -225,7 +225,7 @@ export class LedHistory implements PartitionHistory {
     const { reader, partition } = this.#leader;
     const messages: FinishedMessage[] = [];
     let bytes = 0;
-    for (const [offset, { location: base, cause, attempts, finishedAt, dueAt }] of candidates) {
+    for (const [offset, { location: base, cause, attempts, finishedAt, dueAt, runMs, forwardCause }] of candidates) {
       const location = reader.cached(base) ?? (await reader.read(base));
       if (base < partition.logStart) continue;
       if (location === null) return null;
@@ -240,6 +240,8 @@ export class LedHistory implements PartitionHistory {
         attempts,
         finishedAt,
         dueAt,
+        runMs,
+        forwardCause,
         record: { ...record, key: own(record.key), value: own(record.value), headers },
       });
     }

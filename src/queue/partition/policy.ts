@@ -78,5 +78,6 @@ export function subscriptionPolicy(
     },
     resultsMs: resultsMsOf(image, topic, group),
     hasRequeues: image.featureLevel >= FeatureLevel.V3,
+    hasRunTimes: image.featureLevel >= FeatureLevel.V4,
   };
 }

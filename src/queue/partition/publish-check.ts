@@ -29,7 +29,7 @@ export function delayBeyondRetention({ log }: PartitionSettings, delayMs: number
 /** Why a topic in this `queue.mode` cannot honour the job id among these headers; null if it can, or there is none. */
 export function unusableJobId(
   headers: readonly RecordHeader[],
-  mode: PartitionSettings['queue'],
+  mode: PartitionSettings['queue'] | null,
   featureLevel: number,
 ): string | null {
   if (!headers.some(isJobId)) return null;

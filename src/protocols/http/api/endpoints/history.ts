@@ -55,6 +55,8 @@ const list = endpoint({
       cause: each.cause,
       attempts: each.attempts,
       finishedAt: each.finishedAt,
+      forwardCause: each.forwardCause ?? null,
+      runMs: each.runMs || null,
     }));
     return { messages, cursor: page.cursor };
   },

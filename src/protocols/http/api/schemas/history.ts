@@ -15,7 +15,17 @@ export const FinishTime = Type.Optional(
 
 export const FinishedMessages = Type.Object({
   messages: Type.Array(
-    Type.Object({ ...StoredRecord.properties, cause: Type.String(), attempts: Count, finishedAt: Time }),
+    Type.Object({
+      ...StoredRecord.properties,
+      cause: Type.String(),
+      attempts: Count,
+      finishedAt: Time,
+      forwardCause: nullable(
+        Type.String(),
+        'Why it was forwarded: attempts, rejected, expired or overflow for a dead letter.',
+      ),
+      runMs: nullable(Type.Number(), 'From its last delivery to its acknowledgement.'),
+    }),
   ),
   cursor: Cursor,
 });
