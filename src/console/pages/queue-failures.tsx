@@ -1,6 +1,7 @@
 /** The failed messages of a queue, grouped by their last error. */
 import type { VNode } from 'preact';
 import { Card, Loaded } from '../parts/basics.tsx';
+import { Action } from '../parts/dialog.tsx';
 import { PagedTable, SearchBox, useOpened } from '../parts/table.tsx';
 import type { Column } from '../parts/table.tsx';
 import { apiUrl } from '../state/api.ts';
@@ -9,10 +10,32 @@ import { clipped, count, counted, time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, usePlace } from '../state/router.ts';
 import { errorText, Stack } from './queue-job.tsx';
+import { redrive } from './queue-messages.tsx';
 import type { QueuePartProps } from './queues.tsx';
 import { recordLink } from './topic-records.tsx';
 
 type Group = Api<'Failures'>['groups'][number];
+
+function RedriveGroup({ topic, group, failures }: { topic: string; group: string | null; failures: Group }): VNode {
+  const redriveGroup = async ({ name, message, deadLetterQueues }: Group): Promise<string> => {
+    const totals: string[] = [];
+    for (const holder of deadLetterQueues) {
+      const origin = holder === topic ? {} : { origin: topic, group: group ?? undefined };
+      totals.push(await redrive(holder, { ...origin, error: { name, message } }));
+    }
+    return totals.join('. ');
+  };
+  return (
+    <Action label="Redrive" title="Redrive by error" submit="Redrive them" onSubmit={() => redriveGroup(failures)}>
+      <p>
+        Every dead letter with this error moves back, also if its numbers and ids differ or it was not counted here:
+      </p>
+      <p>
+        <bdi class="mono">{clipped(errorText(failures), 200)}</bdi>
+      </p>
+    </Action>
+  );
+}
 
 export function Failures({ queue: { topic }, counts: { group } }: QueuePartProps): VNode {
   const opened = useOpened();
@@ -33,7 +56,15 @@ export function Failures({ queue: { topic }, counts: { group } }: QueuePartProps
     { title: 'Dead letters', kind: 'number', cell: ({ deadLettered }) => linked(deadLettered, 'dead-letters') },
     { title: 'First', cell: ({ firstTime }) => time(firstTime) },
     { title: 'Last', cell: ({ lastTime }) => time(lastTime) },
-    { title: '', cell: ({ example }) => <a href={recordLink(example)}>Latest message</a> },
+    {
+      title: '',
+      cell: (each) => (
+        <div class="actions">
+          <a href={recordLink(each.example)}>Latest message</a>
+          {each.deadLettered > 0 && <RedriveGroup topic={topic} group={group} failures={each} />}
+        </div>
+      ),
+    },
   ];
   const actions = (
     <div class="actions">

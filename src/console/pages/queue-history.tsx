@@ -10,9 +10,10 @@ import { CursorPager, Table, useOpened } from '../parts/table.tsx';
 import type { Column, Opened } from '../parts/table.tsx';
 import { apiUrl, request } from '../state/api.ts';
 import type { Api } from '../state/api.ts';
-import { counted, time, visible } from '../state/format.ts';
+import { counted, duration, time, visible } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, setQuery, usePlace } from '../state/router.ts';
+import { JobName } from './queue-job.tsx';
 import type { QueuePartProps } from './queues.tsx';
 import { recordKey } from './topic-records.tsx';
 
@@ -32,6 +33,23 @@ const CAUSES = Object.keys({
   dropped: true,
   forwarded: true,
 } satisfies Record<Cause, true>);
+const LABELS: Readonly<Record<string, string>> = { forwarded: 'dead-lettered or moved', deleted: 'cancelled' };
+const FAILURES: readonly string[] = ['attempts', 'rejected', 'expired', 'overflow'];
+
+function Outcome({ of: { cause, forwardCause } }: { of: Finished }): VNode {
+  const reason = forwardCause ?? cause;
+  if (FAILURES.includes(reason))
+    return (
+      <>
+        <Badge tone="bad">failed</Badge>
+        <small>
+          {reason}, {forwardCause === null ? 'dropped' : 'dead-lettered'}
+        </small>
+      </>
+    );
+  if (forwardCause !== null) return <Badge>{forwardCause === 'redrive' ? 'redriven' : 'moved'}</Badge>;
+  return <Badge tone={cause === 'acked' ? 'ok' : 'warn'}>{LABELS[cause] ?? cause}</Badge>;
+}
 
 /** Resolves to the totals in words. */
 async function replay({ queue, counts: { group } }: QueuePartProps, selection: object): Promise<string> {
@@ -73,13 +91,13 @@ function Replay(props: QueuePartProps): VNode {
       onEdit={() => setPreview(null)}
     >
       <p>
-        Sends the messages again that were finished in this period. Forwarded ones are left out unless you choose that
-        cause.
+        Sends the messages again that were finished in this period. Dead-lettered and moved ones are left out unless you
+        choose that cause.
       </p>
       <div class="row">
         <Field label="From" name="from" hint="-30m" initial={from} required />
         <Field label="To" name="to" hint="now" initial={to} />
-        <Select label="Cause" name="cause" values={[ANY, ...CAUSES]} initial={cause} />
+        <Select label="Cause" name="cause" values={[ANY, ...CAUSES]} labels={LABELS} initial={cause} />
       </div>
       <label class="toggle">
         <input type="checkbox" name="again" />
@@ -118,7 +136,7 @@ function Filters(): VNode {
       <input name="to" aria-label="Finished until" placeholder="until (now)" defaultValue={to} />
       <select name="cause" aria-label="Finished by">
         <option value="">{ANY}</option>
-        <Options values={CAUSES} initial={cause} />
+        <Options values={CAUSES} labels={LABELS} initial={cause} />
       </select>
       <button type="submit">Filter</button>
     </form>
@@ -138,8 +156,10 @@ function columnsOf(props: QueuePartProps, opened: Opened): readonly Column<Finis
       title: 'Message',
       cell: (each) => opened.button(recordKey(each)),
     },
+    { title: 'Name', cell: ({ headers }) => <JobName headers={headers} /> },
     { title: 'Finished', cell: ({ finishedAt }) => time(finishedAt) },
-    { title: 'Cause', cell: (each) => <Badge tone={each.cause === 'acked' ? 'ok' : 'warn'}>{each.cause}</Badge> },
+    { title: 'Cause', cell: (each) => <Outcome of={each} /> },
+    { title: 'Run time', kind: 'number', cell: ({ runMs }) => duration(runMs) },
     { title: 'Attempts', kind: 'number', cell: ({ attempts }) => attempts },
     { title: 'Key', cell: ({ key }) => <Preview value={key} length={20} /> },
     { title: 'Value', kind: 'wide', cell: ({ value }) => <Preview value={value} /> },

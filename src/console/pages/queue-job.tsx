@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { Badge, Card, Empty, Loaded } from '../parts/basics.tsx';
 import type { Tone } from '../parts/basics.tsx';
-import { Payload } from '../parts/payload.tsx';
+import { Payload, Preview } from '../parts/payload.tsx';
 import { apiUrl } from '../state/api.ts';
 import type { Api, Query } from '../state/api.ts';
 import { counted, time, visible } from '../state/format.ts';
@@ -12,6 +12,22 @@ const TONES: Readonly<Record<string, Tone>> = { completed: 'ok', failed: 'bad', 
 
 export function errorText({ name, message }: { name: string; message: string }): string {
   return message === '' ? name : `${name}: ${message}`;
+}
+
+/** A job's name is its tag, or else that of its schedule. Its sender's own id is below it. */
+export function JobName({ headers }: Pick<Api<'StoredRecord'>, 'headers'>): VNode {
+  const header = (name: string) => headers.findLast(({ key }) => key === name)?.value;
+  const [name, jobId] = [header('flotilla-tag') ?? header('flotilla-schedule'), header('x-flotilla-job-id')];
+  return (
+    <>
+      {name != null && <Preview value={name} length={20} />}
+      {jobId != null && (
+        <small title="Job id">
+          <Preview value={jobId} length={20} />
+        </small>
+      )}
+    </>
+  );
 }
 
 export function Stack({ of }: { of: { name: string; message: string; stack: string | null } }): VNode {

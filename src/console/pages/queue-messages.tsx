@@ -11,7 +11,7 @@ import type { Api } from '../state/api.ts';
 import { clipped, count, counted, duration, time } from '../state/format.ts';
 import { useLive } from '../state/live.ts';
 import { link, setQuery, usePlace } from '../state/router.ts';
-import { AttemptErrors, errorText, Progress } from './queue-job.tsx';
+import { AttemptErrors, errorText, JobName, Progress } from './queue-job.tsx';
 import type { QueuePartProps } from './queues.tsx';
 import { STATES } from './queues.tsx';
 import { recordKey } from './topic-records.tsx';
@@ -47,11 +47,18 @@ function LastError({ message }: { message: Message }): VNode | null {
   );
 }
 
-function Status({ message: { dueAt, lockLeftMs, deadLetter, cause } }: { message: Message }): VNode {
+function Status({ message: { dueAt, lockLeftMs, runMs, deadLetter, cause } }: { message: Message }): VNode {
   if (dueAt !== null)
     return (
       <>
         due in <b>{duration(Math.max(0, dueAt - Date.now()))}</b> <span class="muted">{time(dueAt)}</span>
+      </>
+    );
+  if (runMs !== null)
+    return (
+      <>
+        running for <b>{duration(runMs)}</b>
+        <small>locked for {duration(lockLeftMs)}</small>
       </>
     );
   if (lockLeftMs !== null) return <>locked for {duration(lockLeftMs)}</>;
@@ -61,10 +68,13 @@ function Status({ message: { dueAt, lockLeftMs, deadLetter, cause } }: { message
 function Actions({ group, message }: { group: string | null; message: Message }): VNode {
   const { topic, partition, offset, state, deadLetter } = message;
   const name = `message ${recordKey(message)}`;
-  const post = (action: string, done: string) => () =>
-    request(apiUrl(['queues', topic, action], { group }), { method: 'POST', body: { partition, offset } }).then(
-      () => `${done} ${name}`,
-    );
+  const post =
+    (action: string, done: string, more = {}) =>
+    () =>
+      request(apiUrl(['queues', topic, action], { group }), {
+        method: 'POST',
+        body: { partition, offset, ...more },
+      }).then(() => `${done} ${name}`);
   const traced = deadLetter?.origin ?? message;
   return (
     <div class="actions">
@@ -91,7 +101,19 @@ function Actions({ group, message }: { group: string | null; message: Message })
           <p>It can be delivered at once.</p>
         </Action>
       )}
-      {state !== 'acquired' && (
+      {deadLetter === null || state === 'acquired' ? (
+        <Action
+          label="Cancel job"
+          title={`Cancel ${name}`}
+          danger
+          submit="Cancel the job"
+          onSubmit={post('cancel', 'Cancelled', { running: state === 'acquired' })}
+        >
+          <p>
+            {state === 'acquired' && 'Its worker is told to stop. '}It will not be delivered again or dead-lettered.
+          </p>
+        </Action>
+      ) : (
         <Action
           label="Discard"
           title={`Discard ${name}`}
@@ -120,6 +142,7 @@ export function MessageTable({
       title: 'Message',
       cell: (each) => opened.button(keyOf(each), recordKey(each)),
     },
+    { title: 'Name', cell: ({ headers }) => <JobName headers={headers} /> },
     { title: 'Appended', cell: ({ timestamp }) => time(timestamp) },
     {
       title: 'Status',

@@ -67,7 +67,7 @@ function Name({ queue, counts }: Row): VNode {
 }
 
 const COLUMNS: readonly Column<Row>[] = [
-  { title: 'Queue', kind: 'wide', cell: (row) => <Name {...row} /> },
+  { title: 'Queue', kind: 'wide', sort: 'name', cell: (row) => <Name {...row} /> },
   {
     title: 'By state',
     cell: ({ counts }) => (
@@ -81,11 +81,12 @@ const COLUMNS: readonly Column<Row>[] = [
   ...STATES.map((state): Column<Row> => ({
     title: state.replace(/^./, (first) => first.toUpperCase()),
     kind: 'number',
+    sort: state,
     cell: ({ counts }) => count(counts?.[state]),
   })),
-  { title: 'Dead letters', kind: 'number', cell: (row) => <DeadLetterCount {...row} /> },
-  { title: 'Oldest', kind: 'number', cell: ({ counts }) => ageOf(counts) },
-  { title: 'Consumers', kind: 'number', cell: ({ counts }) => count(counts?.consumers) },
+  { title: 'Dead letters', kind: 'number', sort: 'deadLetters', cell: (row) => <DeadLetterCount {...row} /> },
+  { title: 'Oldest', kind: 'number', sort: 'oldest', cell: ({ counts }) => ageOf(counts) },
+  { title: 'Consumers', kind: 'number', sort: 'consumers', cell: ({ counts }) => count(counts?.consumers) },
   {
     title: 'In',
     kind: 'number',
@@ -105,8 +106,10 @@ function rowsOf(queue: Api<'Queue'>): readonly Row[] {
 }
 
 export function QueuesPage(): VNode {
-  const { search, vhost } = usePlace().query;
-  const live = useLive<Api<'Queues'>>(apiUrl(['queues'], { search, vhost, offset: useOffset() }), 2000);
+  const { search, vhost, sort } = usePlace().query;
+  // Sorting by a count reads every queue.
+  const everyMs = (sort ?? 'name') === 'name' ? 2000 : 4000;
+  const live = useLive<Api<'Queues'>>(apiUrl(['queues'], { search, vhost, sort, offset: useOffset() }), everyMs);
   const badges = (
     <>
       {live.data && <Badge>{count(live.data.total)}</Badge>}

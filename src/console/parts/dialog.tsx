@@ -165,12 +165,20 @@ export function Field({ label, name, initial = '', hint = '', type = 'text', req
 }
 
 /** The browser keeps the choice, so that a render does not reset it. */
-export function Options({ values, initial }: { values: readonly string[]; initial?: string | undefined }): VNode {
+export function Options({
+  values,
+  labels,
+  initial,
+}: {
+  values: readonly string[];
+  labels?: Readonly<Record<string, string>>;
+  initial?: string | undefined;
+}): VNode {
   return (
     <>
       {values.map((value) => (
-        <option key={value} {...{ defaultSelected: value === initial }}>
-          {value}
+        <option key={value} value={value} {...{ defaultSelected: value === initial }}>
+          {labels?.[value] ?? value}
         </option>
       ))}
     </>

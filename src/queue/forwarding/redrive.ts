@@ -4,8 +4,11 @@
  * The leader lists candidates, the caller's node authorizes their origins, and the leader then marks them by offset. Marking is
  * idempotent, so a retried call moves no further messages. Below feature level 3, a Kafka producer can forge an origin.
  */
+import type { LogRecord } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
-import { compileSqlFilter, readDeadLetter } from '../../message/index.ts';
+import { compileSqlFilter, errorGroupKey, readDeadLetter } from '../../message/index.ts';
+import type { ErrorText } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../index.ts';
 import type { Subscription } from '../index.ts';
@@ -21,6 +24,8 @@ export interface RedriveOptions {
   readonly ids?: readonly MessageId[] | undefined;
   /** Only those that match this SQL filter, such as `"flotilla-dead-letter-reason" = 'expired'`. */
   readonly filter?: string | undefined;
+  /** Only those whose last error is in the same group. Without an error, the name is the reason for dead-lettering. */
+  readonly error?: ErrorText | undefined;
   readonly cursor?: string | undefined;
 }
 
@@ -45,6 +50,8 @@ interface ListRequest {
   readonly max: number;
   readonly offsets: readonly number[] | null;
   readonly filter: string;
+  /** From feature level 4: an older leader would ignore it. */
+  readonly errorKey?: string;
 }
 
 interface Page {
@@ -54,8 +61,13 @@ interface Page {
   readonly next: number | null;
 }
 
+function errorKeyOf({ headers }: LogRecord): string | null {
+  const letter = readDeadLetter(headers);
+  return letter && errorGroupKey(letter.error ?? { name: letter.reason, message: '' });
+}
+
 async function list(subscription: Subscription, request: ListRequest): Promise<Page | null> {
-  const { from, end, max } = request;
+  const { from, end, max, errorKey } = request;
   const unfinished = request.offsets ?? subscription.list(null, from, PAGE_MESSAGES).map(({ offset }) => offset);
   const offsets = unfinished.filter((offset) => offset >= from && offset < end);
   const messages = await subscription.peek(offsets, PAGE_BYTES);
@@ -63,6 +75,7 @@ async function list(subscription: Subscription, request: ListRequest): Promise<P
   if (messages === null || filter.kind === 'invalid') return null;
   const candidates = messages
     .filter(({ state, record }) => state !== 'forwarding' && filter.matches(record.headers))
+    .filter(({ record }) => errorKey === undefined || errorKeyOf(record) === errorKey)
     .slice(0, max)
     .map(({ offset, record }) => ({ offset, origin: readDeadLetter(record.headers)?.origin.topic ?? null }));
   const last = (candidates.length === max ? candidates : messages).at(-1)?.offset ?? offsets.at(-1);
@@ -127,6 +140,9 @@ export class Redrive {
     if (topic.kind === 'error') return topic;
     if (queueMode(topic.value) !== 'queue')
       return queueError('conflict', `topic ${queue} is not a queue, so it cannot be redriven`);
+    const { error } = options;
+    if (error !== undefined && this.#context.image().featureLevel < FeatureLevel.V4)
+      return queueError('unsupported', 'a redrive by error needs feature level 4: run `flotilla cluster upgrade`');
     const { id: topicId, partitions } = topic.value;
     const wanted = [...new Set(options.ids?.map(({ partition }) => partition) ?? partitions.keys())];
     const ranges = options.cursor === undefined ? await this.#ranges(topicId, wanted) : decodeCursor(options.cursor);
@@ -138,7 +154,14 @@ export class Redrive {
     const sorted = offsets === undefined ? null : [...new Set(offsets)].sort((left, right) => left - right);
     const page = await this.#list(
       { topicId, partition },
-      { from, end, max: options.max, offsets: sorted, filter: options.filter ?? '' },
+      {
+        from,
+        end,
+        max: options.max,
+        offsets: sorted,
+        filter: options.filter ?? '',
+        ...(error && { errorKey: errorGroupKey(error) }),
+      },
     );
     if (page.kind === 'error') return page;
     const { candidates, next } = page.value;

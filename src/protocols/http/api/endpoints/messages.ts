@@ -74,14 +74,34 @@ export function shownPeeked(
   messages: readonly PeekedMessage[],
   topic?: string,
 ): DeepReadonly<Static<typeof schemas.Peeked>> {
-  const more = ({ state, cause, attempts, priority, dueAt, lockLeftMs, headers, errors = [] }: PeekedMessage) => {
+  const more = ({
+    state,
+    cause,
+    attempts,
+    priority,
+    dueAt,
+    lockLeftMs,
+    runMs,
+    headers,
+    errors = [],
+  }: PeekedMessage) => {
     const letter = readDeadLetter(headers);
     const deadLetter = letter && {
       ...letter,
       errors: [...letter.errors],
       origin: { ...letter.origin, ...namesOf(call, letter.origin.topic) },
     };
-    return { state, cause, attempts, priority, dueAt, lockLeftMs, errors: [...errors], deadLetter };
+    return {
+      state,
+      cause,
+      attempts,
+      priority,
+      dueAt,
+      lockLeftMs,
+      runMs: runMs ?? null,
+      errors: [...errors],
+      deadLetter,
+    };
   };
   return shown(call, messages, more, topic);
 }
@@ -230,14 +250,18 @@ const kick = endpoint({
 const cancel = endpoint({
   method: 'POST',
   path: '/queues/:topic/cancel',
-  summary: 'Discard a message that no consumer holds',
+  summary: 'Discard an unfinished message',
   requires: onTopic('read'),
   audited: true,
   query: IN_GROUP,
-  body: MessageId,
+  body: input({
+    ...MessageId.properties,
+    running: Type.Optional(Type.Boolean({ description: 'Also if a consumer holds it.' })),
+  }),
   returns: Done,
   async handle(call) {
-    valueOf(await (await queuesOf(call)).cancel(sourceOf(call), call.body));
+    const states = call.body.running === true ? schemas.PEEK_STATES : undefined;
+    valueOf(await (await queuesOf(call)).cancel(sourceOf(call), call.body, states));
     return { ok: true } as const;
   },
 });

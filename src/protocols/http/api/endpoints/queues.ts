@@ -23,6 +23,7 @@ import {
   input,
   Name,
   NewTopic,
+  oneOf,
   Page,
   Queue,
   Queues,
@@ -37,6 +38,10 @@ import { CreatedTopic, createTopic, liveLeader, topicOf } from './topics.ts';
 
 const SUBSCRIPTIONS_MAX = 125;
 const SOURCES_MAX = 100;
+/** Sorting by a count asks the leaders of every queue that matches. */
+const SORTED_MAX = 5000;
+const SORT_BATCH = 500;
+const COUNT_ORDERS = ['ready', 'acquired', 'delayed', 'buried', 'deadLetters', 'oldest', 'consumers'] as const;
 
 async function subscriptionJson(
   state: SubscriptionState,
@@ -91,6 +96,16 @@ async function describeQueue(
     : { ...facts, subscriptions: [], error: states.message };
 }
 
+/** That of its highest subscription. A dead-letter queue that passes none on counts those that it holds. */
+function weightOf(queue: Static<typeof Queue>, order: (typeof COUNT_ORDERS)[number]): number {
+  const weights = queue.subscriptions.map((each) => {
+    if (order === 'oldest') return each.oldestTime === null ? 0 : Number.MAX_SAFE_INTEGER - each.oldestTime;
+    const holdsLetters = queue.isDeadLetterQueue && each.deadLetterQueues.length === 0;
+    return order === 'deadLetters' && holdsLetters ? each.accounting.pending : (each[order] ?? 0);
+  });
+  return Math.max(0, ...weights);
+}
+
 const list = endpoint({
   method: 'GET',
   path: '/queues',
@@ -101,12 +116,16 @@ const list = endpoint({
     search: { ...Search, description: 'Only those whose own or stored name contains this text.' },
     name: Type.Optional({ ...Name, description: 'Only those with exactly this displayName.' }),
     vhost: Type.Optional({ ...Name, description: 'Default: all virtual hosts.' }),
+    sort: oneOf(['name', ...COUNT_ORDERS], {
+      default: 'name',
+      description: `Counts descend, and sort at most ${SORTED_MAX} queues.`,
+    }),
     ...Page,
   }),
   returns: Queues,
   async handle(call) {
     const view = viewOf(call, await queuesOf(call));
-    const [{ topicsByName, routing }, { vhost }] = [view.image(), call.query];
+    const [{ topicsByName, routing }, { vhost, sort }] = [view.image(), call.query];
     if (vhost !== undefined && !routing.vhosts.has(vhost) && call.allows('describe', 'cluster', CLUSTER_RESOURCE))
       throw new ApiError(404, `vhost ${vhost} not found`);
     const all = [...topicsByName.values()]
@@ -115,10 +134,19 @@ const list = endpoint({
       .filter((each) => matchesQueue(each.topic.name, each, call.query))
       .sort(byQueueName);
     const countIn = deadLetterCounter(view);
-    return {
-      total: all.length,
-      queues: await Promise.all(pageOf(all, call.query).map(({ topic }) => describeQueue(call, view, topic, countIn))),
-    };
+    const describeAll = (some: readonly { readonly topic: Topic }[]): Promise<Static<typeof Queue>[]> =>
+      Promise.all(some.map(({ topic }) => describeQueue(call, view, topic, countIn)));
+    if (sort === 'name') return { total: all.length, queues: await describeAll(pageOf(all, call.query)) };
+    if (all.length > SORTED_MAX)
+      throw new ApiError(
+        400,
+        `sort: ${all.length} queues match, and at most ${SORTED_MAX} can be sorted; narrow the search`,
+      );
+    const queues: Static<typeof Queue>[] = [];
+    for (let at = 0; at < all.length; at += SORT_BATCH)
+      queues.push(...(await describeAll(all.slice(at, at + SORT_BATCH))));
+    queues.sort((left, right) => weightOf(right, sort) - weightOf(left, sort));
+    return { total: all.length, queues: pageOf(queues, call.query) };
   },
 });
 

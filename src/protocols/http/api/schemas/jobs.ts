@@ -39,6 +39,7 @@ export const Failures = Type.Object({
       retrying: Count,
       buried: Count,
       deadLettered: Count,
+      deadLetterQueues: Type.Array(Type.String(), { description: 'Those that hold its dead letters.' }),
       firstTime: Time,
       lastTime: Time,
       example: Type.Object({ topic: Type.String(), partition: Count, offset: Count }),

@@ -76,6 +76,7 @@ export const Peeked = Type.Object({
       priority: Count,
       dueAt: nullable(Time),
       lockLeftMs: nullable(Type.Number()),
+      runMs: nullable(Type.Number(), 'How long its consumer has held it. Null after a leader change.'),
       errors: AttemptErrors,
       deadLetter: nullable(
         Type.Object({
@@ -133,6 +134,12 @@ export const Settled = Type.Object({ results: Type.Array(Type.String(), { descri
 export const Redrive = input({
   ids: Type.Optional(Type.Array(MessageId, { minItems: 1, maxItems: 1000 })),
   filter: Type.Optional(Type.String({ description: 'An SQL filter on the headers.' })),
+  error: Type.Optional(
+    input({
+      name: Type.String({ maxLength: 1024, description: 'Only the dead letters of this group of `failures`.' }),
+      message: Type.String({ maxLength: 4096 }),
+    }),
+  ),
   origin: Type.Optional(
     Type.String({
       minLength: 1,
