@@ -1,6 +1,7 @@
 /** The simulated world's face. Outsiders import this file only. */
 export { World, SimulationError } from './world.ts';
 export type { RunLimits, WorldOptions } from './world.ts';
+export { BlockingProcess } from './blocking-process.ts';
 export { Machine } from './machine.ts';
 export type { Exit } from './machine.ts';
 export { SimNetwork } from './sim-network.ts';

@@ -147,15 +147,17 @@ describe('deduplicate', () => {
   });
 
   it.each([
-    [true, 2],
-    [false, 1],
-  ])('after a lost lock, with a handler that looks at it (%s), runs %i times', async (looks, expected) => {
+    ['lockLost', 2, (job) => job.lockLost],
+    ['renew', 2, (job) => job.renew()],
+    ['progress', 2, (job) => job.progress(1)],
+    ['nothing', 1, () => undefined],
+  ])('after a lost lock, with a handler that asks %s, runs %i times', async (_name, expected, ask) => {
     const { cluster, queueOf, block, sleep } = await start();
     let calls = 0;
     const handler = async (job) => {
       if (++calls === 1) block(1500);
       await sleep(500);
-      return looks && job.lockLost;
+      return ask(job);
     };
     (await queueOf(1, { lock: '1s' })).work(deduplicate(handler), { concurrency: 2 });
     await cluster.pass(5000);

@@ -4,6 +4,7 @@ import { jobHistory } from './history.ts';
 import { dedupeJobs } from './dedupe.ts';
 import { jobsFlow } from './flow.ts';
 import { jobIds } from './ids.ts';
+import { jobHandlers } from './handlers.ts';
 import { jobResults } from './results.ts';
 import { scheduledJobs } from './schedule.ts';
 import { jobWorkers } from './workers.ts';
@@ -13,6 +14,7 @@ export const JOB_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'jobs-dedupe': dedupeJobs,
   'jobs-flow': jobsFlow,
   'jobs-ids': jobIds,
+  'jobs-handlers': jobHandlers,
   'jobs-results': jobResults,
   'jobs-schedule': scheduledJobs,
   'jobs-workers': jobWorkers,

@@ -18,9 +18,13 @@ const TIMEOUTS = { requestTimeoutMs: 3000, connectTimeoutMs: 1000, callTimeoutMs
 const RETRY_MS = 200;
 const RETRY_DELAY_MS = 400;
 
-export function connectNatively({ stage }: ScenarioContext, user: User): Native {
+export function connectNatively(
+  { stage }: ScenarioContext,
+  user: User,
+  ports: KafkaClient['ports'] = user.ports,
+): Native {
   const bootstrap = stage.cluster.bootstrap().flatMap((text) => parseAddress(text) ?? []);
-  const kafka = new KafkaClient(user.ports, { ...TIMEOUTS, bootstrap, clientId: user.name });
+  const kafka = new KafkaClient(ports, { ...TIMEOUTS, bootstrap, clientId: user.name });
   // The listener gets errors that the client retries. Those that it gives up on reject a call.
   return { kafka, client: openClient(kafka, () => undefined) };
 }

@@ -81,6 +81,7 @@ export class QueuedMessage extends RecordMessage {
 
 export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt {
   #isLockLost = false;
+  /** The handler has read a true `lockLost`, or got false from `renew` or `progress`. */
   #sawLockLost = false;
   #settledBy: SettleAction | null = null;
   #abortListeners: ((reason: JobAbortedError) => void)[] | null = null;
@@ -110,7 +111,8 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   get lockLost(): boolean {
-    return (this.#sawLockLost = this.#isLockLost);
+    this.#sawLockLost ||= this.#isLockLost;
+    return this.#isLockLost;
   }
 
   /** For the worker: a handler that has seen `lockLost` may have given up. */
@@ -185,6 +187,7 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
 
   async renew(): Promise<boolean> {
     const isRenewed = await this.#send('renew');
+    this.#sawLockLost ||= !isRenewed;
     if (!isRenewed && this.#result === null) this.loseLock();
     return isRenewed;
   }
@@ -200,7 +203,9 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
       const [sent] = await Promise.allSettled([this.#send('renew', undefined, next.report)]);
       const error: unknown = sent.status === 'rejected' ? sent.reason : null;
       if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') throw error;
-      return sent.status === 'fulfilled' && sent.value;
+      const isStored = sent.status === 'fulfilled' && sent.value;
+      this.#sawLockLost ||= !isStored;
+      return isStored;
     };
     const next = { report, isSent: false, stored: (earlier?.stored ?? Promise.resolve()).then(send, send) };
     this.#progress = next;

@@ -56,7 +56,11 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
     post({ kind: 'call', run: run.id, id, method, argument: settles ? packOptions(argument) : pack(argument) });
     const reply = new Promise((resolve) => replies.set(id, resolve));
     if (settles) run.settlements.push(reply);
-    return reply.then(({ value, error }) => (error === undefined ? value : Promise.reject(errorOf(error))));
+    return reply.then(({ value, error }) => {
+      if (error !== undefined) throw errorOf(error);
+      run.sawLockLost ||= !value;
+      return value;
+    });
   }
 
   function jobOf(run, fields) {
@@ -72,7 +76,9 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
         return run.controller.signal;
       },
       get lockLost() {
-        return (run.sawLockLost = run.reasons.some(({ kind }) => kind === 'lock-lost'));
+        const isLost = run.reasons.some(({ kind }) => kind === 'lock-lost');
+        run.sawLockLost ||= isLost;
+        return isLost;
       },
       [Symbol.for('flotilla.attempt')]: {
         get isUnfinished() {

@@ -107,6 +107,14 @@ class Members {
   }
 }
 
+/** If one handler runs at a time. A mishap repeats the wait, and costs up to a timeout or a session. */
+function plannedMs({ messages }: Plan): number {
+  return messages.reduce(
+    (sum, { waitMs, computeMs, mishap }) => sum + waitMs + computeMs + (mishap === null ? 0 : waitMs + 15_000),
+    0,
+  );
+}
+
 function repeats(entries: readonly Entry[], exited: ReadonlySet<number>): string[] {
   return entries.flatMap(({ event, number, pid }, at) => {
     if (event !== 'start') return [];
@@ -157,7 +165,7 @@ async function check(kind: Kind, name: string, plan: Plan): Promise<void> {
     return Object.values(await queue.counts()).every((count) => count === 0);
   };
   try {
-    await until(`${name} is finished`, WAIT_MS, step);
+    await until(`${name} is finished`, WAIT_MS + plannedMs(plan), step);
     for (const index of plan.members.keys()) members.stop(index);
     await until('the members have stopped', WAIT_MS, () => members.running.size === 0);
   } finally {
@@ -196,5 +204,5 @@ it.concurrent.each(cases.flatMap((each) => (['queue', 'group'] as const).map((ki
       fc.asyncProperty(plans(kind), (plan) => check(kind, `${kind}-${each}`, plan)),
       { seed: each, numRuns: 1, unbiased: true, endOnFailure: true },
     ),
-  3 * WAIT_MS,
+  10 * WAIT_MS,
 );
