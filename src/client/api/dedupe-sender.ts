@@ -46,6 +46,13 @@ export function onlyIdHeaders(options: DedupeOptions): RecordHeader[] | null {
   return id.length > SHORT_ID ? null : [{ key: HEADERS.dedupeId, value: Buffer.from(id) }];
 }
 
+/** A node from before job ids reports them as it would a misspelt header. */
+function withUpgradeHint(error: ClientError): ClientError {
+  if (error.code === null || !error.message.includes(`"${HEADERS.jobId}": unknown header`)) return error;
+  const message = 'jobId needs feature level 4: upgrade the nodes and run `flotilla cluster upgrade`';
+  return new ClientError('refused', message, { code: error.code, cause: error });
+}
+
 const forgotten = (topic: string, partition: number): Sent => ({ id: null, topic, partition, offset: null });
 
 function sent(topic: string, partition: number, offset: number, duplicate: boolean): Sent {
@@ -90,7 +97,7 @@ export class DedupeSender {
         rejected(error);
       };
       this.#producer.push(record, (result) => {
-        if (result instanceof ClientError) return reject(result);
+        if (result instanceof ClientError) return reject(withUpgradeHint(result));
         const { topic, partition, offset } = result;
         isStored = true;
         if (offset === null) resolve(forgotten(topic, partition));

@@ -265,13 +265,13 @@ describe('a local cluster', () => {
     await see('fonts.js:7', page.getByRole('region', { name: 'Attempt 1' }));
     await visit('queues/render/failures');
     await see(/^2$/, row('FontError'));
-    await row('FontError').getByRole('button').click();
+    await row('FontError').getByRole('button', { name: 'FontError' }).click();
     await see('fonts.js:7');
     expect(await page.locator('main img, main script').count()).toBe(0);
     await page.getByRole('link', { name: 'Latest message' }).click();
     await see('page b', page.getByRole('region', { name: 'Value' }));
     await visit('queues/render?state=acquired');
-    await row('page c').getByRole('button').click();
+    await row('page c').getByRole('button', { expanded: false }).click();
     await see('"percent": 40');
     await row('page c').getByRole('link', { name: 'Trace' }).click();
     await settle(c, { result: { pages: 3 } });
