@@ -7,6 +7,8 @@ import { deleteSchedule, listSchedules, setSchedule } from '../../src/cli/comman
 import { textHeader } from '../../src/message/index.ts';
 import { scheduleMetrics } from '../../src/protocols/http/node-metrics.ts';
 import { nextRun, intervalTimetable } from '../../src/queue/schedule/next-run.ts';
+import { SCHEDULE_NOTE } from '../../src/queue/index.ts';
+import { encodeSchedule } from '../../src/queue/schedule/stored-schedule.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { serveApi } from './http-api-rig.ts';
 
@@ -373,4 +375,20 @@ it('is left out of an export while its queue is offline, which the file, the CLI
   const note = vi.fn();
   await exportDefinitions({ access: { api: async () => file }, format: 'json', write: vi.fn(), note });
   expect(note.mock.calls).toEqual([[expect.stringMatching(/warning: .* schedules of lone: .*no leader/)]]);
+});
+
+it('refuses a misleading zone abbreviation, but runs, renews and reports a stored one', async () => {
+  const { cluster, simulation, queue, run } = await start();
+  const set = (name, timeZone) => run(queue.schedule(name, '0 9 * * *', 1, { timeZone }));
+  await expect(set('new', 'bst')).rejects.toThrow('would mean Asia/Dhaka; use an IANA name such as Europe/London');
+  await set('india', 'IST');
+  const stored = { cron: '0 9 * * *', timeZone: 'BST', everyMs: null, missed: 'latest', value: null, headers: [] };
+  const leader = simulation.node(1).node.queueEngine.leader(simulation.replica(1, 'q', 0));
+  leader.putNote(`${SCHEDULE_NOTE}old`, encodeSchedule({ ...stored, since: simulation.machine(1).clock.wallNow() }));
+  await run(leader.commit());
+  cluster.kill(1);
+  await cluster.start(1);
+  expect(((await set('old', 'BST')).nextRunAt / HOUR) % 24).toBe(3);
+  const { findings } = await serveApi(simulation).ok('GET /cluster/doctor');
+  expect(findings.find(({ check }) => check === 'schedules').message).toMatch(/india.*Kolkata.*old of q: BST.*Dhaka/);
 });

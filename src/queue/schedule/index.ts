@@ -118,6 +118,10 @@ export class NodeSchedules {
     return this.#isEnabled() ? this.#list(home(topic), true, timeoutMs) : ok([]);
   }
 
+  ambiguousZones(): readonly string[] {
+    return [...this.#schedulers.values()].flatMap((each) => (each.leader.closed ? [] : each.ambiguousZones()));
+  }
+
   /** Of the queues whose schedules this node runs. */
   usage(): readonly ScheduleUsage[] {
     return [...this.#schedulers.values()]

@@ -21,6 +21,7 @@ import { intervalTimetable, nextRun } from './next-run.ts';
 import type { NextRun } from './next-run.ts';
 import { decodeSchedule, encodeSchedule } from './stored-schedule.ts';
 import type { StoredSchedule } from './stored-schedule.ts';
+import { ambiguousZone } from './zone-abbreviations.ts';
 
 /** The wall clock can jump, so it is read again after this long. */
 const SLEEP_MS_MAX = 1000;
@@ -85,6 +86,15 @@ export class Scheduler {
     return { schedules: this.#entries.size, blocked };
   }
 
+  /** One sentence for each schedule whose time zone may not be the one that its author meant. */
+  ambiguousZones(): readonly string[] {
+    return [...this.#entries.values()].flatMap(({ schedule: { name, timeZone } }) => {
+      const found = ambiguousZone(timeZone);
+      if (found === undefined) return [];
+      return `schedule ${name} of ${this.leader.partition.id.topic}: ${timeZone} means ${found.zone}, not ${found.other}`;
+    });
+  }
+
   async list(withMessages: boolean): Promise<Result<readonly ScheduleStatus[]>> {
     await this.#loaded;
     if (this.leader.closed) return LEADER_CHANGED;
@@ -100,6 +110,12 @@ export class Scheduler {
       const { name } = definition;
       const now = this.#now();
       const before = this.#entries.get(name)?.schedule;
+      const abbreviation = before?.timeZone === definition.timeZone ? undefined : ambiguousZone(definition.timeZone);
+      if (abbreviation?.isMisleading === true)
+        return queueError(
+          'invalid',
+          `timeZone: "${definition.timeZone}" would mean ${abbreviation.zone}; use an IANA name such as ${abbreviation.other}`,
+        );
       const since = before !== undefined && isSameTiming(before, definition) ? before.since : now;
       const note = encodeSchedule({ ...definition, since });
       const schedule = decodeSchedule(name, note);

@@ -226,6 +226,11 @@ function backups(node: ObservedNode): readonly Result[] {
   ];
 }
 
+function schedules({ messages }: ObservedNode): readonly Result[] {
+  const problems = messages.schedules.ambiguousZones();
+  return problems.length === 0 ? [] : [warning(listed(problems), 'set each schedule again with an IANA time zone')];
+}
+
 export function checkNode(
   node: ObservedNode,
   { disk, eventLoopLagMs, descriptorLimit }: Measurements,
@@ -243,6 +248,7 @@ export function checkNode(
     quarantine: orPassed(quarantine(node), 'no quarantined data'),
     queues: orPassed(stuckMessages(node.queueEngine), 'no stuck messages'),
     options: orPassed(ignoredOptions(node), 'no client has set an option that is ignored'),
+    schedules: schedules(node),
     backups: backups(node),
   }).flatMap(([check, results]) => results.map((result) => ({ check, node: node.options.config.node, ...result })));
 }
