@@ -18,6 +18,7 @@ it.concurrent.each(readdirSync(folder))('%s opens with all its data', (archive) 
     const hasQueues = archive.includes('-queues-');
     cluster.servesAllProtocols = hasQueues;
     const featureLevel = Number(archive.split('-')[1]);
+    cluster.servesManagement = featureLevel >= 3;
     for (const id of NODES) cluster.start(id, CURRENT_BUILD);
     if (featureLevel >= 3) await verifyStoppedMachine(cluster, CURRENT_BUILD);
     await cluster.healthy();

@@ -18,6 +18,7 @@ import { mirrors } from './mirror-sample.ts';
 import { NODES, TIMEOUT_MS } from './mixed-cluster.ts';
 import { parameters } from './parameter-sample.ts';
 import { lengthOf, nextIn, openChannel, withClient } from './queue-sample.ts';
+import { RARE_STATE } from './rare-state-sample.ts';
 import { schemas } from './schema-sample.ts';
 import { stream } from './stream-sample.ts';
 
@@ -202,6 +203,7 @@ const PARTS = [
   mirrors,
   schemas,
   { write: writeJobSample, verify: verifyJobSample },
+  ...RARE_STATE,
 ];
 
 export async function writeLevel3Sample(cluster, build) {

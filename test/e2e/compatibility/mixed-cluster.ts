@@ -32,6 +32,8 @@ export class MixedCluster {
   readonly nodes: ManualCluster;
   /** Set it before the nodes start. */
   servesAllProtocols = false;
+  /** Like `servesAllProtocols`. Releases before feature level 3 do not know this port. */
+  servesManagement = false;
 
   constructor(nodes: ManualCluster) {
     this.nodes = nodes;
@@ -47,6 +49,7 @@ export class MixedCluster {
 
   start(id: number, build: string, more = {}): RealNodeProcess {
     const settings = { ...SETTINGS, ...(this.servesAllProtocols && LEVEL_2_SETTINGS), ...more };
+    if (this.servesManagement) settings.protocols = 'all,rabbitmq-management';
     return this.nodes.start(id, {
       program: programOf(build),
       settings: { ...settings, voters: this.nodes.voters(NODES) },

@@ -1,4 +1,4 @@
-/** `npm run upgrade:fixtures -- [commit or built directory]`: archives the data directories that a build of level 2 or later writes. */
+/** `npm run upgrade:fixtures -- [commit or built directory]`: archives the data directories that a build of level 3 or later writes. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
@@ -19,14 +19,15 @@ for (const [ending, signal] of [
 ] as const) {
   await withMixedCluster(async (cluster) => {
     cluster.servesAllProtocols = true;
+    cluster.servesManagement = true;
     await cluster.startAll(build);
     await writeSample(cluster.brokers);
     await cluster.healthy();
     const { featureLevel } = await cluster.status();
     await writeLevel2Sample(cluster.brokers);
     await writeQueueSample(cluster, build);
-    if (featureLevel >= 3) await writeLevel3Sample(cluster, build);
-    if (featureLevel >= 3 && ending === 'killed') await sealQueue(cluster, build);
+    await writeLevel3Sample(cluster, build);
+    if (ending === 'killed') await sealQueue(cluster, build);
     for (const code of await cluster.nodes.stopNodes(signal)) assert.equal(code, ending === 'clean' ? 0 : null);
     const files = readdirSync(cluster.nodes.dataDir, { recursive: true, encoding: 'utf8' });
     assert.ok(
