@@ -12,8 +12,8 @@ export interface Target {
 }
 
 export interface LastingFault {
-  /** `after`: milliseconds from the start of the fault. */
-  deeds(target: Target): readonly (Deed & { readonly after?: number })[];
+  /** `delayMs` counts from the start of the fault. */
+  deeds(target: Target): readonly (Deed & { readonly delayMs?: number })[];
   /** From then on every client must be served. Null: no node is better than another, and no leader may move. */
   readonly servedAfterMs: number | null;
   /** What a reason in the cluster's status must match. */
@@ -72,10 +72,10 @@ export const LASTING_FAULTS = {
   'large-frames-in': ofNode(({ victim, others }) => others.map((other) => dropLarge(link(other, victim)))),
   'flapping-link': {
     deeds: ({ victim, peer }) =>
-      Array.from({ length: FLAPS }, (_, flap) => flap * FLAP_PERIOD_MS).flatMap((after) =>
+      Array.from({ length: FLAPS }, (_, flap) => flap * FLAP_PERIOD_MS).flatMap((delayMs) =>
         bothWays(victim, peer).flatMap((each) => [
-          { ...block(each), after },
-          { kind: 'unblock' as const, ...each, after: after + FLAP_DOWN_MS },
+          { ...block(each), delayMs },
+          { kind: 'unblock' as const, ...each, delayMs: delayMs + FLAP_DOWN_MS },
         ]),
       ),
     servedAfterMs: (FLAPS - 1) * FLAP_PERIOD_MS + LINK_MS,

@@ -111,7 +111,7 @@ class LastingRun {
     const fault: LastingFault = LASTING_FAULTS[present(shape.faults[0], 'the fault')];
     const [since, terms] = [cluster.world.now(), this.#terms()];
     this.schedule.replay(
-      decisions ?? fault.deeds(target).map(({ after = 0, ...deed }) => ({ at: since + after, ...deed })),
+      decisions ?? fault.deeds(target).map(({ delayMs = 0, ...deed }) => ({ at: since + delayMs, ...deed })),
     );
     await cluster.run((fault.servedAfterMs ?? OVERLOAD_MS) + shape.milliseconds);
     if (cluster.node(controller)?.node.metadataLeader !== controller) this.markers.add('controller-moved');

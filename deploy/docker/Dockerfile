@@ -27,7 +27,7 @@ EXPOSE 9092 9192 9644
 # With FLOTILLA_PROTOCOLS: AMQP, RocketMQ, RocketMQ gRPC, STOMP, beanstalkd, RabbitMQ's management API, the schema registry.
 EXPOSE 5672 9876 8081 61613 11300 15672 18081
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s \
-    CMD ["node", "-e", "fetch('http://127.0.0.1:' + (process.env.FLOTILLA_ADMIN_PORT ?? 9644) + '/readyz').then((r) => process.exit(r.ok ? 0 : 1))"]
+    CMD ["node", "-e", "fetch('http://127.0.0.1:' + (process.env.FLOTILLA_ADMIN_PORT ?? 9644) + '/readyz?exclude=majority').then((r) => process.exit(r.ok ? 0 : 1))"]
 
 # Exec form: the node itself receives SIGTERM.
 ENTRYPOINT ["flotilla"]

@@ -115,9 +115,10 @@ spec:
             tcpSocket: { port: admin }
             periodSeconds: 2
             failureThreshold: 900
-          # No liveness probe: /healthz fails on a full disk and /readyz without a quorum, and a restart fixes neither.
+          # No liveness probe: /healthz fails on a full disk and /readyz on a broken link, and a restart fixes neither.
+          # Without the exclusion, the Service would drop the last survivor, which still serves reads.
           readinessProbe:
-            httpGet: { path: /readyz, port: admin }
+            httpGet: { path: '/readyz?exclude=majority', port: admin }
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: '{{ $value }} partitions of {{ $labels.job }} are under-replicated'
           description: '`flotilla partition describe` shows why a replica is out of sync.'
+      - alert: FlotillaNodeDemoted
+        expr: max by (job) (flotilla_demoted_brokers) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} nodes of {{ $labels.job }} have a broken link or a slow disk'
+          description: '`flotilla cluster status` names the fault.'
       - alert: FlotillaNodeFenced
         expr: max by (job) (flotilla_fenced_brokers) > 0
         for: 5m

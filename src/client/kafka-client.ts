@@ -202,6 +202,9 @@ export class KafkaClient {
       ? this.#one(api, body, this.requestTimeoutMs, avoid)
       : this.any(api, body, this.requestTimeoutMs, avoid));
     this.#metadata = metadataAfter(this.#metadata, response, topics === null);
+    // A node that is cut off never learns of the new leader, so the next request goes to another.
+    const lacksLeader = response.topics.some(({ partitions }) => partitions.some(({ leaderId }) => leaderId < 0));
+    if (lacksLeader && this.#answeredBy !== null) this.#silences.note(this.#answeredBy);
     for (const { name, errorCode } of response.topics) {
       if (errorCode === ERROR_CODES.TOPIC_AUTHORIZATION_FAILED.code)
         throw refusal(errorCode, `topic ${name ?? '?'}`, 'the user has no permission on this topic: add an ACL');

@@ -887,6 +887,9 @@ export namespace flotilla {
             /** HeartbeatAnswer lowOnSpace. */
             lowOnSpace: number[];
 
+            /** HeartbeatAnswer demoted. */
+            demoted: boolean;
+
             /**
              * Encodes the specified HeartbeatAnswer message. Does not implicitly {@link flotilla.controller.HeartbeatAnswer.verify|verify} messages.
              * @param message HeartbeatAnswer message or plain object to encode
@@ -922,6 +925,9 @@ export namespace flotilla {
 
                 /** HeartbeatAnswer lowOnSpace */
                 lowOnSpace?: (number[]|null);
+
+                /** HeartbeatAnswer demoted */
+                demoted?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

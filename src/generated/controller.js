@@ -1330,6 +1330,7 @@ export const flotilla = $root.flotilla = (() => {
             HeartbeatAnswer.prototype.fenced = false;
             HeartbeatAnswer.prototype.mayStop = false;
             HeartbeatAnswer.prototype.lowOnSpace = $util.emptyArray;
+            HeartbeatAnswer.prototype.demoted = false;
             HeartbeatAnswer.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -1345,6 +1346,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.mayStop);
                 if (message.lowOnSpace != null && message.lowOnSpace.length)
                     writer.uint32(/* id 4, wireType 2 =*/34).uint32s(message.lowOnSpace);
+                if (message.demoted != null && $Object.hasOwnProperty.call(message, "demoted") && message.demoted !== false)
+                    writer.uint32(/* id 5, wireType 0 =*/40).bool(message.demoted);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1413,6 +1416,15 @@ export const flotilla = $root.flotilla = (() => {
                             if (!(message.lowOnSpace && message.lowOnSpace.length))
                                 message.lowOnSpace = [];
                             message.lowOnSpace.push(reader.uint32());
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.demoted = value;
+                            else
+                                delete message.demoted;
                             continue;
                         }
                     }

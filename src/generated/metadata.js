@@ -7327,6 +7327,186 @@ export const flotilla = $root.flotilla = (() => {
             return SchemaState;
         })();
 
+        metadata.Demotion = (function() {
+            const Demotion = function (properties) {
+                this.peers = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Demotion.prototype.diskSlow = false;
+            Demotion.prototype.peers = $util.emptyArray;
+            Demotion.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.diskSlow != null && $Object.hasOwnProperty.call(message, "diskSlow") && message.diskSlow !== false)
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.diskSlow);
+                if (message.peers != null && message.peers.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).uint32s(message.peers);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Demotion.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.Demotion();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.diskSlow = value;
+                            else
+                                delete message.diskSlow;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType === 2) {
+                                if (!(message.peers && message.peers.length))
+                                    message.peers = [];
+                                reader.uint32s(message.peers);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.peers && message.peers.length))
+                                message.peers = [];
+                            message.peers.push(reader.uint32());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return Demotion;
+        })();
+
+        metadata.BrokerDemoted = (function() {
+            const BrokerDemoted = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            BrokerDemoted.prototype.life = null;
+            BrokerDemoted.prototype.demotion = null;
+            BrokerDemoted.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.life != null && $Object.hasOwnProperty.call(message, "life"))
+                    $root.flotilla.metadata.Life.encode(message.life, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.demotion != null && $Object.hasOwnProperty.call(message, "demotion"))
+                    $root.flotilla.metadata.Demotion.encode(message.demotion, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            BrokerDemoted.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.flotilla.metadata.BrokerDemoted();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.life = $root.flotilla.metadata.Life.decode(reader, reader.size(), $undefined, _depth + 1, message.life);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.demotion = $root.flotilla.metadata.Demotion.decode(reader, reader.size(), $undefined, _depth + 1, message.demotion);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return BrokerDemoted;
+        })();
+
         metadata.MetadataRecord = (function() {
             const MetadataRecord = function (properties) {
                 if (properties)
@@ -7350,6 +7530,7 @@ export const flotilla = $root.flotilla = (() => {
             MetadataRecord.prototype.producerIdsAllocated = null;
             MetadataRecord.prototype.noOp = null;
             MetadataRecord.prototype.featureLevelSet = null;
+            MetadataRecord.prototype.brokerDemoted = null;
             MetadataRecord.prototype.votersAssigned = null;
             MetadataRecord.prototype.quorumVotersReported = null;
             MetadataRecord.prototype.security = null;
@@ -7363,7 +7544,7 @@ export const flotilla = $root.flotilla = (() => {
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
             $Object.defineProperty(MetadataRecord.prototype, "record", {
-                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "backupsSet", "schemaChanged"]),
+                get: $util.oneOfGetter($oneOfFields = ["clusterCreated", "brokerRegistered", "brokerFenced", "brokerUnfenced", "brokerLeaving", "brokerUnregistered", "topicCreated", "topicRemoved", "partitionCreated", "partitionChanged", "quorumLeaderReported", "configSet", "configRemoved", "producerIdsAllocated", "noOp", "featureLevelSet", "brokerDemoted", "votersAssigned", "quorumVotersReported", "security", "routing", "subscriptionSet", "mirror", "importFinished", "backupsSet", "schemaChanged"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
             MetadataRecord.encode = function (message, writer, _depth) {
@@ -7405,6 +7586,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.NoOp.encode(message.noOp, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
                 if (message.featureLevelSet != null && $Object.hasOwnProperty.call(message, "featureLevelSet"))
                     $root.flotilla.metadata.FeatureLevelSet.encode(message.featureLevelSet, writer.uint32(/* id 16, wireType 2 =*/130).fork(), _depth + 1).ldelim();
+                if (message.brokerDemoted != null && $Object.hasOwnProperty.call(message, "brokerDemoted"))
+                    $root.flotilla.metadata.BrokerDemoted.encode(message.brokerDemoted, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
                 if (message.votersAssigned != null && $Object.hasOwnProperty.call(message, "votersAssigned"))
                     $root.flotilla.metadata.Nodes.encode(message.votersAssigned, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
                 if (message.quorumVotersReported != null && $Object.hasOwnProperty.call(message, "quorumVotersReported"))
@@ -7551,6 +7734,12 @@ export const flotilla = $root.flotilla = (() => {
                             message.featureLevelSet = $root.flotilla.metadata.FeatureLevelSet.decode(reader, reader.size(), $undefined, _depth + 1, message.featureLevelSet);
                             continue;
                         }
+                    case 19: {
+                            if (wireType !== 2)
+                                break;
+                            message.brokerDemoted = $root.flotilla.metadata.BrokerDemoted.decode(reader, reader.size(), $undefined, _depth + 1, message.brokerDemoted);
+                            continue;
+                        }
                     case 20: {
                             if (wireType !== 2)
                                 break;
@@ -7636,6 +7825,7 @@ export const flotilla = $root.flotilla = (() => {
             BrokerState.prototype.fenced = false;
             BrokerState.prototype.leaving = false;
             BrokerState.prototype.registeredAt = 0;
+            BrokerState.prototype.demotion = null;
             BrokerState.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -7651,6 +7841,8 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.leaving);
                 if (message.registeredAt != null && $Object.hasOwnProperty.call(message, "registeredAt") && (typeof message.registeredAt === "object" ? message.registeredAt.low || message.registeredAt.high : message.registeredAt !== 0))
                     writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.registeredAt);
+                if (message.demotion != null && $Object.hasOwnProperty.call(message, "demotion"))
+                    $root.flotilla.metadata.Demotion.encode(message.demotion, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7714,6 +7906,12 @@ export const flotilla = $root.flotilla = (() => {
                                 message.registeredAt = value;
                             else
                                 delete message.registeredAt;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.demotion = $root.flotilla.metadata.Demotion.decode(reader, reader.size(), $undefined, _depth + 1, message.demotion);
                             continue;
                         }
                     }

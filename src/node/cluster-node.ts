@@ -66,6 +66,7 @@ import { Replica, Replicas, TurnQueue, SendThrottle } from '../replication/repli
 import { Rpc } from '../replication/rpc/index.ts';
 import { clockPeers } from './clock-wiring.ts';
 import { contactOf, controllerSettings, registration, suspectOf } from './controller-wiring.ts';
+import { HealthMonitor } from './health/index.ts';
 import { LazyMirrors } from './lazy-mirrors.ts';
 import { groupConfig, metadataLogSettings } from './node-groups.ts';
 import type { GroupOwner } from './node-groups.ts';
@@ -107,6 +108,7 @@ export class ClusterNode implements NodeServices {
   readonly ignoredOptions: IgnoredOptions;
   readonly lifecycle: BrokerLifecycle;
   readonly clients: ClientServer;
+  readonly health: HealthMonitor;
   readonly server: KafkaServer;
   readonly #owner: GroupOwner;
   readonly #client: ControllerClient;
@@ -194,6 +196,7 @@ export class ClusterNode implements NodeServices {
     this.server = kafkaProtocol(this, producerIds);
     this.protocols = { kafka: this.server };
     this.#gate = new ProtocolGate(ports, config.timing.brokerSession, this.protocols);
+    this.health = new HealthMonitor(this, () => this.#onHealth());
     this.maintenance = new LogMaintenance(options, image, this);
   }
 
@@ -306,7 +309,7 @@ export class ClusterNode implements NodeServices {
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
       onIgnored: (ignored) => this.ignoredOptions.report(ignored),
       sessionMs: config.timing.brokerSession,
-      heardAt: () => this.lifecycle.heardAt,
+      heardAt: () => this.lifecycle.leasedAt,
     });
   }
 
@@ -421,6 +424,10 @@ export class ClusterNode implements NodeServices {
     return this.#gate.isClosed ? FENCED : null;
   }
 
+  get isFenced(): boolean {
+    return this.#gate.isFenced || this.health.isOutdated;
+  }
+
   get metadataLeader(): NodeId | null {
     return this.#metadataLeader.leader;
   }
@@ -460,6 +467,7 @@ export class ClusterNode implements NodeServices {
     this.#connectPeers(opened.image);
     this.#discovery.start();
     this.lifecycle.start();
+    this.health.start();
     this.maintenance.start();
   }
 
@@ -500,6 +508,7 @@ export class ClusterNode implements NodeServices {
     this.#stopped = true;
     const { config, ports } = this.options;
     const served = this.#serving;
+    this.health.stop();
     await this.lifecycle.shutdown(config.timing.controlledShutdown);
     if (served) tellLeaderless(this.image(), config.node, ports.log);
     for (const server of Object.values(this.protocols)) await server.stop();
@@ -627,6 +636,11 @@ export class ClusterNode implements NodeServices {
     if (this.#serving) this.#discovery.stop();
     if (state === 'superseded') this.options.onEnd({ kind: 'superseded' });
     this.#maybeReady(this.image());
+  }
+
+  #onHealth(): void {
+    this.#gate.setSidelined(this.health.isSidelined);
+    if (this.health.isSidelined) this.#voters.giveWay();
   }
 
   #maybeReady(image: MetadataImage): void {

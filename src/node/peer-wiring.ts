@@ -31,6 +31,8 @@ export function transportOptions(
     advertised: config.peer.advertised,
     ports: { ...ports, network: networkFor(ports, config.peer.tls) },
     limits: {
+      // More than a jumbo frame.
+      paddingBytes: 10_000,
       frameBytesTarget: byteCount(config.thresholds?.peerFrame ?? DEFAULT_PEER_LIMITS.frameBytesTarget),
       dataQueueBytesMax: byteCount(config.thresholds?.peerQueue ?? DEFAULT_PEER_LIMITS.dataQueueBytesMax),
     },

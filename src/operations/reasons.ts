@@ -8,6 +8,8 @@ export const PARTITION_REASONS: Readonly<Record<string, string>> = {
   'node-unfenced': 'The node is serving again.',
   'controlled-shutdown': 'The node handed over its partitions before stopping.',
   'disk-stalled': 'The leader completed no write for disk.stall.timeout.ms. Check its disk.',
+  'disk-slow': 'The node was demoted because its disk is much slower than the others.',
+  'link-broken': 'The node was demoted because a link to a peer carries no data. Check firewalls and the MTU.',
   'disk-full': 'The leader was low on disk space. Free space on that node.',
   'metadata-stalled': 'The node stopped applying metadata. Check its disk.',
   'replica-lagging': 'The follower was behind for replica.lag.time.max.ms. Check its disk and network.',

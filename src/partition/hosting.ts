@@ -402,7 +402,10 @@ function assignmentOf(record: PartitionRecord, image: MetadataImage, minInsyncRe
     replicas: record.replicas.map((node) => {
       const broker = image.brokers.get(node);
       const mayCount = broker !== undefined && !broker.fenced && (!broker.leaving || record.isr.includes(node));
-      return { node, incarnation: mayCount ? broker.incarnation : null };
+      // A demoted one joins only an ISR that cannot commit without it.
+      const isSpared =
+        broker?.demotion !== undefined && !record.isr.includes(node) && record.isr.length >= minInsyncReplicas;
+      return { node, incarnation: mayCount && !isSpared ? broker.incarnation : null };
     }),
     isr: record.isr,
     minInsyncReplicas,

@@ -60,6 +60,7 @@ export class VoterReconciler {
   /** The replica list for which each leader last reset its progress. */
   readonly #probed = new WeakMap<Replica, readonly NodeId[]>();
   #reporting = false;
+  #givesWayAt = 0;
   #stopped = false;
 
   constructor(ports: VoterReconcilerPorts) {
@@ -80,6 +81,29 @@ export class VoterReconciler {
     if (this.#stopped || !nodes.includes(this.#ports.self.node)) return;
     for (const group of this.#ledGroups())
       if (group.record !== null || group.replica.log.failure !== null) this.#handOver(group, nodes);
+  }
+
+  /** This node is demoted or cut off from the controller. Its groups go to voters that it hears, where there are any. */
+  giveWay(): void {
+    const { clock, hosting, image, metadata } = this.#ports;
+    if (this.#stopped || clock.now() < this.#givesWayAt) return;
+    const { brokers } = image();
+    // Its metadata may be too old to show that it leads.
+    for (const replica of [metadata(), ...Array.from(hosting.quorumPartitions(), (partition) => partition.replica)]) {
+      if (replica?.leads !== true) continue;
+      const { electionTimeoutMin, electionTimeoutMax } = replica.core.config;
+      const { peers, voters } = replica.status();
+      const unfit = peers.filter(
+        ({ peer, lastContact }) =>
+          clock.now() - lastContact > electionTimeoutMin || brokers.get(peer)?.demotion !== undefined,
+      );
+      this.#handOver(
+        { replica, recorded: voters ?? [] },
+        unfit.map(({ peer }) => peer),
+      );
+      // A transfer that fails holds up writes for an election timeout.
+      this.#givesWayAt = clock.now() + 2 * electionTimeoutMax;
+    }
   }
 
   stop(): void {
@@ -113,7 +137,7 @@ export class VoterReconciler {
   }
 
   /** To the most advanced live voter that is not `excluded`. */
-  #handOver({ replica, recorded }: LedGroup, excluded: readonly NodeId[]): void {
+  #handOver({ replica, recorded }: Pick<LedGroup, 'replica' | 'recorded'>, excluded: readonly NodeId[]): void {
     const live = liveVoters(this.#ports.image(), recorded).filter((node) => !excluded.includes(node));
     const peers = replica.status().peers.filter(({ peer, connected }) => connected && live.includes(peer));
     const [best] = peers.sort((left, right) => right.matchOffset - left.matchOffset);

@@ -32,6 +32,15 @@ export interface ClusterPorts extends Ports {
   readonly clock: ClusterClock;
 }
 
+export interface NodeHealth {
+  /** It reaches no majority of the voters. They may be down, or it may be cut off. */
+  readonly isIsolated: boolean;
+  /** The cluster works, and has demoted this node or gone on without it. */
+  readonly isSidelined: boolean;
+  /** The peers from which no data has come lately. */
+  readonly silent: readonly NodeId[];
+}
+
 export interface NodeServices {
   readonly options: {
     readonly config: NodeConfig;
@@ -63,6 +72,9 @@ export interface NodeServices {
   readonly metadataLeader: NodeId | null;
   /** Set while the node stays fenced. Its metadata may be stale, so a consumer could wait here for ever. */
   readonly fencedError: QueueError | null;
+  /** Unlike a node that is only demoted, it must not name itself to Kafka clients. */
+  readonly isFenced: boolean;
+  readonly health: NodeHealth;
   image(): MetadataImage;
   commands(): CommandPort;
   /** Resolves with true once the applied metadata satisfies `applied`, or with false on timeout. */

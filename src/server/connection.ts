@@ -11,6 +11,7 @@ import { ChunkBuffer } from '../platform/bytes/index.ts';
 import type { Clock, CloseReason, Connection, ConnectionHandler, LogSink } from '../platform/ports/index.ts';
 import type { Principal, Security } from '../security/index.ts';
 import type { ConnectionInfo, ListenerPort } from './connections.ts';
+import { ClientWork } from './client-work.ts';
 import { ClientLogin } from './login.ts';
 import { Output } from './output.ts';
 import { UNPAUSED_BYTES } from './request-memory.ts';
@@ -91,6 +92,8 @@ export class ClientConnection implements ConnectionInfo {
   readonly port: ListenerPort;
   readonly login: ClientLogin;
   readonly input = new ChunkBuffer();
+  /** {@link hold} counts here. The session adds the requests that it does not hold. */
+  readonly work = new ClientWork();
   /** A copy of the listener's, which the session may change. */
   readonly limits: ConnectionLimits;
   /** For a session that needs more than {@link hold}. */
@@ -274,6 +277,7 @@ export class ClientConnection implements ConnectionInfo {
   hold(bytes: number): void {
     if (this.#cause !== null) return;
     this.#heldRequests += 1;
+    this.work.started += 1;
     this.account.running += 1;
     this.account.hold(bytes);
   }
@@ -282,6 +286,7 @@ export class ClientConnection implements ConnectionInfo {
   release(bytes: number): void {
     if (this.#cause !== null) return;
     this.#heldRequests -= 1;
+    this.work.finished += 1;
     this.account.running -= 1;
     this.account.release(bytes);
     if (this.#isWaiting && this.#next === null) this.flushSoon();

@@ -2,6 +2,7 @@
 import type { Endpoint, TlsPolicy } from '../platform/ports/index.ts';
 import { hostOf } from '../security/index.ts';
 import type { Principal } from '../security/index.ts';
+import type { ClientWork } from './client-work.ts';
 import type { SessionDetails } from './session-details.ts';
 import type { CloseCause, ConsumerInfo } from './session.ts';
 
@@ -31,6 +32,7 @@ export interface ConnectionInfo {
   readonly bytesOut: number;
   readonly published: number;
   readonly delivered: number;
+  readonly work: ClientWork;
   consumers(): readonly ConsumerInfo[];
   details?(): SessionDetails | null;
   close(cause: CloseCause): void;

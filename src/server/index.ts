@@ -3,6 +3,8 @@ export { checkCredentials, ClientLogin, requiresLogin } from './login.ts';
 export type { Credentials, LoginOutcome, LoginRefusal } from './login.ts';
 export { Admission, costsOf } from './quota.ts';
 export type { Traffic } from './quota.ts';
+export { ClientWork } from './client-work.ts';
+export type { ReadPartition } from './client-work.ts';
 export { ClientServer } from './client-server.ts';
 export type { ClientConnection, ConnectionLimits, ProtocolStats } from './connection.ts';
 export type { ConnectionInfo } from './connections.ts';

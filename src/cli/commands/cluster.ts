@@ -31,7 +31,8 @@ interface SeenStatus extends ClusterStatusView {
   readonly brokers: readonly SeenBroker[];
 }
 
-function brokerState({ fenced, leaving, reachable }: SeenBroker): string {
+function brokerState({ fenced, leaving, reachable, demotion }: SeenBroker): string {
+  if (demotion !== undefined && reachable !== false) return `demoted (${demotion.reason})`;
   if (fenced) return reachable ? 'fenced' : 'fenced, unreachable';
   if (!reachable) return 'unreachable';
   return leaving ? 'leaving' : 'serving';

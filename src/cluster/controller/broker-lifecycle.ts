@@ -77,6 +77,11 @@ function isAwaited(before: MetadataImage | null, after: MetadataImage): boolean 
 }
 
 export class BrokerLifecycle {
+  /** When the controller last responded to a heartbeat, and whether it then had this node demoted. */
+  answeredAt = Number.NEGATIVE_INFINITY;
+  isDemoted = false;
+  /** As {@link heardAt}, but it stands still during a demotion too. */
+  leasedAt = Number.NEGATIVE_INFINITY;
   readonly #ports: BrokerLifecyclePorts;
   readonly #settings: BrokerLifecycleSettings;
   #state: LifecycleState = 'starting';
@@ -154,6 +159,7 @@ export class BrokerLifecycle {
 
   #isEager(): boolean {
     const image = this.#ports.image();
+    if (this.isDemoted && this.#state === 'fenced') return false;
     return this.#state !== 'serving' || (image.end !== this.#reported?.end && isAwaited(this.#reported, image));
   }
 
@@ -236,6 +242,9 @@ export class BrokerLifecycle {
       return;
     }
     if (!answer.value.fenced) this.#heardAt = began;
+    this.answeredAt = this.#ports.clock.now();
+    this.isDemoted = answer.value.demoted === true;
+    if (!answer.value.fenced && !this.isDemoted) this.leasedAt = began;
     this.#ports.space?.onLowNodes(answer.value.lowOnSpace ?? []);
     if (!command.wantsShutdown) this.#become(answer.value.fenced ? 'fenced' : 'serving');
     else this.#become(answer.value.mayStop ? 'stopped' : 'leaving');

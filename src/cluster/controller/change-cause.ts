@@ -50,7 +50,7 @@ function withCause(record: PartitionChanged, cause: Cause): Omit<Required<Partit
 }
 
 function reasonOf(command: Command): string {
-  if (command.kind === 'fence-broker') return command.reason;
+  if (command.kind === 'fence-broker' || command.kind === 'relieve-broker') return command.reason;
   if (command.kind === 'broker-heartbeat') return command.wantsShutdown ? 'controlled-shutdown' : 'node-unfenced';
   if (command.kind === 'elect-leaders') return `${command.election}-election-requested`;
   return REASONS[command.kind] ?? command.kind;

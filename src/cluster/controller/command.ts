@@ -14,6 +14,8 @@ import type { DirectoryId, Incarnation, Member, NodeId, Offset, Term } from '../
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { Acl, ImportOwner, ReportedVoters } from '../metadata/index.ts';
+import type { Demotion } from '../metadata/index.ts';
+import type { DemotionChange, Link } from './impairments.ts';
 import type { ItemResult } from './refusal.ts';
 import type { ListenerEndpoint } from '../metadata/index.ts';
 import type { FinishImport, TopicImport } from './decide-import.ts';
@@ -293,13 +295,21 @@ export type InternalCommand =
   | { readonly kind: 'balance-leaders'; readonly excluded?: readonly NodeId[] }
   /** Moves leaderships from these nodes to ISR members that are not among them. */
   | { readonly kind: 'leave-full-disks'; readonly nodes: readonly NodeId[] }
+  | ({ readonly kind: 'demote-broker' } & DemotionChange)
+  /** Moves the leaderships of a demoted node, and takes it out of ISRs. `links` carry no data. */
+  | {
+      readonly kind: 'relieve-broker';
+      readonly node: NodeId;
+      readonly reason: Demotion['reason'];
+      readonly links: readonly Link[];
+    }
   /** Elects among restarted or lossy replicas where waiting for the others has lasted long enough. */
   | {
       readonly kind: 'elect-lossy';
       readonly partitions: readonly { readonly topicId: string; readonly partition: number }[];
     };
 
-type FenceReason = 'node-down' | 'node-restarted' | 'session-timeout' | 'metadata-stalled';
+type FenceReason = 'node-down' | 'node-restarted' | 'session-timeout' | 'metadata-stalled' | Demotion['reason'];
 
 export type Command = BrokerCommand | AdminCommand | InternalCommand;
 
@@ -321,6 +331,7 @@ export interface Answers {
   readonly 'broker-heartbeat': ItemResult<{
     readonly fenced: boolean;
     readonly mayStop: boolean;
+    readonly demoted?: boolean;
     /** The nodes that have as little disk space as the sender, or less; absent if no node is low on space. */
     readonly lowOnSpace?: readonly NodeId[];
   }>;
@@ -370,6 +381,8 @@ export interface Answers {
   readonly 'fence-broker': null;
   readonly 'balance-leaders': null;
   readonly 'leave-full-disks': null;
+  readonly 'demote-broker': null;
+  readonly 'relieve-broker': null;
   readonly 'elect-lossy': null;
 }
 

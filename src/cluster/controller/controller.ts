@@ -14,12 +14,22 @@
 import { assert, millis } from '../../../raft/index.ts';
 import type { Incarnation, Millis, NodeId, Offset, Random, Term } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../../storage/index.ts';
-import { applyRecords, brokerConfig, isAllowedAtLevel, countReassignments } from '../metadata/index.ts';
+import {
+  applyRecords,
+  brokerConfig,
+  isAllowedAtLevel,
+  countReassignments,
+  describeDemotion,
+} from '../metadata/index.ts';
 import type { MetadataImage } from '../metadata/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { Command, Outcome } from './command.ts';
 import { decide } from './decide.ts';
 import type { ControllerDefaults, DecisionContext, NodeVersions } from './decision.ts';
+import { isNeeded } from './decide-demotion.ts';
+import { Impairments } from './impairments.ts';
+import type { HealthReport } from './impairments.ts';
 import { awaitsComparison, awaitsLossy, LossyWait } from './lossy-wait.ts';
 import type { MetadataLog } from './metadata-log.ts';
 import { Sessions } from './sessions.ts';
@@ -92,6 +102,7 @@ const BINDS_LITTLE: readonly Command['kind'][] = [
   'fence-broker',
   'balance-leaders',
   'leave-full-disks',
+  'relieve-broker',
   'advance-reassignments',
   'elect-lossy',
 ];
@@ -100,6 +111,7 @@ export class Controller {
   readonly #ports: ControllerPorts;
   readonly #settings: ControllerSettings;
   readonly #totals = new TopicTotals();
+  readonly #impairments: Impairments;
   #leadership: { readonly term: Term; readonly termStart: Offset } | null = null;
   #applied: MetadataImage;
   #active: Active | null = null;
@@ -110,6 +122,7 @@ export class Controller {
     this.#ports = ports;
     this.#settings = settings;
     this.#applied = applied;
+    this.#impairments = new Impairments(ports.self, settings.sessionTimeout);
   }
 
   status(): ControllerStatus {
@@ -122,6 +135,7 @@ export class Controller {
   onLeadership(term: Term, termStart: Offset): void {
     if (this.#leadership !== null) this.onLeadershipLost();
     this.#leadership = { term, termStart };
+    this.#impairments.onLeadership();
     this.#maybeActivate();
   }
 
@@ -151,6 +165,10 @@ export class Controller {
     void this.submit({ kind: 'fence-broker', node, incarnation, reason: 'node-down' });
   }
 
+  onHealthReport(node: NodeId, report: HealthReport): void {
+    this.#impairments.onReport(node, report, this.#ports.clock.now());
+  }
+
   /** Carries out a command, or says that this node cannot. Never rejects. */
   async submit<C extends Command>(command: C): Promise<Outcome<C>> {
     if (this.#active === null && this.#leadership !== null) await this.#untilActive();
@@ -161,6 +179,8 @@ export class Controller {
       active.sessions.heard(node, incarnation, appliedEnd, this.#applied.end, this.#ports.clock.now());
       active.sessions.noteSpace(node, incarnation, lowOnSpace, diskFull);
     }
+    if (command.kind === 'alter-partition' && command.proposals.some(({ isr }) => isr.length === 1))
+      this.#impairments.onLeaderAlone(command.node, this.#ports.clock.now());
     const { records: decided, answer } = decide(active.image, command, this.#context(active));
     const records = withCauses(active.image, command, decided, this.#ports.clock.wallNow());
     active.backoff.observe(records, this.#ports.clock.now());
@@ -282,6 +302,7 @@ export class Controller {
     if (now - active.lastTickAt > 3 * interval) active.graceUntil = millis(now + 2 * interval);
     active.lastTickAt = now;
     if (now >= active.graceUntil) this.#fenceSilent(active, now);
+    if (now >= active.graceUntil && active.image.featureLevel >= FeatureLevel.V4) this.#demoteImpaired(active, now);
     const uncompared = active.compareWait.expired(active.image, now);
     if (uncompared.length > 0)
       this.#ports.sink.log('warn', 'election.compare.wait.ms expired: electing leaders without the absent replicas', {
@@ -315,6 +336,29 @@ export class Controller {
     }
   }
 
+  #demoteImpaired(active: Active, now: Millis): void {
+    const { sink, self } = this.#ports;
+    const change = this.#impairments.nextChange(active.image, now);
+    if (change !== null) {
+      const { node, demotion } = change;
+      if (demotion === undefined) sink.log('info', 'broker is no longer demoted', { node });
+      else sink.log('warn', 'demoting broker', { node, reason: describeDemotion(node, demotion) });
+      return void this.submit({ kind: 'demote-broker', ...change });
+    }
+    for (const { node, incarnation, demotion, fenced } of active.image.brokers.values()) {
+      if (demotion === undefined || fenced) continue;
+      const { reason } = demotion;
+      void this.submit({
+        kind: 'relieve-broker',
+        node,
+        reason,
+        links: this.#impairments.links(active.image, 'silent'),
+      });
+      if (node !== self && this.#impairments.hasLeaseEnded(node, now) && !isNeeded(active.image, node))
+        void this.submit({ kind: 'fence-broker', node, incarnation, reason });
+    }
+  }
+
   #balance(active: Active, now: Millis): void {
     active.nextBalanceAt = millis(now + this.#settings.leaderBalanceInterval);
     if (brokerConfig(active.image, null, 'auto.leader.rebalance.enable') !== 'true') return;
@@ -336,6 +380,7 @@ export class Controller {
         return broker === undefined ? 0 : (active.sessions.appliedEnd(broker) ?? 0);
       },
       lowOnSpace: (level) => active.sessions.lowOnSpace(level),
+      awaitsDiagnosis: (node) => this.#impairments.awaitsDiagnosis(node, clock.now()),
       isStuck: (broker) => active.sessions.isStuck(broker, clock.now()),
     };
   }

@@ -17,6 +17,7 @@ import type { Broker, MetadataImage, Partition, MetadataRecord } from '../metada
 import { FeatureLevel, levelMismatch } from '../../platform/feature-level/index.ts';
 import { done } from './command.ts';
 import type { Answers, BrokerHeartbeat, BrokerLife, RegisterBroker, UnregisterBroker } from './command.ts';
+import { isNeeded } from './decide-demotion.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { isLive } from './election.ts';
 import { hasRestarted } from './log-comparison.ts';
@@ -100,7 +101,7 @@ export function decideHeartbeat(
   const broker = found.broker;
   const lowOnSpace = context.lowOnSpace(command.diskFull === true ? 'diskFull' : 'lowOnSpace');
   const answer = (fenced: boolean, mayStop: boolean): Answers['broker-heartbeat'] =>
-    done({ fenced, mayStop, ...(lowOnSpace.length > 0 && { lowOnSpace }) });
+    done({ fenced, mayStop, ...(lowOnSpace.length > 0 && { lowOnSpace }), ...(broker.demotion && { demoted: true }) });
   if (command.wantsShutdown) {
     if (broker.fenced) return { records: [], answer: answer(true, true) };
     if (!broker.leaving) return { records: leaveRecords(image, broker, context), answer: answer(false, false) };
@@ -113,6 +114,8 @@ export function decideHeartbeat(
   const caughtUp = command.appliedEnd > broker.registeredAt && !context.isStuck(broker);
   if (!broker.fenced || broker.leaving || !command.wantsUnfence || !caughtUp)
     return { records: [], answer: answer(broker.fenced, false) };
+  if (broker.demotion !== undefined && !isNeeded(image, broker.node))
+    return { records: [], answer: answer(true, false) };
   return { records: unfenceRecords(image, broker, context), answer: answer(false, false) };
 }
 

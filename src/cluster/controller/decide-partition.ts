@@ -19,6 +19,7 @@ import type {
   ReportQuorumLeader,
 } from './command.ts';
 import { livingBroker } from './decide-broker.ts';
+import { dropsSoundFollowers } from './decide-demotion.ts';
 import { decideReports, reportedPartition } from './decide-reports.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { isLive } from './election.ts';
@@ -42,7 +43,7 @@ export function decideAlterPartition(
     const key = `${proposal.topicId}/${proposal.partition}`;
     const result = changed.has(key)
       ? refusal('stale-version', 'duplicate partition in the request')
-      : alter(facts, command, proposal);
+      : alter(facts, command, proposal, context);
     if (!('kind' in result)) return { kind: 'refused', refusal: result };
     changed.add(key);
     records.push(result);
@@ -51,7 +52,12 @@ export function decideAlterPartition(
   return { records, answer };
 }
 
-function alter(facts: Facts, life: BrokerLife, proposal: IsrProposal): PartitionChanged | Refusal {
+function alter(
+  facts: Facts,
+  life: BrokerLife,
+  proposal: IsrProposal,
+  context: DecisionContext,
+): PartitionChanged | Refusal {
   const place = reportedPartition(facts.image, proposal);
   if ('reason' in place) return place;
   const { topic, partition } = place;
@@ -65,6 +71,11 @@ function alter(facts: Facts, life: BrokerLife, proposal: IsrProposal): Partition
   // A leader that leaves the ISR wants to be replaced.
   const successors = isr.includes(life.node) ? isr : isr.filter((node) => isLive(facts.image.brokers.get(node)));
   if (successors.length === 0) return refusal('ineligible-replica', 'no ISR member can take over from the leader');
+  if (dropsSoundFollowers(facts.image, partition, proposal) && context.awaitsDiagnosis?.(life.node) === true)
+    return refusal(
+      'ineligible-replica',
+      'the followers stay in the ISR until it is known whether the leader is at fault',
+    );
   const handover = workerHandover(facts, topic, partition, isr, proposal.expelled);
   if (handover !== null) return handover;
   const change = partitionChange(facts, topic, partition, { isr, lost: proposal.expelled, always: true });
@@ -165,6 +176,7 @@ function electPreferred(facts: Facts, topic: Topic, partition: Partition): Parti
 function movesToPreferred(image: MetadataImage, partition: Partition): boolean {
   const [preferred] = partition.replicas;
   if (preferred === undefined || partition.leader === preferred || partition.replication !== 'isr') return false;
+  if (image.brokers.get(preferred)?.demotion !== undefined) return false;
   return partition.isr.includes(preferred) && isLive(image.brokers.get(preferred));
 }
 

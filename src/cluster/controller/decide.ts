@@ -14,6 +14,7 @@ import {
 } from './decide-broker.ts';
 import { decideBackup } from './decide-backup.ts';
 import { decideAlterConfigs } from './decide-config.ts';
+import { decideDemoteBroker, decideRelieveBroker } from './decide-demotion.ts';
 import {
   decideAlterPartition,
   decideBalanceLeaders,
@@ -101,6 +102,8 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
   'leave-full-disks': (image, command, context) =>
     decideLeaveFullDisks(image, BALANCE_MOVES_MAX, context, command.nodes),
   'skip-ids': decideSkipIds,
+  'demote-broker': decideDemoteBroker,
+  'relieve-broker': (image, command, context) => decideRelieveBroker(image, command, BALANCE_MOVES_MAX, context),
   'elect-lossy': decideElectLossy,
 };
 

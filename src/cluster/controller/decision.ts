@@ -57,6 +57,8 @@ export interface DecisionContext {
   readonly appliedEnd: (node: NodeId) => number;
   /** True while this broker answers, but applies no metadata. */
   readonly isStuck: (broker: Broker) => boolean;
+  /** True for a while after this leader first asked for an ISR without followers. */
+  readonly awaitsDiagnosis?: (node: NodeId) => boolean;
   /** The nodes that have reported a lack of disk space. */
   readonly lowOnSpace: (level: 'lowOnSpace' | 'diskFull') => readonly NodeId[];
 }

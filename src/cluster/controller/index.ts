@@ -7,6 +7,7 @@ export { decide } from './decide.ts';
 export { isLive } from './election.ts';
 export { serveController } from './controller-service.ts';
 export { ControllerClient } from './controller-client.ts';
+export type { HealthReport } from './impairments.ts';
 export { BrokerLifecycle } from './broker-lifecycle.ts';
 export type { LifecycleState } from './broker-lifecycle.ts';
 export type { RemoteCommand } from './controller-codec.ts';

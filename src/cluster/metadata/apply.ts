@@ -117,6 +117,8 @@ function applyBrokerRecord(draft: Draft, record: BrokerRecord, at: Offset): void
       return changeBroker(draft, record, { fenced: false });
     case 'broker-leaving':
       return changeBroker(draft, record, { leaving: true });
+    case 'broker-demoted':
+      return demoteBroker(draft, record);
     case 'broker-unregistered':
       brokerOf(draft, record);
       brokersOf(draft).delete(record.node);
@@ -218,6 +220,11 @@ function changeBroker(
 ): void {
   const broker = brokerOf(draft, life);
   brokersOf(draft).set(life.node, { ...broker, ...change });
+}
+
+function demoteBroker(draft: Draft, record: Extract<MetadataRecord, { readonly kind: 'broker-demoted' }>): void {
+  const { demotion: _former, ...broker } = brokerOf(draft, record);
+  brokersOf(draft).set(record.node, { ...broker, ...(record.demotion && { demotion: record.demotion }) });
 }
 
 function finishImport(touched: TopicDraft): void {

@@ -18,6 +18,7 @@ import type { Mirrors } from './mirrors.ts';
 import { PersistentMap } from './persistent-map.ts';
 import { emptyRouting } from './routing/table.ts';
 import type { RoutingTable } from './routing/table.ts';
+import type { Demotion } from './demotion.ts';
 import { emptySchemas } from './schemas/state.ts';
 import type { SchemaState } from './schemas/state.ts';
 import { emptySecurity } from './security-image.ts';
@@ -40,6 +41,8 @@ export interface Broker {
   readonly fenced: boolean;
   /** In controlled shutdown: gets no new leaderships. */
   readonly leaving: boolean;
+  /** Alive but impaired: it leads and is in an ISR only where no other replica can stand in. */
+  readonly demotion?: Demotion;
   /** Offset of its registration record: the node acts in no isr group before it has applied metadata up to here. */
   readonly registeredAt: Offset;
 }

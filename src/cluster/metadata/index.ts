@@ -36,6 +36,8 @@ export {
 export type { DescribedConfig, NodeValue, NodeValues } from './effective-config.ts';
 export { collisionKey, invalidTopicName } from './topic-name.ts';
 export { ImageWaiters } from './image-waiters.ts';
+export { describeDemotion } from './demotion.ts';
+export type { Demotion } from './demotion.ts';
 export { PersistentMap } from './persistent-map.ts';
 export { topicChanges, TopicChanges } from './topic-changes.ts';
 export type { TopicChange } from './topic-changes.ts';

@@ -29,6 +29,7 @@ import { readRoutingChange, writeRoutingChange } from './routing/codec.ts';
 import { readSchemaChange, writeSchemaChange } from './schemas/codec.ts';
 import { readSecurityRecord, writeSecurityRecord } from './security-codec.ts';
 import { readBackups, writeBackups } from './backups.ts';
+import { readDemotion, writeDemotion } from './demotion.ts';
 import { readSubscription, writeSubscription } from './subscriptions.ts';
 import { readImportOwner } from './topic-import.ts';
 
@@ -82,6 +83,8 @@ function recordMessage(record: MetadataRecord): RecordMessage {
       return { brokerUnfenced: lifeMessage(record) };
     case 'broker-leaving':
       return { brokerLeaving: lifeMessage(record) };
+    case 'broker-demoted':
+      return { brokerDemoted: { life: lifeMessage(record), demotion: writeDemotion(record.demotion) } };
     case 'broker-unregistered':
       return { brokerUnregistered: lifeMessage(record) };
     case 'topic-created':
@@ -183,6 +186,10 @@ function readRecord(message: RecordMessage): MetadataRecord | null {
   if (message.brokerFenced) return { kind: 'broker-fenced', ...readLife(message.brokerFenced) };
   if (message.brokerUnfenced) return { kind: 'broker-unfenced', ...readLife(message.brokerUnfenced) };
   if (message.brokerLeaving) return { kind: 'broker-leaving', ...readLife(message.brokerLeaving) };
+  if (message.brokerDemoted) {
+    const { life, demotion } = message.brokerDemoted;
+    return { kind: 'broker-demoted', ...readLife(life), ...readDemotion(demotion) };
+  }
   if (message.brokerUnregistered) return { kind: 'broker-unregistered', ...readLife(message.brokerUnregistered) };
   if (message.topicCreated) {
     const { topicId, name, internal, importing } = message.topicCreated;

@@ -10,6 +10,7 @@
  * On disk: one protobuf `MetadataRecord` (proto/metadata.proto) as the value of one Kafka record; see record-codec.ts.
  */
 import type { DirectoryId, Incarnation, NodeId, Term } from '../../../raft/index.ts';
+import type { Demotion } from './demotion.ts';
 import type { Endpoint } from '../../platform/ports/index.ts';
 import type { LossyReplica, Replication, ReportedVoters, Reassignment } from './image.ts';
 import type { BackupsSet } from './backups.ts';
@@ -72,6 +73,13 @@ export type MetadataRecord =
   | { readonly kind: 'broker-fenced'; readonly node: NodeId; readonly incarnation: Incarnation }
   | { readonly kind: 'broker-unfenced'; readonly node: NodeId; readonly incarnation: Incarnation }
   | { readonly kind: 'broker-leaving'; readonly node: NodeId; readonly incarnation: Incarnation }
+  /** Without `demotion`, it ends one. */
+  | {
+      readonly kind: 'broker-demoted';
+      readonly node: NodeId;
+      readonly incarnation: Incarnation;
+      readonly demotion?: Demotion;
+    }
   | { readonly kind: 'broker-unregistered'; readonly node: NodeId; readonly incarnation: Incarnation }
   /** A topic without partitions; these follow in the same batch. */
   | {

@@ -51,7 +51,12 @@ export class Publishing {
     if (message instanceof AmqpError) return message;
     const tag = this.#confirms?.nextTag() ?? 0;
     const returnable = publish.method.mandatory ? publish : null;
-    void this.#channel.session.publish(message).then((result) => this.#onResult(result, tag, returnable));
+    const { work } = this.#channel.connection;
+    work.started += 1;
+    void this.#channel.session.publish(message).then((result) => {
+      work.finished += 1;
+      this.#onResult(result, tag, returnable);
+    });
     return undefined;
   }
 

@@ -140,8 +140,11 @@ export class BeanstalkConnection implements ServerSession<Command> {
 
   #await(slot: Slot, kind: 'puts' | 'deletes' | 'others', outcome: Promise<Response>): void {
     this.#running[kind] += 1;
+    const counted = slot.name.startsWith('reserve') ? 0 : 1;
+    this.#connection.work.started += counted;
     void outcome.then((response) => {
       this.#running[kind] -= 1;
+      this.#connection.work.finished += counted;
       this.#complete(slot, response);
       // The next command may join this turn's batches.
       if (kind === 'others') this.#connection.advance();

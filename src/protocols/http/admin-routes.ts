@@ -19,7 +19,7 @@ export function adminRoutes(
   });
   return [
     get('/healthz', 'public', () => health(view.unhealthy(), 'ok')),
-    get('/readyz', 'public', () => health(view.ready() ? null : 'not ready', 'ready')),
+    get('/readyz', 'public', ({ query }) => readiness(view, query.getAll('exclude'))),
     { ...get('/metrics', onCluster('describe'), metrics), anyHost: true },
     get('/v1/status', onCluster('describe'), () => json(view.status())),
     get('/v1/quorum', onCluster('describe'), () => json(view.quorum())),
@@ -47,6 +47,12 @@ export function adminRoutes(
       },
     },
   ];
+}
+
+function readiness(view: AdminView, excluded: readonly string[]): HttpAnswer {
+  if (excluded.some((check) => check !== 'majority'))
+    return { ...health('exclude: the only value is majority', ''), status: 400 };
+  return health(view.ready() ? view.impairment(excluded.length === 0) : 'not ready', 'ready');
 }
 
 function health(problem: string | null, ok: string): HttpAnswer {

@@ -44,6 +44,8 @@ export interface BrokerStatus {
   readonly fenced: boolean;
   /** In controlled shutdown. */
   readonly leaving: boolean;
+  /** Present while the controller keeps work away from it. `peers` are the other ends of its broken links. */
+  readonly demotion?: { readonly reason: 'link-broken' | 'disk-slow'; readonly peers: readonly number[] };
   readonly kafka: string;
   readonly peer: string;
   /** `host:port` of the admin server. */
@@ -253,6 +255,8 @@ export interface AdminActions {
 export interface AdminView {
   /** The broker is registered and unfenced, as this node sees it. */
   ready(): boolean;
+  /** Why a load balancer should prefer other nodes; null if it need not. */
+  impairment(checksMajority: boolean): string | null;
   /** Null: alive; else why the node can no longer work. */
   unhealthy(): string | null;
   status(): ClusterStatusView;

@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import type { HttpAnswer, HttpRequest, HttpSocket, HttpWrite } from '../../platform/ports/index.ts';
 import type { Principal } from '../../security/index.ts';
-import { ClientLogin } from '../../server/index.ts';
+import { ClientLogin, ClientWork } from '../../server/index.ts';
 import type { ClientServer, CloseCause, ConnectionInfo, ConsumerInfo } from '../../server/index.ts';
 
 /** A body is held as bytes, as text and parsed. */
@@ -55,6 +55,7 @@ export class HttpConnection implements ConnectionInfo {
   readonly login: ClientLogin;
   /** The running requests that wait for messages. */
   readonly waiting = new Set<ConsumerInfo>();
+  readonly work = new ClientWork();
   /** Of the last request that needed one. */
   principal: Principal | null = null;
   clientName = '';

@@ -85,6 +85,11 @@ export function nodeMetrics(
     ),
     gauge('open_files', 'Segment files open.', storage.openFiles),
     gauge(
+      'demoted_brokers',
+      'Brokers that are demoted for a broken link or a slow disk.',
+      status.brokers.filter(({ demotion }) => demotion !== undefined).length,
+    ),
+    gauge(
       'fenced_brokers',
       'Registered brokers that are fenced.',
       status.brokers.filter(({ fenced }) => fenced).length,

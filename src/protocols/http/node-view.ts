@@ -6,6 +6,7 @@ import type { PeerStatus, Status } from '../../../raft/index.ts';
 import { describeFailure } from '../../../storage/index.ts';
 import {
   countingReplicas,
+  describeDemotion,
   hasVote,
   minInsyncReplicas,
   topicReplicationFactor,
@@ -84,6 +85,12 @@ export class NodeView implements AdminView {
     return this.#isReady();
   }
 
+  impairment(checksMajority: boolean): string | null {
+    const { isSidelined, isIsolated } = this.#node.health;
+    if (isSidelined) return 'this node is demoted or cut off from the controller';
+    return checksMajority && isIsolated ? 'this node reaches no majority of the voters' : null;
+  }
+
   unhealthy(): string | null {
     const failure = writeFailure(this.#node);
     return failure === null ? null : `storage is not writable: ${failure}`;
@@ -145,6 +152,10 @@ export class NodeView implements AdminView {
     const refused = metadata === null ? null : refusedSends(this.#node);
     const reasons = [
       ...reasonsOf(hasController, under.length, underMin.length, leaderless.length, brokers),
+      ...[...image.brokers.values()].flatMap(({ node, demotion }) =>
+        demotion ? describeDemotion(node, demotion) : [],
+      ),
+      ...(hasController ? [] : silenceReasons(this.#node)),
       ...voterProblems(image),
       ...(metadata === null ? [] : this.#node.lowOnSpace.map((node) => `node ${node} is low on disk space`)),
       ...(refused === null ? [] : [refused]),
@@ -346,6 +357,7 @@ export class NodeView implements AdminView {
       roles,
       fenced: broker.fenced,
       leaving: broker.leaving,
+      ...(broker.demotion && { demotion: broker.demotion }),
       kafka: formatAddress(broker.kafka),
       peer: formatAddress(broker.peer),
       admin: formatAddress(broker.admin),
@@ -359,6 +371,11 @@ export class NodeView implements AdminView {
       replicas,
     };
   }
+}
+
+/** A node without a controller may be the only one that lacks it. */
+function silenceReasons({ health: { silent }, options }: ObservedNode): readonly string[] {
+  return silent.length === 0 ? [] : [`node ${options.config.node} receives no data from nodes: ${silent.join(', ')}`];
 }
 
 function localOf(partition: Partition, replica: Replica): LocalReplica {

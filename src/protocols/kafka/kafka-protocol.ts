@@ -24,6 +24,7 @@ export function kafkaProtocol(node: NodeServices, producerIds: ProducerIds): Kaf
     queues: node.queues,
     routing: node.routing,
     fencedError: () => node.fencedError,
+    isFenced: () => node.isFenced,
     messages: node.messages,
     schemas: node.schemas,
     mirrors: node.mirrors,

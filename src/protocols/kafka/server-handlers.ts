@@ -82,6 +82,7 @@ export interface ServedBy {
   readonly queues: QueueService;
   readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
+  readonly isFenced: () => boolean;
   readonly messages: MessageService;
   readonly schemas: SchemaService;
   readonly mirrors: MirrorService;
@@ -159,7 +160,7 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     }),
     listOffsetsHandler(broker),
     metadataHandler(broker, {
-      isFenced: () => fencedError() !== null,
+      isFenced: by.isFenced,
       isStale: () => !by.isRegistered(broker.image()),
       autoCreateTopics: () => autoCreates(broker.image(), config),
       createTopics: autoCreate(commands),

@@ -25,7 +25,7 @@ export interface RoutingContext {
   /** A client has set an option that has no effect. */
   readonly onIgnored: (ignored: IgnoredArgument & { readonly protocol: string; readonly resource: string }) => void;
   readonly sessionMs: number;
-  /** When this node sent the last heartbeat that found it unfenced. The controller waits `sessionMs` from then. */
+  /** When this node sent the last heartbeat that found it neither fenced nor demoted. The controller waits `sessionMs` from then. */
   readonly heardAt: () => number;
 }
 
@@ -34,5 +34,6 @@ export const RETRY_MS = 20;
 export const TIMER_MAX_MS = 3_600_000;
 
 export function isServing(image: MetadataImage, node: NodeId): boolean {
-  return image.brokers.get(node)?.fenced === false;
+  const broker = image.brokers.get(node);
+  return broker?.fenced === false && broker.demotion === undefined;
 }

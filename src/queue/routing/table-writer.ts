@@ -10,7 +10,7 @@ import type { StreamMethod } from '../../replication/rpc/index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
 import { REQUEST_TIMEOUT_MS } from '../service/relay/router.ts';
-import { isServing, RETRY_MS } from './context.ts';
+import { RETRY_MS } from './context.ts';
 import type { RoutingContext } from './context.ts';
 import type { RoutingResult } from './result.ts';
 import { NO_CONTROLLER } from './table-lease.ts';
@@ -38,6 +38,7 @@ export class TableWriter {
   /** A version that every unfenced node has applied. */
   #confirmed = 0;
   #submitted = 0;
+  readonly #demotionSeenAt = new WeakMap<object, number>();
   /** The changes that wait for one of those to end, oldest first. */
   readonly #waiting: (() => void)[] = [];
 
@@ -118,15 +119,25 @@ export class TableWriter {
   }
 
   async #waitFor(node: NodeId, version: number, deadline: number): Promise<boolean> {
-    const { image, ports } = this.#context;
+    const { ports } = this.#context;
     // The timeout grows, because the call queues behind replication traffic.
-    for (let timeoutMs = POLL_MS; isServing(image(), node); timeoutMs += POLL_MS) {
+    for (let timeoutMs = POLL_MS; this.#mayHoldLease(node); timeoutMs += POLL_MS) {
       if (!this.#hasTime(deadline)) return false;
       const result = await this.#context.streams.call(node, HAS_APPLIED, version, timeoutMs);
       if (result.kind === 'error') await sleep(ports.clock, RETRY_MS);
       else if (result.value) break;
     }
     return true;
+  }
+
+  /** The lease of a demoted node is not renewed, so it routes nothing one session later. */
+  #mayHoldLease(node: NodeId): boolean {
+    const { image, ports, sessionMs } = this.#context;
+    const { fenced = true, demotion } = image().brokers.get(node) ?? {};
+    if (fenced || demotion === undefined) return !fenced;
+    const seenAt = this.#demotionSeenAt.get(demotion) ?? ports.clock.now();
+    this.#demotionSeenAt.set(demotion, seenAt);
+    return ports.clock.now() < seenAt + sessionMs;
   }
 
   #applied(version: number, timeoutMs: number): Promise<boolean> {

@@ -266,6 +266,6 @@ export class PartitionPublisher {
     if (waited >= STALL_MS) this.#context.buffer.setStalled(this.#share, true);
     if (waited >= REQUEST_TIMEOUT_MS) return this.#failAll(timedOut(REQUEST_TIMEOUT_MS, this.#reason));
     const left = Math.min(STALL_MS - (waited % STALL_MS), REQUEST_TIMEOUT_MS - waited);
-    this.#deadline = clock.setTimer(millis(left), () => this.#watchDeadline());
+    this.#deadline = clock.setTimer(millis(Math.ceil(left)), () => this.#watchDeadline());
   }
 }

@@ -47,6 +47,8 @@ export class IncomingConnection implements ConnectionHandler {
   readonly #deadline: Timer;
   /** When the last bytes came. */
   heardAt: Millis;
+  /** Bytes have come after the hello, and since the owner last cleared this. */
+  hasNews = false;
   #hello: Hello | null = null;
   #closed = false;
 
@@ -94,6 +96,7 @@ export class IncomingConnection implements ConnectionHandler {
   onData(chunk: Buffer): void {
     if (this.#closed) return;
     this.heardAt = this.#context.clock.now();
+    this.hasNews = this.known;
     if (chunk.length > LAST_CHUNK_BYTES) this.#read(chunk);
     else this.#context.turn.together(() => this.#read(chunk));
   }

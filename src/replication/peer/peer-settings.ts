@@ -13,6 +13,8 @@ export interface PeerLimits {
   readonly dataQueueBytesMax: ByteCount;
   /** Items beyond this are dropped from a control lane; one that is longer by itself is taken while there is room. */
   readonly controlQueueBytesMax: ByteCount;
+  /** The data lane starts with so much padding after a reconnect. A path that drops large packets then stays silent. */
+  readonly paddingBytes: number;
   /** Nodes that this one talks to. */
   readonly peersMax: number;
   /** Connections accepted that have not shown who they are. */
@@ -48,6 +50,7 @@ export const DEFAULT_PEER_LIMITS: PeerLimits = {
   frameBytesTarget: byteCount(MIB),
   dataQueueBytesMax: byteCount(16 * MIB),
   controlQueueBytesMax: byteCount(16 * MIB),
+  paddingBytes: 0,
   peersMax: 256,
   strangersMax: 64,
 };

@@ -61,6 +61,8 @@ export interface PeerStatus {
   readonly suspected: boolean;
   /** Monotonic instant of the last frame that came from it, any lane; null: none in this process's life. */
   readonly lastFrameAt: Millis | null;
+  /** For how long its data lane has brought no byte, across reconnects. Stalls of this process do not count. */
+  readonly dataSilentMs: number;
   readonly queuedBytes: number;
 }
 
@@ -85,6 +87,8 @@ export interface PeerTransport {
    * because the peer is not connected or has no `room`. Otherwise it arrives in order, unless `onDisconnected` follows.
    */
   post(to: NodeId, body: Uint8Array): boolean;
+  /** Sends padding on every data lane. One that drops large packets falls silent, even if it was idle. */
+  probeLinks(): void;
   /** What is sent inside of `send` is written when it returns, instead of at the end of the turn. */
   together(send: () => void): void;
   /** Queues a request or a response on the control lane. It is dropped when the peer is not connected, or its queue is full. */

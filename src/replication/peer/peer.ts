@@ -51,6 +51,8 @@ export class Peer {
   #lastFrameAt: Millis | null = null;
   /** Since when our link stands and the peer lacks one of its connections to us; null: it does not. */
   #deafSince: Millis | null = null;
+  #dataSilentMs = 0;
+  #wasConnectedTo: Incarnation | null = null;
   #suspected = false;
   #complaint = '';
   #stopped = false;
@@ -84,6 +86,7 @@ export class Peer {
       identity: this.#identity,
       suspected: this.#suspected,
       lastFrameAt: this.#lastFrameAt,
+      dataSilentMs: this.#dataSilentMs,
       queuedBytes: link === null ? 0 : link.lane('control').queuedBytes + link.lane('data').queuedBytes,
     };
   }
@@ -110,6 +113,13 @@ export class Peer {
     // While our link is being made, what answers a peer that stands connected to us waits for it.
     if (!link.connected && this.#incoming.size === 0) return false;
     return link.lane(lane).push(item, attachment, bytes);
+  }
+
+  /** No request has the id 0, so every release ignores this response. */
+  pad(): void {
+    const { paddingBytes } = this.#context.limits;
+    if (paddingBytes > 0)
+      this.push('data', { kind: 'answer', id: 0, body: new Uint8Array(paddingBytes) }, [], paddingBytes + 64);
   }
 
   announce(self: PeerIdentity): void {
@@ -153,6 +163,9 @@ export class Peer {
   tick(now: Millis, excused: boolean): void {
     if (excused) this.#excuse(now);
     if (this.#link !== null && this.#link.connected) for (const lane of LANES) this.#link.lane(lane).keepAlive(now);
+    const data = this.#incoming.get('data');
+    this.#dataSilentMs = data?.hasNews === true ? 0 : this.#dataSilentMs + this.#context.timings.keepAlive;
+    if (data !== undefined) data.hasNews = false;
     this.#complainOfDeafness(now, excused);
     this.#judgeSilence(now);
   }
@@ -258,6 +271,8 @@ export class Peer {
     this.#suspected = false;
     this.#complaint = '';
     this.#context.log.log('info', 'peer connected', { peer: this.node, incarnation: identity.incarnation });
+    if (this.#wasConnectedTo === identity.incarnation) this.pad();
+    this.#wasConnectedTo = identity.incarnation;
     this.#owner.connected(this.#identity ?? identity);
   }
 
@@ -298,6 +313,7 @@ export class Peer {
   /** A handshake, in either direction, showed who the peer is now. Another incarnation than before: that one is dead. */
   #meet(identity: PeerIdentity): void {
     const former = this.#identity;
+    if (former?.incarnation !== identity.incarnation) this.#dataSilentMs = 0;
     this.#suspected = false;
     if (former === null || former.incarnation === identity.incarnation) {
       this.#identity = former === null ? identity : mergeIdentity(former, identity);

@@ -133,6 +133,10 @@ class Transport implements PeerTransport {
     return peer.push('data', { kind: 'post', body }, [], bytes);
   }
 
+  probeLinks(): void {
+    for (const peer of this.#peers.values()) peer.pad();
+  }
+
   together(send: () => void): void {
     this.#context.turn.together(send);
   }

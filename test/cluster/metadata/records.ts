@@ -79,6 +79,9 @@ export const EVERY_RECORD: readonly MetadataRecord[] = [
   { kind: 'no-op' },
   { kind: 'feature-level-set', level: 2 },
   { kind: 'broker-leaving', ...life },
+  { kind: 'broker-demoted', ...life, demotion: { reason: 'disk-slow', peers: [] } },
+  { kind: 'broker-demoted', ...life },
+  { kind: 'broker-demoted', ...life, demotion: { reason: 'link-broken', peers: [life.node] } },
   { kind: 'broker-fenced', ...life },
 ];
 

@@ -112,6 +112,7 @@ export const cannedPartition: PartitionView = {
 export function cannedView(changes: Partial<AdminView> = {}): AdminView {
   return {
     ready: () => true,
+    impairment: () => null,
     unhealthy: () => null,
     status: () => cannedStatus,
     quorum: () => cannedQuorum,

@@ -373,7 +373,8 @@ export function fetchHandler(broker: BrokerView, sessions: FetchSessions, limits
         return respond({ errorCode: errorCode('FETCH_SESSION_TOPIC_ID_ERROR'), responses: [] });
       case 'targets': {
         const bytesMax = Math.max(0, Math.min(request.maxBytes, limits.fetchBytesMax));
-        const { version } = context;
+        const { version, work } = context;
+        if (work !== undefined) work.reads = start.targets;
         const mayGo = limits.selector === 'rack-aware' && version >= ANY_REPLICA_SINCE && request.rackId !== '';
         const rack = mayGo ? request.rackId : null;
         const fetching = {

@@ -11,6 +11,7 @@ import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, RequestContext } from '../server/index.ts';
 import { API_TABLE, CLUSTER_OPERATIONS, errorCode, TOPIC_OPERATIONS, ZERO_UUID } from '../../../kafka-wire/index.ts';
 import type { MetadataRequest, MetadataResponse } from '../../../kafka-wire/index.ts';
+import type { ReadPartition } from '../../../server/index.ts';
 import { RESERVED_TOPICS } from './broker-view.ts';
 import type { BrokerView } from './broker-view.ts';
 
@@ -53,6 +54,12 @@ function partitionResponse(record: Partition, live: readonly number[], version: 
 function topicResponse(topic: Topic, live: readonly number[], version: number): TopicResponse {
   const partitions = topic.partitions.map((record) => partitionResponse(record, live, version));
   return { errorCode: 0, name: topic.name, topicId: topic.id, isInternal: topic.internal, partitions };
+}
+
+function leaderless({ name, partitions }: TopicResponse): readonly ReadPartition[] {
+  return partitions.flatMap(({ leaderId, partitionIndex: index }) =>
+    leaderId < 0 ? { name, topicId: null, index } : [],
+  );
 }
 
 function withOperations(topic: TopicResponse): TopicResponse {
@@ -110,6 +117,8 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
       context,
       brokers.map(({ nodeId }) => nodeId),
     );
+    // The client will ask again, and this node may never learn of the new leaders.
+    if (isFenced && context.work !== undefined) context.work.reads = topics.flatMap(leaderless);
     return respond({
       brokers,
       clusterId: image.clusterId,

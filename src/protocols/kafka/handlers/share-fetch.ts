@@ -46,6 +46,7 @@ export function shareFetchHandler(broker: BrokerView, sessions: ShareSessions, l
       sessions.close(admitted);
       return respond(refused(invalidRequest(`A session has at most ${SESSION_PARTITIONS_MAX} partitions.`)));
     }
+    if (context.work !== undefined && request.topics.length > 0) context.work.reads = [...session.partitions.values()];
     const fetched = request.maxRecords > 0 ? await fetchUntilSome(call, request, limits) : [];
     return respond(responseOf(call, fetched, await committed));
   });

@@ -5,7 +5,7 @@
 import type { ApiSchema, Decoded, Encodable, ServedApi } from '../../../kafka-wire/index.ts';
 import type { SecurityProtocol } from '../../../platform/ports/index.ts';
 import type { Caller, RequestAccess } from '../../../security/index.ts';
-import type { ConsumerInfo } from '../../../server/index.ts';
+import type { ClientWork, ConsumerInfo } from '../../../server/index.ts';
 import type { ClientSession } from './client-session.ts';
 
 export interface ListenerIdentity {
@@ -27,6 +27,7 @@ export interface RequestContext {
   readonly sasl?: Pick<ClientSession, 'handshake' | 'authenticate'> | null;
   /** Absent for calls between nodes. */
   readonly listener?: ListenerIdentity;
+  readonly work?: ClientWork;
   /** Runs `read` when the response memory has room for `bytes`. An error: the connection has closed. Absent between nodes. */
   readonly inTurn?: <Result>(
     bytes: number,

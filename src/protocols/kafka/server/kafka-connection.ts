@@ -79,6 +79,16 @@ const TLS_HANDSHAKE = 0x1603;
 const API_VERSIONS_KEY = 18;
 const SASL_AUTHENTICATE_KEY = 36;
 const ALTER_CREDENTIALS_KEY = 51;
+/** Like produces, these wait only for a commit. */
+const COORDINATOR_WRITES: ReadonlySet<string> = new Set([
+  'OffsetCommit',
+  'TxnOffsetCommit',
+  'AddPartitionsToTxn',
+  'AddOffsetsToTxn',
+  'EndTxn',
+  'InitProducerId',
+  'ShareAcknowledge',
+]);
 /** The reason is in the audit log. */
 const LOGIN_FAILED: CloseCause = { kind: 'done', message: 'the login has failed' };
 
@@ -275,6 +285,7 @@ export class KafkaConnection implements Session<Buffer> {
       caller: this.#session.caller,
       sasl: this.#usesSasl ? this.#session : null,
       inTurn: this.#inTurn,
+      work: this.#connection.work,
       onGone: (callback, consumers) => {
         if (this.#closed) callback();
         else this.#gone.set(callback, consumers);
@@ -324,7 +335,10 @@ export class KafkaConnection implements Session<Buffer> {
     else this.#account.release(turn.bytes);
     if (result === null) return;
     if (!(result instanceof Promise)) return this.#settle(turn, result);
+    const counted = keepsBytes || COORDINATOR_WRITES.has(turn.handler.api.schema.name) ? 1 : 0;
+    this.#connection.work.started += counted;
     void result.then((settled) => {
+      this.#connection.work.finished += counted;
       if (keepsBytes) {
         this.#account.running -= 1;
         this.#account.release(turn.bytes);

@@ -207,9 +207,11 @@ const settle = endpoint({
     const [receipts, settlement] = [call.body.receipts.map(parseReceipt), settlementOf(call.body)];
     const report = settleReport(call, call.body);
     const queues = await queuesOf(call);
-    const outcomes = await Promise.all(
+    const settled = Promise.all(
       receipts.map((receipt) => queues.settle(sourceOf(call), { ...receipt, report }, settlement)),
     );
+    call.request.connection?.work.track(settled);
+    const outcomes = await settled;
     const results = outcomes.map((each) => (each.kind === 'ok' ? 'ok' : each.code));
     const failed = outcomes.find((each) => each.kind === 'error');
     if (failed !== undefined) throw new ApiError(QUEUE_STATUS[failed.code], failed.message, { results });

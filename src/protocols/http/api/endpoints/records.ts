@@ -253,12 +253,14 @@ export async function produceAll(
     topic,
     records.flatMap(({ partition }) => partition ?? []),
   );
-  const outcomes = await call.clients.withProducer(call.caller, async (producer, kafka) => {
+  const sent = call.clients.withProducer(call.caller, async (producer, kafka) => {
     const known = kafka.metadata.topics.get(topic.name);
     if (known?.id !== topic.id || known.partitions.length !== topic.partitions.length)
       await kafka.refresh([topic.name]);
     return Promise.all(records.map((record) => orClientError(producer.send({ ...record, topic: topic.name }))));
   });
+  call.request.connection?.work.track(sent);
+  const outcomes = await sent;
   const results = outcomes.map((each) =>
     each instanceof ClientError ? { error: each.message } : { partition: each.partition, offset: each.offset },
   );

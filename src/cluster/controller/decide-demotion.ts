@@ -1,0 +1,95 @@
+/**
+ * Takes work away from a demoted node, as far as that costs no partition its leader or its `min.insync.replicas`.
+ *
+ * ```
+ *  demoted ─▶ its leaderships move ─▶ it leaves the ISRs ─▶ fenced, for as long as no partition needs it
+ * ```
+ * A successor comes from the ISR or the ELR, as in a failover, so it has every committed record.
+ */
+import type { NodeId } from '../../../raft/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { minInsyncReplicas } from '../metadata/index.ts';
+import type { MetadataImage, MetadataRecord, Partition, Topic } from '../metadata/index.ts';
+import type { InternalCommand, IsrProposal } from './command.ts';
+import type { Decision, DecisionContext } from './decision.ts';
+import { isLive } from './election.ts';
+import { peersOf } from './impairments.ts';
+import type { DemotionChange } from './impairments.ts';
+import { hasRestarted } from './log-comparison.ts';
+import { partitionChange } from './partition-change.ts';
+import type { PartitionTarget } from './partition-change.ts';
+
+type RelieveBroker = Extract<InternalCommand, { readonly kind: 'relieve-broker' }>;
+
+/** The record is a batch by itself, which is small enough for a link that drops large packets. */
+export function decideDemoteBroker(image: MetadataImage, { node, demotion }: DemotionChange): Decision<null> {
+  const broker = image.brokers.get(node);
+  if (broker === undefined) return { records: [], answer: null };
+  const { incarnation } = broker;
+  return { records: [{ kind: 'broker-demoted', node, incarnation, ...(demotion && { demotion }) }], answer: null };
+}
+
+export function decideRelieveBroker(
+  image: MetadataImage,
+  command: RelieveBroker,
+  movesMax: number,
+  context: DecisionContext,
+): Decision<null> {
+  const facts = { image, flush: context.defaults.flush };
+  const full = context.lowOnSpace('lowOnSpace');
+  const records: MetadataRecord[] = [];
+  for (const topic of image.topicsById.values()) {
+    for (const partition of topic.partitions) {
+      if (records.length >= movesMax || partition.replication !== 'isr' || !partition.isr.includes(command.node))
+        continue;
+      const target = relief(image, topic, partition, command, full);
+      const change = target && partitionChange(facts, topic, partition, target);
+      if (change !== null) records.push(change);
+    }
+  }
+  return { records, answer: null };
+}
+
+function relief(
+  image: MetadataImage,
+  topic: Topic,
+  partition: Partition,
+  { node, links }: RelieveBroker,
+  full: readonly NodeId[],
+): PartitionTarget | null {
+  const others = partition.isr.filter((member) => member !== node);
+  const maySpare = others.length >= minInsyncReplicas(image, topic, partition);
+  if (partition.leader !== node) return maySpare ? { isr: others } : null;
+  const reachesAnother = (from: NodeId): boolean =>
+    partition.replicas.some((to) => to !== from && isLive(image.brokers.get(to)) && !peersOf(links, from).includes(to));
+  const complete = others.length > 0 ? others : partition.elr.filter((member) => !hasRestarted(partition, member));
+  const successor = complete.find((each) => isSound(image, each) && !full.includes(each) && reachesAnother(each));
+  if (successor === undefined) return null;
+  // An ELR member is promoted as if the leader had failed.
+  if (others.length === 0) return { isr: [successor], rules: { successor } };
+  return { isr: maySpare ? others : partition.isr, rules: { successor } };
+}
+
+function isSound({ brokers }: MetadataImage, node: NodeId): boolean {
+  const broker = brokers.get(node);
+  return isLive(broker) && broker.demotion === undefined;
+}
+
+/** Whether some partition would lack a leader, or the replicas to commit, while this node is fenced. */
+export function isNeeded(image: MetadataImage, node: NodeId): boolean {
+  const needs = (topic: Topic, partition: Partition): boolean => {
+    const { replicas, replication, isr, leader } = partition;
+    if (leader === node || !replicas.includes(node)) return leader === node;
+    if (replication === 'isr') return isr.includes(node) || isr.length < minInsyncReplicas(image, topic, partition);
+    return 2 * replicas.filter((other) => isSound(image, other)).length <= replicas.length;
+  };
+  return [...image.topicsById.values()].some((topic) => topic.partitions.some((partition) => needs(topic, partition)));
+}
+
+/** The leader asks to go on alone, although two of its followers could go on without it. */
+export function dropsSoundFollowers(image: MetadataImage, partition: Partition, proposal: IsrProposal): boolean {
+  const { leader, isr, replicas } = partition;
+  if (image.featureLevel < FeatureLevel.V4 || isr.length < 2 || proposal.expelled.length > 0) return false;
+  if (proposal.isr.some(({ node }) => node !== leader)) return false;
+  return replicas.filter((node) => node !== leader && isSound(image, node)).length >= 2;
+}

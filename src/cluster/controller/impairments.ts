@@ -1,0 +1,150 @@
+/**
+ * Chooses the odd one out from what the nodes report about their links and disks. Only nodes of one machine are demoted at a time.
+ * Every voter collects the reports, so a new controller has them at once. See docs/internals/failure-detection.md.
+ */
+import type { NodeId } from '../../../raft/index.ts';
+import { countMachines, machineOf } from '../metadata/index.ts';
+import type { Demotion, MetadataImage } from '../metadata/index.ts';
+
+export interface HealthReport {
+  /** Peers that are alive, and whose data does not arrive. */
+  readonly silent: readonly NodeId[];
+  /** Those of them for which that has lasted too long for a pause. */
+  readonly broken: readonly NodeId[];
+  /** `outlier`: it has been slow for long, and the disks of the other machines are fast. */
+  readonly disk: 'ok' | 'slow' | 'outlier';
+}
+
+export type Link = readonly [NodeId, NodeId];
+
+export interface DemotionChange {
+  readonly node: NodeId;
+  /** Absent: the demotion ends. */
+  readonly demotion?: Demotion;
+}
+
+/** Durations, in session timeouts. */
+const REPORT_VALID = 2;
+const HEALTHY_BEFORE_RELEASE = 5;
+const DIAGNOSIS = 3.5;
+/** Of two, neither is the odd one. */
+const MACHINES_MIN = 3;
+
+export function peersOf(links: readonly Link[], node: NodeId): readonly NodeId[] {
+  const ends = links.filter((link) => link.includes(node)).flat();
+  return [...new Set(ends)].filter((end) => end !== node).sort((left, right) => left - right);
+}
+
+export class Impairments {
+  readonly #self: NodeId;
+  readonly #sessionMs: number;
+  readonly #reports = new Map<NodeId, HealthReport & { readonly at: number }>();
+  /** Of demoted nodes: since when this controller knows of the demotion, and when it last saw the fault. */
+  readonly #demoted = new Map<NodeId, { readonly since: number; faultyAt: number }>();
+  /** The first and the last time that a leader asked for an ISR of itself alone. */
+  readonly #alone = new Map<NodeId, { readonly since: number; readonly at: number }>();
+
+  constructor(self: NodeId, sessionMs: number) {
+    this.#self = self;
+    this.#sessionMs = sessionMs;
+  }
+
+  onReport(node: NodeId, report: HealthReport, now: number): void {
+    if (report.silent.length === 0 && report.disk === 'ok') this.#reports.delete(node);
+    else this.#reports.set(node, { ...report, at: now });
+  }
+
+  onLeadership(): void {
+    this.#demoted.clear();
+  }
+
+  onLeaderAlone(node: NodeId, now: number): void {
+    const known = this.#alone.get(node);
+    const continues = known !== undefined && now - known.at < DIAGNOSIS * this.#sessionMs;
+    this.#alone.set(node, { since: continues ? known.since : now, at: now });
+  }
+
+  /** A leader that loses all its followers is probably at fault itself. They stay in the ISR until the reports can show that. */
+  awaitsDiagnosis(node: NodeId, now: number): boolean {
+    return now - (this.#alone.get(node)?.since ?? -Infinity) < DIAGNOSIS * this.#sessionMs;
+  }
+
+  /** A demoted node's lease on the routing table is not renewed. */
+  hasLeaseEnded(node: NodeId, now: number): boolean {
+    return now - (this.#demoted.get(node)?.since ?? now) >= this.#sessionMs;
+  }
+
+  links({ brokers }: MetadataImage, level: 'silent' | 'broken'): readonly Link[] {
+    const links = [...this.#reports].flatMap(([node, report]) => report[level].map((peer): Link => [node, peer]));
+    return links.filter((link) => link.every((end) => brokers.has(end)));
+  }
+
+  /** Call it at every tick of the controller. */
+  nextChange(image: MetadataImage, now: number): DemotionChange | null {
+    for (const [node, { at }] of this.#reports)
+      if (now - at > REPORT_VALID * this.#sessionMs) this.#reports.delete(node);
+    for (const node of this.#demoted.keys())
+      if (image.brokers.get(node)?.demotion === undefined) this.#demoted.delete(node);
+    for (const { node, demotion } of image.brokers.values()) {
+      const change = demotion === undefined ? null : this.#review(image, node, demotion, now);
+      if (change !== null) return change;
+    }
+    if (this.#reports.size === 0 || countMachines(image) < MACHINES_MIN) return null;
+    return this.#forLinks(image) ?? this.#forDisks(image);
+  }
+
+  #review(image: MetadataImage, node: NodeId, demotion: Demotion, now: number): DemotionChange | null {
+    const state = this.#demoted.get(node) ?? { since: now, faultyAt: now };
+    this.#demoted.set(node, state);
+    const peers = peersOf(this.links(image, 'broken'), node);
+    const isSlow = demotion.reason === 'disk-slow' && (this.#reports.get(node)?.disk ?? 'ok') !== 'ok';
+    if (isSlow || peers.length > 0) state.faultyAt = now;
+    if (peers.some((peer) => !demotion.peers.includes(peer)))
+      return { node, demotion: { reason: 'link-broken', peers } };
+    return now - state.faultyAt >= HEALTHY_BEFORE_RELEASE * this.#sessionMs ? { node } : null;
+  }
+
+  #forLinks(image: MetadataImage): DemotionChange | null {
+    const [silent, broken] = [this.links(image, 'silent'), this.links(image, 'broken')];
+    const ends = new Set(broken.filter((link) => !link.some((end) => this.#demoted.has(end))).flat());
+    const ranked = [...ends].map((node) => ({ node, rank: this.#rank(image, silent, node) }));
+    const suspects = ranked.sort((left, right) => compare(right.rank, left.rank)).map(({ node }) => node);
+    const [worst] = suspects;
+    if (worst === undefined) return null;
+    // The first link to break does not show which of its ends is at fault.
+    const machinesLost = (node: NodeId): number => countMachines(image, peersOf(broken, node));
+    const mistaken = [...this.#demoted.keys()].find((node) => machinesLost(node) < machinesLost(worst));
+    if (mistaken !== undefined && !this.#mayDemote(image, worst)) return { node: mistaken };
+    const node = suspects.find((each) => this.#mayDemote(image, each));
+    return node === undefined ? null : { node, demotion: { reason: 'link-broken', peers: peersOf(silent, node) } };
+  }
+
+  /** The end with more bad links gives way, or else the one whose demotion changes least. */
+  #rank(image: MetadataImage, silent: readonly Link[], node: NodeId): readonly number[] {
+    let leaderships = 0;
+    for (const { partitions } of image.topicsById.values())
+      for (const { leader } of partitions) if (leader === node) leaderships += 1;
+    return [
+      countMachines(image, peersOf(silent, node)),
+      Number(image.brokers.get(node)?.fenced),
+      Number(machineOf(image, node) !== machineOf(image, this.#self)),
+      -leaderships,
+      node,
+    ];
+  }
+
+  #forDisks(image: MetadataImage): DemotionChange | null {
+    for (const [node, { disk }] of this.#reports)
+      if (disk === 'outlier' && image.brokers.has(node) && !this.#demoted.has(node) && this.#mayDemote(image, node))
+        return { node, demotion: { reason: 'disk-slow', peers: [] } };
+    return null;
+  }
+
+  #mayDemote(image: MetadataImage, node: NodeId): boolean {
+    return countMachines(image, [node, ...this.#demoted.keys()]) === 1;
+  }
+}
+
+function compare(left: readonly number[], right: readonly number[]): number {
+  return left.map((value, index) => value - (right[index] ?? 0)).find((difference) => difference !== 0) ?? 0;
+}

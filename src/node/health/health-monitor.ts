@@ -1,0 +1,190 @@
+/**
+ * Looks at the node's links, disk and session four times per session timeout. A healthy node sends nothing. One that sees
+ * trouble reports it to the voters, and learns from their responses whether it is the odd one out.
+ * See docs/internals/failure-detection.md.
+ */
+import { millis } from '../../../raft/index.ts';
+import type { NodeId } from '../../../raft/index.ts';
+import type { BrokerLifecycle, Controller, HealthReport } from '../../cluster/controller/index.ts';
+import { countMachines, machineOf } from '../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { Timer } from '../../platform/ports/index.ts';
+import type { NodeHealth, NodeServices } from '../../protocols/index.ts';
+import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
+import { DiskWatch } from './disk-watch.ts';
+import { LinkWatch } from './link-watch.ts';
+import { StuckClients } from './stuck-clients.ts';
+
+interface PeerView {
+  /** The nodes whose frames it receives. */
+  readonly hears: readonly NodeId[];
+  /** Its slowest recent disk probe, if the caller's disk is slow. */
+  readonly syncMs: number | null;
+  /** It has a controller, which has fenced or demoted the caller. */
+  readonly isCallerOut: boolean;
+}
+
+const isNodeList = (value: unknown): boolean => Array.isArray(value) && value.every(Number.isInteger);
+
+const REPORT_HEALTH = defineMethod<HealthReport, PeerView>('cluster.health', {
+  timeoutMs: 5000,
+  requestBytesMax: 16 << 10,
+  isRequest: hasFields({ silent: isNodeList, broken: isNodeList, disk: (value) => typeof value === 'string' }),
+});
+
+/** Durations, in session timeouts. An idle data lane carries one keep-alive in each. */
+const TICK = 0.25;
+const HEARD = 0.3;
+const SILENT = 1.5;
+const VIEW_VALID = 2;
+/** The controller has had time to demote one end of a link. */
+const UNRESOLVED = 6;
+/** Asked besides the voters, of which there may be only one. */
+const WITNESSES = 3;
+
+export interface MonitoredNode extends Pick<NodeServices, 'options' | 'transport' | 'rpc' | 'clients' | 'image'> {
+  readonly lifecycle: Pick<BrokerLifecycle, 'heardAt' | 'answeredAt' | 'isDemoted'>;
+  readonly controller: Pick<Controller, 'onHealthReport'>;
+}
+
+export class HealthMonitor implements NodeHealth {
+  isIsolated = false;
+  isSidelined = false;
+  /** It reaches no controller, and a peer says that it is fenced or demoted. */
+  isOutdated = false;
+  silent: readonly NodeId[] = [];
+  readonly #node: MonitoredNode;
+  readonly #onTick: () => void;
+  readonly #self: NodeId;
+  readonly #sessionMs: number;
+  readonly #links = new LinkWatch();
+  readonly #disk: DiskWatch;
+  readonly #views = new Map<NodeId, PeerView & { readonly at: number }>();
+  #stuck: StuckClients | null = null;
+  #wasTroubled = false;
+  #probedAt = -Infinity;
+  #timer: Timer | null = null;
+
+  constructor(node: MonitoredNode, onTick: () => void) {
+    const { config, ports, store } = node.options;
+    this.#node = node;
+    this.#onTick = onTick;
+    this.#self = config.node;
+    this.#sessionMs = config.timing.brokerSession;
+    this.#disk = new DiskWatch(config, ports, store);
+    node.rpc.serve(REPORT_HEALTH, (report, from) => this.#onReport(from.node, report));
+  }
+
+  start(): void {
+    this.#timer = this.#node.options.ports.clock.setTimer(millis(TICK * this.#sessionMs), this.#tick, 'aligned');
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  readonly #tick = (): void => {
+    this.start();
+    if (this.#node.lifecycle.heardAt === -Infinity) return;
+    const image = this.#node.image();
+    this.#disk.tick();
+    const silent = [...image.brokers.keys()].filter((peer) => this.#isSilent(peer, SILENT));
+    const hasController = this.#isWithin(this.#node.lifecycle.answeredAt, SILENT);
+    const isTroubled = silent.length > 0 || !hasController || this.#disk.isSlow || this.#node.lifecycle.isDemoted;
+    // One more tick withdraws the report.
+    if (!isTroubled && !this.#wasTroubled) return;
+    this.#wasTroubled = isTroubled;
+    for (const [peer, { at }] of this.#views) if (!this.#isWithin(at, VIEW_VALID)) this.#views.delete(peer);
+    this.#report(image, { ...this.#links.tick(silent, (peer) => this.#isAlive(peer)), disk: this.#diskState(image) });
+    this.#judgeSelf(image, silent, hasController);
+    this.#onTick();
+    this.#closeStuck(image, silent);
+  };
+
+  #isWithin(at: number, sessions: number): boolean {
+    return this.#node.options.ports.clock.now() - at < sessions * this.#sessionMs;
+  }
+
+  #isSilent(peer: NodeId, sessions: number): boolean {
+    return (this.#node.transport.status(peer)?.dataSilentMs ?? 0) >= sessions * this.#sessionMs;
+  }
+
+  #hears(peer: NodeId): boolean {
+    return this.#isWithin(this.#node.transport.status(peer)?.lastFrameAt ?? -Infinity, HEARD);
+  }
+
+  #isAlive(peer: NodeId): boolean {
+    const views = [...this.#views.values()];
+    return this.#hears(peer) || views.some(({ at, hears }) => this.#isWithin(at, 1.5 * TICK) && hears.includes(peer));
+  }
+
+  /** Load that slows one more machine makes no outlier. */
+  #diskState(image: MetadataImage): HealthReport['disk'] {
+    if (!this.#disk.isSlow) return 'ok';
+    const others = new Map(
+      [...this.#views].filter(([peer]) => machineOf(image, peer) !== machineOf(image, this.#self)),
+    );
+    const slowestMs = Math.max(...[...others.values()].map(({ syncMs }) => syncMs ?? Infinity));
+    return countMachines(image, others.keys()) >= 2 && this.#disk.isOutlier(slowestMs) ? 'outlier' : 'slow';
+  }
+
+  #report({ brokers, voters }: MetadataImage, report: HealthReport): void {
+    const { rpc, options } = this.#node;
+    this.#note(this.#self, report);
+    const witnesses = [...brokers.keys()].slice(0, report.disk === 'ok' ? WITNESSES : undefined);
+    for (const peer of new Set([...voters.map(({ node }) => node), ...witnesses, ...report.silent])) {
+      if (peer === this.#self) continue;
+      // A peer that is unreachable, or of an older release, has no say.
+      void rpc.call(peer, REPORT_HEALTH, report).then(({ value }) => {
+        if (value !== undefined) this.#views.set(peer, { ...value, at: options.ports.clock.now() });
+      });
+    }
+  }
+
+  /** One bad link does not show which end is at fault. Their other links do, once they carry large packets. */
+  #note(from: NodeId, report: HealthReport): void {
+    const { controller, transport, options } = this.#node;
+    controller.onHealthReport(from, report);
+    if (report.silent.length === report.broken.length || this.#isWithin(this.#probedAt, VIEW_VALID)) return;
+    this.#probedAt = options.ports.clock.now();
+    transport.probeLinks();
+  }
+
+  #onReport(from: NodeId, report: HealthReport): PeerView {
+    const { lifecycle } = this.#node;
+    const { brokers } = this.#node.image();
+    const caller = brokers.get(from);
+    this.#note(from, report);
+    return {
+      hears: [...brokers.keys()].filter((peer) => this.#hears(peer)),
+      syncMs: report.disk === 'ok' ? null : this.#disk.measure(),
+      isCallerOut: this.#isWithin(lifecycle.heardAt, 1) && (caller?.fenced === true || caller?.demotion !== undefined),
+    };
+  }
+
+  #judgeSelf({ voters }: MetadataImage, silent: readonly NodeId[], hasController: boolean): void {
+    const { lifecycle, options } = this.#node;
+    const isIsolated = !hasController && 2 * voters.filter(({ node }) => silent.includes(node)).length >= voters.length;
+    if (isIsolated && !this.isIsolated)
+      options.ports.log.log('warn', 'this node reaches no majority of the voters', { silent: silent.join() });
+    this.isIsolated = isIsolated;
+    this.silent = silent;
+    this.isOutdated = !hasController && [...this.#views.values()].some(({ isCallerOut }) => isCallerOut);
+    this.isSidelined = this.isOutdated || (hasController && lifecycle.isDemoted);
+  }
+
+  #closeStuck(image: MetadataImage, silent: readonly NodeId[]): void {
+    const { clients, options } = this.#node;
+    const isUnresolved = (peer: NodeId): boolean =>
+      image.brokers.get(peer)?.fenced === false && this.#isSilent(peer, UNRESOLVED);
+    const isImpaired = this.isIsolated || (this.isSidelined && silent.length > 0) || silent.some(isUnresolved);
+    this.#stuck = isImpaired ? (this.#stuck ?? new StuckClients()) : null;
+    const metadata = this.isOutdated ? 'outdated' : this.isIsolated ? 'frozen' : 'current';
+    const closed = this.#stuck?.tick({ self: this.#self, image, silent, metadata }, clients.connections.list()) ?? 0;
+    if (closed > 0)
+      options.ports.log.log('warn', 'closed connections that wait for unreachable nodes', {
+        closed,
+        silent: silent.join(),
+      });
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Closes the connections whose work an impaired node cannot do. Clients of every protocol then look for another node.
+ * The rest stay, because the node may be the last one that serves them: it cannot tell dead peers from unreachable ones.
+ */
+import type { NodeId } from '../../../raft/index.ts';
+import type { MetadataImage, Partition } from '../../cluster/metadata/index.ts';
+import type { CloseCause, ConnectionInfo } from '../../server/index.ts';
+
+const STUCK: CloseCause = { kind: 'shutdown', message: 'this node cannot reach its peers: use another node' };
+/** One session timeout. */
+const STUCK_TICKS = 4;
+
+export interface Reach {
+  readonly self: NodeId;
+  readonly image: MetadataImage;
+  readonly silent: readonly NodeId[];
+  /** `frozen`: no controller is reachable. `outdated`: and the others have gone on without this node. */
+  readonly metadata: 'current' | 'frozen' | 'outdated';
+}
+
+interface Watched {
+  /** The requests that had started, and for how many ticks fewer than that have finished. */
+  started: number;
+  unfinishedTicks: number;
+  delivered: number;
+  idleTicks: number;
+}
+
+/** Nothing new can be committed or delivered through this node. */
+function isBlocked({ self, silent, metadata }: Reach, { leader, replication, replicas, isr }: Partition): boolean {
+  if (metadata === 'outdated') return replicas.length > 1 || leader !== self;
+  if (leader === null) return metadata === 'frozen';
+  if (leader !== self) return silent.includes(leader);
+  if (replication === 'quorum') return 2 * replicas.filter((node) => silent.includes(node)).length >= replicas.length;
+  // A controller that this node cannot reach may have appointed any of them.
+  return metadata === 'frozen' && isr.some((node) => silent.includes(node));
+}
+
+function readsBlocked(reach: Reach, connection: ConnectionInfo): boolean {
+  const { topicsByName, topicsById } = reach.image;
+  const fetches = connection.work.reads.some(({ name, topicId, index }) => {
+    const partition = (name == null ? topicsById.get(topicId ?? '') : topicsByName.get(name))?.partitions[index];
+    return partition !== undefined && isBlocked(reach, partition);
+  });
+  // A temporary queue has no topic, and nothing is routed to it without a controller.
+  const isStarved = (topic: string): boolean =>
+    topicsByName.get(topic)?.partitions.some((each) => isBlocked(reach, each)) ?? reach.metadata !== 'current';
+  return fetches || connection.consumers().some(({ topic }) => isStarved(topic));
+}
+
+/** One for each period of trouble. */
+export class StuckClients {
+  /** Null: it has been closed. */
+  readonly #watched = new WeakMap<ConnectionInfo, Watched | null>();
+
+  /** Returns how many it closed. */
+  tick(reach: Reach, connections: readonly ConnectionInfo[]): number {
+    const stuck = connections.filter((connection) => this.#isStuck(reach, connection));
+    for (const connection of stuck) {
+      this.#watched.set(connection, null);
+      connection.close(STUCK);
+    }
+    return stuck.length;
+  }
+
+  #isStuck(reach: Reach, connection: ConnectionInfo): boolean {
+    const { work, delivered } = connection;
+    const seen = this.#watched.get(connection);
+    if (seen === undefined)
+      this.#watched.set(connection, { started: work.started, unfinishedTicks: 0, delivered, idleTicks: 0 });
+    if (seen == null) return false;
+    if (work.finished < seen.started) seen.unfinishedTicks += 1;
+    else [seen.started, seen.unfinishedTicks] = [work.started, 0];
+    seen.idleTicks = delivered === seen.delivered && readsBlocked(reach, connection) ? seen.idleTicks + 1 : 0;
+    seen.delivered = delivered;
+    return Math.max(seen.unfinishedTicks, seen.idleTicks) >= STUCK_TICKS;
+  }
+}

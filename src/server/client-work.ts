@@ -1,0 +1,24 @@
+/** What a connection waits for, besides its queue consumers. A node that has lost its peers closes those that wait in vain. */
+
+/** Names its topic in one of the two ways. */
+export interface ReadPartition {
+  readonly name?: string | null;
+  readonly topicId: string | null;
+  readonly index: number;
+}
+
+const NONE: readonly ReadPartition[] = [];
+
+export class ClientWork {
+  /** Requests that a healthy cluster finishes promptly, such as publishes. Long polls do not count. */
+  started = 0;
+  finished = 0;
+  /** The partitions of its last fetch, or those for which it was given no leader. */
+  reads = NONE;
+
+  track(request: Promise<unknown>): void {
+    const finish = (): void => void (this.finished += 1);
+    this.started += 1;
+    request.then(finish, finish);
+  }
+}

@@ -1,0 +1,104 @@
+/** Which node is demoted, and what it gives up. */
+import { describe, expect, it } from 'vitest';
+import { Impairments } from '../../../src/cluster/controller/impairments.ts';
+import { decodeImage, encodeImage } from '../../../src/cluster/metadata/index.ts';
+import { Scene } from './scene.ts';
+
+function cluster(machines: readonly number[] = [1, 2, 3]): Scene {
+  const scene = new Scene({ featureLevel: 4 });
+  for (const [index, machine] of machines.entries()) {
+    const node = index + 1;
+    scene.register(node, `life-${node}`, [], {
+      levels: { minLevel: 1, maxLevel: 4 },
+      ...(machine !== node && { machine }),
+    });
+    scene.heartbeat(node);
+  }
+  return scene;
+}
+
+function demote(scene: Scene, node: number, links: readonly number[][] = []): void {
+  scene.run({ kind: 'demote-broker', node, demotion: { reason: 'link-broken', peers: [2] } });
+  scene.run({ kind: 'relieve-broker', node, reason: 'link-broken', links });
+}
+
+describe('a demoted node', () => {
+  it.each([
+    ['hands over and leaves the ISR', [1, 2, 3], 2, [], '2/2 2,3||'],
+    ['stays in an ISR that needs it', [1, 2, 3], 3, [], '2/2 1,2,3||'],
+    ['keeps a partition that has no other replica', [1], 1, [], '1/1 1||'],
+    ['hands over to a member of the ELR, not to a replica that left earlier', [1, 2, 3], 2, [[1, 3], [1]], '3/2 3|1|'],
+    ['keeps a partition whose other replicas may lack records', [1, 2, 3], 1, [[1]], '1/1 1||'],
+  ])('%s', (_name, replicas, min, proposals, expected) => {
+    const scene = cluster();
+    scene.topic('t', replicas, { 'min.insync.replicas': String(min) });
+    for (const isr of proposals) scene.proposeIsr('t', isr);
+    demote(scene, 1);
+    expect(scene.show('t')).toBe(expected);
+  });
+
+  it('does not hand over to a replica that reaches no other', () => {
+    const scene = cluster();
+    scene.topic('t', [1, 2]);
+    demote(scene, 1, [[2, 1]]);
+    expect(scene.partition('t').leader).toBe(1);
+  });
+
+  it('stays fenced until a partition needs it', () => {
+    const scene = cluster();
+    scene.topic('t', [1, 2, 3], { 'min.insync.replicas': '2' });
+    demote(scene, 1);
+    scene.fence(1);
+    expect(scene.heartbeat(1).value).toMatchObject({ fenced: true, demoted: true });
+    scene.fence(3);
+    expect(scene.heartbeat(1).value).toMatchObject({ fenced: false, demoted: true });
+  });
+
+  it('is still demoted in a snapshot', () => {
+    const scene = cluster();
+    demote(scene, 1);
+    expect(decodeImage(encodeImage(scene.image)).image.brokers.get(1).demotion).toEqual({
+      reason: 'link-broken',
+      peers: [2],
+    });
+  });
+});
+
+describe('the odd one out', () => {
+  /** Node 3 is the controller. Each round has the reports of its nodes: silent peers, or the state of the disk. */
+  function demotedAfter(
+    machines: readonly number[],
+    ...rounds: readonly Record<number, number[] | string>[]
+  ): number[] {
+    const [scene, impairments] = [cluster(machines), new Impairments(3, 2000)];
+    for (let now = 0; now < rounds.length * 8000; now += 1000) {
+      for (const [node, what] of Object.entries(rounds[Math.floor(now / 8000)])) {
+        const [silent, disk] = typeof what === 'string' ? [[], what] : [what, 'ok'];
+        impairments.onReport(Number(node), { silent, broken: silent, disk }, now);
+      }
+      const change = impairments.nextChange(scene.image, now);
+      if (change !== null) scene.run({ kind: 'demote-broker', ...change });
+    }
+    return [...scene.image.brokers.values()].flatMap(({ node, demotion }) => (demotion ? node : []));
+  }
+
+  it('is the end of a link that is not the controller, until the controller loses a second link', () => {
+    expect(demotedAfter([1, 2, 3], { 3: [1] })).toEqual([1]);
+    expect(demotedAfter([1, 2, 3], { 3: [1] }, { 3: [1, 2] })).toEqual([3]);
+  });
+
+  it('is one machine, with all its affected workers', () => {
+    expect(demotedAfter([1, 2, 3, 1, 2, 3], { 1: [2, 5], 4: [2, 5] })).toEqual([2, 5]);
+    expect(demotedAfter([1, 2, 3, 1], { 1: 'outlier', 2: 'outlier', 4: 'outlier' })).toEqual([1, 4]);
+  });
+
+  it('does not exist among two machines, or among disks that are all slow', () => {
+    expect(demotedAfter([1, 2], { 1: [2] })).toEqual([]);
+    expect(demotedAfter([1, 2, 3], { 1: 'slow', 2: 'slow', 3: 'slow' })).toEqual([]);
+  });
+
+  it('returns only after it has been healthy for a while', () => {
+    expect(demotedAfter([1, 2, 3], { 1: 'outlier' }, { 1: 'slow' }, { 1: 'ok' })).toEqual([1]);
+    expect(demotedAfter([1, 2, 3], { 1: 'outlier' }, { 1: 'ok' }, {})).toEqual([]);
+  });
+});

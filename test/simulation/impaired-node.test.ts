@@ -1,0 +1,109 @@
+/** Nodes that are alive but impaired. The `lasting` chaos profile has every fault with every protocol. */
+import { expect, it } from 'vitest';
+import { lastingCampaign } from '../../chaos/lasting/index.ts';
+import {
+  BEANSTALK_PORT,
+  BeanstalkClient,
+  HTTP_PORT,
+  HttpClient,
+  putCommand,
+  serveHttp,
+} from '../../chaos/wire/index.ts';
+import type { Stage } from '../../chaos/workload/index.ts';
+import { tell } from './story.ts';
+
+const OPTIONS = { serveHttp, settings: ['protocols=beanstalk', 'disk.stall.timeout.ms=20000'] };
+
+async function readyz({ cluster }: Stage, node: number, query = ''): Promise<number> {
+  const client = await cluster.wait(
+    new HttpClient().connect(cluster.clientPorts(`probe-${cluster.world.now()}`).network, `node${node}`, HTTP_PORT),
+  );
+  return (await cluster.wait(client.fetch('GET', `/readyz${query}`))).status;
+}
+
+const demoted = ({ cluster }: Stage): number[] =>
+  [...cluster.image().brokers.values()].flatMap(({ node, demotion }) => (demotion ? node : []));
+
+it.each([
+  ['cut-from-peers', 1, ['worker', 'amqp']],
+  ['cut-link', 2, ['quorum', 'kafka']],
+  ['large-frames-in', 0, ['amqp']],
+  ['slow-disk', 0, ['stomp']],
+])('clients are served while %s lasts', async (fault, victim, clients) => {
+  const shape = { nodes: 3, faults: [fault], victim, peer: 1, clients, milliseconds: 5000 };
+  const { failure, markers } = await lastingCampaign({ seed: fault, shape });
+  expect(failure?.text).toBeUndefined();
+  expect(markers).toContain('leader-moved');
+});
+
+it('a last survivor fails /readyz, and disconnects only the clients whose work is stuck', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    const configs = { 'queue.mode': 'queue' };
+    await stage.topic('local', { assignments: [[1]], configs });
+    await stage.topic('replicated', { assignments: [[1, 2, 3]], configs });
+    const { network } = cluster.clientPorts();
+    const connect = async (...commands: string[]): Promise<BeanstalkClient> => {
+      const client = await cluster.wait(new BeanstalkClient().connect(network, 'node1', BEANSTALK_PORT));
+      for (const command of commands) await cluster.wait(client.request(command));
+      return client;
+    };
+    const sender = await connect('use local', putCommand('before', { delay: 3600 }));
+    const served = await connect('watch local', 'ignore default');
+    const starved = await connect('watch replicated', 'ignore default');
+    const blocked = await connect('use replicated');
+    cluster.kill(2);
+    cluster.kill(3);
+    const job = served.request('reserve');
+    void Promise.allSettled([starved.request('reserve'), blocked.request(putCommand('x'))]);
+    await cluster.run(12_000);
+    expect([sender, served, starved, blocked].map(({ closed }) => closed)).toEqual([false, false, true, true]);
+    await cluster.wait(sender.request(putCommand('after')));
+    expect((await cluster.wait(job)).body).toBe('after');
+    expect(await readyz(stage, 1)).toBe(503);
+    expect(await readyz(stage, 1, '?exclude=majority')).toBe(200);
+    expect(await readyz(stage, 1, '?exclude=disk')).toBe(400);
+    cluster.startDead();
+    await cluster.run(4000);
+    expect(await readyz(stage, 1)).toBe(200);
+  }));
+
+it('a leader that loses both followers hands over instead of going on alone', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]], configs: { 'min.insync.replicas': '1' } });
+    stage.writer({ topic: 't', everyMs: 500, padding: 3000 }).start();
+    for (const node of [2, 3])
+      cluster.world.network.trouble(cluster.machine(1), cluster.machine(node), { bytesMax: 1400 });
+    await cluster.run(12_000);
+    expect(cluster.record('t', 0).isr).toEqual([2, 3]);
+    expect(await readyz(stage, 1, '?exclude=majority')).toBe(503);
+    await stage.end();
+  }));
+
+it('a node with a slow disk stands in when another node dies', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]] });
+    const writer = stage.writer({ topic: 't', everyMs: 500 }).start();
+    cluster.machine(1).disk.syncDelay = 700;
+    await cluster.until(() => cluster.image().brokers.get(1).fenced, 30_000, 'node 1 is fenced');
+    expect(demoted(stage)).toEqual([1]);
+    cluster.kill(2);
+    const before = writer.acked;
+    await cluster.until(() => writer.acked > before + 5, 30_000, 'writes resume');
+    await stage.end();
+  }));
+
+it('nodes that keep pausing are not demoted', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    for (let round = 0; round < 18; round += 1) {
+      const machine = cluster.machine((round % 3) + 1);
+      machine.pause();
+      await cluster.run(500 + 250 * round);
+      machine.resume();
+      await cluster.run(300);
+      expect(demoted(stage)).toEqual([]);
+    }
+  }));
