@@ -261,7 +261,7 @@ function addLookupCommands(message: Command, on: On): void {
 }
 
 export function addQueueCommands(program: Command, on: On): void {
-  const queue = program.command('queue').description('manage work queues, and send and receive messages');
+  const queue = program.command('queue').description('manage work queues, and send, receive and cancel jobs');
   addQueueAdmin(queue, on);
   addUpdate(queue, on);
   addPause(queue, on);

@@ -3,6 +3,7 @@
  */
 import { Command, Option } from 'commander';
 import { VERSION } from '../version.ts';
+import { HELP_LAYOUT } from './help-layout.ts';
 import { choice, duration, gather, wholeNumber } from './option-values.ts';
 import { FORMATS } from './output.ts';
 import type { Format } from './output.ts';
@@ -327,8 +328,9 @@ function membershipCommands(program: Command, on: (command: Command, work: Work)
 
 function rootCommand(): Command {
   return new Command('flotilla')
-    .description('A Raft-replicated message log that speaks the Kafka protocol')
+    .description('A Raft-replicated message log and job queue that speaks the Kafka protocol')
     .version(VERSION)
+    .configureHelp(HELP_LAYOUT)
     .showHelpAfterError('(see --help)')
     .exitOverride();
 }

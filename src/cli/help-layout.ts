@@ -1,0 +1,35 @@
+/** The order of `--help`: commands by task, and a command's own options before those that all share. */
+import { Option } from 'commander';
+import type { Command, HelpConfiguration } from 'commander';
+import { connectionOptions } from './program-shared.ts';
+
+const TASKS: Readonly<Record<string, readonly string[]>> = {
+  'Run and test a cluster:': ['up', 'cluster', 'chaos', 'down', 'node', 'fault', 'verify'],
+  'Topics and consumer groups:': ['topic', 'produce', 'consume', 'group', 'partition', 'txn', 'schema'],
+  'Queues and jobs:': ['queue', 'dlq', 'message', 'schedule'],
+  'AMQP and STOMP routing:': ['exchange', 'binding', 'vhost', 'policy'],
+  'Configure and secure:': ['config', 'user', 'acl', 'quota', 'cert'],
+  'Back up and migrate:': ['backup', 'mirror', 'definitions'],
+  'Diagnose:': ['doctor', 'explain', 'connection', 'log', 'wire'],
+};
+
+function groupItems<Item extends Command | Option>(_all: Item[], visible: Item[]): Map<string, Item[]> {
+  const without = (taken: readonly Item[]): Item[] => visible.filter((item) => !taken.includes(item));
+  const named = (names: readonly string[]): Item[] =>
+    names.flatMap((name) => visible.filter((item) => item.name() === name));
+  const [first] = visible;
+  if (first instanceof Option) {
+    const connects = named(['bootstrap']).length > 0;
+    const shared = connects ? named(['profile', ...connectionOptions().map((option) => option.name())]) : [];
+    const last = named(['output', 'help']);
+    return new Map([
+      ['Options:', [...without([...shared, ...last]), ...last]],
+      ['Connection options:', shared],
+    ]);
+  }
+  if (first?.parent?.parent !== null) return new Map([['Commands:', visible]]);
+  const groups = new Map(Object.entries(TASKS).map(([heading, names]) => [heading, named(names)]));
+  return groups.set('Other commands:', without([...groups.values()].flat()));
+}
+
+export const HELP_LAYOUT: HelpConfiguration = { groupItems };
