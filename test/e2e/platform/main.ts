@@ -52,8 +52,9 @@ const child = spawn(usesWine ? 'wine' : node, usesWine ? [node, ...args] : args,
   stdio: ['ignore', output, output],
   env: { ...process.env, ...(usesWine && { WINEDEBUG: '-all', LC_ALL: 'C.UTF-8' }) },
 });
-setInterval(relay, 200).unref();
+const relaying = setInterval(relay, 200);
 await once(child, 'exit');
+clearInterval(relaying);
 relay();
 closeSync(output);
 closeSync(reader);

@@ -25,7 +25,7 @@ function install(): void {
   const isWine = existsSync('../npm-cache');
   const offline = isWine ? ['--offline', '--cache=../npm-cache'] : [];
   const npm = (...args: readonly string[]): string =>
-    node([npmScript(), '--no-audit', '--no-fund', ...offline, ...args]).stdout;
+    node([npmScript(), '--no-audit', '--no-fund', '--no-update-notifier', ...offline, ...args]).stdout;
   npm('install', `../${tarball}`, FAST_CHECK);
   npm('ci');
   // Wine 8's cmd runs none of the `.cmd` files that npm writes.
