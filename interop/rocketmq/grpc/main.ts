@@ -1,6 +1,6 @@
 /**
  * `npm run interop:rocketmq-grpc`: RocketMQ's gRPC clients on Flotilla, compared with their recorded outcomes on RocketMQ's proxy.
- * All requests are signed. docs/rocketmq.md describes the server for `--record`.
+ * All requests are signed. interop/README.md describes the server for `--record`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
