@@ -203,9 +203,9 @@ describe('documents', () => {
     expect(rows.map((each) => Number(each.split('|')[1]))).toEqual(Object.values(EXIT));
   });
 
-  it('docs/testing.md has everything that a simulated cluster can do', () => {
+  it('docs/testing-reference.md has everything that a simulated cluster can do', () => {
     const members = Object.getOwnPropertyNames(TestCluster.prototype).filter((name) => name !== 'constructor');
-    const page = read('docs/testing.md');
+    const page = read('docs/testing-reference.md');
     expect(members.filter((name) => !page.includes(`cluster.${name}(`))).toEqual([]);
   });
 });
