@@ -129,7 +129,7 @@ async function stream(events: EventStream, services: ApiServices, write: HttpWri
   }
 }
 
-/** Handlers change the node's state only through Kafka requests, so a bug in one need not stop the node. */
+/** Maps a handler's failure to an API error. An unexpected one is logged and becomes a 500; it does not stop the node. */
 export function explain(error: unknown, { node }: ApiServices): ApiError {
   if (error instanceof ApiError) return error;
   if (error instanceof ClientError) return apiErrorOf(error);

@@ -1,6 +1,7 @@
 /**
  * A `Network` on which a Kafka client acts as an HTTP caller: each request is relayed to its node, and handled there under
- * the caller's principal and address. The HTTP API thus has no permissions of its own, and needs no credentials for a listener.
+ * the caller's principal and address. It needs no credentials for a listener. Endpoints that call the node's services directly,
+ * such as those for queues, do not pass through here and must authorize the caller themselves.
  */
 import type { Buffer } from 'node:buffer';
 import type { NodeId } from '../../../../raft/index.ts';
