@@ -11,7 +11,7 @@ import type { BrowsedPage, BrowseOptions } from './browse.ts';
 import type { SentRange } from './deduplication.ts';
 
 export interface MessageService {
-  readonly schedules: Pick<NodeSchedules, 'as' | 'listUnchecked' | 'usage'>;
+  readonly schedules: Pick<NodeSchedules, 'ambiguousZones' | 'as' | 'listUnchecked' | 'usage'>;
   /** Every call is authorized for `caller`, and denials are audited under `request`. */
   as(caller: Caller, request: string): Messages;
 }
