@@ -118,7 +118,7 @@ const tables: readonly (readonly [page: string, header: string, rows: readonly s
   ],
   ['docs/settings.md', '| group config | default | allowed | meaning |', GROUP_CONFIGS.map(configRow)],
   [
-    'docs/clients.md',
+    'docs/clients-reference.md',
     '| key | request | versions |',
     SERVED_APIS.toSorted((left, right) => left.schema.key - right.schema.key).map(({ schema, accepted: [low, high] }) =>
       row(String(schema.key), schema.name, low === high ? String(low) : `${low} to ${high}`),
