@@ -1,6 +1,7 @@
 /** `explain`, `cluster status --at` and `doctor` against simulated clusters. */
 import { describe, expect, it } from 'vitest';
 import { ClusterAccess } from '../../src/cli/cluster-access.ts';
+import { clusterStatus } from '../../src/cli/commands/cluster.ts';
 import { doctor } from '../../src/cli/commands/doctor.ts';
 import { explainGroup, explainPartition, pastStatus } from '../../src/cli/commands/explain.ts';
 import { CliError, EXIT } from '../../src/cli/exit-code.ts';
@@ -174,6 +175,43 @@ describe('doctor', () => {
       const outage = await check();
       expect(outage.code).toBe(10);
       expect(added(outage)).toEqual(expect.arrayContaining(['addresses error', 'health warning', 'peers error']));
+    }));
+
+  it('grades certificates by the time that they have left', () =>
+    tell({ nodes: 1 }, async ({ cluster }) => {
+      const { node } = cluster.node(1);
+      const { ports } = node.options;
+      const grade = (daysLeft, lifetime) => {
+        const validTo = ports.clock.wallNow() + daysLeft * 86_400_000;
+        ports.tls = { certificates: () => [{ file: 'f', validFrom: validTo - lifetime * 86_400_000, validTo }] };
+        const findings = checkNode(node, { disk: { failure: '' }, eventLoopLagMs: 0, descriptorLimit: 1e6 });
+        return findings.find(({ check }) => check === 'certificates').severity;
+      };
+      expect([grade(31, 3650), grade(1, 2), grade(29, 365), grade(-1, 365)]).toEqual(['ok', 'ok', 'warning', 'error']);
+    }));
+
+  it('reports a queue that refuses sends for lack of disk space, until space is freed', () =>
+    tell({}, async (stage) => {
+      const { cluster } = stage;
+      const { run } = operator(cluster);
+      await stage.topic('q', { partitions: 3, replicationFactor: 1, configs: { 'queue.mode': 'queue' } });
+      const full = (cluster.controller() % 3) + 1;
+      const { disk } = cluster.machine(full);
+      disk.capacityBytes = disk.usedBytes() + (72 << 20);
+      await cluster.run(6000);
+      await stage.topic('written');
+      await cluster.run(2000);
+      expect(await run(clusterStatus, {})).toMatchObject({
+        code: 10,
+        verdict: 'unavailable',
+        reasons: [
+          `node ${full} is low on disk space`,
+          `queue partitions that refuse sends for lack of disk space on node ${full}: 1`,
+        ],
+      });
+      cluster.heal();
+      await cluster.run(8000);
+      expect(await run(clusterStatus, {})).toMatchObject({ code: 0, reasons: [] });
     }));
 
   it('grades the measurements of a node', () =>

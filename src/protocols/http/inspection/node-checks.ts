@@ -1,10 +1,11 @@
 /** The checks of `flotilla doctor` that a node runs on itself. docs/troubleshooting.md lists the thresholds. */
-import { countMachines, topicConfigFlag } from '../../../cluster/metadata/index.ts';
-import { openListeners } from '../../../config/index.ts';
+import { countMachines, topicConfigFlag, userNames } from '../../../cluster/metadata/index.ts';
+import { openListeners, plaintextLogins } from '../../../config/index.ts';
 import { partitionSettings } from '../../../partition/index.ts';
 import { formatAddress } from '../../../platform/ports/index.ts';
 import type { ObservedNode } from '../observed-node.ts';
 import type { Finding } from '../../../operations/index.ts';
+import { refusedSends } from '../space-view.ts';
 import type { DiskSample } from './probes.ts';
 import { stuckMessages } from './queue-checks.ts';
 
@@ -23,6 +24,8 @@ const OTHER_DESCRIPTORS = 200;
 const NAMES_SHOWN = 5;
 /** A daily backup has been missed. */
 const BACKUP_WARNING_HOURS = 48;
+const DAY_MS = 86_400_000;
+const CERTIFICATE_WARNING_MS = 30 * DAY_MS;
 
 function graded(isWarning: boolean, isError: boolean, message: string, fix: string): Result {
   return isError || isWarning ? { severity: isError ? 'error' : 'warning', message, fix } : passed(message);
@@ -188,6 +191,34 @@ function authentication({ options: { config } }: ObservedNode): readonly Result[
   });
 }
 
+function encryption(node: ObservedNode): readonly Result[] {
+  const { config } = node.options;
+  const hasUsers = userNames(node.image().security).length > 0;
+  return plaintextLogins(config, config.security.mechanisms, hasUsers).map((finding) => {
+    const [message = '', fix = ''] = finding.split('; ');
+    return warning(message, fix);
+  });
+}
+
+function certificates({ options: { ports } }: ObservedNode): readonly Result[] {
+  return (ports.tls?.certificates() ?? []).map(({ file, validFrom, validTo }) => {
+    const leftMs = validTo - ports.clock.local.wallNow();
+    const days = (Math.abs(leftMs) / DAY_MS).toFixed(1);
+    return graded(
+      leftMs < Math.min(CERTIFICATE_WARNING_MS, (validTo - validFrom) / 10),
+      leftMs <= 0,
+      `the certificate in ${file} ${leftMs > 0 ? `expires in ${days} days` : `expired ${days} days ago`}`,
+      'replace the file, which needs no restart; `flotilla cert node` renews node certificates',
+    );
+  });
+}
+
+function queueSpace(node: ObservedNode): readonly Result[] {
+  const message = refusedSends(node);
+  if (message === null) return [];
+  return [{ severity: 'error', message, fix: 'grow the volume, consume or purge queues, or delete a topic' }];
+}
+
 function quarantine({ options: { store } }: ObservedNode): readonly Result[] {
   const entries = store.status().quarantine.map(({ path, reason, bytes }) => `${path} (${reason}, ${bytes} bytes)`);
   if (entries.length === 0) return [];
@@ -240,11 +271,13 @@ export function checkNode(
   return Object.entries({
     fsync: [fsync(disk)],
     'event-loop': [eventLoop(node, eventLoopLagMs)],
-    'disk-space': [diskSpace(node, disk)],
+    'disk-space': [diskSpace(node, disk), ...queueSpace(node)],
     'file-limit': [fileLimit(node, descriptorLimit)],
     peers: orPassed(peers(node), 'connected to all other nodes'),
     settings: orPassed([...voterCount(node), ...topicSettings(node)], 'no unsafe settings'),
     authentication: orPassed(authentication(node), 'every listener authenticates or is on loopback'),
+    encryption: encryption(node),
+    certificates: certificates(node),
     quarantine: orPassed(quarantine(node), 'no quarantined data'),
     queues: orPassed(stuckMessages(node.queueEngine), 'no stuck messages'),
     options: orPassed(ignoredOptions(node), 'no client has set an option that is ignored'),
