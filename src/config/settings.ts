@@ -242,7 +242,9 @@ export const SETTINGS = {
   'election.compare.wait.ms': {
     kind: ms(0, 2 ** 31 - 1),
     default: '30000',
-    doc: 'How long restarted replicas wait to compare logs with an absent replica before electing a leader without it. Unless set, 8000 on a loopback address.',
+    doc:
+      'How long restarted replicas wait to compare logs with an absent replica before electing a leader without it. ' +
+      'Unless set, 8000 on a loopback address.',
   },
   'broker.session.timeout.ms': {
     kind: ms(200, 300_000),

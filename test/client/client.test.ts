@@ -11,10 +11,12 @@ import { fakeCluster } from './fake-broker.ts';
 function slowLine({ clock, network }: ClientPorts, near: Connection): ConnectionHandler {
   const waiting: Buffer[] = [];
   let far: Connection | null = null;
+  let sentAt = 0;
   const bring = (bytes: Buffer): void => {
-    if (bytes.length === 0) return;
-    near.write([bytes.subarray(0, 50)]);
-    clock.setTimer(millis(100), () => bring(bytes.subarray(50)));
+    for (let at = 0; at < bytes.length; at += 50) {
+      sentAt = Math.max(sentAt + 100, clock.now());
+      clock.setTimer(millis(sentAt - clock.now()), () => near.write([bytes.subarray(at, at + 50)]));
+    }
   };
   network.connect(
     'broker1',

@@ -328,34 +328,34 @@ describe('a local cluster', () => {
   });
 
   it('shows names and run times, cancels a running job, redrives one error and sorts the queues', async () => {
-    await api('POST', 'queues', { name: 'work', configs: { 'queue.history': '1h', 'queue.lock.ms': '600000' } });
+    await api('POST', 'queues', { name: 'worked', configs: { 'queue.history': '1h', 'queue.lock.ms': '600000' } });
     const start = async (tag: string, jobId: string): Promise<string[]> => {
-      await api('POST', `queues/work/messages?tag=${tag}&jobId=${encodeURIComponent(jobId)}`, {
+      await api('POST', `queues/worked/messages?tag=${tag}&jobId=${encodeURIComponent(jobId)}`, {
         records: [{ value: '{}' }],
       });
-      return (await api('POST', 'queues/work/receive?wait=10s')).messages.map(({ receipt }) => receipt);
+      return (await api('POST', 'queues/worked/receive?wait=10s')).messages.map(({ receipt }) => receipt);
     };
-    await api('POST', 'queues/work/settle', { receipts: await start('resize', 'photo-1') });
+    await api('POST', 'queues/worked/settle', { receipts: await start('resize', 'photo-1') });
     for (const message of ['no user 17', 'no user 2048', HOSTILE])
-      await api('POST', 'queues/work/settle', {
+      await api('POST', 'queues/worked/settle', {
         receipts: await start('notify', message),
         action: 'reject',
         error: { message },
       });
     await start('export', HOSTILE);
-    await visit('queues/work/messages?state=acquired');
+    await visit('queues/worked/messages?state=acquired');
     await see(/running for \d/, row('export'));
     await see('<img src=x', row('export'));
     await act('Cancel job', {}, 'Cancel the job');
     await see('No acquired messages.');
-    await visit('queues/work/history');
+    await visit('queues/worked/history');
     await see(/^[\d.]+ m?s$/, row('photo-1'));
     await see('cancelled', row('export'));
     await row('rejected, dead-lettered').nth(2).waitFor();
-    await visit('queues/work/failures');
+    await visit('queues/worked/failures');
     await act(row('no user').getByRole('button', { name: 'Redrive' }), {}, 'Redrive them');
     await see('Redrove 2 messages');
-    await api('POST', 'queues/work/messages', { records: Array.from({ length: 500 }, () => ({ value: 'more' })) });
+    await api('POST', 'queues/worked/messages', { records: Array.from({ length: 500 }, () => ({ value: 'more' })) });
     await visit('queues');
     await click('Ready');
     await see('502', page.getByRole('row').nth(1));
