@@ -50,11 +50,12 @@ export function nextVoters(
   target: readonly Voter[],
   round: CatchUpRound,
   machineOf: (node: NodeId) => NodeId = (node) => node,
+  mayJoin: (node: NodeId) => boolean = () => true,
 ): readonly Voter[] | null {
   const voters = votersOf(state) ?? [];
   const ready = (voter: Voter): boolean => isCaughtUp(state, voter, round);
   const without = (voter: Voter): readonly Voter[] => voters.filter(({ node }) => node !== voter.node);
-  const joining = target.filter((voter) => !includesVoter(voters, voter) && ready(voter));
+  const joining = target.filter((voter) => !includesVoter(voters, voter) && ready(voter) && mayJoin(voter.node));
   const siblingsOf = ({ node }: Voter): readonly Voter[] =>
     voters.filter((other) => other.node !== node && machineOf(other.node) === machineOf(node));
   const sharing = voters.filter((voter) => siblingsOf(voter).length > 0);

@@ -1,15 +1,18 @@
 /** The leader's side of a write: it checks the condition, stamps the time, and appends each forwarded batch once. */
 import { intactHeader, stampTimestamp } from '../../storage/batch/index.ts';
-import type { Clock } from '../../storage/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import type { ServerListener, ServerStream } from '../replication/rpc/index.ts';
+import type { ClusterClock } from '../replication/time/index.ts';
 import { encodeBatch } from './batches.ts';
 import type { Ledger } from './ledger.ts';
 import { RETRY } from './protocol.ts';
 import type { ForwardRequest, Proposal } from './protocol.ts';
 
+/** The log's time waits for a clock that is behind it by up to this much. */
+const STANDSTILL_MAX_MS = 1000;
+
 export interface AppenderOptions {
-  readonly clock: Clock;
+  readonly clock: ClusterClock;
   readonly replica: Replica;
   readonly ledger: Ledger;
   /** False when the group has stopped, or too much waits for the disk. */
@@ -21,6 +24,8 @@ export class Appender {
   /** The next sequence of each origin. Only this process appends in its term, so this need not outlive either. */
   readonly #sequences = new Map<number, number>();
   #term = 0;
+  /** The last timestamp, with its fraction, and when it was given. */
+  #stamped = { time: 0, at: 0 };
 
   constructor(options: AppenderOptions) {
     this.#options = options;
@@ -29,8 +34,8 @@ export class Appender {
   /** False: nothing was appended. The log keeps the batch. */
   append(term: number, origin: number, { sequence, batch, after }: Proposal, entries: number): boolean {
     const { clock, replica, ledger, isReady } = this.#options;
-    if (!isReady() || !replica.leads || replica.term !== term) return false;
-    const timestamp = Math.max(Math.floor(clock.wallNow()), ledger.timestamp);
+    if (!isReady() || clock.isProvisional || !replica.leads || replica.term !== term) return false;
+    const timestamp = this.#timestamp();
     const lastOffset = after === undefined ? undefined : ledger.lastAppended;
     // The verdict goes through the log too: it may rest on an entry that never commits, or come from a deposed leader.
     const fails = lastOffset !== undefined && lastOffset !== after;
@@ -41,6 +46,16 @@ export class Appender {
     const result = replica.propose([{ bytes, offsets: fails ? 1 : entries }]);
     if (result.kind === 'unwritable') this.resignIfReplaceable();
     return result.kind === 'appended';
+  }
+
+  /** A log that is far ahead of the clock runs at half speed until they meet. If it stood still, no lease would expire meanwhile. */
+  #timestamp(): number {
+    const { clock, ledger } = this.#options;
+    const [wall, at] = [clock.wallNow(), clock.now()];
+    const last = Math.floor(this.#stamped.time) >= ledger.timestamp ? this.#stamped : { time: ledger.timestamp, at };
+    const least = last.time - wall > STANDSTILL_MAX_MS ? last.time + (at - last.at) / 2 : last.time;
+    this.#stamped = { time: Math.max(wall, least), at };
+    return Math.floor(this.#stamped.time);
   }
 
   /** For a leader whose disk is full. */

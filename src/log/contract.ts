@@ -5,7 +5,10 @@ import type { Endpoint, LogFields, LogLevel, LogSink, Network, Ports, TlsPolicy 
 import type { PeerTransport } from '../replication/peer/index.ts';
 import type { Notice, Replica } from '../replication/replica/index.ts';
 import type { Rpc } from '../replication/rpc/index.ts';
+import type { AppliedFile } from './applied-file.ts';
 import type { LogError } from './errors.ts';
+import type { Guard } from './guard.ts';
+import type { MachineReport } from './protocol.ts';
 
 /** Logs that one process opens in the same `directory` share its port and journal, and need the same `id`, `listen` and `tls`. */
 export interface LogOptions {
@@ -111,7 +114,7 @@ export interface CommittedBatch {
   readonly base: number;
   readonly end: number;
   readonly term: number;
-  /** The leader's wall clock, in milliseconds. It never decreases from one batch with entries to the next. */
+  /** The log's time, in milliseconds. It never decreases from one batch with entries to the next. */
   readonly timestamp: number;
   /** Views of the log's memory: they stay valid, and must not be changed. */
   readonly entries: readonly Uint8Array[];
@@ -150,6 +153,9 @@ export interface Group {
   /** Why the group has stopped; null while it runs. */
   readonly stopped: LogError | null;
   readonly pendingCalls: number;
+  /** The highest high watermark that this replica has heard of. */
+  readonly knownCommitted: number;
+  readonly appliedFile: Pick<AppliedFile, 'record' | 'write'>;
 
   /**
    * Appends the entries together, from any node, and resolves to the first one's offset once this replica knows them committed.
@@ -170,8 +176,9 @@ export interface Group {
   /**
    * Stores a snapshot durably. `end` is the end of a committed batch. Each chunk is written before the next is taken. Does nothing if
    * a snapshot at or above `end` exists. On `disk-full` or `disk`, or if `chunks` throws (which is passed on), the group keeps running.
+   * With a `guard` of its own, the write may outlast `close`, as part of a stop task.
    */
-  writeSnapshot(end: number, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void>;
+  writeSnapshot(end: number, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, guard?: Guard): Promise<void>;
   /** Drops this replica's whole batches below `offset`, but none above the newest snapshot's end. */
   discardBefore(offset: number): Promise<void>;
   /** A follower is fetching the newest snapshot, and another one would make it start again. */
@@ -185,6 +192,11 @@ export interface Group {
   setAddresses(addresses: ReadonlyMap<NodeId, Endpoint>): void;
   /** The connected peers that have this log open, with their directories. */
   peers(): readonly Voter[];
+  reportMachine(report: MachineReport): void;
+  /** Of this node or a connected peer. Null: it has not started yet. Undefined: the node reports none. */
+  machineOf(node: NodeId): MachineReport | null | undefined;
+  /** Wrong clocks and duplicate node ids. */
+  hostProblems(): readonly string[];
   /** Why calls may not be getting through, for an error message. */
   diagnosis(): string;
 

@@ -23,13 +23,17 @@ export type LogErrorCode =
   | 'trimmed'
   /** This replica installed a snapshot in place of the entries that would have shown the outcome. */
   | 'outcome-unknown'
-  /** The group refused a change of its members or its leader. */
+  /** The group refused a change of its members, its leader or its version. */
   | 'refused'
   /** `apply` threw; see `cause`. */
   | 'rejected'
   /** The command was applied, but its result is not plain data or is too large. */
   | 'bad-result'
   | 'snapshot-failed'
+  /** The group's machine version is outside of this machine's range, or a file is of a newer release. */
+  | 'unsupported-version'
+  /** A replay gave finished commands other outcomes. */
+  | 'outcome-changed'
   /** This replica has stopped; see `cause`. */
   | 'failed';
 

@@ -5,7 +5,9 @@ import type { SnapshotFiles } from '../../storage/index.ts';
 import type { Endpoint, LogSink } from '../platform/ports/index.ts';
 import { readSnapshotChunk, Replica, resetLog } from '../replication/replica/index.ts';
 import type { Notice, Replicas, TurnQueue } from '../replication/replica/index.ts';
+import type { ClusterClock } from '../replication/time/index.ts';
 import { Appender } from './appender.ts';
+import type { AppliedFile } from './applied-file.ts';
 import { decodeBatch } from './batches.ts';
 import type { Content } from './batches.ts';
 import type {
@@ -19,14 +21,17 @@ import type {
   Sizes,
   StoredSnapshot,
 } from './contract.ts';
+import type { DuplicateIds } from './duplicate-ids.ts';
 import { EmptyAppends } from './empty-appends.ts';
 import { LogError, storageError } from './errors.ts';
+import { Guard } from './guard.ts';
 import type { Ledger } from './ledger.ts';
 import { linger } from './linger.ts';
 import { Peers } from './peers.ts';
 import { abortError, PendingCalls } from './pending-calls.ts';
 import type { Call } from './pending-calls.ts';
 import { Proposer } from './proposer.ts';
+import type { MachineReport } from './protocol.ts';
 import { ReadBarrier } from './read-barrier.ts';
 import { saveLedger } from './recovery.ts';
 import type { RecoveredGroup } from './recovery.ts';
@@ -37,11 +42,14 @@ const READ_BYTES = 1 << 20;
 const SAVES_PER_SEGMENT = 16;
 /** After its last chunk, a follower still needs the batches that follow the snapshot. */
 const SENDING_MS = 5000;
+const SKEW_REPORTED_MS = 5000;
 
 export interface GroupHost extends Host {
   readonly sizes: Sizes;
   readonly replicas: Replicas;
   readonly turns: TurnQueue;
+  readonly time: ClusterClock;
+  readonly duplicateIds: DuplicateIds;
   readonly halted: Promise<LogError>;
   dial(): void;
   problemWith(node: NodeId): string | undefined;
@@ -73,12 +81,14 @@ export class ReplicatedGroup implements Group {
   readonly sink: LogSink;
   readonly replica: Replica;
   readonly ledger: Ledger;
+  readonly appliedFile: AppliedFile;
   readonly members: Peers;
   readonly appender: Appender;
   readonly barriers: ReadBarrier;
   /** Resolves when the group has stopped and released its files. */
   readonly closed: Promise<LogError>;
   leader: NodeId | null = null;
+  knownCommitted: number;
   stopped: LogError | null = null;
   /** Whether the replica still works for its peers, which it may for a moment after `close`. */
   isServing = true;
@@ -88,7 +98,7 @@ export class ReplicatedGroup implements Group {
   /** Readers at the end of the log. */
   readonly #readers: PendingCalls<Call<void>>;
   /** Work that a stop must end, because a failed store never would. */
-  readonly #guarded: PendingCalls<Call<never>>;
+  readonly #guard = new Guard();
   /** Work on files, which has to end before they may be opened again. */
   readonly #fileWork = new Set<Promise<unknown>>();
   readonly #openSnapshots = new Set<StoredSnapshot>();
@@ -104,7 +114,7 @@ export class ReplicatedGroup implements Group {
     host: GroupHost,
     settings: Settings,
     sink: LogSink,
-    { log, recovered, files, ledger, founders }: RecoveredGroup,
+    { log, recovered, files, ledger, appliedFile, founders }: RecoveredGroup,
     release: (group: ReplicatedGroup) => Promise<void>,
   ) {
     const { clock } = host.ports;
@@ -114,7 +124,7 @@ export class ReplicatedGroup implements Group {
     this.ledger = ledger;
     this.#files = files;
     this.#readers = new PendingCalls({ clock, timeout: null });
-    this.#guarded = new PendingCalls({ clock, timeout: null });
+    this.appliedFile = appliedFile;
     this.replica = new Replica({
       config: groupConfig(host, settings),
       group: log.group,
@@ -126,6 +136,8 @@ export class ReplicatedGroup implements Group {
       sink,
       snapshots: {
         read: (meta, position, bytesMax) => {
+          if (this.machineOf(settings.id)?.health === 'diverged')
+            return Promise.reject(new Error('the majority contradicts the state of this replica'));
           this.#chunkSentAt = clock.now();
           return readSnapshotChunk(files, meta, position, bytesMax);
         },
@@ -136,9 +148,10 @@ export class ReplicatedGroup implements Group {
     });
     const { replica } = this;
     this.#committed = replica.highWatermark;
+    this.knownCommitted = replica.highWatermark;
     this.members = new Peers(this, founders);
     this.appender = new Appender({
-      clock,
+      clock: host.time,
       replica,
       ledger,
       isReady: () => this.isServing && !host.replicas.isBacklogged(),
@@ -216,9 +229,9 @@ export class ReplicatedGroup implements Group {
       // The log may be trimmed or reset under a read from disk.
       const run =
         reading instanceof Promise
-          ? await this.#guard(reading).then(undefined, (error: unknown) =>
-              from < log.logStart ? null : this.#stopOn(error),
-            )
+          ? await this.#guard
+              .wait(reading)
+              .then(undefined, (error: unknown) => (from < log.logStart ? null : this.#stopOn(error)))
           : reading;
       if (run === null || from < log.logStart) continue;
       const bytes = Buffer.concat(run.buffers);
@@ -231,13 +244,17 @@ export class ReplicatedGroup implements Group {
 
   async openSnapshot(): Promise<StoredSnapshot | null> {
     this.#admit({}, false);
-    return await this.#guard(this.#track(this.#openSnapshot())).then(undefined, (error: unknown) =>
-      this.#stopOn(error),
-    );
+    return await this.#guard
+      .wait(this.#track(this.#openSnapshot()))
+      .then(undefined, (error: unknown) => this.#stopOn(error));
   }
 
-  async writeSnapshot(end: number, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
-    this.#admit({}, false);
+  async writeSnapshot(
+    end: number,
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    guard = this.#guard,
+  ): Promise<void> {
+    if (guard.stopped !== null) throw guard.stopped;
     if (end <= (this.#files.newest()?.last.end ?? 0)) return;
     const { core } = this.replica;
     const last = { end: toOffset(end), term: present(termBefore(core, toOffset(end)), 'the term at a snapshot') };
@@ -248,10 +265,10 @@ export class ReplicatedGroup implements Group {
       yield header;
       yield* chunks;
     };
-    const written = this.#files.write(last, present(voters, 'the voters at a snapshot'), this.#guardEach(all()));
-    await this.#guard(this.#track(written)).then(undefined, (error: unknown) =>
-      Promise.reject(storageError(error) as Error),
-    );
+    const written = this.#files.write(last, present(voters, 'the voters at a snapshot'), guard.each(all()));
+    await guard
+      .wait(this.#track(written))
+      .then(undefined, (error: unknown) => Promise.reject(storageError(error) as Error));
   }
 
   async discardBefore(offset: number): Promise<void> {
@@ -270,10 +287,41 @@ export class ReplicatedGroup implements Group {
     return this.members.linked();
   }
 
+  noteCommitted(end: number): void {
+    if (end > this.knownCommitted) this.knownCommitted = end;
+  }
+
+  reportMachine(report: MachineReport): void {
+    this.members.reportMachine(report);
+  }
+
+  machineOf(node: NodeId): MachineReport | null | undefined {
+    return this.members.machineOf(node);
+  }
+
+  hostProblems(): readonly string[] {
+    const { time, duplicateIds } = this.host;
+    const problems = duplicateIds.problems();
+    const [skew, lead] = [time.skewMs, this.ledger.timestamp - time.wallNow()];
+    const seconds = (ms: number): string => `${Math.round(Math.abs(ms) / 1000)} s`;
+    if (Math.abs(skew) > SKEW_REPORTED_MS)
+      problems.push(`the clock of this node is ${seconds(skew)} ${skew > 0 ? 'ahead of' : 'behind'} the group's`);
+    if (lead > SKEW_REPORTED_MS && !time.isProvisional)
+      problems.push(`the log's time is ${seconds(lead)} ahead of the clock, and runs at half speed until they meet`);
+    return problems;
+  }
+
   diagnosis(): string {
+    const health = this.machineOf(this.settings.id)?.health ?? 'ok';
     const { failure } = this.replica.log;
     const leader = this.leader === null ? 'no leader is known' : `the leader is node ${this.leader}`;
-    return [leader, ...(failure?.kind === 'full' ? ['the disk is full'] : []), ...this.members.problems()].join('; ');
+    return [
+      leader,
+      ...(failure?.kind === 'full' ? ['the disk is full'] : []),
+      ...(health === 'ok' ? [] : [`the machine of this node is ${health}`]),
+      ...this.members.problems(),
+      ...this.host.duplicateIds.problems(),
+    ].join('; ');
   }
 
   subscribe(listener: (event: GroupEvent) => void): () => void {
@@ -317,7 +365,7 @@ export class ReplicatedGroup implements Group {
     this.#proposer.stop(error);
     this.barriers.stop(error);
     this.#readers.rejectAll(error);
-    this.#guarded.rejectAll(error);
+    this.#guard.stop(error);
     this.#emit({ kind: 'stopped', error });
   }
 
@@ -372,6 +420,7 @@ export class ReplicatedGroup implements Group {
   #onCommit(notice: Extract<Notice, { kind: 'commit' }>): void {
     const end = notice.highWatermark;
     this.#committed = end;
+    this.noteCommitted(end);
     let hasAttribute = false;
     for (const batch of this.ledger.commit(end)) {
       this.#proposer.onCommitted(batch);
@@ -411,7 +460,7 @@ export class ReplicatedGroup implements Group {
     const close = async (): Promise<void> => {
       if (this.#openSnapshots.delete(snapshot)) await Promise.race([this.#track(opened.close()), this.host.halted]);
     };
-    const guarded = this.#guardEach(withoutFacts(opened.chunks));
+    const guarded = this.#guard.each(withoutFacts(opened.chunks));
     const stopOn = (error: unknown): never => this.#stopOn(error);
     const chunks = async function* (): AsyncGenerator<Uint8Array, void> {
       try {
@@ -434,28 +483,6 @@ export class ReplicatedGroup implements Group {
     throw known;
   }
 
-  #guard<T>(work: Promise<T>): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const call = { resolve, reject, signal: undefined, deadline: 0 };
-      if (this.stopped === null) this.#guarded.add(call);
-      else reject(this.stopped);
-      work.then(
-        (value) => this.#guarded.resolve(call, value as never),
-        (error: unknown) => this.#guarded.reject(call, error),
-      );
-    });
-  }
-
-  async *#guardEach(chunks: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
-    try {
-      for (let next = await this.#guard(chunks.next()); next.done !== true; next = await this.#guard(chunks.next()))
-        yield next.value;
-    } finally {
-      // Not awaited, since the source may be stuck. The caller already has the error that ended the iteration.
-      void Promise.allSettled([chunks.return()]);
-    }
-  }
-
   #track<T>(work: Promise<T>): Promise<T> {
     const done = (): boolean => this.#fileWork.delete(work);
     this.#fileWork.add(work);
@@ -468,6 +495,7 @@ export class ReplicatedGroup implements Group {
     const closeFiles = async (): Promise<void> => {
       await Promise.allSettled([...this.#fileWork, this.members.joining]);
       await Promise.allSettled([...this.#openSnapshots].map((snapshot) => snapshot.close()));
+      await this.appliedFile.close();
     };
     await Promise.race([closeFiles(), this.host.halted]);
   }

@@ -1,5 +1,5 @@
 /** What the logs of one directory share: the store with its journal, the peer transport, the calls between nodes and the tick timer. */
-import { incarnation as toIncarnation, millis, nodeId } from '../../raft/index.ts';
+import { incarnation as toIncarnation, millis, nodeId, votersOf } from '../../raft/index.ts';
 import type { GroupId, Incarnation, NodeId, Voter } from '../../raft/index.ts';
 import type { Store, Timer } from '../../storage/index.ts';
 import { THIS_SOFTWARE } from '../platform/feature-level/index.ts';
@@ -9,9 +9,11 @@ import { createPeerTransport } from '../replication/peer/index.ts';
 import type { PeerEvents, PeerTransport } from '../replication/peer/index.ts';
 import { Replicas, TurnQueue } from '../replication/replica/index.ts';
 import { Rpc } from '../replication/rpc/index.ts';
+import { ClusterClock } from '../replication/time/index.ts';
 import { statusPages, withStatusEndpoint } from './admin/index.ts';
 import type { Host, LogPorts, SecuredNetwork, Settings, Sizes } from './contract.ts';
 import { CLUSTER_ID, openDirectory } from './directory.ts';
+import { DuplicateIds } from './duplicate-ids.ts';
 import { failureError, LogError, storageError } from './errors.ts';
 import { Fuse } from './fuse.ts';
 import { ReplicatedGroup } from './group.ts';
@@ -48,6 +50,8 @@ export class LogHost implements Host, GroupHost {
   readonly rpc: Rpc;
   readonly replicas: Replicas;
   readonly turns: TurnQueue;
+  readonly time: ClusterClock;
+  readonly duplicateIds: DuplicateIds;
   readonly groups = new Map<string, ReplicatedGroup>();
   /** Resolves when the store has failed and its files are closed. Nothing that waits for the disk settles after that. */
   readonly halted: Promise<LogError>;
@@ -101,6 +105,8 @@ export class LogHost implements Host, GroupHost {
     this.halted = halted;
     this.#fuse = fuse;
     this.#secured = secured;
+    this.time = new ClusterClock(ports.clock);
+    this.duplicateIds = new DuplicateIds(ports.clock);
     this.self = { node: settings.id, directory: store.identity.directory };
     this.incarnation = toIncarnation(Buffer.from(ports.random.bytes(16)).toString('base64url'));
     this.turns = new TurnQueue(ports.clock, (send) => this.transport.together(send));
@@ -130,6 +136,13 @@ export class LogHost implements Host, GroupHost {
     this.transport.onRoom(() => this.replicas.onRoom());
     this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true });
     this.#serve();
+    this.time.start({
+      rpc: this.rpc,
+      log: ports.log,
+      machine: settings.id,
+      isSole: () => this.#isSole(),
+      recordedTime: () => Math.max(0, ...[...this.groups.values()].map(({ ledger }) => ledger.timestamp)),
+    });
     this.#watchSpace();
     store.onLogFailure((group, failure) => {
       if (failure.kind === 'full') ports.log.log('error', 'the disk is full', { path: failure.path });
@@ -195,6 +208,7 @@ export class LogHost implements Host, GroupHost {
 
   async close(): Promise<void> {
     this.#spaceTimer?.cancel();
+    this.time.stop();
     this.#secured.close();
     this.rpc.close();
     await this.transport.stop();
@@ -206,6 +220,12 @@ export class LogHost implements Host, GroupHost {
     } finally {
       await this.#fuse.blow();
     }
+  }
+
+  #isSole(): boolean {
+    if (this.#connected.size > 0 || this.groups.size === 0) return false;
+    const isSelf = ({ node }: Voter): boolean => node === this.self.node;
+    return [...this.groups.values()].every(({ replica }) => votersOf(replica.core)?.every(isSelf) === true);
   }
 
   /** The store measures free space only while it writes, so it would miss space that is freed while appends are refused. */
@@ -245,17 +265,22 @@ export class LogHost implements Host, GroupHost {
   #peerEvents(): PeerEvents {
     return {
       onMessage: (from, group, message, attachment) => {
-        if (this.#byId.get(group)?.members.isMember(from) === true)
-          this.replicas.onMessage(from.node, group, message, attachment);
+        const target = this.#byId.get(group);
+        if (target?.members.isMember(from) !== true) return;
+        if (message.kind === 'append') target.noteCommitted(message.highWatermark);
+        else if (message.kind === 'snapshot') target.noteCommitted(message.meta.last.end);
+        this.replicas.onMessage(from.node, group, message, attachment);
       },
       onConnected: ({ node }) => {
         this.#connected.add(node);
         this.#handshakeProblems.delete(node);
         this.rpc.streams.onConnected(node);
+        this.time.onConnected(node);
         for (const group of this.groups.values()) if (group.isServing) group.members.onConnected(node);
       },
       onDisconnected: (node) => {
         this.#connected.delete(node);
+        this.time.onDisconnected(node);
         for (const group of this.groups.values()) group.members.onDisconnected(node);
         this.rpc.onDisconnected(node);
       },
@@ -265,13 +290,14 @@ export class LogHost implements Host, GroupHost {
     };
   }
 
-  /** Remembers why a handshake failed. Nothing is logged by default, so the errors of calls have to say it. */
+  /** Remembers what handshakes showed. Nothing is logged by default, so the errors of calls have to say it. */
   #transportSink(): LogSink {
     const { log: sink } = this.ports;
     return {
       child: (fields) => sink.child(fields),
       log: (level, message, fields) => {
-        const { peer, reason } = fields ?? {};
+        const { peer, reason, incarnation } = fields ?? {};
+        if (message === 'peer restarted') this.duplicateIds.onChange(nodeId(Number(peer)), String(incarnation));
         if (message === 'handshake with a peer failed')
           this.#handshakeProblems.set(nodeId(Number(peer)), String(reason));
         sink.log(level, message, fields);

@@ -5,7 +5,7 @@ import { openLogOn } from './open-log.ts';
 import type { Log, StateMachine } from './open-log.ts';
 import { realPorts } from './real-ports.ts';
 
-export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MemberStatus } from './admin/index.ts';
+export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MachineAdmin, MemberStatus } from './admin/index.ts';
 export type { CallOptions, LogOptions, TlsOptions } from './contract.ts';
 export { LogError } from './errors.ts';
 export type { LogErrorCode } from './errors.ts';
@@ -14,6 +14,7 @@ export type {
   ApplyContext,
   Divergence,
   Machine,
+  MachineHealth,
   MachineOptions,
   MachineStatus,
   QueryOptions,

@@ -11,7 +11,7 @@ export interface Entry {
   readonly offset: number;
   /** Of the leader that appended it. */
   readonly term: number;
-  /** The leader's clock, in milliseconds since 1970. It never decreases along the log. */
+  /** The group's time, in milliseconds since 1970. It never decreases along the log. */
   readonly timestamp: number;
   readonly data: Uint8Array;
 }

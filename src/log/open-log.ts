@@ -1,11 +1,11 @@
 /** `openLog` on given ports, real or simulated: checks the options, opens the group and puts its handle together. */
-import { adminApi } from './admin/index.ts';
-import type { GroupAdmin } from './admin/index.ts';
+import { adminApi, machineAdminApi } from './admin/index.ts';
+import type { GroupAdmin, MachineAdmin } from './admin/index.ts';
 import type { LogOptions, LogPorts } from './contract.ts';
 import type { LogError } from './errors.ts';
 import { logApi } from './log-api.ts';
 import type { LogCalls } from './log-api.ts';
-import { checkMachineOptions, MACHINE_SETTINGS, startMachine } from './machine/index.ts';
+import { checkMachineOptions, MACHINE_SETTINGS, MachineRunner } from './machine/index.ts';
 import type { MachineCalls, MachineOptions } from './machine/index.ts';
 import { openGroup } from './open-group.ts';
 import { checkOptions } from './options.ts';
@@ -18,7 +18,7 @@ export interface Lifetime {
 }
 
 export type Log = LogCalls & GroupAdmin & Lifetime;
-export type StateMachine<State, Command, Result> = MachineCalls<State, Command, Result> & GroupAdmin & Lifetime;
+export type StateMachine<State, Command, Result> = MachineCalls<State, Command, Result> & MachineAdmin & Lifetime;
 
 /** Resolves once the directory and the port are open. Calls wait for a leader. */
 export function openLogOn<State, Command, Result>(
@@ -40,6 +40,9 @@ export async function openLogOn(
     closed: group.closed.then((error) => (error.code === 'closed' ? null : error)),
   };
   if (machine === undefined) return { ...logApi(group), ...adminApi(group), ...lifetime };
-  const calls = await startMachine(group, { ...options, machine });
-  return { ...calls, ...adminApi(group, calls.machineStatus), ...lifetime };
+  const runner = new MachineRunner(group, { ...options, machine });
+  // Before the state is restored: meanwhile this replica answers for its status, and passes leadership on.
+  const admin = machineAdminApi(group, () => runner.status());
+  await runner.start();
+  return { ...runner.calls, ...admin, ...lifetime };
 }

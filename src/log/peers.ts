@@ -18,7 +18,7 @@ import { describeMode, writeIdentity } from './identity.ts';
 import type { Founders } from './identity.ts';
 import { invalid } from './options.ts';
 import { HELLO } from './protocol.ts';
-import type { Hello, PeerLog } from './protocol.ts';
+import type { Hello, MachineReport, PeerLog } from './protocol.ts';
 
 const RETRY = millis(500);
 
@@ -42,12 +42,14 @@ export class Peers {
   /** Those that the core knows as connected. */
   readonly #linked = new Map<NodeId, PeerIdentity>();
   #founders: Founders | null;
+  #machine: PeerLog['machine'];
   /** The write of the identity file. Nobody hears of the founders before they are durable. */
   joining: Promise<void> | null = null;
 
   constructor(owner: PeersOwner, founders: Founders | null) {
     this.#owner = owner;
     this.#founders = founders;
+    this.#machine = owner.settings.mode === 'machine' ? null : undefined;
   }
 
   start(connected: Iterable<NodeId>): void {
@@ -66,6 +68,16 @@ export class Peers {
     if (log === null || this.#identityOf(node)?.directory !== directory) return null;
     if (log.isClosing) return 'closing';
     return log.founders === null ? 'joining' : 'open';
+  }
+
+  reportMachine(report: MachineReport): void {
+    this.#machine = report;
+    for (const node of this.#known()) this.#greet(node, false);
+  }
+
+  machineOf(node: NodeId): PeerLog['machine'] {
+    if (node === this.#owner.settings.id) return this.#machine;
+    return this.isLinked(node) ? this.#logOf(node)?.machine : undefined;
   }
 
   linked(): readonly Voter[] {
@@ -224,7 +236,13 @@ export class Peers {
     const { host, settings, stopped, isServing } = this.#owner;
     const { name, mode, voters } = settings;
     const log = isServing
-      ? { mode, voters: [...voters.keys()], founders: this.#founders, isClosing: stopped !== null }
+      ? {
+          mode,
+          voters: [...voters.keys()],
+          founders: this.#founders,
+          isClosing: stopped !== null,
+          machine: this.#machine,
+        }
       : null;
     return host.rpc.call(node, HELLO, { name, log, wantsReply }, timeoutMs);
   }

@@ -4,6 +4,20 @@ import { defineMethod, hasFields } from '../replication/rpc/index.ts';
 import type { RpcResult, StreamMethod } from '../replication/rpc/index.ts';
 import type { Founders } from './identity.ts';
 
+export type MachineHealth = (typeof HEALTHS)[number];
+
+const HEALTHS = ['ok', 'restoring', 'behind', 'stuck', 'diverged'] as const;
+
+/** What a replica tells its peers about its machine. */
+export interface MachineReport {
+  readonly version: number;
+  readonly minVersion: number | null;
+  readonly maxVersion: number;
+  readonly health: MachineHealth;
+  /** Since it loaded its state, it has once applied all that the leader had committed. */
+  readonly hasCaughtUp: boolean;
+}
+
 export interface PeerLog {
   readonly mode: string;
   /** The ids in its `voters` option. */
@@ -11,6 +25,8 @@ export interface PeerLog {
   readonly founders: Founders | null;
   /** It takes no more calls, and stays only while others need it. */
   readonly isClosing: boolean;
+  /** Null: the machine has not started yet. Absent: the log has none, or the release does not report it. */
+  readonly machine?: MachineReport | null | undefined;
 }
 
 /** The reply is another hello, so that the hellos of one sender are handled in the order in which they were sent. */
@@ -21,7 +37,15 @@ export interface Hello {
   readonly wantsReply: boolean;
 }
 
+const isMachineReport = hasFields({
+  version: isWhole,
+  minVersion: (version) => version === null || isWhole(version),
+  maxVersion: isWhole,
+  health: (health) => HEALTHS.some((known) => known === health),
+});
+
 const isPeerLog = hasFields({
+  machine: (machine) => machine == null || isMachineReport(machine),
   mode: isName,
   voters: (voters) => isListOf(voters, isWhole),
   founders: (founders) => founders === null || (isVoters(founders) && founders.length > 0),

@@ -16,6 +16,7 @@ import {
 import type { ReplicaLog } from '../../storage/index.ts';
 import { recoverLog, scanLog } from '../replication/replica/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
+import { AppliedFile } from './applied-file.ts';
 import type { Host, Settings, Sizes } from './contract.ts';
 import { logDirectoryName, logPath } from './directory.ts';
 import { damagedError, failureError } from './errors.ts';
@@ -33,6 +34,7 @@ export interface RecoveredGroup {
   readonly recovered: RecoveredLog;
   readonly files: SnapshotFiles;
   readonly ledger: Ledger;
+  readonly appliedFile: AppliedFile;
   readonly founders: Founders | null;
 }
 
@@ -64,6 +66,12 @@ async function loadLedger(
   return { end: saved.end, voters: voters.filter(({ base }) => base >= log.logStart) };
 }
 
+/** What was applied is committed, but a follower may have lost it since: it can apply a batch before that is durable. */
+function appliedEnd({ logEnd, terms }: RecoveredLog, { record }: AppliedFile): number {
+  if (record === null || record.end > logEnd) return 0;
+  return terms.findLast(({ start }) => start < record.end)?.term === record.term ? record.end : 0;
+}
+
 /** Rejects with a `LogError` or the storage layer's error. */
 export async function recoverGroup({ store, ports }: Host, settings: Settings, sizes: Sizes): Promise<RecoveredGroup> {
   const path = logPath(settings);
@@ -88,6 +96,9 @@ export async function recoverGroup({ store, ports }: Host, settings: Settings, s
   if ((meta?.last.end ?? 0) < log.logStart)
     throw damagedError(`${path}: the snapshot for offset ${log.logStart} is missing`);
   const found = await recoverLog(log, meta);
+  const appliedFile = new AppliedFile(ports.disk, path, ports.log);
+  await appliedFile.load();
+  const committed = Math.max(found.highWatermark, appliedEnd(found, appliedFile));
   const ledger = new Ledger();
   if (meta !== null) ledger.merge(await readFacts(files, meta));
   const { end, voters } = await loadLedger(log, ledger);
@@ -95,15 +106,17 @@ export async function recoverGroup({ store, ports }: Host, settings: Settings, s
     const { base, control } = batch.position;
     if (control?.kind === 'voters') voters.push({ base, voters: control.voters });
     ledger.append(batch);
-    ledger.commit(found.highWatermark);
+    ledger.commit(committed);
   });
   if (meta !== null && log.logStart > 0) voters.unshift({ base: log.logStart, voters: meta.voters });
   const restarted = founders !== null || store.standing.kind !== 'new';
-  const highWatermark = toOffset(Math.max(found.highWatermark, end));
+  const highWatermark = toOffset(Math.max(committed, end));
+  if (settings.mode === 'machine') await appliedFile.open();
   return {
     log,
     files,
     ledger,
+    appliedFile,
     founders,
     recovered: { ...found, highWatermark, voters, initialVoters: founders, restarted },
   };

@@ -67,7 +67,7 @@ function membersTable(logs: readonly LogStatus[]): string {
 
 function replicasTable(logs: readonly LogStatus[]): string {
   return table(
-    ['log', 'node', 'role', 'term', 'leader', 'start', 'committed', 'end', 'applied'],
+    ['log', 'node', 'role', 'term', 'leader', 'start', 'committed', 'end', 'applied', 'version', 'health'],
     logs.map((log) => [
       log.name,
       log.id,
@@ -78,6 +78,8 @@ function replicasTable(logs: readonly LogStatus[]): string {
       log.highWatermark,
       log.logEnd,
       log.machine?.applied ?? null,
+      log.machine?.version ?? null,
+      log.machine?.health ?? null,
     ]),
   );
 }

@@ -4,7 +4,7 @@ import type { Group, Host } from '../contract.ts';
 import type { MachineStatus } from '../machine/index.ts';
 import { checkInteger, describeValue, invalid, parseVoter } from '../options.ts';
 import { AdminCalls } from './admin-call.ts';
-import type { GroupAdmin, LogStatus } from './api.ts';
+import type { GroupAdmin, LogStatus, MachineAdmin } from './api.ts';
 import { LeadershipEvents } from './leadership.ts';
 import { addLearner, addVoter, removeLearner, removeVoter, setPreferredLeader } from './member-changes.ts';
 import { replicatedAddresses } from './members.ts';
@@ -13,8 +13,9 @@ import { Reconciler } from './reconciler.ts';
 import type { StatusPages } from './status-endpoint.ts';
 import { logStatus } from './status.ts';
 import { serveTransfers, transferLeadership } from './transfer.ts';
+import { upgrade } from './upgrade.ts';
 
-/** A group has none while its machine is still being restored. */
+/** A group has none while it is being opened. */
 const reporters = new WeakMap<Group, () => LogStatus>();
 
 const checkId = (id: unknown): NodeId => checkInteger('id', id, 0, 2 ** 31 - 1) as NodeId;
@@ -29,8 +30,16 @@ export function statusPages(host: Host): StatusPages {
   return { status: () => ({ logs: logs() }), metrics };
 }
 
-export function adminApi(group: Group, machineStatus?: () => MachineStatus): GroupAdmin {
+export function machineAdminApi(group: Group, machineStatus: () => MachineStatus): MachineAdmin {
   const calls = new AdminCalls(group);
+  return {
+    ...adminApi(group, machineStatus, calls),
+    upgrade: (version, options) =>
+      calls.run('upgrade', (call) => upgrade(group, call, machineStatus, version), options),
+  };
+}
+
+export function adminApi(group: Group, machineStatus?: () => MachineStatus, calls = new AdminCalls(group)): GroupAdmin {
   const leadership = new LeadershipEvents(group);
   const reconciler = new Reconciler(group);
   const status = (): LogStatus => logStatus(group, leadership.changes, machineStatus?.() ?? null);

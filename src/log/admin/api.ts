@@ -28,6 +28,8 @@ export interface MemberStatus {
   readonly connected: boolean;
   /** Committed offsets that it has not acknowledged. Only the leader knows. */
   readonly lag: number | null;
+  /** Absent if the member is not connected, has no machine, or runs a release that does not report it. */
+  readonly machine?: Pick<MachineStatus, 'version' | 'maxVersion' | 'health'>;
 }
 
 /** One replica's view, as plain JSON. Later releases may add fields. */
@@ -50,6 +52,14 @@ export interface LogStatus {
   readonly machine: MachineStatus | null;
   /** Empty when the log is healthy. */
   readonly problems: readonly string[];
+}
+
+export interface MachineAdmin extends GroupAdmin {
+  /**
+   * Raises the group's version, by default to `machine.version`, and resolves to it once this node has migrated. It waits for absent
+   * members, and is refused unless all support that version. It cannot be undone.
+   */
+  upgrade(version?: number, options?: AdminOptions): Promise<number>;
 }
 
 /** Every call works on any node, and concerns this log only. */

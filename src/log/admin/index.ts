@@ -1,4 +1,4 @@
 /** Membership, leadership, status and metrics of an embedded log. */
-export { adminApi, statusPages } from './admin-api.ts';
-export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MemberStatus } from './api.ts';
+export { adminApi, machineAdminApi, statusPages } from './admin-api.ts';
+export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MachineAdmin, MemberStatus } from './api.ts';
 export { withStatusEndpoint } from './status-endpoint.ts';

@@ -9,6 +9,7 @@ import type { Endpoint } from '../../platform/ports/index.ts';
 import type { Group } from '../contract.ts';
 import { LogError } from '../errors.ts';
 import type { AdminCall } from './admin-call.ts';
+import { healthProblem } from './health.ts';
 import {
   assignedVoters,
   currentVoters,
@@ -70,7 +71,8 @@ export async function addVoter(group: Group, call: AdminCall, id: NodeId, addres
   call.waitingFor = () => {
     const isConnected = reachableNodes(group).some(({ node }) => node === id);
     const reason = isConnected ? 'has not caught up' : `has not opened this log at ${formatAddress(address)}`;
-    return `${group.leader === null ? group.diagnosis() : `node ${id} ${reason}`}; it gets its vote later, unless removeVoter cancels that`;
+    const obstacle = group.leader === null ? group.diagnosis() : (healthProblem(group, id) ?? `node ${id} ${reason}`);
+    return `${obstacle}; it gets its vote later, unless removeVoter cancels that`;
   };
   await awaitVote(group, call, id, true);
 }

@@ -42,6 +42,13 @@ function machineMetrics(machine: MachineStatus, labels: MetricSample['labels']):
   return [
     gauge('embedded_applied_offset', 'End of the applied offsets.', machine.applied, labels),
     counter('embedded_commands_total', 'Commands applied since the log was created.', machine.commands, labels),
+    gauge('embedded_machine_version', 'Version of the state.', machine.version, labels),
+    gauge(
+      'embedded_machine_healthy',
+      '1 unless the machine is restoring, behind, stuck or diverged.',
+      Number(machine.health === 'ok'),
+      labels,
+    ),
     gauge('embedded_sessions', 'Sessions kept for exactly-once.', machine.sessions, labels),
     gauge('embedded_snapshot_offset', 'End of the latest snapshot.', machine.snapshot?.offset ?? 0, labels),
     gauge('embedded_snapshot_bytes', 'Size of the latest snapshot.', machine.snapshot?.bytes ?? 0, labels),

@@ -1,11 +1,21 @@
 /**
  * While this replica leads, moves the voters towards the assigned ones in the steps of `raft/voter-plan.ts`, and then hands
- * leadership to the preferred leader. It keeps no durable state, so a new leader resumes where the last one stopped.
+ * leadership to the preferred leader, or to any healthy voter if its own machine is unhealthy.
+ * It keeps no durable state, so a new leader resumes where the last one stopped.
  */
-import { committedVoters, currentRound, isCaughtUp, millis, nextVoters, sameVoters } from '../../../raft/index.ts';
+import {
+  committedVoters,
+  currentRound,
+  includesVoter,
+  isCaughtUp,
+  millis,
+  nextVoters,
+  sameVoters,
+} from '../../../raft/index.ts';
 import type { CatchUpRound, Term, Voter } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
 import type { Group } from '../contract.ts';
+import { isHealthy, mayGainVote } from './health.ts';
 import { FOUNDERS, foundersOf, preferredLeaderOf, targetVoters } from './members.ts';
 
 /** Interval between checks while something is to be done. Otherwise one check per heartbeat notices new directories. */
@@ -44,23 +54,25 @@ export class Reconciler {
     const group = this.#group;
     const voters = committedVoters(group.replica.core);
     const target = targetVoters(group);
-    const preferred = preferredLeaderOf(group);
-    const successor =
-      preferred === group.settings.id ? undefined : group.peers().find(({ node }) => node === preferred);
-    const isSettled = voters === null || (sameVoters(voters, target) && successor === undefined);
+    const successors = this.#successors(voters ?? []);
+    const isSettled = voters === null || (sameVoters(voters, target) && successors.length === 0);
     this.#schedule(isSettled ? group.settings.heartbeatMs : BUSY_INTERVAL_MS);
     if (isSettled || this.#isWaiting || group.replica.log.failure !== null) return;
     const { core, term } = group.replica;
     const round = currentRound(core, this.#round, group.host.ports.clock.now());
     this.#round = round;
     if (this.#confirmedTerm !== term) return this.#waitFor(group.barrier().then(() => (this.#confirmedTerm = term)));
-    const next = nextVoters(core, target, round);
+    const next = nextVoters(core, target, round, undefined, (node) => mayGainVote(group, node));
     if (next !== null) this.#change(next, round);
-    else if (successor !== undefined)
-      this.#transferToOneOf(
-        voters.filter(({ node }) => node === preferred),
-        round,
-      );
+    else this.#transferToOneOf(successors, round);
+  }
+
+  /** The voters that should lead instead of this one. */
+  #successors(voters: readonly Voter[]): readonly Voter[] {
+    const group = this.#group;
+    const healthy = group.peers().filter((peer) => includesVoter(voters, peer) && mayGainVote(group, peer.node));
+    const preferred = preferredLeaderOf(group);
+    return isHealthy(group, group.settings.id) ? healthy.filter(({ node }) => node === preferred) : healthy;
   }
 
   #change(voters: readonly Voter[], round: CatchUpRound): void {

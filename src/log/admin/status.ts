@@ -5,6 +5,7 @@ import { formatAddress } from '../../platform/ports/index.ts';
 import type { Group } from '../contract.ts';
 import type { MachineStatus } from '../machine/index.ts';
 import type { LogStatus, MemberStatus } from './api.ts';
+import { machineProblems } from './health.ts';
 import { foundersOf, membersOf, preferredLeaderOf, reachableNodes } from './members.ts';
 
 const ROLES: Readonly<Record<Status['role'], LogStatus['role']>> = {
@@ -30,6 +31,7 @@ export function memberStatuses(group: Group, status = group.replica.status()): r
     const votes = voters.some(({ node }) => node === id);
     const isReplaced = votes && running !== undefined && !includesVoter(voters, running);
     const isChanging = votes !== (member?.votes === true);
+    const report = running === undefined ? null : group.machineOf(id);
     return {
       id,
       address: address === undefined ? null : formatAddress(address),
@@ -37,6 +39,9 @@ export function memberStatuses(group: Group, status = group.replica.status()): r
       change: isChanging ? (votes ? 'removing' : 'adding') : isReplaced ? 'replacing' : null,
       connected: running !== undefined,
       lag: lagOf(id, status),
+      ...(report != null && {
+        machine: { version: report.version, maxVersion: report.maxVersion, health: report.health },
+      }),
     };
   };
   return [...ids].sort((left, right) => left - right).map(describe);
@@ -82,7 +87,7 @@ function problemsOf(group: Group, members: readonly MemberStatus[], machine: Mac
     const { local, remote, offset } = machine.divergence;
     problems.push(`the states of nodes ${local.id} and ${remote.id} differ at offset ${offset}`);
   }
-  return problems;
+  return [...problems, ...machineProblems(group), ...(machine?.warnings ?? []), ...group.hostProblems()];
 }
 
 export function logStatus(group: Group, leaderChanges: number, machine: MachineStatus | null): LogStatus {

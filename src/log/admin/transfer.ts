@@ -5,6 +5,7 @@ import { defineMethod, hasFields } from '../../replication/rpc/index.ts';
 import type { Group, Host } from '../contract.ts';
 import { LogError } from '../errors.ts';
 import type { AdminCall } from './admin-call.ts';
+import { healthProblem, isHealthy } from './health.ts';
 import { notAVoter } from './member-changes.ts';
 import { assignedVoters, preferredLeaderOf } from './members.ts';
 
@@ -51,8 +52,16 @@ function startTransfer(group: Group | undefined, { term, to }: TransferRequest):
   const subject = to === null ? 'no other voter is' : `node ${to} is not`;
   if (candidates.length === 0)
     return { kind: 'refused', reason: `${subject} connected${to === null ? '' : ' as a voter'}` };
+  const healthy = candidates.filter(({ peer }) => isHealthy(group, peer));
+  if (healthy.length === 0) {
+    const isFinal = candidates.every(({ peer }) => ['stuck', 'diverged'].includes(group.machineOf(peer)?.health ?? ''));
+    return {
+      kind: isFinal ? 'refused' : 'retry',
+      reason: candidates.map(({ peer }) => healthProblem(group, peer)).join('; '),
+    };
+  }
   // Writes pause during a transfer, so none starts while the target needs a snapshot or its position is unknown.
-  const [best] = candidates
+  const [best] = healthy
     .filter(({ kind }) => kind === 'replicate')
     .sort((left, right) => right.matchOffset - left.matchOffset);
   if (best === undefined) return { kind: 'retry', reason: `${subject} caught up` };

@@ -25,11 +25,14 @@ export interface HashReport {
   readonly offset: number;
   readonly version: number;
   readonly hash: string;
+  /** Absent in the reports of older releases. */
+  readonly encoding?: string;
 }
 
 /** A `token` lets the proposer recognise its entry. A snapshot is taken at the end of the log's batch that holds the entry. */
 export type ControlEntry =
-  | { readonly kind: 'open-session'; readonly token: string; readonly timeoutMs: number }
+  | { readonly kind: 'open-session'; readonly token: string; readonly timeoutMs: number; readonly version?: number }
+  | { readonly kind: 'upgrade'; readonly from: number; readonly to: number }
   | { readonly kind: 'snapshot' }
   | HashReport;
 
@@ -37,6 +40,7 @@ export type MachineEntry = ControlEntry | ({ readonly kind: 'commands' } & Batch
 
 const COMMANDS = 1;
 const CONTROL = 2;
+const CONTROL_KINDS: readonly string[] = ['open-session', 'snapshot', 'hash', 'upgrade'];
 export const BATCH_HEADER_BYTES = 23;
 export const COMMAND_HEADER_BYTES = 4;
 
@@ -68,6 +72,6 @@ export function decodeEntry(bytes: Buffer): MachineEntry {
     return { kind: 'commands', session, sequence, settled, attempt: bytes.readUInt32BE(19) };
   }
   const entry = bytes[0] === CONTROL ? (decodePlain(bytes.subarray(1)) as ControlEntry) : null;
-  if (entry?.kind === 'open-session' || entry?.kind === 'snapshot' || entry?.kind === 'hash') return entry;
+  if (entry !== null && CONTROL_KINDS.includes(entry.kind)) return entry;
   throw new Error('the log has an entry that was written without a state machine or by a newer release');
 }

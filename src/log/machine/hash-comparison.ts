@@ -11,19 +11,23 @@ interface Hashes {
 }
 
 export class HashComparison {
+  /** A majority of the voters agreed on another hash. Only a majority for this replica's hash clears it. */
+  isContradicted = false;
+  readonly #voters: () => readonly number[];
   readonly #byOffset = new Map<number, Hashes>();
   readonly #onDivergence: (divergence: Divergence) => void;
 
-  constructor(onDivergence: (divergence: Divergence) => void) {
+  constructor(voters: () => readonly number[], onDivergence: (divergence: Divergence) => void) {
+    this.#voters = voters;
     this.#onDivergence = onDivergence;
   }
 
   /** A mismatch in the newest comparison with any node. */
   get divergence(): Divergence | null {
     const compared = new Set<number>();
-    for (const [, { own, reports }] of [...this.#byOffset].sort(([left], [right]) => right - left)) {
+    for (const { own, reports } of this.#newestFirst()) {
       for (const report of reports.values()) {
-        if (own?.version !== report.version || compared.has(report.node)) continue;
+        if (own === null || !isComparable(own, report) || compared.has(report.node)) continue;
         if (own.hash !== report.hash) return divergenceOf(own, report);
         compared.add(report.node);
       }
@@ -31,10 +35,17 @@ export class HashComparison {
     return null;
   }
 
+  /** The state was replaced, so the earlier comparisons say nothing about it. */
+  reset(isContradicted: boolean): void {
+    this.#byOffset.clear();
+    this.isContradicted = isContradicted;
+  }
+
   computed(own: HashReport): void {
     const hashes = this.#at(own.offset);
     hashes.own = own;
     for (const report of hashes.reports.values()) this.#compare(own, report);
+    this.#count();
   }
 
   /** A report of this node itself counts too: it differs if replaying the log after a restart gave another state. */
@@ -43,10 +54,29 @@ export class HashComparison {
     if (reports.get(report.node)?.hash === report.hash) return;
     reports.set(report.node, report);
     if (own !== null) this.#compare(own, report);
+    this.#count();
+  }
+
+  #newestFirst(): Hashes[] {
+    return [...this.#byOffset].sort(([left], [right]) => right - left).map(([, hashes]) => hashes);
+  }
+
+  #count(): void {
+    const voters = this.#voters();
+    for (const { own, reports } of this.#newestFirst()) {
+      if (own === null) continue;
+      const votes = voters
+        .flatMap((node) => (node === own.node ? own : (reports.get(node) ?? [])))
+        .filter((report) => isComparable(own, report));
+      const winner = votes.find(({ hash }) => 2 * votes.filter((vote) => vote.hash === hash).length > voters.length);
+      if (winner === undefined) continue;
+      this.isContradicted = winner.hash !== own.hash;
+      return;
+    }
   }
 
   #compare(own: HashReport, report: HashReport): void {
-    if (report.version === own.version && report.hash !== own.hash) this.#onDivergence(divergenceOf(own, report));
+    if (isComparable(own, report) && report.hash !== own.hash) this.#onDivergence(divergenceOf(own, report));
   }
 
   #at(offset: number): Hashes {
@@ -55,6 +85,10 @@ export class HashComparison {
     if (this.#byOffset.size > OFFSETS_KEPT) this.#byOffset.delete(Math.min(...this.#byOffset.keys()));
     return hashes;
   }
+}
+
+function isComparable(own: HashReport, report: HashReport): boolean {
+  return own.version === report.version && (report.encoding ?? own.encoding) === own.encoding;
 }
 
 function divergenceOf(own: HashReport, { node, offset, hash }: HashReport): Divergence {

@@ -1,6 +1,7 @@
 /** The replicated state machine of `flotilla/log`. */
 export type * from './machine.ts';
-export { startMachine } from './machine-runner.ts';
+export { encodeControl } from './entries.ts';
+export { MachineRunner } from './machine-runner.ts';
 export { checkMachineOptions, MACHINE_SETTINGS } from './options.ts';
 export { copyPlain, decodePlain, encodePlain } from './plain-data.ts';
 export { restoreState, saveState, versionOf } from './state-codec.ts';

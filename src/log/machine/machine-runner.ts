@@ -6,15 +6,22 @@
  * ```
  * One loop makes every change to the state, so commands, restores and snapshots never overlap. Any error in it stops the replica.
  */
+import { millis } from '../../../raft/index.ts';
 import { WorkBudget } from '../../../storage/index.ts';
+import type { Timer } from '../../../storage/index.ts';
 import type { CommittedBatch, Group, StoredSnapshot } from '../contract.ts';
 import { LogError } from '../errors.ts';
+import { Guard } from '../guard.ts';
+import type { MachineReport } from '../protocol.ts';
 import { HashComparison } from './hash-comparison.ts';
-import type { Divergence, Machine, MachineCalls, MachineOptions, MachineStatus } from './machine.ts';
+import type { Divergence, Machine, MachineCalls, MachineHealth, MachineOptions, MachineStatus } from './machine.ts';
 import { checkMachineOptions } from './options.ts';
 import type { CheckedSettings } from './options.ts';
 import { messageOf, Outcomes } from './outcome.ts';
+import { CHECKS_PER_PERIOD, ProgressWatch } from './progress-watch.ts';
+import type { Progress } from './progress-watch.ts';
 import { Queries } from './queries.ts';
+import { ReplayCheck } from './replay-check.ts';
 import { ReplicatedState } from './replicated-state.ts';
 import type { StateEnvironment } from './replicated-state.ts';
 import { SnapshotReader } from './snapshot-stream.ts';
@@ -23,26 +30,16 @@ import { checkState, restoreState, saveState, versionOf } from './state-codec.ts
 import { Submitter } from './submitter.ts';
 import { UserCalls } from './user-calls.ts';
 
-/** Resolves once the initial state or the newest snapshot is loaded. If that fails, it closes the group. */
-export async function startMachine<State, Command, Result>(
-  group: Group,
-  options: MachineOptions<State, Command, Result>,
-): Promise<MachineCalls<State, Command, Result>> {
-  const runner = new MachineRunner(
-    group,
-    options.machine as Machine<State, unknown, unknown>,
-    checkMachineOptions(options),
-  );
-  await runner.start();
-  return {
-    submit: (command, call) => runner.submitter.submit(command, call),
-    query: (read, call) => runner.queries.query(read, call),
-    snapshot: (call) => runner.snapshotter.request(call),
-    machineStatus: () => runner.status(),
-  };
-}
+/** After `closeTimeoutMs` no command starts, and the running one has this long to return. */
+const LAST_COMMAND_WAIT = millis(1000);
 
-class MachineRunner<State> {
+export class MachineRunner<State> {
+  readonly calls: MachineCalls<State, unknown, unknown> = {
+    submit: (command, call) => this.submitter.submit(command, call),
+    query: (read, call) => this.queries.query(read, call),
+    snapshot: (call) => this.snapshotter.request(call),
+    machineStatus: () => this.status(),
+  };
   readonly submitter: Submitter;
   readonly queries: Queries<State>;
   readonly snapshotter: Snapshotter<State>;
@@ -50,13 +47,26 @@ class MachineRunner<State> {
   readonly #machine: Machine<State, unknown, unknown>;
   readonly #settings: CheckedSettings;
   readonly #pending: UserCalls;
-  readonly #hashes = new HashComparison((divergence) => this.#diverged(divergence));
+  readonly #hashes = new HashComparison(
+    () => (this.#group.replica.status().voters ?? []).map(({ node }) => node),
+    (divergence) => this.#diverged(divergence),
+  );
+  readonly #watch = new ProgressWatch();
   readonly #environment: StateEnvironment<State>;
   /** Null while a snapshot is restored. No other reference to the old state may outlive that, or memory would hold both. */
   #replicated: ReplicatedState<State> | null = null;
-  #progress = { applied: 0, commands: 0, sessions: 0 };
+  #progress: Pick<MachineStatus, 'version' | 'applied' | 'commands' | 'sessions'>;
+  /** What the leader had committed when this state first heard of it. */
+  #catchUpEnd = Infinity;
+  #report: MachineReport | null = null;
+  #changedOutcomes: string | null = null;
+  /** The next health check, or the time limit of a stop. */
+  #timer: Timer | null = null;
 
-  constructor(group: Group, machine: Machine<State, unknown, unknown>, settings: CheckedSettings) {
+  constructor(group: Group, options: MachineOptions<State, unknown, unknown>) {
+    const { machine } = options;
+    const settings = checkMachineOptions(options);
+    this.#progress = { version: machine.minVersion ?? versionOf(machine), applied: 0, commands: 0, sessions: 0 };
     this.#group = group;
     this.#machine = machine;
     this.#settings = settings;
@@ -64,35 +74,33 @@ class MachineRunner<State> {
     const outcomes = new Outcomes(group.settings.maxEntryBytes);
     this.submitter = new Submitter(group, this.#pending, outcomes, settings.sessionTimeoutMs);
     this.queries = new Queries(group, this.#pending);
-    this.snapshotter = new Snapshotter(group, machine, settings, this.#pending, this.#hashes);
     const budget = WorkBudget.of(group.host.ports.clock);
     this.#environment = {
       machine,
-      group,
+      guard: new Guard(),
+      replay: new ReplayCheck(group.appliedFile, (description) => this.#onChangedOutcomes(description)),
+      snapshotIdle: () => this.snapshotter.idle,
       budget,
       outcomes,
       listener: this.submitter,
       onHash: (report) => this.#hashes.reported(report),
     };
+    this.snapshotter = new Snapshotter(group, this.#environment, settings, this.#pending, this.#hashes);
   }
 
+  /** Resolves once the state is loaded, and a replay that may be refused is checked. If that fails, it closes the group. */
   async start(): Promise<void> {
     const group = this.#group;
-    group.subscribe((event) => {
-      if (event.kind === 'role') this.submitter.flushSoon();
-      if (event.kind !== 'stopped') return;
-      this.#pending.rejectAll(event.error);
-      this.submitter.stop();
-      this.snapshotter.stop();
+    const overdue = new Promise<void>((giveUp) => {
+      group.subscribe((event) => {
+        if (event.kind === 'role') this.submitter.flushSoon();
+        if (event.kind === 'stopped') this.#stop(event.error, giveUp);
+      });
     });
-    const loaded = this.#load();
+    this.#checkHealth();
+    const loaded = this.#load().then(() => this.#replay());
     const ended = loaded.then(() => this.#run()).then(undefined, (error: unknown) => this.#fail(error));
-    group.onStop(async () => {
-      await ended;
-      await this.#dispose().then(undefined, (error: unknown) =>
-        group.sink.log('error', 'machine.dispose failed', { reason: messageOf(error) }),
-      );
-    });
+    group.onStop(() => this.#finish(ended, overdue));
     await loaded.then(undefined, async () => {
       await ended;
       await group.close();
@@ -101,10 +109,17 @@ class MachineRunner<State> {
   }
 
   status(): MachineStatus {
-    const { newest, error } = this.snapshotter;
+    const { newest, error, blockedMs } = this.snapshotter;
+    const { minVersion, maxVersion, health } = this.#updateReport();
+    const warnings = this.#changedOutcomes === null ? [] : [this.#changedOutcomes];
+    if (blockedMs > this.#group.settings.electionTimeoutMs)
+      warnings.push(`the last snapshot blocked the event loop for ${blockedMs} ms: keep large tables in a Map`);
     return {
-      version: versionOf(this.#machine),
       ...this.#progress,
+      minVersion,
+      maxVersion,
+      health,
+      warnings,
       pendingCalls: this.#pending.size,
       snapshot: newest === null ? null : { ...newest },
       snapshotError: error?.message ?? null,
@@ -112,9 +127,99 @@ class MachineRunner<State> {
     };
   }
 
-  async #run(): Promise<void> {
-    while (this.#group.stopped === null) {
-      const batches = await this.#group.read(this.#progress.applied);
+  #stop(error: LogError, giveUp: () => void): void {
+    const { guard } = this.#environment;
+    const { closeTimeoutMs } = this.#settings;
+    const { clock } = this.#group.host.ports;
+    this.#pending.rejectAll(error);
+    this.submitter.stop();
+    this.snapshotter.stop();
+    if (error.code !== 'closed') guard.stop(error);
+    this.#timer?.cancel();
+    this.#timer = clock.setTimer(millis(closeTimeoutMs), () => {
+      guard.stop(new LogError('closed', `closeTimeoutMs (${closeTimeoutMs}) has passed`));
+      this.#timer = clock.setTimer(LAST_COMMAND_WAIT, giveUp);
+    });
+  }
+
+  /** A hook that does not return must not keep the directory locked. If it ever returns, the state is disposed of then. */
+  async #finish(ended: Promise<void>, overdue: Promise<void>): Promise<void> {
+    const { sink } = this.#group;
+    const disposed = ended
+      .then(() => (this.#replicated === null ? undefined : this.snapshotter.takeLast(this.#replicated)))
+      .then(() => this.#dispose())
+      .then(undefined, (error: unknown) => sink.log('error', 'machine.dispose failed', { reason: messageOf(error) }));
+    if (await Promise.race([ended.then(() => true), overdue.then(() => false)])) await disposed;
+    else sink.log('warn', 'closing while the machine is stuck', { applied: this.#progress.applied });
+    this.#timer?.cancel();
+  }
+
+  #currentProgress(): Progress {
+    const { knownCommitted: committed, replica } = this.#group;
+    const work = (this.#replicated?.commands ?? 0) + this.snapshotter.writtenBytes;
+    return { committed, available: replica.highWatermark, applied: this.#progress.applied, work };
+  }
+
+  #checkHealth(): void {
+    if (this.#group.stopped !== null) return;
+    this.#watch.check(this.#currentProgress());
+    this.#updateReport();
+    const interval = millis(this.#settings.unhealthyAfterMs / CHECKS_PER_PERIOD);
+    this.#timer = this.#group.host.ports.clock.setTimer(interval, () => this.#checkHealth());
+  }
+
+  #health(): MachineHealth {
+    if (this.#hashes.isContradicted) return 'diverged';
+    return this.#replicated === null ? 'restoring' : this.#watch.verdict(this.#currentProgress());
+  }
+
+  /** Tells the peers of a change. */
+  #updateReport(): MachineReport {
+    const [group, machine, last] = [this.#group, this.#machine, this.#report];
+    if (last !== null && group.stopped !== null) return last;
+    const { version, applied } = this.#progress;
+    if (this.#replicated === null) this.#catchUpEnd = Infinity;
+    else if (group.leader !== null && group.knownCommitted > 0)
+      this.#catchUpEnd = Math.min(this.#catchUpEnd, group.knownCommitted);
+    const [health, hasCaughtUp] = [this.#health(), applied >= this.#catchUpEnd];
+    if (last?.health === health && last.version === version && last.hasCaughtUp === hasCaughtUp) return last;
+    if (health !== last?.health && health !== 'ok' && health !== 'restoring')
+      group.sink.log('warn', 'machine is unhealthy', { health, applied, committed: group.knownCommitted });
+    const report = {
+      version,
+      minVersion: machine.minVersion ?? null,
+      maxVersion: versionOf(machine),
+      health,
+      hasCaughtUp,
+    };
+    this.#report = report;
+    group.reportMachine(report);
+    return report;
+  }
+
+  #onChangedOutcomes(description: string): void {
+    if (!this.#settings.acceptChangedOutcomes) {
+      const next =
+        'keep the old behaviour for the old context.version, or open and close the log with the old code first';
+      throw new LogError('outcome-changed', `${description}: ${next}; acceptChangedOutcomes overrides this`);
+    }
+    this.#changedOutcomes = description;
+    this.#group.sink.log('error', 'outcomes have changed', { reason: description });
+  }
+
+  /** Commands that a power loss took from this replica's log are checked later, when they have arrived again. */
+  async #replay(): Promise<void> {
+    const end = this.#environment.replay.expected?.end ?? 0;
+    if (!this.#settings.acceptChangedOutcomes && end <= this.#group.replica.highWatermark) await this.#run(end);
+  }
+
+  /** Resolves only between two batches. */
+  async #run(end = Infinity): Promise<void> {
+    const group = this.#group;
+    const onError = (error: Error): readonly CommittedBatch[] | Promise<never> =>
+      group.stopped === null ? Promise.reject(error) : [];
+    while (group.stopped === null && this.#progress.applied < end) {
+      const batches = await group.read(this.#progress.applied).then(undefined, onError);
       await (batches === null ? this.#load() : this.#apply(batches));
     }
   }
@@ -126,11 +231,12 @@ class MachineRunner<State> {
       if (reading !== null) await reading;
       if (replicated === null || this.#group.stopped !== null) return;
       const { commands } = replicated;
-      const wantsSnapshot = await replicated.apply(batch);
+      await replicated.apply(batch);
       const bytes = batch.entries.reduce((sum, entry) => sum + entry.length, 0);
       this.snapshotter.schedule.applied(batch.end, bytes, replicated.commands - commands);
       this.#publish(replicated);
-      if (wantsSnapshot) await this.snapshotter.take(replicated);
+      if (replicated.wantedSnapshot !== null && this.#environment.replay.expected === null)
+        await this.snapshotter.take(replicated);
     }
     this.snapshotter.proposeIfDue(this.#progress.applied);
   }
@@ -138,12 +244,14 @@ class MachineRunner<State> {
   async #load(): Promise<void> {
     const first = this.#replicated === null;
     await this.#dispose();
+    this.#updateReport();
     const stored = await this.#group.openSnapshot();
     if (stored !== null) return this.#restore(stored);
     if (!first) throw new Error(`the log starts above offset ${this.#progress.applied}, and there is no snapshot`);
     const state = checkState(await this.#machine.initial(), 'initial');
     this.#replicated = new ReplicatedState(this.#environment, state);
     if (this.#machine.save === undefined) checkPlain(this.#machine, state);
+    this.#environment.replay.loaded(0);
     this.#publish(this.#replicated);
   }
 
@@ -153,22 +261,31 @@ class MachineRunner<State> {
     const reader = new SnapshotReader(stored.chunks);
     try {
       const header = await reader.header();
-      const state = await restoreState(this.#machine, reader.chunks(), header.version, header.encoding);
+      const state = await restoreState(
+        this.#machine,
+        reader.chunks(this.#environment.budget),
+        header.version,
+        header.encoding,
+      );
       this.#replicated = new ReplicatedState(this.#environment, state, offset, header);
       const hash = await reader.finish();
       this.#group.sink.log('info', 'snapshot restored', { offset, bytes: reader.bytes, version: header.version });
-      this.snapshotter.restored({ offset, bytes: reader.bytes, version: header.version, hash }, startedAt);
+      this.snapshotter.restored({ offset, bytes: reader.bytes, version: header.version, hash }, header, startedAt);
+      this.#environment.replay.loaded(header.commands);
       this.submitter.restored(this.#replicated.sessions);
       this.#publish(this.#replicated);
     } catch (cause) {
-      throw new LogError('failed', `cannot restore the snapshot at offset ${offset}: ${messageOf(cause)}`, { cause });
+      const code = cause instanceof LogError && cause.code === 'unsupported-version' ? cause.code : 'failed';
+      throw new LogError(code, `cannot restore the snapshot at offset ${offset}: ${messageOf(cause)}`, { cause });
     } finally {
       await stored.close();
     }
   }
 
-  #publish({ state, applied, commands, sessions }: ReplicatedState<State>): void {
-    this.#progress = { applied, commands, sessions: sessions.table.size };
+  #publish({ state, version, applied, commands, sessions }: ReplicatedState<State>): void {
+    this.#progress = { version, applied, commands, sessions: sessions.table.size };
+    if (this.#machine.minVersion !== undefined) this.submitter.version = version;
+    this.#updateReport();
     this.queries.unlock(state, applied);
   }
 
@@ -181,7 +298,8 @@ class MachineRunner<State> {
   }
 
   #fail(cause: unknown): void {
-    if (this.#group.stopped !== null) return;
+    // The state is unusable, so `close` must not save it.
+    if (this.#group.stopped !== null) return this.#environment.guard.stop(this.#group.stopped);
     this.#group.fail(
       cause instanceof LogError
         ? cause
@@ -198,6 +316,7 @@ class MachineRunner<State> {
       peer: remote.id,
       peerHash: remote.hash,
     });
+    host.ports.clock.defer(() => void this.#updateReport());
     // In a turn of its own, so that what it throws is the application's uncaught exception and not a failure of the replica.
     host.ports.clock.defer(() => this.#settings.onDivergence(divergence));
   }

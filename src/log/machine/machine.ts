@@ -1,12 +1,17 @@
 /** What an application defines to have its state replicated, and the calls that it gets in return. Types only. */
 import type { CallOptions } from '../contract.ts';
+import type { MachineHealth } from '../protocol.ts';
+
+export type { MachineHealth };
 
 /** The only sources of time and randomness that `apply` may use. They are the same on every replica. */
 export interface ApplyContext {
-  /** The leader's clock when it accepted the command, in milliseconds since 1970. It never decreases. */
+  /** The group's time when the leader accepted the command, in milliseconds since 1970. It never decreases. */
   readonly timestamp: number;
   /** The position of the command among all commands of this log, from 1. */
   readonly index: number;
+  /** The group's version at this command. Without `minVersion`, it is always `machine.version`. */
+  readonly version: number;
   /** A number in [0, 1). Predictable, so not for secrets. */
   readonly random: () => number;
 }
@@ -15,7 +20,7 @@ export type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /** Commands and results are plain data. So is the state, unless `save` and `restore` are given. */
 export interface Machine<State, Command, Result> {
-  /** The state before the first command. */
+  /** The state before the first command. With `minVersion`, it is a state of that version. */
   initial(): State | Promise<State>;
   /**
    * Changes `state` in place, deterministically. Commands run one at a time, also if this returns a promise.
@@ -24,9 +29,11 @@ export interface Machine<State, Command, Result> {
   apply(state: State, command: Command, context: ApplyContext): Result | Promise<Result>;
   /** Recognises further errors of `apply` that are caused by this host and not by the command. */
   isFatal?(error: unknown): boolean;
-  /** The version of the state's layout, stored in each snapshot. Default 1. */
+  /** The newest version of the rules and the state's layout that this code has. Default 1. */
   readonly version?: number;
-  /** Converts state that was restored from a snapshot of an older `version`. */
+  /** The oldest one. With it, the version is kept in the log: a new group starts here, and only `upgrade()` raises it. */
+  readonly minVersion?: number;
+  /** Converts a state of `version` to the next version. Without `minVersion`, it converts an older snapshot to `machine.version`. */
   migrate?(state: unknown, version: number): State | Promise<State>;
   /** Returns a view that later commands do not change, so that they can run while it is saved. Without it they wait. */
   capture?(state: State): State | Promise<State>;
@@ -48,6 +55,12 @@ export interface MachineSettings {
   readonly snapshotEveryMs?: number;
   /** Log time after which the replicas forget a node that submits nothing. Default 3,600,000. */
   readonly sessionTimeoutMs?: number;
+  /** How long `close` waits for the running commands and its snapshot. Default 5,000. */
+  readonly closeTimeoutMs?: number;
+  /** A machine is unhealthy if it has not applied what was committed this long ago. Default 5,000. */
+  readonly unhealthyAfterMs?: number;
+  /** Continues, and reports a problem, when a replay gives finished commands other outcomes. Default: only without `minVersion`. */
+  readonly acceptChangedOutcomes?: boolean;
   /** Called when another replica reports a different state hash. */
   readonly onDivergence?: (divergence: Divergence) => void;
 }
@@ -77,7 +90,14 @@ export interface Divergence {
 }
 
 export interface MachineStatus {
+  /** The version of this replica's state. */
   readonly version: number;
+  /** `machine.minVersion` and `machine.version`. */
+  readonly minVersion: number | null;
+  readonly maxVersion: number;
+  readonly health: MachineHealth;
+  /** Changed outcomes that were accepted, and a snapshot that blocked the event loop. */
+  readonly warnings: readonly string[];
   /** The entries below this offset are applied. */
   readonly applied: number;
   /** Commands applied since the log was created. */

@@ -4,8 +4,18 @@ import type { MachineSettings } from './machine.ts';
 
 const HOOKS = ['isFatal', 'migrate', 'capture', 'save', 'restore', 'hash', 'dispose'] as const;
 const FOREIGN_HOOKS = ['snapshot', 'snapshots', 'serialize', 'deserialize'] as const;
-export const MACHINE_SETTINGS = ['snapshotEveryBytes', 'snapshotEveryMs', 'sessionTimeoutMs', 'onDivergence'] as const;
+export const MACHINE_SETTINGS = [
+  'snapshotEveryBytes',
+  'snapshotEveryMs',
+  'sessionTimeoutMs',
+  'closeTimeoutMs',
+  'unhealthyAfterMs',
+  'acceptChangedOutcomes',
+  'onDivergence',
+] as const;
 const TIMER_MAX = 2 ** 31 - 1;
+/** `migrate` runs once for each. */
+const VERSION_STEPS_MAX = 1000;
 
 export type CheckedSettings = Required<MachineSettings>;
 
@@ -16,7 +26,12 @@ export function checkMachineOptions(options: MachineSettings & { readonly machin
     if (given !== undefined) throw invalid(`${given} needs the machine option`);
   } else checkMachine(machine);
   if (typeof onDivergence !== 'function') throw invalid('onDivergence must be a function');
+  const { acceptChangedOutcomes = Reflect.get(Object(machine), 'minVersion') === undefined } = options;
+  if (typeof acceptChangedOutcomes !== 'boolean') throw invalid('acceptChangedOutcomes must be true or false');
   return {
+    acceptChangedOutcomes,
+    closeTimeoutMs: checkInteger('closeTimeoutMs', options.closeTimeoutMs ?? 5000, 1, TIMER_MAX),
+    unhealthyAfterMs: checkInteger('unhealthyAfterMs', options.unhealthyAfterMs ?? 5000, 100, TIMER_MAX),
     snapshotEveryBytes: checkInteger(
       'snapshotEveryBytes',
       options.snapshotEveryBytes ?? 64 << 20,
@@ -42,5 +57,7 @@ function checkMachine(given: unknown): void {
     throw invalid('machine.save needs machine.restore');
   if (machine['restore'] !== undefined && machine['save'] === undefined && machine['version'] === undefined)
     throw invalid('machine.restore needs machine.save, or a machine.version if it only reads older snapshots');
-  checkInteger('machine.version', machine['version'] ?? 1, 0, Number.MAX_SAFE_INTEGER);
+  const version = checkInteger('machine.version', machine['version'] ?? 1, 0, Number.MAX_SAFE_INTEGER);
+  if (machine['minVersion'] !== undefined)
+    checkInteger('machine.minVersion', machine['minVersion'], Math.max(0, version - VERSION_STEPS_MAX), version);
 }

@@ -19,6 +19,8 @@ class Query<State> extends UserCall {
   read: (state: State) => unknown = () => undefined;
   /** The offset that must be applied first. */
   barrier = 0;
+  /** Lets commands continue, if `read` has returned a promise. */
+  release: (() => void) | null = null;
 }
 
 const OPTIONS = ['signal', 'stale'] as const;
@@ -76,6 +78,7 @@ export class Queries<State> {
   readonly #drop = (query: Query<State>): void => {
     this.#unconfirmed.delete(query);
     this.#waiting.delete(query);
+    query.release?.();
   };
 
   #confirmSoon(query: Query<State>): void {
@@ -114,10 +117,14 @@ export class Queries<State> {
     try {
       const value = query.read(state);
       if (!isThenable(value)) return this.#pending.resolve(query, this.#copy(value));
-      const running: Promise<void> = Promise.resolve(value)
+      Promise.resolve(value)
         .then((result) => this.#pending.resolve(query, this.#copy(result)))
-        .then(undefined, (error: unknown) => this.#pending.reject(query, error))
-        .finally(() => this.#running.delete(running));
+        .then(undefined, (error: unknown) => this.#pending.reject(query, error));
+      if (query.settled) return;
+      // Commands wait for the call, not for `read`: after a timeout, nobody sees what it returns.
+      const running: Promise<void> = new Promise<void>((release) => (query.release = release)).then(
+        () => void this.#running.delete(running),
+      );
       this.#running.add(running);
     } catch (error) {
       this.#pending.reject(query, error);

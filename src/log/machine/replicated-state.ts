@@ -1,9 +1,10 @@
-/** What every replica computes from the log: the application's state, the sessions, log time and the command count. */
+/** What every replica computes from the log: the application's state and its version, the sessions, log time and the command count. */
 import { seededRandom } from '../../../raft/index.ts';
 import type { Random } from '../../../raft/index.ts';
 import type { WorkBudget } from '../../../storage/index.ts';
-import type { CommittedBatch, Group } from '../contract.ts';
+import type { CommittedBatch } from '../contract.ts';
 import { LogError } from '../errors.ts';
+import type { Guard } from '../guard.ts';
 import { BATCH_HEADER_BYTES, COMMAND_HEADER_BYTES, decodeEntry } from './entries.ts';
 import type { BatchHeader, HashReport } from './entries.ts';
 import { isHostError } from './host-error.ts';
@@ -11,10 +12,11 @@ import type { Machine } from './machine.ts';
 import { messageOf } from './outcome.ts';
 import type { Outcome, Outcomes } from './outcome.ts';
 import { PlainReader } from './plain-reader.ts';
+import type { ReplayCheck } from './replay-check.ts';
 import { Sessions } from './sessions.ts';
 import type { Admission } from './sessions.ts';
 import type { SnapshotHeader } from './snapshot-stream.ts';
-import { encodingOf, versionOf } from './state-codec.ts';
+import { checkState, checkSupported, encodingOf, versionOf } from './state-codec.ts';
 
 /** Hears of the entries of all sessions. */
 export interface SessionListener {
@@ -25,27 +27,39 @@ export interface SessionListener {
 
 export interface StateEnvironment<State> {
   readonly machine: Machine<State, unknown, unknown>;
-  readonly group: Pick<Group, 'stopped'>;
+  /** Stops when the replica fails, or when `close` has waited long enough. */
+  readonly guard: Guard;
+  readonly replay: ReplayCheck;
   /** A long run of commands must not hold up heartbeats. */
   readonly budget: WorkBudget;
   readonly outcomes: Outcomes;
   readonly listener: SessionListener;
   onHash(report: HashReport): void;
+  /** Resolves when no snapshot reads a view of the state. */
+  snapshotIdle(): Promise<void>;
 }
 
 export class ReplicatedState<State> {
-  readonly state: State;
+  state: State;
+  version: number;
+  /** An entry has asked for a snapshot. `trim`: the entries before it should not be replayed again, by any node. */
+  wantedSnapshot: 'keep-tail' | 'trim' | null = null;
   readonly sessions: Sessions;
   /** The entries below this offset are applied. */
   applied: number;
   commands: number;
   #timestamp: number;
+  /** Neither a snapshot nor an entry has shown the group's version yet. */
+  #isVersionAssumed: boolean;
   readonly #environment: StateEnvironment<State>;
   readonly #reader = new PlainReader();
 
   constructor(environment: StateEnvironment<State>, state: State, applied = 0, header?: SnapshotHeader) {
     this.#environment = environment;
     this.state = state;
+    const { machine } = environment;
+    this.version = machine.minVersion === undefined ? versionOf(machine) : (header?.version ?? machine.minVersion);
+    this.#isVersionAssumed = header === undefined && machine.minVersion !== undefined;
     this.applied = applied;
     this.sessions = new Sessions(header?.sessions);
     this.commands = header?.commands ?? 0;
@@ -56,7 +70,7 @@ export class ReplicatedState<State> {
     const { machine } = this.#environment;
     const { commands, sessions } = this;
     return {
-      version: versionOf(machine),
+      version: this.version,
       encoding: encodingOf(machine),
       timestamp: this.#timestamp,
       commands,
@@ -64,31 +78,57 @@ export class ReplicatedState<State> {
     };
   }
 
-  /** Resolves to whether the batch asks for a snapshot. After a failure the state is unusable. */
-  async apply({ base, end, timestamp, entries }: CommittedBatch): Promise<boolean> {
+  /** After a failure the state is unusable. */
+  async apply(batch: CommittedBatch): Promise<void> {
+    const { base, end, timestamp, entries } = batch;
     const { listener } = this.#environment;
-    let snapshot = false;
     if (entries.length > 0) this.#timestamp = Math.max(this.#timestamp, timestamp);
     for (const [index, view] of entries.entries()) {
       const bytes = Buffer.from(view.buffer, view.byteOffset, view.byteLength);
       const entry = decodeEntry(bytes);
       if (entry.kind === 'commands') {
         const admission = this.sessions.admit(entry, this.#timestamp);
-        if (admission === 'next') await this.#applyCommands(entry, bytes, base + index);
+        if (admission === 'next') await this.#applyCommands(entry, bytes, base + index, batch);
         else listener.skipped(entry, admission);
       } else if (entry.kind === 'open-session') {
+        if (this.#isVersionAssumed) await this.#beginAt(entry.version ?? this.version);
         this.sessions.open(base + index, entry.timeoutMs, this.#timestamp);
         listener.opened(entry.token, base + index);
+      } else if (entry.kind === 'upgrade') {
+        if (this.#isVersionAssumed) await this.#beginAt(entry.from);
+        if (entry.to > this.version) this.wantedSnapshot = 'trim';
+        await this.#migrate(entry.to);
       } else if (entry.kind === 'hash') this.#environment.onHash(entry);
-      else snapshot = true;
+      else this.wantedSnapshot ??= 'keep-tail';
     }
     this.sessions.expire(this.#timestamp);
     this.applied = end;
-    return snapshot;
   }
 
-  async #applyCommands(header: BatchHeader, bytes: Buffer, offset: number): Promise<void> {
-    const { machine, group, budget, outcomes, listener } = this.#environment;
+  async #beginAt(version: number): Promise<void> {
+    this.#isVersionAssumed = false;
+    checkSupported(this.#environment.machine, version, 'the start of the log');
+    await this.#migrate(version);
+  }
+
+  async #migrate(to: number): Promise<void> {
+    if (to <= this.version) return;
+    const { machine } = this.#environment;
+    checkSupported(machine, to, 'the group');
+    await this.#environment.snapshotIdle();
+    try {
+      for (; this.version < to; this.version += 1)
+        if (machine.migrate !== undefined)
+          this.state = checkState(await machine.migrate(this.state, this.version), 'migrate');
+    } catch (cause) {
+      const message = `machine.migrate failed for version ${this.version}: ${messageOf(cause)}`;
+      throw new LogError('failed', `${message}; correct it and open the log again`, { cause });
+    }
+  }
+
+  async #applyCommands(header: BatchHeader, bytes: Buffer, offset: number, batch: CommittedBatch): Promise<void> {
+    const { version } = this;
+    const { machine, guard, replay, budget, outcomes, listener } = this.#environment;
     const timestamp = this.#timestamp;
     // Replaying a stored log must draw the same numbers, so the seed and the generator are part of its format.
     let generator: Random | undefined;
@@ -96,13 +136,13 @@ export class ReplicatedState<State> {
     const results: Outcome[] = [];
     for (let end = BATCH_HEADER_BYTES; end < bytes.length;) {
       if (budget.exhausted()) await budget.nextSlice();
-      if (group.stopped !== null) throw group.stopped;
+      if (guard.stopped !== null) throw guard.stopped;
       const start = end + COMMAND_HEADER_BYTES;
       end = start + bytes.readUInt32BE(end);
       const command = this.#reader.decode(bytes, start, end);
       const index = ++this.commands;
       try {
-        const result = machine.apply(this.state, command, { timestamp, index, random });
+        const result = machine.apply(this.state, command, { timestamp, index, random, version });
         results.push(outcomes.ofResult(isThenable(result) ? await result : result));
       } catch (cause) {
         if (isHostError(cause) || machine.isFatal?.(cause) === true)
@@ -115,6 +155,7 @@ export class ReplicatedState<State> {
       }
     }
     this.sessions.complete(header, results);
+    replay.applied(batch, this.commands, results);
     listener.applied(header, results);
   }
 }

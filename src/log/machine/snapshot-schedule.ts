@@ -29,6 +29,10 @@ export class SnapshotSchedule {
     this.#lastAt = now;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   applied(end: number, bytes: number, commands: number): void {
     this.#bytes += bytes;
     this.#commands += commands;

@@ -7,6 +7,7 @@
  * The header and the hash are plain data. The hash is last because it is computed while the state is written.
  */
 import { crc32c } from '../../../storage/batch/index.ts';
+import type { WorkBudget } from '../../../storage/index.ts';
 import { ChunkBuffer } from '../../platform/bytes/index.ts';
 import type { Chunks } from './machine.ts';
 import { decodePlain, encodePlain } from './plain-data.ts';
@@ -20,6 +21,10 @@ export interface SnapshotHeader {
   readonly timestamp: number;
   readonly commands: number;
   readonly sessions: Map<number, Session>;
+  /** The majority has contradicted this state. */
+  readonly contradicted?: true;
+  /** In a snapshot taken on close, which neither trims the log nor is compared: the bytes of entries since one that did. */
+  readonly untrimmedBytes?: number;
 }
 
 const FORMAT = 1;
@@ -42,7 +47,7 @@ export class SnapshotWriter {
   }
 
   /** `hash` replaces the checksum of the chunks. */
-  async *blocks(chunks: Chunks, hash: string | null): AsyncGenerator<Buffer> {
+  async *blocks(chunks: Chunks, hash: string | null, budget: WorkBudget): AsyncGenerator<Buffer> {
     yield* this.#frame(this.#header);
     let crc = 0;
     let stateBytes = 0;
@@ -52,6 +57,7 @@ export class SnapshotWriter {
       if (hash === null && chunk.length > 0) crc = crc32c(chunk, crc);
       stateBytes += chunk.length;
       for (const block of this.#frame(chunk)) yield block;
+      if (budget.exhausted()) await budget.nextSlice();
     }
     const stateHash = hash ?? `${crc.toString(16).padStart(8, '0')}-${stateBytes}`;
     yield* this.#number(END_OF_STATE);
@@ -103,8 +109,11 @@ export class SnapshotReader {
     return header;
   }
 
-  async *chunks(): AsyncGenerator<Buffer> {
-    for (let chunk = await this.#chunk(); chunk !== null; chunk = await this.#chunk()) yield chunk;
+  async *chunks(budget: WorkBudget): AsyncGenerator<Buffer> {
+    for (let chunk = await this.#chunk(); chunk !== null; chunk = await this.#chunk()) {
+      yield chunk;
+      if (budget.exhausted()) await budget.nextSlice();
+    }
   }
 
   /** Returns the hash. Reads to the very end, also past chunks that the application skipped, so that the store verifies its checksum. */

@@ -15,11 +15,11 @@ import type { HashComparison } from './hash-comparison.ts';
 import type { SnapshotInfo } from './machine.ts';
 import type { CheckedSettings } from './options.ts';
 import { messageOf } from './outcome.ts';
-import type { ReplicatedState } from './replicated-state.ts';
+import type { ReplicatedState, StateEnvironment } from './replicated-state.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotWriter } from './snapshot-stream.ts';
-import { checkState, saveState, versionOf } from './state-codec.ts';
-import type { StateHooks } from './state-codec.ts';
+import type { SnapshotHeader } from './snapshot-stream.ts';
+import { checkState, saveState } from './state-codec.ts';
 import { UserCall } from './user-calls.ts';
 import type { UserCalls } from './user-calls.ts';
 
@@ -32,11 +32,13 @@ export class Snapshotter<State> {
   readonly schedule: SnapshotSchedule;
   newest: SnapshotInfo | null = null;
   error: LogError | null = null;
+  /** The longest step of the last snapshot's default encoding. V8 lists all keys of an object in one step. */
+  blockedMs = 0;
   /** Resolves when no snapshot is being written. Never rejects. */
   idle: Promise<void> = Promise.resolve();
   readonly #group: Group;
   readonly #clock: Clock;
-  readonly #machine: StateHooks<State>;
+  readonly #environment: StateEnvironment<State>;
   readonly #pending: UserCalls;
   readonly #hashes: HashComparison;
   /** Calls of `snapshot()`, with the offset of their entry. */
@@ -47,22 +49,29 @@ export class Snapshotter<State> {
   #proposed = -1;
   #applied = 0;
   #writing = false;
+  #writer: SnapshotWriter | null = null;
+  #savedCommands = 0;
   #timer: Timer | null = null;
 
   constructor(
     group: Group,
-    machine: StateHooks<State>,
+    environment: StateEnvironment<State>,
     settings: CheckedSettings,
     pending: UserCalls,
     hashes: HashComparison,
   ) {
     this.#group = group;
     this.#clock = group.host.ports.clock;
-    this.#machine = machine;
+    this.#environment = environment;
     this.#pending = pending;
     this.#hashes = hashes;
     this.schedule = new SnapshotSchedule(settings, this.#clock.now());
     this.#checkEvery(Math.min(settings.snapshotEveryMs, CHECK_INTERVAL_MAX));
+  }
+
+  /** Of the snapshot that is being written. */
+  get writtenBytes(): number {
+    return this.#writer?.bytes ?? 0;
   }
 
   request(options: CallOptions | undefined): Promise<SnapshotInfo> {
@@ -96,11 +105,35 @@ export class Snapshotter<State> {
     });
   }
 
-  restored(info: SnapshotInfo, startedAt: number): void {
+  /** Saves the state on close, so that the next code to run has no finished command to replay. */
+  async takeLast(replicated: ReplicatedState<State>): Promise<void> {
+    await this.idle;
+    const { machine, replay, guard } = this.#environment;
+    const isMigrated = replicated.version !== (this.newest?.version ?? machine.minVersion ?? 1);
+    if (guard.stopped !== null || (replicated.commands === this.#savedCommands && !isMigrated)) return;
+    // It would keep this node from going back to the old code.
+    if (isMigrated && machine.minVersion === undefined) return;
+    // It would make a doubtful state permanent.
+    if (replay.expected !== null || this.#hashes.divergence !== null || this.#hashes.isContradicted) return;
+    const { sink } = this.#group;
+    await this.#store(
+      replicated,
+      { ...replicated.header(), untrimmedBytes: this.schedule.bytes },
+      () => undefined,
+    ).then(
+      (info) => sink.log('info', 'snapshot taken on close', { ...info }),
+      (error: unknown) => sink.log('warn', 'no snapshot taken on close', { reason: messageOf(error) }),
+    );
+  }
+
+  restored(info: SnapshotInfo, header: SnapshotHeader, startedAt: number): void {
+    this.#savedCommands = header.commands;
+    this.#hashes.reset(header.contradicted === true);
     this.schedule.begin();
+    if (header.untrimmedBytes !== undefined) this.schedule.applied(info.offset, header.untrimmedBytes, 1);
     this.schedule.ended(startedAt, this.#clock.now(), info.bytes);
     this.newest = info;
-    this.#hashes.computed(this.#reportOf(info));
+    this.#hashes.computed(this.#reportOf(info, header));
     this.#settle(info.offset, null);
   }
 
@@ -127,26 +160,52 @@ export class Snapshotter<State> {
     );
   }
 
+  /** Null: the group has received a newer snapshot and did not read this one. */
+  async #store(
+    { state, applied: offset }: ReplicatedState<State>,
+    header: SnapshotHeader,
+    release: () => void,
+  ): Promise<SnapshotInfo | null> {
+    const { machine, guard, replay, budget } = this.#environment;
+    const writer = new SnapshotWriter(this.#hashes.isContradicted ? { ...header, contradicted: true } : header);
+    this.#writer = writer;
+    replay.snapshotStarted(header.commands);
+    const view =
+      machine.capture === undefined ? state : checkState(await guard.wait(machine.capture(state)), 'capture');
+    if (view !== state) release();
+    const hash = machine.hash === undefined ? null : checkHash(await guard.wait(machine.hash(view)));
+    const saved = saveState(machine, view);
+    const chunks = machine.save === undefined ? this.#timed(saved as Iterable<Uint8Array>) : saved;
+    await this.#group.writeSnapshot(offset, writer.blocks(chunks, hash, budget), guard);
+    if (writer.hash === '') return null;
+    replay.snapshotStored();
+    this.#savedCommands = header.commands;
+    this.newest = { offset, bytes: writer.bytes, version: header.version, hash: writer.hash };
+    return this.newest;
+  }
+
+  *#timed(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
+    let [longest, since] = [0, this.#clock.now()];
+    for (const chunk of chunks) {
+      longest = Math.max(longest, this.#clock.now() - since);
+      yield chunk;
+      since = this.#clock.now();
+    }
+    this.blockedMs = Math.round(longest);
+  }
+
   async #write(replicated: ReplicatedState<State>, release: () => void): Promise<void> {
-    const [group, machine] = [this.#group, this.#machine];
-    const { applied: offset } = replicated;
+    const group = this.#group;
+    const { applied: offset, wantedSnapshot } = replicated;
     const startedAt = this.#clock.now();
-    const keepFrom = Math.max(this.schedule.begin(), this.newest?.offset ?? 0);
+    const keepFrom = Math.max(this.schedule.begin(), wantedSnapshot === 'trim' ? offset : (this.newest?.offset ?? 0));
+    replicated.wantedSnapshot = null;
     this.#writing = true;
     try {
-      const writer = new SnapshotWriter(replicated.header());
-      const view =
-        machine.capture === undefined
-          ? replicated.state
-          : checkState(await machine.capture(replicated.state), 'capture');
-      if (view !== replicated.state) release();
-      const hash = machine.hash === undefined ? null : checkHash(await machine.hash(view));
-      await group.writeSnapshot(offset, writer.blocks(saveState(machine, view), hash));
-      // The group has received a newer snapshot and did not read this one.
-      if (writer.hash === '') return;
-      const info = { offset, bytes: writer.bytes, version: versionOf(machine), hash: writer.hash };
-      this.newest = info;
-      this.#publish(this.#reportOf(info));
+      const header = replicated.header();
+      const info = await this.#store(replicated, header, release);
+      if (info === null || group.stopped !== null) return;
+      this.#publish(this.#reportOf(info, header));
       release();
       await group.discardBefore(keepFrom);
       group.sink.log('info', 'snapshot taken', { ...info, ms: Math.round(this.#clock.now() - startedAt) });
@@ -160,12 +219,13 @@ export class Snapshotter<State> {
       );
     } finally {
       this.#writing = false;
+      this.#writer = null;
       this.schedule.ended(startedAt, this.#clock.now(), this.newest?.bytes ?? 0);
     }
   }
 
-  #reportOf({ offset, version, hash }: SnapshotInfo): HashReport {
-    return { kind: 'hash', node: this.#group.settings.id, offset, version, hash };
+  #reportOf({ offset, version, hash }: SnapshotInfo, { encoding }: SnapshotHeader): HashReport {
+    return { kind: 'hash', node: this.#group.settings.id, offset, version, hash, encoding };
   }
 
   #publish(report: HashReport): void {

@@ -1,4 +1,5 @@
 /** Converts the application's state to chunks and back, with its own hooks or with the default encoding. */
+import { LogError } from '../errors.ts';
 import type { Chunks, Machine } from './machine.ts';
 import { PlainReader } from './plain-reader.ts';
 import { PlainWriter } from './plain-writer.ts';
@@ -9,6 +10,22 @@ const CHUNK_BYTES = 64 << 10;
 
 export function versionOf(machine: { readonly version?: number }): number {
   return machine.version ?? 1;
+}
+
+/** Throws unless the machine can apply commands under `version`, which `subject` has. */
+export function checkSupported(
+  machine: Pick<StateHooks<unknown>, 'version' | 'minVersion'>,
+  version: number,
+  subject: string,
+): void {
+  const own = versionOf(machine);
+  const { minVersion = own } = machine;
+  if (version >= minVersion && version <= own) return;
+  const reason =
+    version > own
+      ? `machine.version is ${own}: deploy the newer code on this node`
+      : `the machine supports none below ${minVersion}: keep minVersion at ${version} until every node has a later version's snapshot`;
+  throw new LogError('unsupported-version', `${subject} has version ${version}, but ${reason}`);
 }
 
 /** A chunk is valid until the next is requested. */
@@ -27,7 +44,8 @@ export async function restoreState<State>(
   version: number,
   encoding = encodingOf(machine),
 ): Promise<State> {
-  const own = versionOf(machine);
+  if (machine.minVersion !== undefined) checkSupported(machine, version, 'the snapshot');
+  const own = machine.minVersion === undefined ? versionOf(machine) : version;
   const restore = encoding === 'custom' ? machine.restore?.bind(machine) : undefined;
   if (encoding === 'custom' && restore === undefined)
     throw new Error('the snapshot was written by machine.save: define machine.restore');

@@ -37,6 +37,8 @@ const BATCHES_IN_FLIGHT = 256;
 const RESEND_DELAY = millis(25);
 
 export class Submitter implements SessionListener {
+  /** The first session of a log records the version at which the group began. Undefined without `minVersion`. */
+  version: number | undefined;
   readonly #group: Group;
   readonly #pending: UserCalls;
   readonly #outcomes: Outcomes;
@@ -183,7 +185,8 @@ export class Submitter implements SessionListener {
   #open(): void {
     const { host, settings } = this.#group;
     this.#token = `${settings.id}-${Buffer.from(host.ports.random.bytes(12)).toString('base64')}`;
-    this.#propose(encodeControl({ kind: 'open-session', token: this.#token, timeoutMs: this.#timeoutMs }));
+    const version = this.version === undefined ? {} : { version: this.version };
+    this.#propose(encodeControl({ kind: 'open-session', token: this.#token, timeoutMs: this.#timeoutMs, ...version }));
   }
 
   #send(session: number, batch: Batch): void {

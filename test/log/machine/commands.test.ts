@@ -200,14 +200,13 @@ describe('apply', () => {
     expect(await items(one)).toEqual(['a']);
   });
 
-  it('lets the event loop run between slow commands, and ends there on close', async () => {
+  it('lets the event loop run between slow commands, and ends there when close has waited long enough', async () => {
     const cluster = new FakeCluster();
     let applied = 0;
     const node = await cluster.open(1, { ...list, apply: () => (cluster.block(20), (applied += 1)) });
     const calls = Promise.allSettled(Array.from({ length: 100 }, () => node.submit()));
     while (applied === 0) await cluster.settle();
-    await node.group.close();
-    await calls;
+    await Promise.all([node.group.close(), cluster.advance(5000).then(() => cluster.advance(1)), calls]);
     expect(applied).toBeLessThan(20);
   });
 

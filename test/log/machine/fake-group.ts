@@ -3,7 +3,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { seededRandom } from '../../../raft/index.ts';
 import { LogError } from '../../../src/log/errors.ts';
-import { startMachine } from '../../../src/log/machine/index.ts';
+import { MachineRunner } from '../../../src/log/machine/index.ts';
 
 export class FakeCluster {
   batches = [];
@@ -32,7 +32,9 @@ export class FakeCluster {
   async open(id, machine, { settings = {}, stored = null, ...options } = {}) {
     const group = new FakeGroup(this, id, settings, stored, seededRandom(String(this.#opened++)));
     this.nodes.push(group);
-    return { ...(await startMachine(group, { machine, ...options })), group };
+    const runner = new MachineRunner(group, { machine, ...options });
+    await runner.start();
+    return { ...runner.calls, group };
   }
 
   commit({ entries, resolve }) {
@@ -68,7 +70,10 @@ export class FakeCluster {
 class FakeGroup {
   stopped: LogError | null = null;
   isSendingSnapshot = false;
-  replica = { highWatermark: 0 };
+  replica = { highWatermark: 0, status: () => ({ voters: [] }) };
+  knownCommitted = 0;
+  appliedFile = { record: null, write: () => undefined };
+  reportMachine = () => undefined;
   logStart = 0;
   /** Receives no batches. */
   lagging = false;

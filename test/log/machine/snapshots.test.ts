@@ -51,6 +51,21 @@ describe('a snapshot', () => {
     ]);
   });
 
+  it('lets the event loop run between slow chunks', async () => {
+    const cluster = new FakeCluster();
+    const turns = new Set();
+    function* save() {
+      for (let chunk = 0, turn = { count: 0 }; chunk < 20; chunk += 1) {
+        cluster.block(20);
+        cluster.clock.defer(() => (turn.count += 1));
+        turns.add(turn.count);
+        yield Buffer.of(chunk);
+      }
+    }
+    await (await cluster.open(1, { ...lines, save })).snapshot();
+    expect(turns.size).toBeGreaterThan(9);
+  });
+
   it('gives restore the chunks of save and their version', async () => {
     expect(await restored(lines, { ...lines, version: 2 })).toEqual({
       total: 5,

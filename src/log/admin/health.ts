@@ -1,0 +1,40 @@
+/** The health of the members' machines, as they report it. A member without a machine, or of a release that reports none, is healthy. */
+import type { NodeId } from '../../../raft/index.ts';
+import type { Group } from '../contract.ts';
+import type { MachineHealth } from '../machine/index.ts';
+import { reachableNodes } from './members.ts';
+
+const DESCRIPTIONS: Readonly<Record<MachineHealth, string | null>> = {
+  ok: null,
+  restoring: 'is restoring its state',
+  behind: 'is far behind the log',
+  stuck: 'is stuck: apply, a query or a snapshot has not returned',
+  diverged: 'is contradicted by the majority: reopen that node with an empty directory',
+};
+
+export function healthProblem(group: Group, id: NodeId): string | null {
+  const report = group.machineOf(id);
+  const description = report === undefined ? null : DESCRIPTIONS[report?.health ?? 'restoring'];
+  return description === null ? null : `the machine of node ${id} ${description}`;
+}
+
+export function isHealthy(group: Group, id: NodeId): boolean {
+  return healthProblem(group, id) === null;
+}
+
+/** A new machine counts as healthy until it has been stuck for a while, so it must also have caught up once. */
+export function mayGainVote(group: Group, id: NodeId): boolean {
+  return isHealthy(group, id) && group.machineOf(id)?.hasCaughtUp !== false;
+}
+
+/** Machines with a `minVersion` switch at the same offset, so a difference between two of those is only lag. */
+function versionProblem(group: Group, id: NodeId): string | null {
+  const [own, other] = [group.machineOf(group.settings.id), group.machineOf(id)];
+  if (own == null || other == null || own.version === other.version) return null;
+  if (own.minVersion !== null && other.minVersion !== null) return null;
+  return `mixed machine versions: node ${id} runs version ${other.version}, and this node version ${own.version}`;
+}
+
+export function machineProblems(group: Group): readonly string[] {
+  return reachableNodes(group).flatMap(({ node }) => healthProblem(group, node) ?? versionProblem(group, node) ?? []);
+}

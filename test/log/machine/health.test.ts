@@ -1,0 +1,119 @@
+/** Replicas whose machine, clock or id is wrong: what they report, and what they give up. */
+import { describe, expect, it } from 'vitest';
+import { openLogOn } from '../../../src/log/open-log.ts';
+import { counter, SimMachines } from './sim-machines.ts';
+
+const never = () => new Promise(() => undefined);
+const DAY = 86_400_000;
+
+/** Node 1 runs `machine`, and is the preferred leader. */
+async function ledBy(machine) {
+  const nodes = new SimMachines('health');
+  for (const id of nodes.ids) await nodes.start(id, id === 1 ? machine : counter);
+  await nodes.run(nodes.logs[1].setPreferredLeader(1));
+  await nodes.world.runFor(2000);
+  expect(nodes.leader()).toBe(1);
+  return nodes;
+}
+
+describe('an unhealthy machine', () => {
+  it('that is stuck says so, stops leading, keeps its vote and can be closed', async () => {
+    const nodes = await ledBy({ ...counter, apply: never });
+    await nodes.submit(2, 1);
+    await nodes.world.runFor(15_000);
+    for (const id of nodes.ids) expect(nodes.problems(id)).toContain('the machine of node 1 is stuck');
+    expect(nodes.logs[1].status().role).toBe('follower');
+    await expect(nodes.run(nodes.logs[2].transferLeadership(1))).rejects.toMatchObject({ code: 'refused' });
+    nodes.machine(3).kill();
+    expect(await nodes.submit(2, 1)).toBe(2);
+    await nodes.deploy(1, counter);
+    expect(await nodes.totals([1])).toEqual([2]);
+  });
+
+  it('that is slow is behind until it has caught up', async () => {
+    const nodes = await ledBy({
+      ...counter,
+      apply: () => new Promise((done) => nodes.ports(1).clock.setTimer(1000, done)),
+    });
+    for (let count = 0; count < 10; count += 1) await nodes.submit(2, 0);
+    await nodes.world.runFor(8000);
+    expect(nodes.logs[1].status()).toMatchObject({ role: 'follower', machine: { health: 'behind' } });
+    await nodes.world.runFor(8000);
+    expect(nodes.logs[1].status()).toMatchObject({ role: 'leader', problems: [] });
+  });
+
+  it.each([
+    ['is stuck', { apply: never }],
+    ['is restoring', { initial: never }],
+  ])('that %s gains no vote', async (text, hooks) => {
+    const nodes = await new SimMachines('vote').startAll(counter);
+    await nodes.submit(1, 1);
+    void openLogOn(nodes.ports(4), { ...nodes.options(4), listen: 'node4:7000', machine: { ...counter, ...hooks } });
+    await expect(nodes.run(nodes.logs[1].addVoter('4@node4:7000', { timeoutMs: 8000 }))).rejects.toThrow(text);
+  });
+
+  it('that the majority contradicts passes its state to nobody, also after a restart', async () => {
+    const wrong = { ...counter, apply: (state, add) => (state.total += 100 * add) };
+    const nodes = await ledBy(wrong);
+    const compare = async (add) => {
+      await nodes.submit(2, add);
+      await nodes.run(nodes.logs[2].snapshot());
+      await nodes.world.runFor(1000);
+    };
+    await compare(1);
+    expect(nodes.ids.map((id) => nodes.logs[id].status().machine.health)).toEqual(['diverged', 'ok', 'ok']);
+    expect(nodes.leader()).not.toBe(1);
+    await nodes.run(nodes.logs[3].close());
+    for (let round = 0; round < 3; round += 1) await compare(0);
+    await nodes.run(nodes.logs[2].close());
+    await nodes.deploy(1, wrong);
+    await nodes.start(3, counter);
+    await expect(nodes.totals([3])).rejects.toMatchObject({ code: 'timeout' });
+    await nodes.start(2, counter);
+    expect(await nodes.totals([2, 3])).toEqual([1, 1]);
+  });
+});
+
+it('applies commands again when a query that never ends has timed out', async () => {
+  const nodes = await new SimMachines('query', 1).startAll(counter, { timeoutMs: 2000 });
+  await nodes.failure(nodes.logs[1].query(never));
+  expect(await nodes.submit(1, 1)).toBe(1);
+});
+
+describe("the log's time", () => {
+  const clock = { ...counter, apply: (_state, _command, { timestamp }) => timestamp };
+
+  it("does not follow the leader's clock alone", async () => {
+    const nodes = await new SimMachines('clock').startAll(clock);
+    const [before, leader] = [await nodes.submit(1, 0), nodes.leader()];
+    nodes.machine(leader).clock.setWallSkew(DAY);
+    await nodes.submit(1, 0);
+    await nodes.world.runFor(15_000);
+    expect(nodes.problems(leader)).toContain('the clock of this node is 86400 s ahead');
+    await nodes.deploy(leader, clock);
+    await nodes.run(nodes.logs[leader].transferLeadership(leader));
+    expect((await nodes.submit(1, 0)) - before).toBeLessThan(30_000);
+  });
+
+  it('keeps running after the clock of a sole voter was ahead', async () => {
+    const nodes = await new SimMachines('sole', 1).startAll(clock);
+    nodes.machine(1).clock.setWallSkew(DAY);
+    const before = await nodes.submit(1, 0);
+    nodes.machine(1).clock.setWallSkew(0);
+    await nodes.world.runFor(10_000);
+    expect((await nodes.submit(1, 0)) - before).toBeCloseTo(5000, -3);
+    expect(nodes.problems(1)).toContain("the log's time is");
+  });
+});
+
+it('reports a duplicate node id while it lasts, but no restarts', async () => {
+  const nodes = await new SimMachines('twin').startAll(counter);
+  for (let round = 0; round < 5; round += 1) await nodes.deploy(3, counter).then(() => nodes.totals());
+  expect(nodes.problems(1)).not.toContain('duplicate');
+  await nodes.start(4, counter, { id: 3, listen: 'node4:7000' });
+  await nodes.world.runFor(5000);
+  expect(nodes.problems(1)).toContain('duplicate node id: two processes run as node 3');
+  nodes.machine(4).kill();
+  await nodes.world.runFor(35_000);
+  expect(nodes.problems(1)).toBe('');
+});
