@@ -20,14 +20,26 @@ export type Content = readonly Uint8Array[] | Note;
 
 const NOTHING = new Uint8Array(0);
 
-export function encodeBatch(content: Content, origin: number, sequence: number, timestamp: number): Buffer {
+/** With `offsets`, a note takes up that many. */
+export function encodeBatch(
+  content: Content,
+  origin: number,
+  sequence: number,
+  timestamp: number,
+  offsets?: number,
+): Buffer {
   let records: NewRecord[];
   if ('kind' in content) {
     const { kind, ...fields } = content;
     records = [{ key: Buffer.from(kind), value: Buffer.from(JSON.stringify(fields)), timestamp }];
   } else records = content.map((value) => ({ key: null, value, timestamp }));
   const producer = { id: origin, epoch: 0, baseSequence: sequence % 2 ** 31 };
-  const batch = buildBatch({ records, producer, timestampType: 'append' });
+  const batch = buildBatch({
+    records,
+    producer,
+    timestampType: 'append',
+    lastOffsetDelta: (offsets ?? records.length) - 1,
+  });
   return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
 }
 

@@ -1,4 +1,6 @@
 /** Opens the data directory of embedded logs: the broker's store, in a subdirectory that makes a broker refuse it. */
+import { nodeId } from '../../raft/index.ts';
+import type { NodeId } from '../../raft/index.ts';
 import { listData, openStore } from '../../storage/index.ts';
 import type { Store, StoreRefusal } from '../../storage/index.ts';
 import { FeatureLevel } from '../platform/feature-level/index.ts';
@@ -6,6 +8,8 @@ import type { LogPorts, Settings, Sizes } from './contract.ts';
 import { damagedError, LogError, storageError } from './errors.ts';
 
 const STORE_DIRECTORY = 'embedded-log';
+/** Exists while a restore fills the directory. */
+export const RESTORE_MARKER = 'restore-in-progress';
 /** No broker's cluster has this id, so the handshake between a broker and a log fails. Each log checks its own group. */
 export const CLUSTER_ID = 'flotilla/log';
 
@@ -13,8 +17,16 @@ export function logDirectoryName(name: string): string {
   return `log-${name}`;
 }
 
+export function logNameOf(directoryName: string): string | null {
+  return /^log-(.+)$/.exec(directoryName)?.[1] ?? null;
+}
+
+export function storePath(directory: string): string {
+  return `${directory}/${STORE_DIRECTORY}`;
+}
+
 export function logPath({ directory, name }: Settings): string {
-  return `${directory}/${STORE_DIRECTORY}/logs/${logDirectoryName(name)}`;
+  return `${storePath(directory)}/logs/${logDirectoryName(name)}`;
 }
 
 export async function openDirectory(
@@ -26,9 +38,19 @@ export async function openDirectory(
   await refuseOtherContent(ports, directory).then(undefined, (error: unknown) =>
     Promise.reject(storageError(error) as Error),
   );
+  return await openStoreIn(ports, { directory, id }, sizes, fatal);
+}
+
+/** Without an `id`, it opens the existing store of any node. */
+export async function openStoreIn(
+  ports: LogPorts,
+  { directory, id }: { readonly directory: string; readonly id: NodeId | null },
+  sizes: Sizes,
+  fatal: (reason: string) => void,
+): Promise<Store> {
   const store = await openStore({
-    directory: `${directory}/${STORE_DIRECTORY}`,
-    node: id,
+    directory: storePath(directory),
+    node: id ?? nodeId(0),
     clusterId: CLUSTER_ID,
     random: ports.random.fork('store'),
     bootId: ports.host.bootId(),
@@ -52,15 +74,22 @@ export async function openDirectory(
     warn: (message, fields) => ports.log.log('warn', message, fields),
     fatal,
   });
+  if ('kind' in store && store.kind === 'foreign' && store.key === 'node' && id === null)
+    return await openStoreIn(ports, { directory, id: nodeId(Number(store.found)) }, sizes, fatal);
   if ('kind' in store) throw refusalError(store, directory);
   await store.setFeatureLevel(FeatureLevel.V3);
   return store;
 }
 
-async function refuseOtherContent({ disk }: LogPorts, directory: string): Promise<void> {
+export async function refuseOtherContent({ disk }: LogPorts, directory: string): Promise<void> {
   if (!(await disk.exists(directory))) return;
   const others = (await listData(disk, directory)).map(({ name }) => name).filter((name) => name !== STORE_DIRECTORY);
   if (others.length === 0) return;
+  if (others.includes(RESTORE_MARKER))
+    throw new LogError(
+      'wrong-directory',
+      `${directory} holds an unfinished restore: if none is running, delete it and restore again`,
+    );
   const isBroker = others.includes('meta') && others.includes('journal');
   const what = isBroker ? 'is the data directory of a Flotilla broker' : `holds ${JSON.stringify(others[0])}`;
   throw new LogError('wrong-directory', `${directory} ${what}: give the log a directory of its own`);

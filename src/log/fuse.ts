@@ -5,6 +5,7 @@
  * killed process would leave it, and the next open recovers it.
  */
 import type { Disk, DiskFile, KeyValueOpener, OpenedKeyValue } from '../../storage/index.ts';
+import type { LogPorts } from './contract.ts';
 
 const never = (): Promise<never> => new Promise(() => undefined);
 
@@ -20,6 +21,17 @@ export class Fuse {
       await Promise.allSettled([...this.#handles].map((handle) => handle.close()));
     })();
     return this.#released;
+  }
+
+  /** The ports for one opening of a directory. */
+  ports(given: LogPorts): LogPorts {
+    return {
+      ...given,
+      disk: this.disk(given.disk),
+      keyValues: this.keyValues(given.keyValues),
+      // A fork depends only on its label, and this directory may be opened again.
+      random: given.random.fork(Buffer.from(given.random.bytes(16)).toString('hex')),
+    };
   }
 
   disk(disk: Disk): Disk {

@@ -108,13 +108,15 @@ export class ReplicatedGroup implements Group {
   /** The high watermark as far as the ledger knows it. */
   #committed: number;
   #unsavedBytes = 0;
+  #wantedStart = 0;
+  #trimHolds = 0;
   #chunkSentAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     host: GroupHost,
     settings: Settings,
     sink: LogSink,
-    { log, recovered, files, ledger, appliedFile, founders }: RecoveredGroup,
+    { log, recovered, files, ledger, appliedFile, identity }: RecoveredGroup,
     release: (group: ReplicatedGroup) => Promise<void>,
   ) {
     const { clock } = host.ports;
@@ -135,12 +137,7 @@ export class ReplicatedGroup implements Group {
       turns: host.turns,
       sink,
       snapshots: {
-        read: (meta, position, bytesMax) => {
-          if (this.machineOf(settings.id)?.health === 'diverged')
-            return Promise.reject(new Error('the majority contradicts the state of this replica'));
-          this.#chunkSentAt = clock.now();
-          return readSnapshotChunk(files, meta, position, bytesMax);
-        },
+        read: (meta, position, bytesMax) => this.#readChunk(meta, position, bytesMax),
         receive: (meta, position, chunk) => this.#track(this.#receiveChunk(meta, position, chunk)),
       },
       notify: (notice) => this.#onNotice(notice),
@@ -149,7 +146,7 @@ export class ReplicatedGroup implements Group {
     const { replica } = this;
     this.#committed = replica.highWatermark;
     this.knownCommitted = replica.highWatermark;
-    this.members = new Peers(this, founders);
+    this.members = new Peers(this, identity);
     this.appender = new Appender({
       clock: host.time,
       replica,
@@ -265,7 +262,7 @@ export class ReplicatedGroup implements Group {
       yield header;
       yield* chunks;
     };
-    const written = this.#files.write(last, present(voters, 'the voters at a snapshot'), guard.each(all()));
+    const written = this.#files.write(last, voters ?? [], guard.each(all()));
     await guard
       .wait(this.#track(written))
       .then(undefined, (error: unknown) => Promise.reject(storageError(error) as Error));
@@ -275,7 +272,23 @@ export class ReplicatedGroup implements Group {
     const end = this.#files.newest()?.last.end ?? 0;
     const to = offset >= end ? end : (await this.read(Math.max(0, offset), {}, 0))?.[0]?.base;
     // A snapshot that is being installed may be ahead of the core.
-    if (to !== undefined && to <= this.#committed) this.replica.input({ kind: 'advance-log-start', to: toOffset(to) });
+    if (to !== undefined && to <= this.#committed) this.#wantedStart = Math.max(this.#wantedStart, to);
+    this.#trim();
+  }
+
+  async withoutTrimming<T>(work: () => Promise<T>): Promise<T> {
+    this.#trimHolds += 1;
+    try {
+      return await work();
+    } finally {
+      this.#trimHolds -= 1;
+      this.#trim();
+    }
+  }
+
+  #trim(): void {
+    if (this.#trimHolds === 0 && this.isServing && this.#wantedStart > this.replica.log.logStart)
+      this.replica.input({ kind: 'advance-log-start', to: toOffset(this.#wantedStart) });
   }
 
   setAddresses(addresses: ReadonlyMap<NodeId, Endpoint>): void {
@@ -436,6 +449,20 @@ export class ReplicatedGroup implements Group {
     this.resume();
     if (hasAttribute) this.#emit({ kind: 'attributes' });
     this.#emit(notice);
+  }
+
+  async #readChunk(
+    meta: SnapshotMeta | null,
+    position: ByteCount,
+    bytesMax: ByteCount,
+  ): ReturnType<typeof readSnapshotChunk> {
+    if (this.machineOf(this.settings.id)?.health === 'diverged')
+      throw new Error('the majority contradicts the state of this replica');
+    this.#chunkSentAt = this.host.ports.clock.now();
+    const chunk = await readSnapshotChunk(this.#files, meta, position, bytesMax);
+    if (chunk === null || chunk.meta.voters.length > 0) return chunk;
+    // A snapshot from before a restored group was founded names no voters.
+    return { ...chunk, meta: { ...chunk.meta, voters: present(this.replica.core.initialVoters, 'the founders') } };
   }
 
   async #receiveChunk(meta: SnapshotMeta, position: ByteCount, chunk: Uint8Array): Promise<ByteCount> {

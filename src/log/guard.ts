@@ -1,9 +1,20 @@
 /** Ends the wait for work that may never finish: the calls of a failed store, or the application's hooks. */
 import type { LogError } from './errors.ts';
+import { abortError } from './pending-calls.ts';
 
 export class Guard {
   stopped: LogError | null = null;
   readonly #waiting = new Set<(error: LogError) => void>();
+
+  /** Runs `work` with a guard that `signal` stops. */
+  static async until<T>(signal: AbortSignal | undefined, work: (guard: Guard) => Promise<T>): Promise<T> {
+    const guard = new Guard();
+    if (signal === undefined) return await work(guard);
+    if (signal.aborted) throw abortError(signal);
+    const stop = (): void => guard.stop(abortError(signal));
+    signal.addEventListener('abort', stop);
+    return await work(guard).finally(() => signal.removeEventListener('abort', stop));
+  }
 
   stop(error: LogError): void {
     this.stopped ??= error;

@@ -19,7 +19,7 @@ import { Fuse } from './fuse.ts';
 import { ReplicatedGroup } from './group.ts';
 import type { GroupHost } from './group.ts';
 import { DEFAULT_SIZES } from './options.ts';
-import { FORWARD, HELLO, READ_INDEX, RETRY } from './protocol.ts';
+import { FORWARD, HELLO, MACHINE, READ_INDEX, RETRY } from './protocol.ts';
 import { groupIdOf, recoverGroup } from './recovery.ts';
 
 const LOGS_MAX = 1000;
@@ -65,14 +65,7 @@ export class LogHost implements Host, GroupHost {
   static async open(given: LogPorts, settings: Settings): Promise<LogHost> {
     const secured = await securedNetwork(given, settings);
     const fuse = new Fuse();
-    const ports = {
-      ...given,
-      network: secured.network,
-      disk: fuse.disk(given.disk),
-      keyValues: fuse.keyValues(given.keyValues),
-      // A fork depends only on its label, and this directory may be opened again.
-      random: given.random.fork(Buffer.from(given.random.bytes(16)).toString('hex')),
-    };
+    const ports = { ...fuse.ports(given), network: secured.network };
     const sizes = { ...DEFAULT_SIZES, ...given.sizes };
     let host: LogHost | null = null;
     let fatal: (reason: string) => void = () => undefined;
@@ -258,6 +251,7 @@ export class LogHost implements Host, GroupHost {
       else if (hello.wantsReply) void rpc.call(from.node, HELLO, { name: hello.name, log: null, wantsReply: false });
       return null;
     });
+    rpc.serve(MACHINE, ({ name }) => running(name)?.machineOf(this.self.node) ?? null);
     rpc.serve(READ_INDEX, ({ name }) => running(name)?.barriers.readIndex() ?? null);
     rpc.streams.serve(FORWARD, (request, stream) => running(request.name)?.appender.serve(request, stream) ?? RETRY);
   }

@@ -1,4 +1,6 @@
 /** `flotilla/log`: a replicated log and state machine inside your own process. */
+import { recoverLogOn, restoreLogOn } from './backup/index.ts';
+import type { RecoverOptions, RestoredLog, RestoreOptions } from './backup/index.ts';
 import type { LogOptions } from './contract.ts';
 import type { MachineOptions } from './machine/index.ts';
 import { openLogOn } from './open-log.ts';
@@ -6,6 +8,7 @@ import type { Log, StateMachine } from './open-log.ts';
 import { realPorts } from './real-ports.ts';
 
 export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MachineAdmin, MemberStatus } from './admin/index.ts';
+export type { BackupInfo, RecoverOptions, RestoredLog, RestoreOptions } from './backup/index.ts';
 export type { CallOptions, LogOptions, TlsOptions } from './contract.ts';
 export { LogError } from './errors.ts';
 export type { LogErrorCode } from './errors.ts';
@@ -29,4 +32,14 @@ export function openLog<State, Command, Result>(
 export function openLog(options: LogOptions): Promise<Log>;
 export function openLog(options: LogOptions): Promise<unknown> {
   return openLogOn(realPorts(), options);
+}
+
+/** Prepares a directory for `openLog` from backups, as a node of a new group. Resolves to one report for each log. */
+export function restoreLog(options: RestoreOptions): Promise<RestoredLog[]> {
+  return restoreLogOn(realPorts(), options);
+}
+
+/** The same from the directory of one survivor, when a majority is lost for good. Each report says what may be lost. */
+export function recoverLog(options: RecoverOptions): Promise<RestoredLog[]> {
+  return recoverLogOn(realPorts(), options);
 }

@@ -36,6 +36,10 @@ function refuseDifferent(open: Settings, wanted: Settings): void {
   }
 }
 
+export function isDirectoryOpen({ disk }: LogPorts, directory: string): boolean {
+  return processes.get(disk)?.has(directory) === true;
+}
+
 /** `settings.directory` is absolute, and the same string for all logs in one directory. */
 export async function openGroup(
   ports: LogPorts,

@@ -1,6 +1,8 @@
 /** `openLog` on given ports, real or simulated: checks the options, opens the group and puts its handle together. */
 import { adminApi, machineAdminApi } from './admin/index.ts';
 import type { GroupAdmin, MachineAdmin } from './admin/index.ts';
+import { backupApi } from './backup/index.ts';
+import type { BackupCalls } from './backup/index.ts';
 import type { LogOptions, LogPorts } from './contract.ts';
 import type { LogError } from './errors.ts';
 import { logApi } from './log-api.ts';
@@ -17,8 +19,11 @@ export interface Lifetime {
   readonly closed: Promise<LogError | null>;
 }
 
-export type Log = LogCalls & GroupAdmin & Lifetime;
-export type StateMachine<State, Command, Result> = MachineCalls<State, Command, Result> & MachineAdmin & Lifetime;
+export type Log = LogCalls & GroupAdmin & BackupCalls & Lifetime;
+export type StateMachine<State, Command, Result> = MachineCalls<State, Command, Result> &
+  MachineAdmin &
+  BackupCalls &
+  Lifetime;
 
 /** Resolves once the directory and the port are open. Calls wait for a leader. */
 export function openLogOn<State, Command, Result>(
@@ -39,10 +44,10 @@ export async function openLogOn(
     close: () => group.close(),
     closed: group.closed.then((error) => (error.code === 'closed' ? null : error)),
   };
-  if (machine === undefined) return { ...logApi(group), ...adminApi(group), ...lifetime };
+  if (machine === undefined) return { ...logApi(group), ...adminApi(group), ...backupApi(group), ...lifetime };
   const runner = new MachineRunner(group, { ...options, machine });
   // Before the state is restored: meanwhile this replica answers for its status, and passes leadership on.
   const admin = machineAdminApi(group, () => runner.status());
   await runner.start();
-  return { ...runner.calls, ...admin, ...lifetime };
+  return { ...runner.calls, ...admin, ...backupApi(group), ...lifetime };
 }

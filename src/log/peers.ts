@@ -4,8 +4,11 @@
  * Nodes tell each other the founders that they know. Once every listed voter has reported none, the one with the lowest id founds the
  * group. Any node without founders adopts a peer's, so a replaced disk joins as an observer. The Raft core hears only of peers with
  * the same founders.
+ *
+ * If some of the voters were restored, only those are founders, and the others copy the log before they vote. A restored node joins
+ * no group that was founded without it: its log need not be a prefix of theirs.
  */
-import { millis, sameVoters } from '../../raft/index.ts';
+import { includesVoter, millis, sameVoters } from '../../raft/index.ts';
 import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
 import { formatAddress } from '../platform/ports/index.ts';
 import type { LogSink } from '../platform/ports/index.ts';
@@ -15,7 +18,7 @@ import type { RpcResult, Sender } from '../replication/rpc/index.ts';
 import type { Host, Settings } from './contract.ts';
 import { LogError, storageError } from './errors.ts';
 import { describeMode, writeIdentity } from './identity.ts';
-import type { Founders } from './identity.ts';
+import type { Founders, Identity } from './identity.ts';
 import { invalid } from './options.ts';
 import { HELLO } from './protocol.ts';
 import type { Hello, MachineReport, PeerLog } from './protocol.ts';
@@ -42,11 +45,13 @@ export class Peers {
   /** Those that the core knows as connected. */
   readonly #linked = new Map<NodeId, PeerIdentity>();
   #founders: Founders | null;
+  #restore: string | undefined;
   #machine: PeerLog['machine'];
   /** The write of the identity file. Nobody hears of the founders before they are durable. */
   joining: Promise<void> | null = null;
 
-  constructor(owner: PeersOwner, founders: Founders | null) {
+  constructor(owner: PeersOwner, { founders, restore }: Identity) {
+    this.#restore = restore;
     this.#owner = owner;
     this.#founders = founders;
     this.#machine = owner.settings.mode === 'machine' ? null : undefined;
@@ -146,11 +151,21 @@ export class Peers {
   #conflict(log: PeerLog): string | null {
     const { mode, voters } = this.#owner.settings;
     if (log.mode !== mode) return `has opened the log ${describeMode(log.mode)}`;
+    if (this.#founders === null && !this.#fitsRestore(log))
+      return log.founders === null
+        ? 'was restored from other data or with other options'
+        : 'belongs to another group than this restored directory';
     if (log.founders !== null) return this.#founders === null || this.#isOurs(log) ? null : 'belongs to another group';
     const ours = [...voters.keys()].join();
     return this.#founders !== null || log.voters.join() === ours
       ? null
       : `lists the voters ${log.voters.join()}, not ${ours}`;
+  }
+
+  #fitsRestore({ founders, restore }: PeerLog): boolean {
+    if (this.#restore === undefined) return true;
+    if (founders === null) return restore === undefined || restore === this.#restore;
+    return restore === this.#restore && includesVoter(founders, this.#owner.host.self);
   }
 
   #isOurs({ founders }: PeerLog): boolean {
@@ -170,7 +185,8 @@ export class Peers {
   #compare(from: NodeId, log: PeerLog, founders: Founders): void {
     const { id, name, mode, voters, directory } = this.#owner.settings;
     if (this.#founders === null) {
-      if (log.mode === mode) return this.#join(founders);
+      if (!this.#fitsRestore(log)) return;
+      if (log.mode === mode) return this.#join(founders, log.restore);
       return this.#owner.fail(
         invalid(`node ${from} runs log "${name}" ${describeMode(log.mode)}, so this node must too`),
       );
@@ -179,7 +195,8 @@ export class Peers {
     const others = new Map([...this.#hellos].filter(([, hello]) => sameVoters(hello.log.founders ?? [], founders)));
     // Their lists count too: a node that lists only itself founds a second group when it loses its disk.
     const theirs = [...others.values()].map((hello) => hello.log.voters).filter((list) => list.includes(id));
-    for (const list of [[...voters.keys()], ...theirs]) {
+    // Old members that come back must not stop a restored group.
+    for (const list of [[...voters.keys()], ...(this.#restore === undefined ? theirs : [])]) {
       const agreeing = list.filter((node) => others.has(node as NodeId));
       if (2 * agreeing.length <= list.length) continue;
       const message = `log "${name}" in ${directory} belongs to another group than that of nodes ${agreeing.join(', ')}`;
@@ -202,25 +219,28 @@ export class Peers {
 
   #found(): void {
     const { settings, host } = this.#owner;
-    const [first, ...others] = settings.voters.keys();
-    if (this.#founders !== null || first !== host.self.node) return;
+    if (this.#founders !== null || !settings.voters.has(settings.id)) return;
     const founders = [host.self];
-    for (const node of others) {
+    for (const node of settings.voters.keys()) {
+      if (node === settings.id) continue;
       const log = this.#logOf(node);
       const identity = this.#identityOf(node);
       if (identity === null || log?.founders !== null || this.#conflict(log) !== null) return;
+      if (log.restore === undefined && this.#restore !== undefined) continue;
+      if (log.restore !== this.#restore || node < settings.id) return;
       founders.push({ node, directory: identity.directory });
     }
-    this.#join(founders);
+    this.#join(founders, this.#restore);
   }
 
-  #join(founders: Founders): void {
+  #join(founders: Founders, restore: string | undefined): void {
     const owner = this.#owner;
     if (owner.stopped !== null) return;
-    this.joining ??= writeIdentity(owner.host.ports.disk, owner.settings, founders).then(
+    this.joining ??= writeIdentity(owner.host.ports.disk, owner.settings, { founders, restore }).then(
       () => {
         if (owner.stopped !== null) return;
         this.#founders = founders;
+        this.#restore = restore;
         owner.replica.input({ kind: 'bootstrap', voters: founders });
         for (const node of this.#known()) this.onConnected(node);
       },
@@ -240,6 +260,7 @@ export class Peers {
           mode,
           voters: [...voters.keys()],
           founders: this.#founders,
+          restore: this.#restore,
           isClosing: stopped !== null,
           machine: this.#machine,
         }

@@ -23,6 +23,7 @@ export interface PeerLog {
   /** The ids in its `voters` option. */
   readonly voters: readonly number[];
   readonly founders: Founders | null;
+  readonly restore?: string | undefined;
   /** It takes no more calls, and stays only while others need it. */
   readonly isClosing: boolean;
   /** Null: the machine has not started yet. Absent: the log has none, or the release does not report it. */
@@ -47,6 +48,7 @@ const isMachineReport = hasFields({
 const isPeerLog = hasFields({
   machine: (machine) => machine == null || isMachineReport(machine),
   mode: isName,
+  restore: (restore) => restore === undefined || isName(restore),
   voters: (voters) => isListOf(voters, isWhole),
   founders: (founders) => founders === null || (isVoters(founders) && founders.length > 0),
 });
@@ -60,6 +62,12 @@ export const HELLO = defineMethod<Hello, null>('log.hello', {
 /** The response is null unless the node leads. */
 export const READ_INDEX = defineMethod<{ readonly name: string }, number | null>('log.read-index', {
   timeoutMs: 5000,
+  isRequest: hasFields({ name: isName }),
+});
+
+/** The response is null unless the node runs the log's machine. */
+export const MACHINE = defineMethod<{ readonly name: string }, MachineReport | null>('log.machine', {
+  timeoutMs: 2000,
   isRequest: hasFields({ name: isName }),
 });
 

@@ -13,15 +13,15 @@ import {
   readJson,
   SnapshotFiles,
 } from '../../storage/index.ts';
-import type { ReplicaLog } from '../../storage/index.ts';
+import type { ReplicaLog, Store } from '../../storage/index.ts';
 import { recoverLog, scanLog } from '../replication/replica/index.ts';
 import type { Replica } from '../replication/replica/index.ts';
 import { AppliedFile } from './applied-file.ts';
 import type { Host, Settings, Sizes } from './contract.ts';
 import { logDirectoryName, logPath } from './directory.ts';
 import { damagedError, failureError } from './errors.ts';
-import { loadFounders } from './identity.ts';
-import type { Founders } from './identity.ts';
+import { loadIdentity } from './identity.ts';
+import type { Identity } from './identity.ts';
 import { isFacts, Ledger } from './ledger.ts';
 import { readFacts } from './snapshots.ts';
 
@@ -35,7 +35,7 @@ export interface RecoveredGroup {
   readonly files: SnapshotFiles;
   readonly ledger: Ledger;
   readonly appliedFile: AppliedFile;
-  readonly founders: Founders | null;
+  readonly identity: Identity;
 }
 
 export function groupIdOf(name: string): GroupId {
@@ -67,31 +67,42 @@ async function loadLedger(
 }
 
 /** What was applied is committed, but a follower may have lost it since: it can apply a batch before that is durable. */
-function appliedEnd({ logEnd, terms }: RecoveredLog, { record }: AppliedFile): number {
+export function appliedEnd({ logEnd, terms }: RecoveredLog, { record }: AppliedFile): number {
   if (record === null || record.end > logEnd) return 0;
   return terms.findLast(({ start }) => start < record.end)?.term === record.term ? record.end : 0;
 }
 
+export async function openStoredLog(store: Store, name: string, sizes: Sizes): Promise<ReplicaLog> {
+  const settings = { ...PLAIN_LOG, segmentBytesMax: sizes.segmentBytes, delete: false };
+  const log = await store.openLog(groupIdOf(name), logDirectoryName(name), settings);
+  const failure = lastingFailure(log);
+  if (failure !== null) throw failureError(failure);
+  return log;
+}
+
 /** Rejects with a `LogError` or the storage layer's error. */
-export async function recoverGroup({ store, ports }: Host, settings: Settings, sizes: Sizes): Promise<RecoveredGroup> {
+export async function recoverGroup(
+  { store, ports }: Pick<Host, 'store' | 'ports'>,
+  settings: Settings,
+  sizes: Sizes,
+): Promise<RecoveredGroup> {
   const path = logPath(settings);
   const directory = logDirectoryName(settings.name);
   // The store's entry held this voter's term and vote, so it must not start afresh under the same directory id.
   if (store.status().quarantine.some(({ reason, log }) => reason === 'unknown-log' && log === directory))
     throw damagedError(`${path}: the key-value store has no entry for it`);
-  const log = await store.openLog(groupIdOf(settings.name), directory, {
-    ...PLAIN_LOG,
-    segmentBytesMax: sizes.segmentBytes,
-    delete: false,
-  });
-  const failure = lastingFailure(log);
-  if (failure !== null) throw failureError(failure);
-  const founders = await loadFounders(ports.disk, settings);
+  const log = await openStoredLog(store, settings.name, sizes);
+  const identity = await loadIdentity(ports.disk, settings);
+  const { founders, restore } = identity;
   const files = new SnapshotFiles(ports.disk, path);
   const damage = await files.load();
   if (damage !== null) throw damage;
   const meta = files.newest();
-  if (founders === null && (meta !== null || log.logEnd > 0 || log.recovered.hardState.term > 0))
+  if (
+    founders === null &&
+    restore === undefined &&
+    (meta !== null || log.logEnd > 0 || log.recovered.hardState.term > 0)
+  )
     throw damagedError(`${path}/identity is missing`);
   if ((meta?.last.end ?? 0) < log.logStart)
     throw damagedError(`${path}: the snapshot for offset ${log.logStart} is missing`);
@@ -108,7 +119,8 @@ export async function recoverGroup({ store, ports }: Host, settings: Settings, s
     ledger.append(batch);
     ledger.commit(committed);
   });
-  if (meta !== null && log.logStart > 0) voters.unshift({ base: log.logStart, voters: meta.voters });
+  if (meta !== null && meta.voters.length > 0 && log.logStart > 0)
+    voters.unshift({ base: log.logStart, voters: meta.voters });
   const restarted = founders !== null || store.standing.kind !== 'new';
   const highWatermark = toOffset(Math.max(committed, end));
   if (settings.mode === 'machine') await appliedFile.open();
@@ -117,7 +129,7 @@ export async function recoverGroup({ store, ports }: Host, settings: Settings, s
     files,
     ledger,
     appliedFile,
-    founders,
+    identity,
     recovered: { ...found, highWatermark, voters, initialVoters: founders, restarted },
   };
 }

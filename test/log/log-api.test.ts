@@ -131,9 +131,12 @@ describe('an embedded log', () => {
     const logs = await nodes.openAll();
     await nodes.run(logs[0].bounds());
     const leader = nodes.leader();
-    nodes.machine(leader).clock.setWallSkew(3_600_000);
+    for (const id of nodes.ids) nodes.machine(id).clock.setWallSkew(3_600_000);
+    await nodes.world.runFor(3000);
     const log = at(logs, (leader % 3) + 1);
     const before = await nodes.run(log.get(await nodes.run(log.append(bytes('a')))));
+    for (const id of nodes.ids) nodes.machine(id).clock.setWallSkew(0);
+    await nodes.world.runFor(3000);
     nodes.machine(leader).kill();
     const after = await nodes.run(log.get(await nodes.run(log.append(bytes('b')))));
     expect(after?.term).toBeGreaterThan(before?.term ?? Infinity);

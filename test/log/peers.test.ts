@@ -23,7 +23,7 @@ function soleVoter() {
     stopped: null,
     isServing: true,
   };
-  const peers = new Peers(owner, null);
+  const peers = new Peers(owner, { founders: null });
   peers.start([LEARNER]);
   expect(sent).toMatchObject([{ node: LEARNER, log: { founders: null } }]);
   return { peers, owner, sent };

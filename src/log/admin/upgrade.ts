@@ -5,25 +5,30 @@ import { LogError } from '../errors.ts';
 import { encodeControl } from '../machine/index.ts';
 import type { MachineStatus } from '../machine/index.ts';
 import { checkInteger, invalid } from '../options.ts';
+import { MACHINE } from '../protocol.ts';
 import type { AdminCall } from './admin-call.ts';
 import { currentVoters, membersOf, reachableNodes } from './members.ts';
 
-function obstacleOn(group: Group, id: NodeId, version: number): string | null {
-  const report = group.machineOf(id);
-  if (report === undefined) return `node ${id} runs an older release of Flotilla`;
-  if (report === null) return null;
-  if (report.maxVersion < version) return `node ${id} supports only up to version ${report.maxVersion}`;
-  return report.minVersion === null ? `the machine of node ${id} has no minVersion` : null;
+/** Asks anew, because the last hello may be that of a process which older code has replaced. False: the node has not answered. */
+async function confirmsSupport(group: Group, id: NodeId, version: number): Promise<boolean> {
+  const refused = (reason: string): LogError =>
+    new LogError('refused', `cannot upgrade to version ${version}: node ${id} ${reason}`);
+  if (reachableNodes(group).every(({ node }) => node !== id)) return false;
+  const result = await group.host.rpc.call(id, MACHINE, { name: group.settings.name });
+  if (result.kind === 'error' && result.code === 'unsupported') throw refused('runs an older release of Flotilla');
+  const report = result.value;
+  if (report == null) return false;
+  if (report.maxVersion < version) throw refused(`supports only up to version ${report.maxVersion}`);
+  if (report.minVersion === null) throw refused('has a machine without minVersion');
+  return true;
 }
 
 async function awaitSupport(group: Group, call: AdminCall, version: number): Promise<void> {
   for (; ; await call.pause()) {
-    const reachable = reachableNodes(group).map(({ node }) => node);
-    const obstacles = reachable.flatMap((id) => obstacleOn(group, id, version) ?? []);
-    if (obstacles.length > 0)
-      throw new LogError('refused', `cannot upgrade to version ${version}: ${obstacles.join('; ')}`);
-    const all = new Set([...reachable, ...membersOf(group).keys(), ...currentVoters(group).map(({ node }) => node)]);
-    const absent = [...all].filter((id) => group.machineOf(id) == null);
+    const known = [...reachableNodes(group), ...currentVoters(group)].map(({ node }) => node);
+    const all = [...new Set([...known, ...membersOf(group).keys()])];
+    const confirmed = await Promise.all(all.map((id) => confirmsSupport(group, id, version)));
+    const absent = all.filter((_, index) => confirmed[index] !== true);
     if (absent.length === 0) return;
     call.waitingFor = () => `the version of node ${absent.join(', ')} is unknown: start or remove that node`;
   }

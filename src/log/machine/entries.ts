@@ -34,13 +34,14 @@ export type ControlEntry =
   | { readonly kind: 'open-session'; readonly token: string; readonly timeoutMs: number; readonly version?: number }
   | { readonly kind: 'upgrade'; readonly from: number; readonly to: number }
   | { readonly kind: 'snapshot' }
+  | { readonly kind: 'restored'; readonly nextIndex: number }
   | HashReport;
 
 export type MachineEntry = ControlEntry | ({ readonly kind: 'commands' } & BatchHeader);
 
 const COMMANDS = 1;
 const CONTROL = 2;
-const CONTROL_KINDS: readonly string[] = ['open-session', 'snapshot', 'hash', 'upgrade'];
+const CONTROL_KINDS: readonly string[] = ['open-session', 'snapshot', 'hash', 'upgrade', 'restored'];
 export const BATCH_HEADER_BYTES = 23;
 export const COMMAND_HEADER_BYTES = 4;
 
@@ -63,6 +64,16 @@ export function encodeBatch(header: BatchHeader, commands: readonly { readonly b
 
 export function encodeControl(entry: ControlEntry): Buffer {
   return Buffer.concat([Buffer.of(CONTROL), encodePlain(entry)]);
+}
+
+/** An upper bound of the last command's index after this entry: it also counts a batch that its session skips. */
+export function indexAfter(before: number, view: Uint8Array): number {
+  const bytes = Buffer.from(view.buffer, view.byteOffset, view.byteLength);
+  const entry = decodeEntry(bytes);
+  if (entry.kind !== 'commands') return entry.kind === 'restored' ? entry.nextIndex - 1 : before;
+  let index = before;
+  for (let at = BATCH_HEADER_BYTES; at < bytes.length; at += COMMAND_HEADER_BYTES + bytes.readUInt32BE(at)) index += 1;
+  return index;
 }
 
 /** Leaves the commands of a batch undecoded. Throws for an entry that this release does not know. */

@@ -8,7 +8,7 @@ export type { MachineHealth };
 export interface ApplyContext {
   /** The group's time when the leader accepted the command, in milliseconds since 1970. It never decreases. */
   readonly timestamp: number;
-  /** The position of the command among all commands of this log, from 1. */
+  /** The position of the command among all commands of this log, from 1. It jumps after a restore. */
   readonly index: number;
   /** The group's version at this command. Without `minVersion`, it is always `machine.version`. */
   readonly version: number;
@@ -100,7 +100,7 @@ export interface MachineStatus {
   readonly warnings: readonly string[];
   /** The entries below this offset are applied. */
   readonly applied: number;
-  /** Commands applied since the log was created. */
+  /** The index of the last applied command. */
   readonly commands: number;
   readonly sessions: number;
   readonly pendingCalls: number;

@@ -98,7 +98,8 @@ export class ReplicatedState<State> {
         if (this.#isVersionAssumed) await this.#beginAt(entry.from);
         if (entry.to > this.version) this.wantedSnapshot = 'trim';
         await this.#migrate(entry.to);
-      } else if (entry.kind === 'hash') this.#environment.onHash(entry);
+      } else if (entry.kind === 'restored') this.commands = entry.nextIndex - 1;
+      else if (entry.kind === 'hash') this.#environment.onHash(entry);
       else this.wantedSnapshot ??= 'keep-tail';
     }
     this.sessions.expire(this.#timestamp);

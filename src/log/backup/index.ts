@@ -1,0 +1,4 @@
+/** Backups of an embedded log, and new groups from a backup or from a survivor's directory. */
+export type * from './api.ts';
+export { backupApi } from './backup.ts';
+export { recoverLogOn, restoreLogOn } from './restore.ts';
