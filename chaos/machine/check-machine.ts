@@ -7,7 +7,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { checkMachineOptions } from '../../src/log/machine/index.ts';
+import { checkMachineOptions, versionOf } from '../../src/log/machine/index.ts';
 import type { Machine } from '../../src/log/machine/machine.ts';
 import { INVARIANTS } from '../checkers/index.ts';
 import type { Failure } from '../nemesis/index.ts';
@@ -18,18 +18,23 @@ import { commandSource } from './command-source.ts';
 import type { Arbitrary } from './command-source.ts';
 import { inShieldedProcess } from './host-process.ts';
 import { REJECTED } from './machine-history.ts';
+import type { Subject } from './machine-history.ts';
 import { EMPTY_COMMAND } from './machine-workload.ts';
-import { drawScenario, play, shrinkScenario } from './scenario.ts';
+import { drawScenario, hasRollout, play, shrinkScenario } from './scenario.ts';
 import type { Played } from './scenario.ts';
 
 export interface CheckMachineOptions<State, Command, Result> {
   readonly machine: Machine<State, Command, Result>;
+  /** The machine that is deployed now. Each run replaces it node by node, rolls one node back, and calls `upgrade`. */
+  readonly previous?: Machine<unknown, never, unknown>;
+  /** For an `apply` that means to change the state before it throws. Default: false. */
+  readonly rejectionsMayChangeState?: boolean;
   /** A fast-check arbitrary. */
   readonly commands: Arbitrary<NoInfer<Command>>;
   /** Must not throw or return false after any command. */
-  readonly invariant?: (state: State) => unknown;
+  readonly invariant?: (state: State, context: { readonly version: number }) => unknown;
   /** The part of the state on which replicas must agree. Default: all of it, except private fields. */
-  readonly observe?: (state: State) => unknown;
+  readonly observe?: (state: State, context: { readonly version: number }) => unknown;
   /** Default: 10. */
   readonly runs?: number;
   /** Default: 30. */
@@ -72,7 +77,19 @@ export class MachineCheckError<Command = unknown> extends Error {
   }
 }
 
-const OPTIONS = ['machine', 'commands', 'invariant', 'observe', 'runs', 'commandsPerRun', 'nodes', 'seed', 'html'];
+const OPTIONS = [
+  'machine',
+  'previous',
+  'rejectionsMayChangeState',
+  'commands',
+  'invariant',
+  'observe',
+  'runs',
+  'commandsPerRun',
+  'nodes',
+  'seed',
+  'html',
+];
 
 /** Resolves to what was tried. Rejects with a {@link MachineCheckError} if the machine is wrong. */
 export async function checkMachine<State, Command, Result>(
@@ -82,17 +99,18 @@ export async function checkMachine<State, Command, Result>(
   const { runs = 10, commandsPerRun = 30, nodes = 3 } = options;
   const seed = String(options.seed ?? randomBytes(4).toString('hex'));
   const source = await commandSource(options.commands);
-  return inShieldedProcess(async () => {
+  return inShieldedProcess(async (enterTimeZone) => {
+    const subject = { ...options, enterTimeZone };
     const total = { seed, runs, commands: 0, rejected: 0, faults: 0, restores: 0 };
     let rejection = '';
     let hasChanged = false;
     for (let run = 0; run < runs; run += 1) {
       const played = await play(
-        options,
-        drawScenario(run === 0 ? seed : `${seed}-${run}`, nodes, commandsPerRun, source),
+        subject,
+        drawScenario(run === 0 ? seed : `${seed}-${run}`, nodes, commandsPerRun, source, hasRollout(subject)),
       );
       const { result, workload } = played;
-      if (result.failure !== null) throw await report(options, played, result.failure);
+      if (result.failure !== null) throw await report(subject, played, result.failure);
       const { applied, indexOf, restores } = workload.history;
       for (const { input } of workload.calls) {
         const outcome = 'command' in input ? applied[indexOf.get(input.id) ?? -1]?.result : undefined;
@@ -118,7 +136,7 @@ export async function checkMachine<State, Command, Result>(
 }
 
 async function report<State, Command, Result>(
-  options: CheckMachineOptions<State, Command, Result>,
+  options: CheckMachineOptions<State, Command, Result> & Subject<State, Command, Result>,
   first: Played<State, Command, Result>,
   firstFailure: Failure,
 ): Promise<MachineCheckError<Command>> {
@@ -192,6 +210,13 @@ function checkOptions(given: unknown): void {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown !== undefined) refuse(`unknown option ${unknown}; the options are ${OPTIONS.join(', ')}`);
   checkMachineOptions({ machine: options['machine'] ?? null });
+  if (options['previous'] !== undefined) {
+    checkMachineOptions({ machine: options['previous'] });
+    const { machine, previous } = given as Required<CheckMachineOptions<unknown, unknown, unknown>>;
+    const [from, to] = [versionOf(previous), versionOf(machine)];
+    if (from > to) refuse(`previous has version ${from}, which is above machine.version (${to})`);
+    if (from < (machine.minVersion ?? to)) refuse(`machine needs minVersion: ${from} to run beside previous`);
+  }
   const { generate, shrink } = Object(options['commands']) as Partial<Arbitrary<unknown>>;
   if (typeof generate !== 'function' || typeof shrink !== 'function')
     refuse('commands must be a fast-check arbitrary, such as fc.record({ add: fc.integer() })');
@@ -199,6 +224,7 @@ function checkOptions(given: unknown): void {
     ['invariant', 'function'],
     ['observe', 'function'],
     ['html', 'string'],
+    ['rejectionsMayChangeState', 'boolean'],
     ['seed', 'string', 'number'],
   ] as const)
     if (!['undefined', ...types].includes(typeof options[name])) refuse(`${name} must be a ${types.join(' or a ')}`);

@@ -1,35 +1,79 @@
 /** Random calls of the key-value example: puts, compare-and-set on the revisions seen last, and leases that are renewed or expire. */
 import { keyValueMachine } from '../../examples/key-value/machine.js';
 import type { Command, Result, State } from '../../examples/key-value/machine.js';
+import { millis } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
-import type { MachineSettings } from '../../src/log/machine/index.ts';
-import type { LogNodes } from './log-nodes.ts';
+import type { Machine, MachineSettings } from '../../src/log/machine/index.ts';
+import type { LogNodes, Process } from './log-nodes.ts';
 import { MachineWorkload } from './machine-workload.ts';
 
 const KEYS = 4;
 const invariant = ({ entries, leases }: State): boolean =>
   [...entries.values()].every(({ lease }) => lease === null || leases.has(lease));
 
+/** Version 2 renames the keys and doubles the time of a lease. */
+const SECOND_VERSION: Machine<State, Command, Result> = {
+  version: 2,
+  minVersion: 1,
+  initial: () => keyValueMachine.initial(),
+  migrate: (state) => {
+    const { entries, leases } = state as State;
+    return { leases, entries: new Map([...entries].map(([key, entry]) => [`/${key}`, entry])) };
+  },
+  apply(state, command, context) {
+    if (context.version < 2) return keyValueMachine.apply(state, command, context);
+    const changes = {
+      ...('key' in command && { key: `/${command.key}` }),
+      ...('ttl' in command && { ttl: 2 * command.ttl }),
+    };
+    return keyValueMachine.apply(state, { ...command, ...changes }, context);
+  },
+};
+
+export interface KeyValueShape {
+  /** Bytes added to some values and entries. */
+  readonly padding: number;
+  /** 1: the first store is deployed and upgraded to a second version. */
+  readonly upgrades: number;
+  /** One `apply` in 50 takes this long. */
+  readonly stallMs: number;
+}
+
 export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
   readonly #padding: number;
+  readonly #stallMs: number;
   readonly #revisions = new Map<string, number>();
   #lease = 0;
 
-  constructor(nodes: LogNodes, name: string, settings: MachineSettings, padding: number) {
-    super(nodes, name, { machine: keyValueMachine, invariant }, settings);
+  constructor(nodes: LogNodes, name: string, settings: MachineSettings, { padding, upgrades, stallMs }: KeyValueShape) {
+    const code = upgrades > 0 ? { machine: SECOND_VERSION, previous: keyValueMachine } : { machine: keyValueMachine };
+    super(nodes, name, { ...code, invariant }, { ...settings, acceptChangedOutcomes: false });
     this.#padding = padding;
+    this.#stallMs = stallMs;
+  }
+
+  override options(process: Process): ReturnType<MachineWorkload<State, Command, Result>['options']> {
+    const { machine, ...settings } = super.options(process);
+    const random = this.nodes.world.random.fork(`${this.name} ${process.name}`);
+    const stall = (): Promise<void> =>
+      new Promise((resume) => process.ports.clock.setTimer(millis(this.#stallMs), resume));
+    const apply: typeof machine.apply = (...call) =>
+      this.#stallMs > 0 && random.below(50) === 0 ? stall().then(() => machine.apply(...call)) : machine.apply(...call);
+    return { ...settings, machine: { ...machine, apply } };
   }
 
   /** Makes one random call. */
   act(node: number, random: Random, abortMs: number | undefined): Promise<unknown> {
     const roll = random.below(40);
     if (roll === 0) return this.snapshot(node);
+    if (roll === 13) return this.backup(node, { kind: 'backup' });
     if (roll < 14) return this.query(node, roll < 4);
     const command = this.#draw(random);
-    return this.submit(node, { command }, abortMs, ({ lease, revision }) => {
+    const write = this.submit(node, { command }, abortMs, ({ lease, revision }) => {
       if (command.op === 'grant') this.#lease = lease ?? 0;
       if ('key' in command) this.#revisions.set(command.key, revision ?? 0);
     });
+    return roll < 26 ? this.readAround(write, random, (reader) => this.query(reader, false)) : write;
   }
 
   #draw(random: Random): Command {

@@ -6,6 +6,7 @@ import type { RunResult } from '../nemesis/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
 import type { Decision } from '../schedule/index.ts';
 import { KeyValueWorkload } from './key-value-workload.ts';
+import type { KeyValueShape } from './key-value-workload.ts';
 import { LOG_FAULT_NAMES } from './log-faults.ts';
 import type { LogFaultName } from './log-faults.ts';
 import { reachedMarkers } from './log-markers.ts';
@@ -13,9 +14,11 @@ import { LogNodes } from './log-nodes.ts';
 import { recorderOf, runLogs } from './log-run.ts';
 import type { FaultPlan } from './log-run.ts';
 import { PlainWorkload } from './plain-workload.ts';
+import { checkRestore } from './restore-check.ts';
+import { drawRollout } from './rollout.ts';
 import type { Call } from './workload.ts';
 
-export interface LogShape extends FaultPlan {
+export interface LogShape extends FaultPlan, KeyValueShape {
   readonly profile: 'log';
   readonly nodes: number;
   /** Named logs that run the key-value example. */
@@ -23,8 +26,8 @@ export interface LogShape extends FaultPlan {
   readonly plainLogs: number;
   /** Mean virtual milliseconds between two bursts of calls to one log. */
   readonly everyMs: number;
-  /** Bytes added to some values and entries. */
-  readonly padding: number;
+  readonly unhealthyAfterMs: number;
+  readonly closeTimeoutMs: number;
   readonly snapshotEveryBytes: number;
   readonly sessionTimeoutMs: number;
   readonly timeoutMs: number;
@@ -83,6 +86,10 @@ export function drawLogShape(random: Random, fixed: Partial<LogShape> = {}): Log
     creepMs: oneOf(random, 0, 0.002),
     // Preallocating a journal file of the usual size would be most of a run's cost.
     sizes: { journalFileBytes: 256 << 10, ...Object.fromEntries(sizes) },
+    upgrades: oneOf(random, 0, 1),
+    stallMs: oneOf(random, 0, 0, 5, 600),
+    unhealthyAfterMs: oneOf(random, 300, 5000),
+    closeTimeoutMs: oneOf(random, 3, 5000, 5000),
     ...fixed,
   };
 }
@@ -93,6 +100,8 @@ export function smallerLogShapes({ sizes }: LogShape): readonly ((shape: LogShap
     ({ plainLogs }) => ({ stores: plainLogs > 0 ? 0 : 1 }),
     () => ({ padding: 0 }),
     () => ({ creepMs: 0 }),
+    () => ({ upgrades: 0 }),
+    () => ({ stallMs: 0 }),
     ({ everyMs }) => ({ everyMs: 4 * everyMs }),
     ...Object.keys(sizes).map((name) => (shape: LogShape) => ({
       sizes: Object.fromEntries(Object.entries(shape.sizes).filter(([other]) => other !== name)),
@@ -111,15 +120,26 @@ export async function logCampaign({
   const nodes = new LogNodes({ seed, nodes: shape.nodes, voters, sizes, settings: { timeoutMs, maxPendingCalls } });
   const { world } = nodes;
   for (const node of nodes.numbers()) nodes.machine(node).clock.creep = shape.creepMs;
+  const settings = {
+    snapshotEveryBytes,
+    sessionTimeoutMs,
+    unhealthyAfterMs: shape.unhealthyAfterMs,
+    closeTimeoutMs: shape.closeTimeoutMs,
+  };
+  const stores = Array.from(
+    { length: shape.stores },
+    (_, index) =>
+      new KeyValueWorkload(nodes, `store${index + 1}`, settings, index === 0 ? shape : { ...shape, upgrades: 0 }),
+  );
   const workloads = [
-    ...Array.from(
-      { length: shape.stores },
-      (_, index) => new KeyValueWorkload(nodes, `store${index + 1}`, { snapshotEveryBytes, sessionTimeoutMs }, padding),
-    ),
+    ...stores,
     ...Array.from({ length: shape.plainLogs }, (_, index) => new PlainWorkload(nodes, `plain${index + 1}`, padding)),
   ];
   const begin = (): void => {
     const end = world.now() + shape.milliseconds;
+    const rollout =
+      shape.upgrades > 0 ? drawRollout(world.random.fork('rollout'), shape.nodes, shape.milliseconds) : [];
+    for (const step of rollout) world.after(step.at, () => void stores[0]?.roll(step));
     for (const workload of workloads) {
       const random = world.random.fork(workload.name);
       const burst = (): void => {
@@ -135,7 +155,10 @@ export async function logCampaign({
       world.after(0, burst);
     }
   };
-  const run = { nodes, workloads, shape, decisions, begin };
+  const finish = async (): Promise<void> => {
+    for (const workload of workloads) await checkRestore(nodes, workload);
+  };
+  const run = { nodes, workloads, shape, decisions, begin, finish };
   onRecorder?.(recorderOf(run));
   const result = await runLogs(run);
   const histories = workloads.flatMap((workload) => ('history' in workload ? [workload.history] : []));

@@ -45,7 +45,15 @@ export interface LogNodesOptions {
 const PORT = 7000;
 const DISK_CODES: readonly string[] = ['disk', 'disk-full', 'damaged'];
 /** Outcomes of a call that any fault may cause. */
-const TRANSIENT_CODES: readonly string[] = ['timeout', 'aborted', 'closed', 'overloaded', 'outcome-unknown'];
+const TRANSIENT_CODES: readonly string[] = [
+  'timeout',
+  'aborted',
+  'closed',
+  'overloaded',
+  'outcome-unknown',
+  // It also stops the replica, which is judged there.
+  'unsupported-version',
+];
 
 function causesOf(error: unknown): readonly unknown[] {
   return error instanceof LogError && error.cause !== undefined ? [error, ...causesOf(error.cause)] : [error];
@@ -64,7 +72,10 @@ export function isTransient(error: unknown): error is LogError {
 export class LogNodes extends SimNodes {
   readonly users: LogUser[] = [];
   /** Requests that the group carried out, by kind. */
-  readonly granted = new Set<GroupRequest['request']>();
+  readonly granted = new Set<GroupRequest['request'] | 'upgrade' | 'restore'>();
+  highestTerm = 0;
+  /** Voters that somebody has asked to remove. */
+  readonly #removed = new Set<number>();
   readonly #options: LogNodesOptions;
   readonly #processes = new Map<number, Process>();
   /** By log and term. */
@@ -74,6 +85,10 @@ export class LogNodes extends SimNodes {
   constructor(options: LogNodesOptions) {
     super(options);
     this.#options = options;
+  }
+
+  get sizes(): Partial<Sizes> {
+    return this.#options.sizes;
   }
 
   launch(node: number): void {
@@ -89,7 +104,7 @@ export class LogNodes extends SimNodes {
     });
   }
 
-  async stop(node: number): Promise<void> {
+  async stop(node: number, reopens = false): Promise<void> {
     const process = this.#processes.get(node);
     if (process === undefined || process.isStopping || process.logs.size < this.users.length) return;
     process.isStopping = true;
@@ -101,7 +116,7 @@ export class LogNodes extends SimNodes {
     }
     if (!this.isAlive(process)) return;
     // Every other time the application opens its logs again, so `close` must have released the directory and the port.
-    if (this.#starts % 2 === 0) return this.#start(node, process.ports);
+    if (reopens || this.#starts % 2 === 0) return this.#start(node, process.ports);
     this.kill(node);
     this.onStopped?.(node);
   }
@@ -157,6 +172,7 @@ export class LogNodes extends SimNodes {
     const process = this.process(via);
     const log = process?.logs.get(name);
     if (process === null || log === undefined) return `${name} is not open on node ${via}`;
+    if (request === 'remove') this.#removed.add(node);
     const calls = {
       'add-voter': () => log.addVoter(memberOf(node)),
       'add-learner': () => log.addLearner(memberOf(node)),
@@ -200,6 +216,7 @@ export class LogNodes extends SimNodes {
   }
 
   #noteLeader(name: string, term: number, leader: number | null): void {
+    this.highestTerm = Math.max(this.highestTerm, term);
     if (leader === null) return;
     const known = this.#leaders.get(`${name} ${term}`) ?? leader;
     if (known !== leader)
@@ -211,6 +228,11 @@ export class LogNodes extends SimNodes {
     if (!this.isAlive(process) || error instanceof LifeEnded) return;
     const { node } = process;
     if (!(error instanceof LogError)) return this.world.fail(error);
+    // An upgrade cannot wait for a node that is neither a member nor connected. It gets the new code now.
+    if (error.code === 'unsupported-version' && (node > this.#options.voters || this.#removed.has(node))) {
+      this.kill(node);
+      return void this.world.after(0, () => this.dead().includes(node) && this.launch(node));
+    }
     if (!isDiskFault(error)) return this.fail('S6', `node ${node} stopped: ${error.message}`);
     this.machine(node).kill();
     this.ended(node, error.message, true);

@@ -35,6 +35,10 @@ export interface LogRun<Shape extends FaultPlan> {
   readonly decisions?: readonly Decision[] | undefined;
   /** Schedules further faults beside the drawn ones. */
   readonly moreFaults?: (schedule: Schedule) => void;
+  /** Runs once the groups are whole, before any fault. */
+  readonly prepare?: () => Promise<void>;
+  /** Runs after the recovery, which `recover` repeats. */
+  readonly finish?: (recover: () => Promise<void>) => Promise<void>;
   /** Starts the calls, which must end after `shape.milliseconds`. */
   readonly begin: () => void;
 }
@@ -68,6 +72,7 @@ export async function runLogs<Shape extends FaultPlan>(run: LogRun<Shape>): Prom
   try {
     nodes.startDead();
     await until(nodes, 'L1', () => nodes.problems());
+    await run.prepare?.();
     if (decisions === undefined) nemesis.begin();
     else schedule.replay(decisions);
     if (decisions === undefined) run.moreFaults?.(schedule);
@@ -78,6 +83,7 @@ export async function runLogs<Shape extends FaultPlan>(run: LogRun<Shape>): Prom
     nodes.heal();
     nodes.startDead();
     await recover(run);
+    await run.finish?.(() => recover(run));
     for (const workload of workloads) workload.judge();
   } catch (error) {
     failure = failureOf(

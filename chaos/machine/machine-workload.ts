@@ -4,21 +4,24 @@
  * The sequential model is the machine itself, as `MachineHistory` saw it run: its state is the number of commands applied. So the
  * search knows the order of the commands, and only has to fit the calls' times and results to it.
  */
+import type { MachineAdmin } from '../../src/log/admin/index.ts';
 import { LogError } from '../../src/log/errors.ts';
-import type { Divergence, MachineCalls, MachineSettings } from '../../src/log/machine/index.ts';
+import { versionOf } from '../../src/log/machine/index.ts';
+import type { ApplyContext, Divergence, Machine, MachineCalls, MachineSettings } from '../../src/log/machine/index.ts';
 import { linearize } from '../checkers/index.ts';
 import type { Model, Operation } from '../checkers/index.ts';
 import { violated } from '../workload/index.ts';
 import type { Handle, LogNodes, Process } from './log-nodes.ts';
 import { describe, MachineHistory, messageOf, REJECTED } from './machine-history.ts';
 import type { Envelope, Subject } from './machine-history.ts';
+import type { RolloutStep } from './rollout.ts';
 import { Workload } from './workload.ts';
-import type { Call } from './workload.ts';
+import type { Call, RestoredNode } from './workload.ts';
 
 type Input<Command> =
   | ({ readonly kind: 'submit' } & Envelope<Command>)
-  | { readonly kind: 'query' | 'stale query' | 'snapshot' };
-type Log<State, Command> = Handle & MachineCalls<State, Envelope<Command>, unknown>;
+  | { readonly kind: 'query' | 'stale query' | 'snapshot' | 'backup' | RolloutStep['kind'] };
+type Log<State, Command> = Handle & MachineAdmin & MachineCalls<State, Envelope<Command>, unknown>;
 
 export const EMPTY_COMMAND = 'empty command';
 const SHOWN = 200;
@@ -26,17 +29,33 @@ const SHOWN = 200;
 export class MachineWorkload<State, Command, Result> extends Workload<Log<State, Command>, Input<Command>> {
   readonly history: MachineHistory<State, Command, Result>;
   readonly #settings: MachineSettings;
-  readonly #readers = new WeakMap<Process, (state: State, index: number) => string>();
+  readonly #readers = new WeakMap<Process, (state: State, index: number, version: number) => string>();
+  readonly #subject: Subject<State, Command, Result>;
+  /** The nodes whose next start runs the new code. */
+  readonly #deployed = new Set<number>();
+  readonly #runsPrevious = new WeakSet<Process>();
+  /** Calls of `upgrade` that have or may yet have an effect. No node goes back while there is one. */
+  #upgrades = 0;
+  /** The highest that any call has returned. */
+  readonly #seen = { index: 0, version: 0 };
   #nextId = 1;
 
   constructor(nodes: LogNodes, name: string, subject: Subject<State, Command, Result>, settings: MachineSettings) {
     super(nodes, name);
     this.history = new MachineHistory(nodes.world, subject);
     this.#settings = settings;
+    this.#subject = subject;
   }
 
-  options(process: Process): object {
-    const { machine, read } = this.history.watch(process.node);
+  /** The group is known to run the newest version. */
+  get isUpgraded(): boolean {
+    return this.#seen.version >= versionOf(this.#subject.machine);
+  }
+
+  options(process: Process): MachineSettings & { readonly machine: Machine<State, Envelope<Command>, unknown> } {
+    if (this.#subject.previous !== undefined && !this.#deployed.has(process.node) && this.#upgrades === 0)
+      this.#runsPrevious.add(process);
+    const { machine, read } = this.history.watch(process.node, this.#runsPrevious.has(process));
     this.#readers.set(process, read);
     const onDivergence = ({ offset, local, remote }: Divergence): void =>
       this.nodes.fail(
@@ -55,6 +74,7 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
   ): Promise<Call<unknown> | null> {
     const envelope = { id: this.#nextId++, ...content };
     const returned = (result: unknown): string => {
+      this.#seen.index = Math.max(this.#seen.index, this.history.indexOf.get(envelope.id) ?? 0);
       onResult?.(result as Result);
       return describe(result);
     };
@@ -71,9 +91,54 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
   }
 
   query(node: number, stale: boolean): Promise<Call<unknown> | null> {
-    return this.call(node, { kind: stale ? 'stale query' : 'query' }, (log, _options, process) =>
-      log.query((state) => this.#readers.get(process)?.(state, log.status().machine?.commands ?? 0) ?? '', { stale }),
-    );
+    return this.call(node, { kind: stale ? 'stale query' : 'query' }, async (log, _options, process) => {
+      const least = { ...this.#seen };
+      const { text, index, version } = await log.query(
+        (state) => {
+          const { commands, version: current } = log.machineStatus();
+          return {
+            text: this.#readers.get(process)?.(state, commands, current) ?? '',
+            index: commands,
+            version: current,
+          };
+        },
+        { stale },
+      );
+      if (stale) return text;
+      // The search of `judge` compares states, and so cannot see that a command without an effect is missing.
+      if (index < least.index || version < least.version)
+        this.nodes.fail(
+          'S3',
+          `a query on node ${process.node} saw ${describe({ index, version })} after a call had seen ${describe(least)}`,
+        );
+      this.#seen.index = Math.max(this.#seen.index, index);
+      this.#seen.version = Math.max(this.#seen.version, version);
+      return text;
+    });
+  }
+
+  async roll({ kind, node }: Omit<RolloutStep, 'at'>): Promise<void> {
+    if (kind === 'upgrade')
+      return void (await this.call(node, { kind }, (log, _options, process) => this.#upgrade(log, process)));
+    if (kind === 'deploy') this.#deployed.add(node);
+    else this.#deployed.delete(node);
+    if (this.#subject.previous === undefined || this.nodes.process(node)?.logs.has(this.name) !== true) return;
+    await this.call(node, { kind }, () => Promise.resolve('reopening'));
+    await this.nodes.stop(node, true);
+  }
+
+  restoredNode(id: number, floor: number): RestoredNode {
+    const { machine } = this.history.watch(id);
+    const apply = (state: State, envelope: Envelope<Command>, context: ApplyContext): unknown =>
+      envelope.id === 0 ? context.index : machine.apply(state, envelope, context);
+    const check = async (log: Log<State, Command>): Promise<void> => {
+      const index = (await log.submit({ id: 0 })) as number;
+      if (index < this.history.applied.length) throw new Error(`it uses index ${index} again`);
+      const found = await log.query((state) => this.history.lastIndexOf(state, log.machineStatus().version));
+      if (found < floor)
+        throw new Error(`it has the state of command ${found}, but command ${floor} was finished before the backup`);
+    };
+    return { options: { machine: { ...machine, apply } }, check: (log) => check(log as Log<State, Command>) };
   }
 
   snapshot(node: number): Promise<Call<unknown> | null> {
@@ -116,12 +181,33 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
     return 'command' in input ? `submit ${describe(input.command).slice(0, SHOWN)}` : EMPTY_COMMAND;
   }
 
+  protected newest(): number {
+    return this.#seen.index;
+  }
+
+  async #upgrade(log: Log<State, Command>, process: Process): Promise<string> {
+    if (log.machineStatus().minVersion === null) return 'no minVersion';
+    const count = Number(!this.#runsPrevious.has(process));
+    this.#upgrades += count;
+    try {
+      const version = await log.upgrade();
+      this.#seen.version = Math.max(this.#seen.version, version);
+      if (count > 0) this.nodes.granted.add('upgrade');
+      return `version ${version}`;
+    } catch (error) {
+      if (!(error instanceof LogError)) throw error;
+      if (!error.mayHaveCommitted) this.#upgrades -= count;
+      if (error.code === 'refused') return 'refused';
+      throw error;
+    }
+  }
+
   /** Returns the calls that read or changed the state. */
   #judgeWrites(): readonly Call<Input<Command>>[] {
     const newest = new Map<Process, number>();
     return this.calls.filter((call) => {
       const { input, outcome, process } = call;
-      if (input.kind !== 'submit') return input.kind !== 'snapshot' && outcome === 'done';
+      if (input.kind !== 'submit') return input.kind.endsWith('query') && outcome === 'done';
       const index = this.history.indexOf.get(input.id);
       if (index === undefined)
         return outcome === 'done' && violated('S4', `${this.textOf(call)}, but it was never applied`);
@@ -144,7 +230,9 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
       step: (count, { input }, output) => {
         if (input.kind !== 'submit') return applied[count]?.state === output ? [count] : [];
         const next = applied[count + 1];
-        return next?.id === input.id && (output === null || output === next.result) ? [count + 1] : [];
+        return next?.id === input.id && (output === null || this.history.isResultOf(count + 1, output))
+          ? [count + 1]
+          : [];
       },
     };
   }

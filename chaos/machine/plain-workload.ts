@@ -9,7 +9,7 @@ import { violated } from '../workload/index.ts';
 import { isTransient } from './log-nodes.ts';
 import type { Handle, LogNodes, Process } from './log-nodes.ts';
 import { Workload } from './workload.ts';
-import type { Call } from './workload.ts';
+import type { Call, RestoredNode } from './workload.ts';
 
 interface Append {
   readonly id: number;
@@ -52,7 +52,9 @@ export class PlainWorkload extends Workload<LogCalls, Input> {
   /** Makes one random call. */
   act(node: number, random: Random, abortMs: number | undefined): Promise<unknown> {
     const recent = Math.max(0, this.#last - random.below(random.below(2) === 0 ? 3 : 40));
+    if (random.below(30) === 0) return this.backup(node, 'backup');
     const roll = random.below(20);
+    if (roll < 4) return this.readAround(this.#append(node, { count: 1 }), random, (reader) => this.#bounds(reader));
     if (roll < 9) return this.#append(node, { count: roll < 6 ? 1 : 2 + random.below(4) }, abortMs);
     if (roll < 13) return this.#append(node, { count: 1, after: this.#last < 0 ? null : this.#last }, abortMs);
     if (roll < 16) return this.#get(node, recent);
@@ -92,6 +94,23 @@ export class PlainWorkload extends Workload<LogCalls, Input> {
       for (let offset = (input.after ?? -1) + 1; offset < base; offset += 1)
         if (this.#entries.has(offset)) violated('S8', `${this.textOf(call)}, although offset ${offset} holds an entry`);
     }
+  }
+
+  restoredNode(_id: number, floor: number): RestoredNode {
+    const check = async (log: LogCalls): Promise<void> => {
+      const { start } = await log.bounds();
+      if (start > this.#trimmed.requested) throw new Error(`it starts at offset ${start}`);
+      const owed = new Set([...this.#entries.keys()].filter((offset) => offset >= start && offset <= floor));
+      for await (const entry of log.read({ follow: false })) if (entry.data.length > 0) owed.delete(this.#see(entry));
+      if (owed.size > 0) throw new Error(`it lacks the offsets ${[...owed].join()}`);
+      const offset = await log.append(Buffer.alloc(0));
+      if (offset <= this.#last) throw new Error(`it uses offset ${offset} again`);
+    };
+    return { options: {}, check: (log) => check(log as LogCalls) };
+  }
+
+  protected newest(): number {
+    return this.#last;
   }
 
   protected describe(input: Input): string {

@@ -1,5 +1,6 @@
 /** One run of `checkMachine` as data: timed calls and faults. Removing either gives a smaller scenario. */
 import { seededRandom } from '../../raft/index.ts';
+import { versionOf } from '../../src/log/machine/index.ts';
 import { isSameFailure } from '../nemesis/index.ts';
 import type { RunResult } from '../nemesis/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
@@ -12,10 +13,12 @@ import { recorderOf, runLogs } from './log-run.ts';
 import type { FaultPlan } from './log-run.ts';
 import type { Subject } from './machine-history.ts';
 import { MachineWorkload } from './machine-workload.ts';
+import { drawRollout } from './rollout.ts';
+import type { RolloutStep } from './rollout.ts';
 
 type Step<Command> = { readonly at: number; readonly node: number } & (
   | { readonly kind: 'submit'; readonly command: Generated<Command> }
-  | { readonly kind: 'query' | 'stale query' | 'snapshot' }
+  | { readonly kind: 'query' | 'stale query' | 'snapshot' | RolloutStep['kind'] }
 );
 
 export interface Scenario<Command> {
@@ -49,11 +52,16 @@ const OTHER_FAULTS: readonly LogFaultName[] = [
 ];
 const SHRINK_RUNS_MAX = 150;
 
+export function hasRollout<State, Command, Result>({ machine, previous }: Subject<State, Command, Result>): boolean {
+  return previous !== undefined || (machine.minVersion ?? Infinity) < versionOf(machine);
+}
+
 export function drawScenario<Command>(
   seed: string,
   nodes: number,
   count: number,
   source: CommandSource<Command>,
+  rolls: boolean,
 ): Scenario<Command> {
   const random = seededRandom(seed).fork('scenario');
   const place = (): { at: number; node: number } => ({ at: random.below(MILLISECONDS), node: 1 + random.below(nodes) });
@@ -68,6 +76,7 @@ export function drawScenario<Command>(
   // Some calls coincide, so that they share a batch or race.
   const bunched = steps.map((step) => (random.below(3) === 0 ? { ...step, at: step.at - (step.at % 500) } : step));
   const faults = [...CRASHES, ...OTHER_FAULTS.filter(() => random.below(3) === 0)];
+  if (rolls) bunched.push(...drawRollout(random, nodes, MILLISECONDS));
   return {
     seed,
     plan: { voters: nodes, faults, pace: 800, milliseconds: MILLISECONDS },
@@ -87,9 +96,24 @@ export async function play<State, Command, Result>(
   const workload = new MachineWorkload(nodes, 'machine', subject, { snapshotEveryBytes: 2048 });
   const perform = (step: Step<Command>): Promise<unknown> => {
     if (step.kind === 'submit') return workload.submit(step.node, { command: step.command.value });
-    return step.kind === 'snapshot'
-      ? workload.snapshot(step.node)
-      : workload.query(step.node, step.kind === 'stale query');
+    const { kind, node } = step;
+    if (kind === 'query' || kind === 'stale query') return workload.query(node, kind === 'stale query');
+    return kind === 'snapshot' ? workload.snapshot(node) : workload.roll({ kind, node });
+  };
+  const onAll = (kind: 'snapshot' | RolloutStep['kind']): Promise<unknown> =>
+    nodes.world.complete(Promise.all(nodes.numbers().map((node) => perform({ at: 0, kind, node }))), {
+      milliseconds: 120_000,
+    });
+  // The deployment of the previous machine is complete.
+  const prepare = async (): Promise<void> => {
+    if (subject.previous === undefined || !hasRollout({ machine: subject.previous })) return;
+    await onAll('upgrade');
+    await onAll('snapshot');
+  };
+  // The faults may have prevented the upgrade.
+  const finish = async (recover: () => Promise<void>): Promise<void> => {
+    if (workload.isUpgraded) return;
+    for (const kind of ['deploy', 'upgrade'] as const) await onAll(kind).then(recover);
   };
   const begin = (): void => {
     for (const step of steps) nodes.world.decide(nodes.world.now() + step.at, () => void perform(step));
@@ -101,7 +125,7 @@ export async function play<State, Command, Result>(
       world.decide(world.now() + at, () => nodes.dead().forEach((node) => schedule.act({ kind: 'start', node })));
     world.decide(world.now() + plan.milliseconds - 1, () => schedule.act({ kind: 'kill', node: plan.voters }));
   };
-  const run = { nodes, workloads: [workload], shape: plan, decisions, moreFaults, begin };
+  const run = { nodes, workloads: [workload], shape: plan, decisions, moreFaults, prepare, begin, finish };
   const recorder = records ? recorderOf(run) : null;
   const result = await runLogs(run);
   return { scenario: { ...scenario, decisions: result.decisions }, result, workload, recorder };

@@ -1,5 +1,7 @@
 /** What the users of one named log have in common: calls that run inside a node's process, and the record of their outcomes. */
 import { millis } from '../../raft/index.ts';
+import type { Random } from '../../raft/index.ts';
+import type { BackupCalls } from '../../src/log/backup/index.ts';
 import type { CallOptions } from '../../src/log/contract.ts';
 import type { Operation } from '../report/index.ts';
 import { isTransient } from './log-nodes.ts';
@@ -17,9 +19,19 @@ export interface Call<Input> {
   output: string;
 }
 
+export interface RestoredNode {
+  readonly options: object;
+  /** Throws unless the log has what it should, and continues above all old indexes or offsets. */
+  readonly check: (log: unknown) => Promise<void>;
+}
+
+const READS_PER_WRITE_MAX = 6;
+
 export abstract class Workload<Log = unknown, Input = unknown> implements LogUser {
   readonly name: string;
   readonly calls: Call<Input>[] = [];
+  /** `floor` is `newest` at the start of the call. */
+  readonly backups: { readonly bytes: Uint8Array; readonly floor: number }[] = [];
   protected readonly nodes: LogNodes;
 
   constructor(nodes: LogNodes, name: string) {
@@ -35,6 +47,11 @@ export abstract class Workload<Log = unknown, Input = unknown> implements LogUse
 
   /** Throws a violation unless the recorded calls are consistent. */
   abstract judge(): void;
+
+  abstract restoredNode(id: number, floor: number): RestoredNode;
+
+  /** The highest index or offset that any call has returned. */
+  protected abstract newest(): number;
 
   protected abstract describe(input: Input): string;
 
@@ -61,6 +78,31 @@ export abstract class Workload<Log = unknown, Input = unknown> implements LogUse
         outcome,
       };
     });
+  }
+
+  protected backup(node: number, input: Input): Promise<unknown> {
+    return this.call(node, input, async (log, _options, process) => {
+      const [floor, path] = [this.newest(), `/${this.name}.${this.calls.length}.backup`];
+      const { offset } = await (log as BackupCalls).backup(path);
+      const bytes = this.nodes.machine(process.node).disk.durableBytes(path);
+      this.backups.push({ floor, bytes: Buffer.from(bytes ?? []) });
+      return `offset ${offset}`;
+    });
+  }
+
+  /** Keeps a read under way on one node during the write, and starts another the moment that the write returns. */
+  protected async readAround(
+    write: Promise<unknown>,
+    random: Random,
+    read: (node: number) => Promise<unknown>,
+  ): Promise<void> {
+    const node = 1 + random.below(this.nodes.numbers().length);
+    let left = READS_PER_WRITE_MAX;
+    void write.then(() => {
+      left = 0;
+      return read(node);
+    });
+    for (; left > 0; left -= 1) await read(node);
   }
 
   /**

@@ -114,11 +114,66 @@ describe('a wrong machine', () => {
     expect(error.message).toMatch(/after command 1.*state\.next is a function/);
   });
 
+  test('that changes the state and then throws fails, unless it means to', async () => {
+    const apply = (state: Counter): number => {
+      if (++state.calls === 1) throw new Error('too early');
+      return state.calls;
+    };
+    expect(await failure({ apply }, SMALL)).toMatchObject({ invariant: 'S9', commands: [{ add: 1 }] });
+    expect(await check({ apply }, { ...SMALL, runs: 1, rejectionsMayChangeState: true })).toMatchObject({
+      rejected: 1,
+    });
+  });
+
+  test('that depends on the time zone fails', async () => {
+    const before = new Date(0).getHours();
+    const error = await failure(
+      { apply: (state, _, { timestamp }) => (state.total = new Date(timestamp).getDay()) },
+      { ...SMALL, nodes: 2 },
+    );
+    expect(error.message).toContain('in the time zone');
+    expect(new Date(0).getHours()).toBe(before);
+  });
+
   test('that rejects every command does not pass', async () => {
     const apply = (): never => {
       throw new Error('typo');
     };
     await expect(check({ apply }, { runs: 1 })).rejects.toThrow(/checked nothing.*typo/);
+  });
+});
+
+describe('a new version', () => {
+  const release = (version: number, minVersion: number): Options['machine'] => ({
+    ...counter,
+    version,
+    minVersion,
+    migrate: (state) => ({ ...(state as Counter), calls: 0 }),
+    apply(state, { add }, context) {
+      if (add > 80) throw new Error(`release ${version} says no`);
+      return counter.apply(state, { add: add * context.version }, context);
+    },
+  });
+
+  test('passes if it keeps the old outcomes, whatever its error texts', async () => {
+    const versions = new Set<number>();
+    await check(release(3, 2), {
+      previous: release(2, 1),
+      runs: 2,
+      invariant: (_, { version }) => versions.add(version),
+    });
+    expect([...versions]).toEqual([1, 2, 3]);
+  });
+
+  test('fails if it changes them before the upgrade', async () => {
+    const machine = { version: 2, minVersion: 1, apply: (state: Counter) => (state.total -= 1) };
+    const { message } = await failure(machine, { previous: counter, nodes: 2, commandsPerRun: 8 });
+    expect(message).toMatch(/different results.*the previous machine/);
+  });
+
+  test('fails if a node cannot go back to the previous code', async () => {
+    const options = { previous: counter, nodes: 1, observe: ({ total }: Counter) => total };
+    expect((await failure(forgetful, options)).message).toContain('define machine.restore');
   });
 });
 
@@ -173,6 +228,7 @@ test('it works under fake timers, beside another check and with console.log, and
 test.each([
   [{ commands: [] }, /commands must be a fast-check arbitrary/],
   [{ machine: {} }, /machine.initial must be a function/],
+  [{ machine: { ...counter, version: 2 }, previous: counter }, /machine needs minVersion: 1/],
   [{ runs: 0 }, /runs must be an integer from 1/],
   [{ invariant: true }, /invariant must be a function/],
   [{ numRuns: 1 }, /unknown option numRuns/],
