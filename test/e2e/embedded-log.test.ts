@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { openLog } from '../../src/log/index.ts';
+import { openLog, recoverLog, restoreLog } from '../../src/log/index.ts';
 import { bytes, contents, rejection } from '../log/harness.ts';
 import { CURRENT_BUILD, programOf } from './compatibility/builds.ts';
 import { LOG_FIXTURES, openSample, verifyLogSample } from './compatibility/log-sample.ts';
@@ -88,6 +88,30 @@ it("keeps its directory and its port apart from a broker's", async () => {
     code: 78,
     stderr: expect.stringContaining('embedded-log'),
   });
+});
+
+it('restores a backup that was made under load, and recovers the restored directory', async () => {
+  const root = scratch();
+  const place = async (id: number) => ({
+    id,
+    directory: join(root, `${id}`),
+    voters: [`${id}@127.0.0.1:${await freeBasePort(1)}`],
+  });
+  const [one, two, three] = [await place(1), await place(2), await place(3)];
+  const machine = { initial: (): string[] => [], apply: (state: string[], text: string) => state.push(text) };
+  const log = await openLog({ ...one, machine, snapshotEveryBytes: 100_000 });
+  const write = async (): Promise<void> => {
+    for (let count = 0; count < 50; count += 1) await log.submit('x'.repeat(50_000));
+  };
+  await write();
+  await Promise.all([write(), log.backup(join(root, 'backup'))]).finally(() => log.close());
+  await restoreLog({ ...two, from: join(root, 'backup') });
+  const restored = await openLog({ ...two, machine });
+  const count = await restored.submit('restored').finally(() => restored.close());
+  expect(count).toBeGreaterThan(50);
+  await recoverLog({ ...three, from: two.directory });
+  const recovered = await openLog({ ...three, machine });
+  expect(await recovered.submit('recovered').finally(() => recovered.close())).toBe(count + 1);
 });
 
 it.each(readdirSync(LOG_FIXTURES))('opens the directories in %s with all their data', async (archive) => {
