@@ -231,7 +231,7 @@ export class LogNodes extends SimNodes {
     // An upgrade cannot wait for a node that is neither a member nor connected. It gets the new code now.
     if (error.code === 'unsupported-version' && (node > this.#options.voters || this.#removed.has(node))) {
       this.kill(node);
-      return void this.world.after(0, () => this.dead().includes(node) && this.launch(node));
+      return this.world.after(0, () => this.dead().includes(node) && this.launch(node));
     }
     if (!isDiskFault(error)) return this.fail('S6', `node ${node} stopped: ${error.message}`);
     this.machine(node).kill();

@@ -104,14 +104,17 @@ it('restores a backup that was made under load, and recovers the restored direct
     for (let count = 0; count < 50; count += 1) await log.submit('x'.repeat(50_000));
   };
   await write();
-  await Promise.all([write(), log.backup(join(root, 'backup'))]).finally(() => log.close());
+  await Promise.all([write(), log.backup(join(root, 'backup'))]);
+  await log.close();
   await restoreLog({ ...two, from: join(root, 'backup') });
   const restored = await openLog({ ...two, machine });
-  const count = await restored.submit('restored').finally(() => restored.close());
+  const count = await restored.submit('restored');
+  await restored.close();
   expect(count).toBeGreaterThan(50);
   await recoverLog({ ...three, from: two.directory });
   const recovered = await openLog({ ...three, machine });
-  expect(await recovered.submit('recovered').finally(() => recovered.close())).toBe(count + 1);
+  onTestFinished(() => recovered.close());
+  expect(await recovered.submit('recovered')).toBe(count + 1);
 });
 
 it.each(readdirSync(LOG_FIXTURES))('opens the directories in %s with all their data', async (archive) => {

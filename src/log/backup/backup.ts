@@ -68,11 +68,18 @@ async function writeBackup(group: ReplicatedGroup, path: string, guard: Guard): 
   const temporary = `${path}.${Buffer.from(random.bytes(4)).toString('hex')}.tmp`;
   const file = await disk.open(temporary, 'exclusive');
   const copy = async (): Promise<BackupInfo> => {
-    await guard.wait(group.barrier());
-    return (await group.withoutTrimming(() => copyTo(file, group, guard))) ?? copy();
+    try {
+      for (;;) {
+        await guard.wait(group.barrier());
+        const info = await group.withoutTrimming(() => copyTo(file, group, guard));
+        if (info !== null) return info;
+      }
+    } finally {
+      await file.close();
+    }
   };
   try {
-    const info = await copy().finally(() => file.close());
+    const info = await copy();
     await disk.rename(temporary, path);
     await disk.syncDirectory(parentOf(path));
     group.sink.log('info', 'backup written', { path, ...info });

@@ -105,7 +105,9 @@ class LogWriter {
     await this.persist({ reset: last });
     const stored = head.mode === 'machine' ? await files.openNewest() : null;
     if (stored === null) return 0;
-    return (await new SnapshotReader(withoutFacts(stored.chunks)).header().finally(() => stored.close())).commands;
+    const { commands } = await new SnapshotReader(withoutFacts(stored.chunks)).header();
+    await stored.close();
+    return commands;
   }
 }
 

@@ -54,7 +54,11 @@ async function withStore(
     const store = await guard.wait(openStoreIn(ports, place, sizes, fatal));
     store.onLogFailure((_group, failure) => guard.stop(failureError(failure)));
     store.onHeldUp((_group, reason) => guard.stop(new LogError('disk-full', `the disk is full: ${reason}`)));
-    await work({ ports, store, sizes }).finally(() => guard.wait(store.close()));
+    try {
+      await work({ ports, store, sizes });
+    } finally {
+      await guard.wait(store.close());
+    }
   } finally {
     await fuse.blow();
   }
