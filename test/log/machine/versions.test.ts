@@ -131,6 +131,8 @@ describe('a finished command', () => {
 
   it('has the digest that stored directories expect', () => {
     const outcomes = [1, 1.5, '1', 'x'.repeat(100), null, undefined, true, Buffer.of(1), { kind: 'rejected' }];
-    expect(outcomes.map(digestOf).join()).toMatchInlineSnapshot(`"1,1916208354,-189514011,-2019946970,2106730498,-687976203,1270973674,2685849682,21168000"`);
+    expect(outcomes.map(digestOf).join()).toMatchInlineSnapshot(
+      `"1,1916208354,-189514011,-2019946970,2106730498,-687976203,1270973674,2685849682,21168000"`,
+    );
   });
 });
