@@ -27,6 +27,9 @@ const JOB = `
   const queue = await client.queue('sums', { keepResults: '1h' });
   queue.work(async (job) => job.json().a + job.json().b);
   console.log(await queue.result(await queue.send({ a: 20, b: 22 }), { timeout: '2m' }));
+  const threaded = await client.queue('threaded', { keepResults: '1h' });
+  threaded.work(new URL('./double.mjs', import.meta.url));
+  assert.equal(await threaded.result(await threaded.send({ a: 4 }), { timeout: '2m' }), 8);
   await client.close();`;
 
 async function withCluster(flags: string, use: (cluster: UpLine) => Promise<void> | void): Promise<UpLine> {
@@ -75,6 +78,7 @@ async function failover(): Promise<void> {
     readBack();
     assert.deepEqual(closedCleanly(leader.dataDir), [false]);
     flotilla(`node start ${leader.id}`);
+    writeFileSync('double.mjs', 'export default (job) => 2 * job.json().a;');
     assert.equal(program('job', JOB, cluster.bootstrap), '42');
     await untilHealthy();
     assert.equal(await httpStatus(leader.admin), 200);
