@@ -28,6 +28,7 @@ it.each([
   ['cut-from-peers', 1, ['worker', 'amqp']],
   ['cut-link', 2, ['quorum', 'kafka']],
   ['large-frames-in', 0, ['amqp']],
+  ['large-frames-out', 0, ['http']],
   ['slow-disk', 0, ['stomp']],
 ])('clients are served while %s lasts', async (fault, victim, clients) => {
   const shape = { nodes: 3, faults: [fault], victim, peer: 1, clients, milliseconds: 5000 };
@@ -92,6 +93,38 @@ it('a node with a slow disk stands in when another node dies', () =>
     cluster.kill(2);
     const before = writer.acked;
     await cluster.until(() => writer.acked > before + 5, 30_000, 'writes resume');
+    await stage.end();
+  }));
+
+it('a node that restarts behind a cut link to the controller sends clients away', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    const controller = cluster.controller();
+    const node = (controller % 3) + 1;
+    cluster.world.network.block(cluster.machine(node), cluster.machine(controller));
+    cluster.kill(node);
+    cluster.startDead();
+    await cluster.run(1000);
+    const client = await cluster.wait(
+      new BeanstalkClient().connect(cluster.clientPorts().network, `node${node}`, BEANSTALK_PORT),
+    );
+    await cluster.until(() => client.closed, 5000, 'the client is disconnected');
+    await stage.end();
+    await cluster.run(1000);
+    expect(await readyz(stage, node)).toBe(200);
+  }));
+
+it('a cut between two machines demotes the workers of one', () =>
+  tell({ nodes: 6, workers: 2 }, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { partitions: 6 });
+    const writer = stage.writer({ topic: 't', partitions: 6, everyMs: 500 }).start();
+    const ends = stage.machines.filter((workers) => !workers.includes(cluster.controller()));
+    for (const from of ends[0])
+      for (const to of ends[1]) cluster.world.network.block(cluster.machine(from), cluster.machine(to));
+    await cluster.run(12_250);
+    expect(ends).toContainEqual(demoted(stage).sort((left, right) => left - right));
+    expect(writer.pending).toBe(0);
     await stage.end();
   }));
 

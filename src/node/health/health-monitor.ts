@@ -85,10 +85,13 @@ export class HealthMonitor implements NodeHealth {
 
   readonly #tick = (): void => {
     this.start();
-    if (this.#node.lifecycle.heardAt === -Infinity) return;
     const image = this.#node.image();
+    const silent = [...new Set([...image.brokers.keys(), ...this.#voters()])].filter((peer) =>
+      this.#isSilent(peer, SILENT),
+    );
+    // A node that is starting has no session yet, and is fenced.
+    if (this.#node.lifecycle.answeredAt === -Infinity && silent.length === 0 && !this.#wasTroubled) return;
     this.#disk.tick();
-    const silent = [...image.brokers.keys()].filter((peer) => this.#isSilent(peer, SILENT));
     const hasController = this.#isWithin(this.#node.lifecycle.answeredAt, SILENT);
     const isTroubled = silent.length > 0 || !hasController || this.#disk.isSlow || this.#node.lifecycle.isDemoted;
     // One more tick withdraws the report.
@@ -96,10 +99,17 @@ export class HealthMonitor implements NodeHealth {
     this.#wasTroubled = isTroubled;
     for (const [peer, { at }] of this.#views) if (!this.#isWithin(at, VIEW_VALID)) this.#views.delete(peer);
     this.#report(image, { ...this.#links.tick(silent, (peer) => this.#isAlive(peer)), disk: this.#diskState(image) });
-    this.#judgeSelf(image, silent, hasController);
+    this.#judgeSelf(silent, hasController);
     this.#onTick();
-    this.#closeStuck(image, silent);
+    // Only its peers notice that what it sends is lost.
+    this.#closeStuck(image, [...new Set([...silent, ...(image.brokers.get(this.#self)?.demotion?.peers ?? [])])]);
   };
+
+  /** A node that has restarted behind a broken link may have applied no metadata. */
+  #voters(): readonly NodeId[] {
+    const { voters } = this.#node.image();
+    return (voters.length > 0 ? voters : this.#node.options.config.voters).map(({ node }) => node);
+  }
 
   #isWithin(at: number, sessions: number): boolean {
     return this.#node.options.ports.clock.now() - at < sessions * this.#sessionMs;
@@ -128,11 +138,11 @@ export class HealthMonitor implements NodeHealth {
     return countMachines(image, others.keys()) >= 2 && this.#disk.isOutlier(slowestMs) ? 'outlier' : 'slow';
   }
 
-  #report({ brokers, voters }: MetadataImage, report: HealthReport): void {
+  #report({ brokers }: MetadataImage, report: HealthReport): void {
     const { rpc, options } = this.#node;
     this.#note(this.#self, report);
     const witnesses = [...brokers.keys()].slice(0, report.disk === 'ok' ? WITNESSES : undefined);
-    for (const peer of new Set([...voters.map(({ node }) => node), ...witnesses, ...report.silent])) {
+    for (const peer of new Set([...this.#voters(), ...witnesses, ...report.silent])) {
       if (peer === this.#self) continue;
       // A peer that is unreachable, or of an older release, has no say.
       void rpc.call(peer, REPORT_HEALTH, report).then(({ value }) => {
@@ -162,9 +172,10 @@ export class HealthMonitor implements NodeHealth {
     };
   }
 
-  #judgeSelf({ voters }: MetadataImage, silent: readonly NodeId[], hasController: boolean): void {
+  #judgeSelf(silent: readonly NodeId[], hasController: boolean): void {
     const { lifecycle, options } = this.#node;
-    const isIsolated = !hasController && 2 * voters.filter(({ node }) => silent.includes(node)).length >= voters.length;
+    const voters = this.#voters();
+    const isIsolated = !hasController && 2 * voters.filter((node) => silent.includes(node)).length >= voters.length;
     if (isIsolated && !this.isIsolated)
       options.ports.log.log('warn', 'this node reaches no majority of the voters', { silent: silent.join() });
     this.isIsolated = isIsolated;

@@ -39,7 +39,8 @@ const failed = (reason: string, fields: JsonObject = {}): HttpAnswer =>
   reply({ status: 'failed', reason, ...fields }, 503);
 
 function inService({ view }: ManagementCall): HttpAnswer {
-  const problem = view.unhealthy() ?? (view.ready() ? null : 'the node is starting, stopping or fenced');
+  const problem =
+    view.unhealthy() ?? (view.ready() ? view.impairment(true) : 'the node is starting, stopping or fenced');
   return problem === null ? passed() : failed(problem);
 }
 
@@ -158,7 +159,8 @@ const CHECKS: Readonly<Record<string, ManagementRoute['handle']>> = {
   'is-in-service': inService,
   'metadata-store/initialized': inService,
   'metadata-store/initialized/with-data': inService,
-  'ready-to-serve-clients': (call) => (call.view.ready() ? connectionLimit(call) : inService(call)),
+  'ready-to-serve-clients': (call) =>
+    call.view.ready() && call.view.impairment(true) === null ? connectionLimit(call) : inService(call),
   'below-node-connection-limit': connectionLimit,
   'node-is-quorum-critical': quorumCritical,
   'reached-target-cluster-size': clusterSize,
