@@ -20,6 +20,8 @@ import { exploreCommand } from './explore/command.ts';
 import { liveCommand } from './live/command.ts';
 import { damageCommand } from './live/damage/command.ts';
 import { execCommand } from './live/exec/index.ts';
+import { hostsCommand } from './live/hosts/index.ts';
+import { ROUND_COMMAND, serveRound } from './live/hosts/round-process.ts';
 import { canaries } from './mutants/index.ts';
 
 const entry = process.argv[1] ?? '';
@@ -33,6 +35,7 @@ async function main(args: readonly string[]): Promise<number> {
     process.stdout.write(`${usageOf(first)}\n`);
     return EXIT.nothing;
   }
+  if (command === 'live' && own.includes('--hosts')) return hostsCommand(left);
   if (process.platform === 'win32' && ['live', 'exec', 'damage'].includes(command))
     throw new UsageError(
       `chaos ${command} is not available on Windows: it needs Unix signals. Use WSL, or \`up --chaos\``,
@@ -65,6 +68,7 @@ async function main(args: readonly string[]): Promise<number> {
 }
 
 if (process.argv[2] === 'worker') serve();
+else if (process.argv[2] === ROUND_COMMAND && process.send !== undefined) void serveRound(process.argv.slice(3));
 else
   main(process.argv.slice(2)).then(
     (code) => {

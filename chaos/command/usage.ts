@@ -6,6 +6,7 @@ import { EXPLORE_USAGE } from '../explore/command.ts';
 import { LIVE_USAGE } from '../live/command.ts';
 import { DAMAGE_USAGE } from '../live/damage/command.ts';
 import { EXEC_USAGE } from '../live/exec/options.ts';
+import { HOSTS_USAGE } from '../live/hosts/options.ts';
 
 const PARTS: Readonly<Record<string, string>> = {
   run: `flotilla chaos [run]             simulate clusters under random workloads and faults, and check all invariants
@@ -45,7 +46,7 @@ const PARTS: Readonly<Record<string, string>> = {
   --quiet                        print only bugs that were not caught
   -o json                        print [{"id","name","caught","seeds","invariant","seed","hinted"}]`,
   exec: EXEC_USAGE,
-  live: LIVE_USAGE,
+  live: `${LIVE_USAGE}\n\n${HOSTS_USAGE}`,
   damage: DAMAGE_USAGE,
   explore: EXPLORE_USAGE,
   check: `flotilla chaos check             run the regression replays, the canaries, and seeds derived from this commit

@@ -10,6 +10,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { NodeReport } from './node-messages.ts';
 
 export interface LifeEnd {
   readonly code: number | null;
@@ -22,6 +23,8 @@ export interface LifeEnd {
 
 export interface NodeProcessOptions {
   readonly number: number;
+  /** A command that replaces itself with the node, such as `ip netns exec NAME`. */
+  readonly launcher?: readonly [string, ...string[]];
   readonly program: string;
   /** Of each life; may differ. */
   readonly parameters: () => readonly string[];
@@ -30,6 +33,8 @@ export interface NodeProcessOptions {
   /** How many file handles the next life may have; null: as many as this process. */
   readonly handles: () => number | null;
   readonly logFile: string;
+  /** Receives the answers to `inspect` messages. */
+  readonly onReport?: (report: NodeReport) => void;
   /** Called once for each life. */
   readonly onEnd: (end: LifeEnd) => void;
 }
@@ -76,10 +81,11 @@ export class NodeProcess {
 
   start(): void {
     if (this.#child !== null) return;
-    const { program, parameters, handles, logFile, onEnd } = this.#options;
+    const { launcher, program, parameters, handles, logFile, onEnd } = this.#options;
     mkdirSync(dirname(logFile), { recursive: true });
     const log = openSync(logFile, 'a');
-    const [command, ...words] = limited(handles(), [process.execPath, program, ...parameters()]);
+    const node = limited(handles(), [process.execPath, program, ...parameters()]);
+    const [command, ...words] = launcher === undefined ? node : [...launcher, ...node];
     const child = spawn(command, words, {
       stdio: ['ignore', log, log, 'ipc'],
       env: { ...withoutOurs(process.env), ...this.#options.environment?.() },
@@ -91,9 +97,10 @@ export class NodeProcess {
     this.#paused = false;
     this.#asked = false;
     this.#refusal = null;
-    child.on('message', (message: { readonly kind: string; readonly message?: string }) => {
+    child.on('message', (message: { readonly kind: string; readonly message?: string; readonly view?: NodeReport }) => {
       if (this.#child !== child) return;
       if (message.kind === 'ready') this.#ready = true;
+      if (message.view !== undefined) this.#options.onReport?.(message.view);
       if (message.kind === 'refused') this.#refusal = message.message ?? '';
     });
     child.on('error', () => undefined);
@@ -144,6 +151,6 @@ function limited(handles: number | null, words: readonly [string, ...string[]]):
 }
 
 /** FLOTILLA_* variables of who runs this are not for its nodes. */
-function withoutOurs(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function withoutOurs(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !name.startsWith('FLOTILLA_')));
 }

@@ -20,6 +20,12 @@ export async function leadership(cluster: FaultyCluster, topics: readonly string
   const answers = await Promise.all(
     cluster.connected().map(async (node) => ({ id: node.id, report: await node.inspect(topics, INSPECT_TIMEOUT_MS) })),
   );
+  return mergeReports(answers);
+}
+
+export function mergeReports(
+  answers: readonly { readonly id: number; readonly report: NodeReport | null }[],
+): Leadership {
   const leads = new Map<string, PartitionLead>();
   let controller: Leadership['controller'] = null;
   for (const { id, report } of answers) {
