@@ -1,6 +1,7 @@
 /** What happens to the messages of a worker that dies, and to the neighbours of a record that a share group cannot process. */
 import { expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
+import { Pacer } from '../../src/client/api/pacer.ts';
 import { QueueWorker } from '../../src/client/api/worker.ts';
 import { receiveMessages } from '../../src/client/index.ts';
 import { SessionMemory } from '../../src/server/session-memory.ts';
@@ -16,7 +17,7 @@ async function start(options, nodes: 1 | 3 = 1) {
   const work = (handler) => {
     const kafka = cluster.client();
     const plan = { source: { topic: 'q' }, handler, concurrency: 1, configs: {}, onError: () => undefined };
-    const worker = new QueueWorker(kafka, { ...plan, findTracer: () => null });
+    const worker = new QueueWorker({ kafka, pacer: new Pacer(kafka.ports) }, { ...plan, findTracer: () => null });
     return { worker, kill: () => kafka.close() };
   };
   const counts = () => cluster.until(queue.counts());
