@@ -21,7 +21,7 @@ const SECOND_VERSION: Machine<State, Command, Result> = {
     return { leases, entries: new Map([...entries].map(([key, entry]) => [`/${key}`, entry])) };
   },
   apply(state, command, context) {
-    if (context.version < 2) return keyValueMachine.apply(state, command, context);
+    if (context.version === 1) return keyValueMachine.apply(state, command, context);
     const changes = {
       ...('key' in command && { key: `/${command.key}` }),
       ...('ttl' in command && { ttl: 2 * command.ttl }),

@@ -176,7 +176,7 @@ export class MachineHistory<State, Command, Result> {
     context: ApplyContext,
   ): unknown {
     const { id } = envelope;
-    const { index, timestamp, version } = context;
+    const { index, timestamp, version = 1 } = context;
     if (state !== replica.state || version !== replica.version) this.#compare(replica, state, index - 1, version);
     this.#subject.enterTimeZone?.(replica.node);
     if (index !== replica.index + 1)

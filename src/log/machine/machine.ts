@@ -10,8 +10,11 @@ export interface ApplyContext {
   readonly timestamp: number;
   /** The position of the command among all commands of this log, from 1. It jumps after a restore. */
   readonly index: number;
-  /** The group's version at this command. Without `minVersion`, it is always `machine.version`. */
-  readonly version: number;
+  /**
+   * The group's version at this command; without `minVersion`, `machine.version`. The log always sets it. It is optional so that
+   * a test can call `apply` without it.
+   */
+  readonly version?: number;
   /** A number in [0, 1). Predictable, so not for secrets. */
   readonly random: () => number;
 }

@@ -18,8 +18,8 @@ const KEPT_BYTES = 1 << 20;
 const SHORT_STRING = 24;
 /** V8 limits a map to 2^24 entries, and blocks while it grows a large one. */
 const OBJECTS_PER_MAP = 1 << 22;
-/** Finding hidden properties lists all keys in one step, which would block the event loop for a larger array or object. */
-const CHECKED_LENGTH = 1 << 16;
+/** Finding an array's named properties lists all its indices, which is too costly for a longer one. */
+const CHECKED_ARRAY_LENGTH = 1 << 16;
 const PATH_STEPS_MAX = 12;
 
 export class PlainWriter {
@@ -153,14 +153,12 @@ export class PlainWriter {
     const type = typeOf(value);
     if (type === 'Object' || type === null) {
       const keys = Object.keys(value);
-      if (keys.length <= CHECKED_LENGTH) this.#checkProperties(value, keys.length);
-      else if (this.#strict && Object.getOwnPropertySymbols(value).length > 0)
-        this.#refuse('an object with a symbol key');
+      this.#checkProperties(value, keys.length);
       return this.#open(type === null ? Tag.NullObject : Tag.Object, value, keys.length, keys, null);
     }
     if (type === 'Array') {
       const { length } = value as readonly unknown[];
-      if (length <= CHECKED_LENGTH) this.#checkProperties(value, length + 1);
+      if (length <= CHECKED_ARRAY_LENGTH) this.#checkProperties(value, length + 1);
       return this.#open(Tag.Array, value, length, null, null);
     }
     if (type === 'Map' || type === 'Set') {
