@@ -12,6 +12,9 @@ import { CLIENT_PACKAGE, emptyProject, node, npm, pack, root, scratchFolder } fr
 
 const WEBPACK = 'webpack@5.114.4';
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'];
+const HANDLER = `import { isMainThread } from 'node:worker_threads';
+export default (job) => (isMainThread ? 'main' : job.text());
+`;
 const scratch = scratchFolder();
 const project = emptyProject(scratch, 'project');
 let cluster: RealCluster;
@@ -66,6 +69,7 @@ const newBundle = (format: Format): string => join(mkdtempSync(join(scratch, 'bu
 beforeAll(async () => {
   const packed = [await pack(root, scratch), await pack(CLIENT_PACKAGE, scratch)];
   await npm(project, 'install', WEBPACK, ...packed.map(({ tarball }) => tarball));
+  writeFileSync(join(project, 'handler.mjs'), HANDLER);
   cluster = await startRealCluster({ nodes: 1 });
   for (const codec of CODECS) await cluster.createTopic(codec, 1, { 'compression.type': codec });
 }, 240_000);
@@ -73,8 +77,8 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 describe('the client', () => {
-  const OUTPUT = [...CODECS, 'job'].join('\n');
-  const application = (format: Format, from: string): string =>
+  const OUTPUT = [...CODECS, 'job', 'thread'].join('\n');
+  const application = (format: Format, from: string, output = format): string =>
     writeProgram(
       format,
       from,
@@ -87,6 +91,9 @@ describe('the client', () => {
       const queue = await client.queue('jobs', { keepResults: '1m' });
       queue.work((job) => job.text());
       console.log(await queue.result(await queue.send('job')));
+      const threaded = await client.queue('threaded', { keepResults: '1m' });
+      threaded.work(new URL('./handler.mjs', ${format === 'mjs' && output === 'mjs' ? 'import.meta.url' : "'file://' + process.argv[1]"}));
+      console.log(await threaded.result(await threaded.send('thread')));
       await client.close();`,
     );
 
@@ -108,7 +115,8 @@ describe('the client', () => {
     ['webpack', 'flotilla-client', 'mjs', 'mjs'],
   ] as const)('%s bundles %s from %s to %s', async (bundler, from, input, output) => {
     const bundle = newBundle(output);
-    expect(await BUNDLERS[bundler](application(input, from), bundle, [])).toEqual([]);
+    writeFileSync(join(dirname(bundle), 'handler.mjs'), HANDLER);
+    expect(await BUNDLERS[bundler](application(input, from, output), bundle, [])).toEqual([]);
     expect(await runAlone(bundle)).toBe(OUTPUT);
   });
 
