@@ -4,10 +4,11 @@
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { licensesOf } from './build-licenses.mjs';
+import { substitute } from './build-substitute.mjs';
 import { buildTypes } from './build-types.mjs';
+import { zstdInside } from './build-zstd.mjs';
 
 export const CLIENT_ENTRY = 'src/client/connect';
 const FILES = { cjs: 'client.js', esm: 'client.mjs' };
@@ -21,27 +22,9 @@ const CREATE_REQUIRE = `import Module from 'node:module';
 export const createRequire = (url) =>
   Reflect.get(Module, 'createRequire')(url ?? (typeof __filename === 'string' ? __filename : process.execPath));`;
 
-/** An esbuild plugin that resolves the imports which match `filter` to `contents`. */
-function substitute(name, filter, contents) {
-  return {
-    name,
-    setup(bundler) {
-      bundler.onResolve({ filter, namespace: 'file' }, () => ({ path: name, namespace: name }));
-      bundler.onLoad({ filter: /^/, namespace: name }, () => ({ contents }));
-    },
-  };
-}
-
-async function inlinedZstd(root) {
-  const binaries = await import(pathToFileURL(join(root, 'dist/lib/storage/compression/zstd-binaries.js')).href);
-  return Object.entries(binaries)
-    .map(([name, read]) => `export const ${name} = () => Buffer.from('${read().toString('base64')}', 'base64');`)
-    .join('\n');
-}
-
 export async function buildClient(root, target, options) {
   const plugins = [
-    substitute('zstd-binaries', /\/zstd-binaries\.ts$/, await inlinedZstd(root)),
+    await zstdInside(),
     substitute('create-require', /^node:module$/, CREATE_REQUIRE),
     // `NodeCrypto` imports it to verify tokens, which only a node does.
     substitute('no-jose', /^jose$/, ''),

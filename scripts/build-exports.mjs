@@ -9,6 +9,7 @@ import { build } from 'esbuild';
 import { buildClient, CLIENT_ENTRY } from './build-client.mjs';
 import { buildModuleArchive } from './build-module-archive.mjs';
 import { buildTypes } from './build-types.mjs';
+import { zstdFrom } from './build-zstd.mjs';
 
 const ENTRIES = {
   index: 'src/index',
@@ -86,7 +87,7 @@ async function buildSimulator(root, target, options) {
   });
   writeLoaders(target, 'testing', "require('./simulator.js').testing()", 'other files of its package');
   writeFileSync(join(target, 'chaos.js'), "require('./simulator.js').chaos();\n");
-  buildModuleArchive(root, metafile);
+  await buildModuleArchive(root, metafile);
 }
 
 /** Call after `dist/lib` is compiled. `plugins` leave out the native addons and unused source files. */
@@ -106,7 +107,8 @@ export async function buildExports(root, common, plugins) {
     minifySyntax: false,
   });
   await buildClient(root, target, options);
-  await buildLog(target, options);
-  await buildSimulator(root, target, { ...options, plugins: [] });
+  const zstd = await zstdFrom('../../bin/zstd.js');
+  await buildLog(target, { ...options, plugins: [zstd, ...plugins] });
+  await buildSimulator(root, target, { ...options, plugins: [zstd] });
   buildTypes(root, target, ENTRIES);
 }

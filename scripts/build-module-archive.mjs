@@ -5,6 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
+import { zstdModule } from './build-zstd.mjs';
 
 const PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
 
@@ -16,12 +17,12 @@ function manifestsAbove(root, file) {
 }
 
 /** `metafile` describes the simulator's bundle. The packages that are inlined there are archived too. */
-export function buildModuleArchive(root, metafile) {
+export async function buildModuleArchive(root, metafile) {
   const used = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
   const packages = new Set(used.map((file) => PACKAGE.exec(file)?.[0]));
-  const files = {};
+  const files = { 'storage/compression/zstd-binaries.js': await zstdModule() };
   for (const input of [...Object.keys(metafile.inputs), 'chaos/mutants/seed-runner.ts']) {
-    if (input === '<stdin>') continue;
+    if (input === '<stdin>' || input === 'zstd:zstd') continue;
     const [owner] = PACKAGE.exec(input) ?? [];
     if (owner === undefined) {
       const module = input.replace(/\.ts$/, '.js');

@@ -34,7 +34,9 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { buildConsole } from './build-console.mjs';
 import { buildExports } from './build-exports.mjs';
+import { buildLazyPackages } from './build-lazy-packages.mjs';
 import { licensesOf } from './build-licenses.mjs';
+import { zstdFrom, zstdModule } from './build-zstd.mjs';
 import { compileMutants } from './compile-mutants.mjs';
 
 // esbuild and tsc are Go programs. Collecting garbage less often nearly halves their CPU time.
@@ -156,7 +158,7 @@ async function buildBundles() {
   const target = join(root, 'dist/bin');
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
-  const plugins = [nativeAddons, apart, protocolsApart];
+  const plugins = [nativeAddons, apart, protocolsApart, await zstdFrom('./zstd.js')];
   const optional = { ...protocolEntries(), mirror: 'src/mirror/engine/index.ts' };
   await build({
     ...common,
@@ -175,8 +177,15 @@ async function buildBundles() {
   await build({
     ...common,
     outdir: target,
-    entryPoints: { winston: 'winston', yaml: 'yaml', re2js: 're2js', jose: 'jose', croner: 'croner' },
+    entryPoints: { winston: 'winston', yaml: 'yaml' },
   });
+  await build({
+    ...common,
+    stdin: { contents: await zstdModule() },
+    outfile: join(target, 'zstd.js'),
+    sourcemap: false,
+  });
+  buildLazyPackages(target);
   for (const [name, entry] of Object.entries(entries))
     await buildEntry(target, name, entry, [...plugins, onlyUsedFiles]);
   await buildConsole(join(target, 'console'));

@@ -1,4 +1,4 @@
-/** Reads libzstd's WebAssembly binaries from their packages. The client's build replaces each export with its result. */
+/** Reads libzstd's WebAssembly binaries from their packages. In the bundles, the build replaces each export with its result. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

@@ -73,6 +73,23 @@ describe('the tarball', () => {
     await expectWorking(project);
   });
 
+  it("loads a user's override of a dependency, also after it ran out of file handles", async () => {
+    const patched = emptyProject(scratch, 'patched');
+    writeFileSync(join(patched, 'package.json'), '{"name":"jose","version":"6.99.0"}');
+    writeFileSync(join(patched, 'index.js'), 'exports.isPatched = true;');
+    const project = emptyProject(scratch, 'override');
+    const overrides = { jose: `file:${(await pack(patched, scratch)).tarball}` };
+    writeFileSync(join(project, 'package.json'), JSON.stringify({ overrides }));
+    await npm(project, 'install', tarball);
+    const program = `const load = () => require('./node_modules/flotilla/dist/bin/jose.js');
+      const handles = [];
+      assert.throws(() => { for (;;) handles.push(fs.openSync('package.json')); }, { code: 'EMFILE' });
+      assert.throws(load, { code: 'EMFILE' });
+      handles.forEach((handle) => fs.closeSync(handle));
+      String(load().isPatched)`;
+    expect(await run(project, 'sh', '-c', 'ulimit -n 64 && "$0" -p "$1"', process.execPath, program)).toBe('true');
+  });
+
   it('installs with pnpm, and its chaos suite catches a planted bug', async () => {
     const project = await installWithPnpm('pnpm', tarball);
     await expectWorking(project);
