@@ -158,10 +158,13 @@ const forbidden = [
   },
   {
     name: 'product-needs-no-development-package',
-    comment:
-      'put the package into "dependencies" or "peerDependencies"; those of the console are built into its bundle.',
+    comment: 'put the package into "dependencies", "peerDependencies" or scripts/inlined-packages.json.',
     from: { path: rooms, pathNot: '^src/console/' },
-    to: { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['npm-peer'] },
+    to: {
+      dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'],
+      dependencyTypesNot: ['npm-peer'],
+      pathNot: `node_modules/(${require('./scripts/inlined-packages.json').join('|')})/`,
+    },
   },
 ];
 
