@@ -10,6 +10,7 @@ import {
   serveHttp,
 } from '../../chaos/wire/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
+import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { tell } from './story.ts';
 
 const OPTIONS = { serveHttp, settings: ['protocols=beanstalk', 'disk.stall.timeout.ms=20000'] };
@@ -112,6 +113,23 @@ it('a node that restarts behind a cut link to the controller sends clients away'
     await stage.end();
     await cluster.run(1000);
     expect(await readyz(stage, node)).toBe(200);
+  }));
+
+it('a node that is cut off from the controller gives metadata that makes kafkajs drop it', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    const controller = cluster.controller();
+    const node = (controller % 3) + 1;
+    await stage.topic('t', { assignments: [[node, controller, (node % 3) + 1]] });
+    const client = cluster.client('app');
+    await cluster.wait(client.refresh(null));
+    cluster.world.network.block(cluster.machine(node), cluster.machine(controller));
+    await cluster.run(6000);
+    const { brokers, topics } = await cluster.wait(
+      client.on(node, API_TABLE.metadata.schema, { topics: [{ name: 't' }] }),
+    );
+    expect(brokers.map(({ nodeId }) => nodeId)).not.toContain(node);
+    expect(topics[0].partitions).toMatchObject([{ errorCode: 0, leaderId: -1 }]);
   }));
 
 it('a cut between two machines demotes the workers of one', () =>

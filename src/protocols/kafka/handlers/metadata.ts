@@ -62,6 +62,14 @@ function leaderless({ name, partitions }: TopicResponse): readonly ReadPartition
   );
 }
 
+/**
+ * On a partition error, kafkajs discards the response and asks the same node again. Without one it drops this node, which is not
+ * among the brokers. The leader -1 still tells every client to refresh.
+ */
+function withoutPartitionErrors(topic: TopicResponse): TopicResponse {
+  return { ...topic, partitions: topic.partitions.map((partition) => ({ ...partition, errorCode: 0 })) };
+}
+
 function withOperations(topic: TopicResponse): TopicResponse {
   return topic.errorCode === 0 ? { ...topic, topicAuthorizedOperations: TOPIC_OPERATIONS } : topic;
 }
@@ -112,11 +120,12 @@ export function metadataHandler(broker: BrokerView, options: MetadataOptions): A
     const brokers = brokersOn(image, context.listener?.name)
       .filter(({ node, fenced }) => !fenced && !(node === broker.self && isFenced))
       .map(({ node, kafka, rack }) => ({ nodeId: node, host: kafka.host, port: kafka.port, rack }));
-    const topics = topicsOf(
+    const known = topicsOf(
       request,
       context,
       brokers.map(({ nodeId }) => nodeId),
     );
+    const topics = isFenced && brokers.length > 0 ? known.map(withoutPartitionErrors) : known;
     // The client will ask again, and this node may never learn of the new leaders.
     if (isFenced && context.work !== undefined) context.work.reads = topics.flatMap(leaderless);
     return respond({
