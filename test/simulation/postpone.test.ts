@@ -31,15 +31,18 @@ it('keeps the order of a key and the TTL, and refuses a bad delay or a lost lock
     expect([await drain(queue), await finished('q', 'expired')]).toEqual([['second'], 1]);
   }));
 
-it('fails the attempt below feature level 4, and the worker goes on', () =>
+it.each([
+  ['awaited', (job) => job.postpone('1h')],
+  ['not awaited', (job) => void job.postpone('1h')],
+])('fails the attempt below feature level 4, reports it once if %s, and the worker goes on', (_name, handler) =>
   withClient({ settings: ['feature.level.initial=3'] }, async ({ cluster, client, run }) => {
     const queue = await run(client.queue('q'));
     const errors: string[] = [];
-    queue.work((job) => job.postpone('1h'), { prefetch: 1, onError: ({ code }) => errors.push(code) });
+    queue.work(handler, { prefetch: 1, onError: ({ code }) => errors.push(code) });
     const [, sent] = await run([queue.send(1), queue.send(2)]);
     await cluster.run(1000);
-    // For each job: the refused call, and the handler that threw it.
-    expect(errors).toEqual(Array.from({ length: 4 }, () => 'UNSUPPORTED_VERSION'));
+    expect(errors).toEqual(['UNSUPPORTED_VERSION', 'UNSUPPORTED_VERSION']);
     const message = expect.stringContaining('postpone needs feature level 4');
     expect(await run(queue.get(sent))).toMatchObject({ state: 'delayed', attempts: 1, errors: [{ message }] });
-  }));
+  }),
+);

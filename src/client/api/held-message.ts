@@ -29,6 +29,8 @@ export type Settle = (
   report?: Report,
 ) => void;
 
+type FailureListener = (error: ClientError, message: HeldMessage) => void;
+
 /** `messages.map(ack)` and `then(ack)` pass anything, so only an object with this field counts. */
 function optionOf(options: unknown, field: 'result' | 'error'): unknown {
   return typeof options === 'object' && options !== null ? (options as Record<string, unknown>)[field] : undefined;
@@ -87,7 +89,8 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   #abortListeners: ((reason: JobAbortedError) => void)[] | null = null;
   readonly #received: ReceivedMessage;
   readonly #settle: Settle;
-  readonly #reportsFailures: boolean;
+  readonly #onFailure: FailureListener | undefined;
+  #reportedFailure: string | null = null;
   #result: Promise<boolean> | null = null;
   /** One report is sent at a time. The next takes the latest value. */
   #progress: { report: Uint8Array; isSent: boolean; readonly stored: Promise<boolean> } | null = null;
@@ -95,10 +98,10 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   #controller: AbortController | null = null;
   #abortReason: JobAbortedError | null = null;
 
-  /** @param reportsFailures `settle` passes them to `onError`, so a settlement that nobody awaits need not end the process */
-  constructor(topic: string, received: ReceivedMessage, settle: Settle, reportsFailures = false) {
+  /** @param onFailure hears of a failed settlement, so one that nobody awaits need not end the process */
+  constructor(topic: string, received: ReceivedMessage, settle: Settle, onFailure?: FailureListener) {
     super(topic, received);
-    this.#reportsFailures = reportsFailures;
+    this.#onFailure = onFailure;
     this.#received = received;
     this.#settle = settle;
   }
@@ -148,6 +151,11 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
     this.#abortReason ??= reason;
     this.#controller?.abort(this.#abortReason);
     for (const listener of this.#abortListeners ?? []) listener(reason);
+  }
+
+  /** Whether `onFailure` got this error. It compares texts, because a handler in a thread throws a copy. */
+  hasReported(error: unknown): boolean {
+    return this.#reportedFailure !== null && describeError(error).message === this.#reportedFailure;
   }
 
   loseLock(): void {
@@ -224,7 +232,12 @@ export class HeldMessage extends QueuedMessage implements QueueMessage, Attempt 
   }
 
   #settled(result: Promise<boolean>): Promise<boolean> {
-    if (this.#reportsFailures) void Promise.allSettled([result]);
+    const onFailure = this.#onFailure;
+    if (onFailure !== undefined)
+      result.catch((error: unknown) => {
+        this.#reportedFailure = describeError(error).message;
+        onFailure(error as ClientError, this);
+      });
     return (this.#result = result);
   }
 

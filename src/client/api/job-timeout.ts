@@ -29,7 +29,7 @@ export function withTimeout(
       });
       const fail = (error: unknown): void => {
         if (timeout === null) reject(error);
-        else if (!isCausedBy(error, timeout)) onError(error, message);
+        else if (!isCausedBy(error, timeout) && !message.hasReported(error)) onError(error, message);
       };
       void new Promise((done) => done(handler(message))).then(resolve, fail).finally(() => timer.cancel());
     });

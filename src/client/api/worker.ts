@@ -45,6 +45,9 @@ const HOARD_MS = 500;
 const ABORT_GRACE_MS = 1000;
 /** A lock is looked at this often during its duration, and renewed once that fraction has passed. */
 const RENEWALS_PER_LOCK = 8;
+/** After a new thread has failed to load the handler. */
+const RELOAD_PAUSE_MS = 1000;
+const NOT_STARTED = Symbol('not started');
 
 export interface WorkerPlan {
   readonly source: QueueSource;
@@ -112,11 +115,7 @@ export class QueueWorker extends BackgroundTask {
     else {
       const threads = new ThreadPool(plan.handler, this.kafka.ports.clock, this.onError);
       this.#threads = threads;
-      // The start of a thread does not count towards the timeout.
-      this.#handler = async (message): Promise<unknown> => {
-        const thread = await threads.acquire();
-        return this.#timed((job) => threads.run(thread, job))(message);
-      };
+      this.#handler = (message): Promise<unknown> => this.#runInThread(threads, message);
     }
     this.#settler = new Settler(this.kafka, plan.source);
     this.#results = new WorkerResults(this.#settler, () => this.#now());
@@ -158,6 +157,17 @@ export class QueueWorker extends BackgroundTask {
   #timed(handler: Handler<HeldMessage>): Handler<HeldMessage> {
     const { timeoutMs } = this.#plan;
     return timeoutMs === undefined ? handler : withTimeout(handler, timeoutMs, this.kafka.ports.clock, this.onError);
+  }
+
+  /** The start of a thread does not count towards the timeout, and its failure is not the job's. */
+  async #runInThread(threads: ThreadPool, message: HeldMessage): Promise<unknown> {
+    const [thread] = await Promise.allSettled([threads.acquire()]);
+    if (thread.status === 'rejected') {
+      this.onError(thread.reason);
+      await this.wakeup.until(() => this.stopping, RELOAD_PAUSE_MS);
+    } else if (message.isLockLost) threads.release(thread.value);
+    else return this.#timed((job) => threads.run(thread.value, job))(message);
+    return NOT_STARTED;
   }
 
   #abortRunning(): void {
@@ -285,7 +295,7 @@ export class QueueWorker extends BackgroundTask {
     const lockedAt = this.#now();
     [this.#waiting, this.#nextWaiting] = [this.#waiting.slice(this.#nextWaiting), 0];
     for (const received of messages) {
-      const message = new HeldMessage(this.#plan.source.topic, received, this.#settleHeld, true);
+      const message = new HeldMessage(this.#plan.source.topic, received, this.#settleHeld, this.#report);
       const lease = {
         received,
         message,
@@ -336,7 +346,7 @@ export class QueueWorker extends BackgroundTask {
       } catch (error) {
         hasFailed = true;
         value = error;
-        this.onError(error, message);
+        if (!message.hasReported(error)) this.onError(error, message);
       }
       slot.message = null;
       this.#prefetch.finished(received.value?.length ?? 0);
@@ -349,7 +359,8 @@ export class QueueWorker extends BackgroundTask {
 
   #finish(lease: Lease, hasFailed: boolean, value: unknown): void {
     const { received, message } = lease;
-    if (message.wasInterrupted) this.#return(received, true);
+    if (value === NOT_STARTED) this.#return(received);
+    else if (message.wasInterrupted) this.#return(received, true);
     else {
       const report = hasFailed ? describeError(value) : this.#resultOf(lease, value);
       this.#settle(
@@ -379,12 +390,11 @@ export class QueueWorker extends BackgroundTask {
   readonly #settleHeld: Settle = (receipt, action, durationMs, done, report) => {
     const lease = this.#leases.get(receipt);
     if (action === 'renew' && report !== undefined && lease === undefined) return done('stale');
+    // One response answers many handlers, which may all compute next.
     const resume = (outcome: SettleOutcome): void => {
-      // The handler may not be waiting for its call.
-      if (outcome instanceof ClientError && action !== 'renew' && lease !== undefined)
-        this.#report(outcome, lease.message);
-      // One response answers many handlers, which may all compute next.
-      void this.pacer.turn(receipt).then(() => done(outcome));
+      // A stop waits for this, so that a failure is still reported.
+      this.#settling += 1;
+      void this.pacer.turn(receipt).then(() => this.#settled(done, outcome));
     };
     this.#settle(
       receipt,
@@ -398,15 +408,16 @@ export class QueueWorker extends BackgroundTask {
   readonly #settle: Settle = (receipt, action, durationMs, done, report) => {
     if (action !== 'renew') this.#leases.delete(receipt);
     this.#settling += 1;
-    const settled = (outcome: SettleOutcome): void => {
-      this.#settling -= 1;
-      done(outcome);
-      if (this.stopping) this.wakeup.notify();
-    };
-    this.#settler.push({ receipt, action, durationMs, report, done: settled });
+    this.#settler.push({ receipt, action, durationMs, report, done: (outcome) => this.#settled(done, outcome) });
   };
 
-  #report(outcome: SettleOutcome, message: HeldMessage): void {
+  #settled(done: (outcome: SettleOutcome) => void, outcome: SettleOutcome): void {
+    this.#settling -= 1;
+    done(outcome);
+    if (this.stopping) this.wakeup.notify();
+  }
+
+  readonly #report = (outcome: SettleOutcome, message: HeldMessage): void => {
     if (outcome === 'ok' || outcome === 'superseded' || this.kafka.closed) return;
     const lost =
       'the lock was lost before the handler finished, so the message may be processed again unless it was cancelled';
@@ -414,7 +425,7 @@ export class QueueWorker extends BackgroundTask {
       outcome === 'stale' ? new ClientError('refused', lost, { code: 'INVALID_RECORD_STATE' }) : outcome,
       message,
     );
-  }
+  };
 
   #scheduleRenewal(lockMs: number): void {
     const intervalMs = lockMs / RENEWALS_PER_LOCK;

@@ -8,6 +8,7 @@ import type { ErrorListener } from '../api/topic-types.ts';
 import type { ClientPorts } from '../client-options.ts';
 import { describeError } from '../queue/thrown-error.ts';
 import { HandlerThread } from './handler-thread.ts';
+import { IN_HANDLER_THREAD } from './thread-script.ts';
 
 export const THREADS_MAX = 256;
 const IDLE_MS = 60_000;
@@ -28,6 +29,12 @@ export function handlerModule(handler: unknown, { startThread }: ClientPorts): H
     );
   if (startThread === undefined)
     throw new TypeError('a virtual cluster has no worker threads: import the handler and pass the function to work()');
+  // Each thread would start the next one.
+  // oxlint-disable-next-line no-restricted-globals -- only a real thread has this mark
+  if (Symbol.for(IN_HANDLER_THREAD) in globalThis)
+    throw new TypeError(
+      'work(url) was called inside a handler thread: a handler must not import the module that starts its worker',
+    );
   return { url, startThread };
 }
 

@@ -2,6 +2,10 @@
  * The script of a handler's thread. It loads the user's module, and gives it jobs whose calls go to the worker's own thread.
  * It is text, so that it needs no file of its own and no bundler rewrites it. `thread-messages.ts` describes what it exchanges.
  */
+
+/** The key of a registered symbol that the thread's global object has. */
+export const IN_HANDLER_THREAD = 'flotilla.handlerThread';
+
 export const THREAD_SCRIPT = `
 import('node:worker_threads').then(async ({ parentPort, workerData: { url, methods } }) => {
   const post = (message) => parentPort.postMessage({ flotilla: message });
@@ -56,11 +60,14 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
     post({ kind: 'call', run: run.id, id, method, argument: settles ? packOptions(argument) : pack(argument) });
     const reply = new Promise((resolve) => replies.set(id, resolve));
     if (settles) run.settlements.push(reply);
-    return reply.then(({ value, error }) => {
+    const result = reply.then(({ value, error }) => {
+      // The worker reports a failed settlement, so one that nobody awaits need not end the thread.
+      if (settles && error?.name === 'ClientError') void Promise.allSettled([result]);
       if (error !== undefined) throw errorOf(error);
       run.sawLockLost ||= !value;
       return value;
     });
+    return result;
   }
 
   function jobOf(run, fields) {
@@ -120,6 +127,7 @@ import('node:worker_threads').then(async ({ parentPort, workerData: { url, metho
     for (const listener of current.listeners) listener(reason);
   }
 
+  globalThis[Symbol.for('${IN_HANDLER_THREAD}')] = true;
   const loaded = await import(url);
   const handler = typeof loaded.default === 'function' ? loaded.default : loaded.default?.default;
   if (typeof handler !== 'function') throw new TypeError('its default export is not a function');

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startRealCluster } from '../../../chaos/live/real-cluster.ts';
@@ -22,10 +23,10 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-async function start(name: string, options: WorkOptions = {}) {
+async function start(name: string, options: WorkOptions = {}, module = MODULE) {
   const errors: Error[] = [];
   const queue = await client.queue(name, { maxAttempts: 1, keepResults: '1h' });
-  const worker = queue.work(MODULE, { ...options, onError: (error) => errors.push(error as Error) });
+  const worker = queue.work(module, { ...options, onError: (error) => errors.push(error as Error) });
   const run = async (tag: string, value: unknown = 'abc', more = {}) =>
     queue.result(await queue.send(value, { tag, ...more }));
   return { queue, worker, errors, run, failure: (tag: string) => run(tag).catch((error) => error.errors[0]) };
@@ -89,6 +90,25 @@ describe.concurrent('a handler in a thread', () => {
     expect(() => queue.work('./handler.js' as never)).toThrow("a module's file URL");
     expect(() => queue.work(MODULE, { concurrency: 257 })).toThrow('from 1 to 256');
     expect(await queue.peek()).toMatchObject([{ attempts: 0 }]);
+  });
+
+  it('uses no attempt while a new thread cannot load the module', async () => {
+    const file = join(cluster.dataDir, 'changing.mjs');
+    const source = `export { default } from '${MODULE.href}';`;
+    writeFileSync(file, source);
+    const { run, failure, errors } = await start('reloading', {}, pathToFileURL(file));
+    await failure('exit');
+    writeFileSync(file, 'throw new Error("the database is down");');
+    const result = Promise.allSettled([run('block', 0)]);
+    await until('loading fails', 30_000, async () => errors.length > 1);
+    writeFileSync(file, source);
+    expect(await result).toMatchObject([{ value: 1 }]);
+    expect(errors[1].message).toContain('the database is down');
+  });
+
+  it('refuses a module that starts its own worker, which would start threads without end', async () => {
+    const { worker } = await start('recursive', {}, new URL(`./recursive.mjs?${cluster.bootstrap[0]}`, MODULE));
+    await expect(worker.done).rejects.toThrow('inside a handler thread');
   });
 
   it.each(['commonjs', 'module'])('prints, and lets a %s program end after a timeout', async (type) => {
