@@ -168,6 +168,13 @@ it.each([
   }),
 );
 
+it('refuses options that are passed beside the id', () =>
+  withClient({}, async ({ client, run }) => {
+    const queue = await run(client.queue('q'));
+    await expect(run(queue.cancel({ ...A, running: true }))).rejects.toThrow('no option "running"');
+    await expect(run(queue.result({ ...A, timeout: 1 }))).rejects.toThrow('no option "timeout"');
+  }));
+
 it('takes the header from AMQP, except in a temporary queue', () =>
   amqplibStory({}, ({ connect, client }) =>
     client(async () => {

@@ -190,8 +190,7 @@ class SourceHandle implements Receiver {
   }
 
   async get(job: JobRef): Promise<Job | null> {
-    const place = await this.#placeOf('job', job);
-    return place && getJob(this.context.kafka, this.#source, place);
+    return this.#onJob('job', job, (place) => getJob(this.context.kafka, this.#source, place));
   }
 
   async result(job: JobRef, options: ResultOptions = {}): Promise<unknown> {
@@ -199,14 +198,20 @@ class SourceHandle implements Receiver {
     return this.#waiter.wait(this.#parse('job', job), options);
   }
 
-  async #placeOf(field: string, job: JobRef): Promise<MessagePlace | null> {
+  /** Null for an unknown job id. Finding the job and `call` share one timeout. */
+  #onJob<T>(field: string, job: JobRef, call: (place: MessagePlace) => Promise<T>): Promise<T | null> {
+    const { kafka } = this.context;
     const parsed = this.#parse(field, job);
-    return typeof parsed === 'string' ? findJob(this.context.kafka, this.name, parsed) : parsed;
+    if (typeof parsed !== 'string') return call(parsed);
+    return kafka.within(findJob(kafka, this.name, parsed).then((place) => place && call(place)));
   }
 
   /** A position, or a caller's own job id. */
   #parse(field: string, message: JobRef): MessagePlace | string {
-    if (typeof message === 'object' && message !== null && !('id' in message)) return checkedJobId(message.jobId);
+    if (typeof message === 'object' && message !== null && !('id' in message)) {
+      checkOptions('the first argument', message, ['jobId']);
+      return checkedJobId(message.jobId);
+    }
     const id = typeof message === 'string' ? message : (message?.id ?? null);
     const place = id === null ? null : parseMessageId(id);
     if (place?.topic !== this.name) throw invalid(field, `the id of a message that was sent to ${this.name}`, id);
@@ -228,8 +233,8 @@ class SourceHandle implements Receiver {
     // `ids.map(queue.cancel, queue)` passes an index.
     if (typeof options !== 'number') checkOptions('cancel', options, ['running']);
     const running = flag('running', options.running ?? false);
-    const place = await this.#placeOf('message', message);
-    return place !== null && new QueueAdmin(this.context.kafka).cancel(this.#source, place, running);
+    const admin = new QueueAdmin(this.context.kafka);
+    return (await this.#onJob('message', message, (place) => admin.cancel(this.#source, place, running))) ?? false;
   }
 
   peek(options: PeekOptions = {}): Promise<PeekedMessage[]> {

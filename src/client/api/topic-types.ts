@@ -52,7 +52,7 @@ export interface Sent {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number | null;
-  /** Only for a message with a `dedupeId` or `jobId`. True: it was dropped, and the other fields are those of the first message with that id. */
+  /** Only with a `dedupeId` or `jobId`. True: it was dropped, and the other fields are those of the first message with that id. */
   readonly duplicate?: boolean;
 }
 
