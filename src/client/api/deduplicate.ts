@@ -1,7 +1,7 @@
 /** Wraps a handler so that it skips messages that it has already processed. Delivery itself is at least once. */
 import { checkFunction, checkOptions, integer, text } from './arguments.ts';
 import { attemptOf } from './attempt.ts';
-import type { Message } from './topic-types.ts';
+import type { Handler, Message } from './topic-types.ts';
 
 /** A `Set<string>` fits. A database table shares the ids between processes and keeps them across restarts. */
 export interface DeduplicationStore {
@@ -37,8 +37,17 @@ type Success<Result> = { readonly result: Result | undefined } | null;
  * An id is stored only after its handler has finished the work. A duplicate that arrives meanwhile waits: it shares the result of
  * a success, and runs itself after a failure or a timeout. A duplicate of a stored id resolves to undefined.
  */
-export function deduplicate<M extends Message, Result = void>(
-  handler: ((message: M) => PromiseLike<Result>) | ((message: M) => Result),
+export function deduplicate<M extends Message>(
+  handler: Handler<M>,
+  options?: DeduplicateOptions<M>,
+): (message: M) => Promise<void>;
+/** With both type arguments, the wrapper's result is typed. */
+export function deduplicate<M extends Message, Result>(
+  handler: (message: M) => Result | PromiseLike<Result>,
+  options?: DeduplicateOptions<M>,
+): (message: M) => Promise<Result | undefined>;
+export function deduplicate<M extends Message, Result>(
+  handler: (message: M) => Result | PromiseLike<Result>,
   options: DeduplicateOptions<M> = {},
 ): (message: M) => Promise<Result | undefined> {
   checkFunction('handler', handler);
