@@ -11,11 +11,20 @@ export interface SecurityInUse {
 /** Without `waitMs`, one attempt. With it, a node must also be ready: a starting one responds before its cluster has formed. */
 export async function firstContact(kafka: KafkaClient, waitMs: number): Promise<void> {
   if (waitMs === 0) return void (await kafka.within(kafka.refresh([])));
+  let last: unknown;
   const attempt = async (): Promise<void> => {
-    if ((await kafka.refresh([])).brokers.size === 0)
-      throw new ClientError('unreachable', 'the cluster has no node that is ready');
+    const [found] = await Promise.allSettled([kafka.refresh([])]);
+    if (found.status === 'fulfilled' && found.value.brokers.size > 0) return;
+    last =
+      found.status === 'rejected'
+        ? found.reason
+        : new ClientError('unreachable', 'the cluster has no node that is ready');
+    throw last;
   };
-  await kafka.within(kafka.retry(attempt, waitMs), waitMs);
+  // The wait may end during an attempt. The one before says more than a timeout.
+  await kafka.within(kafka.retry(attempt, waitMs), waitMs).catch((timeout: unknown) => {
+    throw last ?? timeout;
+  });
 }
 
 function likelyCause({ kind, message }: ClientError, { tls, sasl }: SecurityInUse): string | null {
