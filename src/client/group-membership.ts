@@ -10,6 +10,8 @@ import type { PartitionOffset } from './leader-requests.ts';
 const PROTOCOL = { protocolType: 'consumer', protocolName: 'range' };
 const SESSION_TIMEOUT_MS = 10_000;
 const HEARTBEAT_INTERVAL_MS = 1000;
+/** A member reads on for this long while it looks for a new coordinator, which keeps the group's assignment. */
+const FAILOVER_MS = SESSION_TIMEOUT_MS / 2;
 /** How long a rebalance waits for a member's running handlers, as for a Java consumer. */
 export const REBALANCE_TIMEOUT_MS = 300_000;
 /** A join waits for the slowest member. */
@@ -27,6 +29,8 @@ interface Session {
   readonly generationId: number;
   node: number;
   heartbeatAt: number;
+  /** When the first heartbeat was sent that has failed since the last success. */
+  failingSince?: number | undefined;
 }
 
 export class GroupMembership {
@@ -59,6 +63,8 @@ export class GroupMembership {
   /** The assignment is outdated: stop reading and call {@link join}. */
   get mustRejoin(): boolean {
     for (const [topic, count] of this.#assignedCounts) this.#isStable &&= this.#partitionCount(topic) === count;
+    const since = this.#session?.failingSince;
+    if (since !== undefined) this.#isStable &&= this.#client.ports.clock.now() - since < FAILOVER_MS;
     return !this.#isStable;
   }
 
@@ -194,18 +200,20 @@ export class GroupMembership {
     }
   }
 
-  /** Any failure asks for a new join, which reports errors that persist. Until then the member keeps its session alive. */
+  /** A failure that lasts asks for a new join, which reports it. Until then the member keeps its session alive. */
   async #heartbeat(session: Session): Promise<void> {
     const { memberId, generationId, node } = session;
     const groupId = this.#groupId;
-    session.heartbeatAt = this.#client.ports.clock.now();
+    const sentAt = this.#client.ports.clock.now();
+    session.heartbeatAt = sentAt;
     const [result] = await Promise.allSettled([
       this.#client.on(node, API_TABLE.heartbeat.schema, { groupId, memberId, generationId }, SESSION_TIMEOUT_MS / 2),
     ]);
     const code = result.status === 'fulfilled' ? result.value.errorCode : null;
+    session.failingSince = code === 0 ? undefined : (session.failingSince ?? sentAt);
     if (this.#session !== session || code === 0) return;
-    this.#isStable = false;
     const name = code === null ? null : errorName(code);
+    if (REJOIN_ERRORS.includes(name)) this.#isStable = false;
     if (name === 'REBALANCE_IN_PROGRESS') return;
     if (name === 'UNKNOWN_MEMBER_ID' || name === 'ILLEGAL_GENERATION')
       return this.#lose(name, `this consumer lost its membership of group ${groupId}`);

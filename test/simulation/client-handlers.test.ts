@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { BlockingProcess } from '../../chaos/sim/blocking-process.ts';
 import { startCluster } from '../../chaos/testing.ts';
 import { deduplicate } from '../../src/client/api/deduplicate.ts';
+import { firstContact } from '../../src/client/first-contact.ts';
 import { GroupAdmin, KafkaClient, openClient, parseAddress } from '../../src/client/index.ts';
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
@@ -12,8 +13,8 @@ const fail = (message: string): never => {
   throw new Error(message);
 };
 
-async function start() {
-  const cluster = await startCluster({ nodes: 1, clock: 'virtual', seed: 1 });
+async function start(nodes: 1 | 3 = 1) {
+  const cluster = await startCluster({ nodes, clock: 'virtual', seed: 1 });
   const [errors, warnings, seen] = [[], [], []];
   const run = (what) => cluster.until(what, 900_000);
   const spawn = () => {
@@ -38,11 +39,9 @@ async function start() {
     await run(queue.sendBulk(upTo(count).map((value) => ({ value }))));
     return queue;
   };
-  const produce = async (numbers: number[], partitions: number) => {
-    await run(app.client.createTopic('t', { partitions }));
-    await run(
-      Promise.all(numbers.map((number) => app.client.produce('t', number, { partition: number % partitions }))),
-    );
+  const produce = async (numbers: number[], partitions: number, { client } = app) => {
+    await run(client.createTopic('t', { partitions }));
+    await run(Promise.all(numbers.map((number) => client.produce('t', number, { partition: number % partitions }))));
   };
   const groups = new GroupAdmin(cluster.client());
   const committed = async () => (await run(groups.offsets('g'))).reduce((sum, { offset }) => sum + offset, 0);
@@ -201,6 +200,34 @@ describe('a group', () => {
     expect([sorted(seen), errors, await committed()]).toEqual([upTo(6), [], 6]);
   });
 
+  it('reads on beside a slow handler when its coordinator fails over', async () => {
+    const { cluster, client, produce, run, seen, committed } = await start(3);
+    await produce([0, 1], 2);
+    await run(client.consume('t', ({ partition }) => (partition === 0 ? never() : seen.push(1)), { group: 'g' }));
+    await run(() => seen.length === 1);
+    cluster.kill(await run(new GroupAdmin(cluster.client()).coordinator('g')));
+    await cluster.pass(8000);
+    await produce([3], 2);
+    await cluster.pass(3000);
+    expect([seen.length, await committed()]).toEqual([2, 2]);
+  });
+
+  it.each([0, 35_000].flatMap((gapMs) => [[gapMs, { group: 'g' }] as const, [gapMs, {}] as const]))(
+    'reads all of a topic that is recreated after %i ms: %o',
+    async (gapMs, options) => {
+      const { cluster, client, produce, spawn, run, seen, committed } = await start();
+      await produce([98, 99], 1);
+      await run(client.consume('t', (message) => seen.push(message.json()), { ...options, from: 'latest' }));
+      await produce([100], 1);
+      await cluster.pass(5000);
+      await run(cluster.admin.deleteTopic('t'));
+      await cluster.pass(gapMs);
+      await produce(upTo(10), 2, spawn());
+      await cluster.pass(10_000);
+      expect([sorted(seen), await committed()]).toEqual([[...upTo(10), 100], 'group' in options ? 10 : 0]);
+    },
+  );
+
   it('reports a lost membership, and does not repeat what it could not commit', async () => {
     const { cluster, client, produce, block, run, seen, errors, committed } = await start();
     await produce(upTo(3), 1);
@@ -247,6 +274,16 @@ it.each<() => unknown>([() => fail('log'), async () => fail('log')])(
     expect(warnings).toEqual(Array(2).fill('onError failed with "Error: log" while it handled "Error: first"'));
   },
 );
+
+it('names the last failure when the wait of connect ends during an attempt', async () => {
+  const { cluster, run } = await start();
+  const kafka = cluster.client();
+  cluster.kill(1);
+  const outcome = Promise.allSettled([firstContact(kafka, 2000)]);
+  await cluster.pass(1000);
+  kafka.refresh = never;
+  expect(await run(outcome)).toMatchObject([{ reason: { message: expect.stringContaining('connection refused') } }]);
+});
 
 it('answers check-backs beside one that hangs', async () => {
   const { cluster, client, queueOf, run } = await start();

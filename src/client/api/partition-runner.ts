@@ -36,17 +36,18 @@ function bytesOf(records: readonly LogRecord[]): number {
 export class PartitionRunner {
   readonly partition: number;
   /** The offset after the last record whose handler succeeded. */
-  position: number;
+  position = 0;
+  /** The topic that `position` belongs to. Null before the first read. */
+  topicId: string | null = null;
   /** The group's offset, as last read or written by this member. */
   committed: number | null = null;
   readonly #context: RunnerContext;
   readonly #fetched: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
   #isCancelled = false;
 
-  constructor(context: RunnerContext, partition: number, position: number) {
+  constructor(context: RunnerContext, partition: number) {
     this.#context = context;
     this.partition = partition;
-    this.position = position;
   }
 
   /** Fetches whose records are not all handled. 0 means that no handler is running. */

@@ -5,6 +5,7 @@
  * An offset is committed only after the handler has succeeded, so a crash can repeat records but cannot skip any.
  */
 import { ClientError } from '../client-error.ts';
+import type { KnownTopic } from '../cluster-metadata.ts';
 import { Consumer } from '../consumer.ts';
 import type { ConsumerEvent } from '../consumer.ts';
 import { GroupAdmin } from '../group-admin.ts';
@@ -19,6 +20,7 @@ import type { RunnerContext } from './partition-runner.ts';
 import type { ErrorListener, Handler } from './topic-types.ts';
 
 const IDLE_MS = 250;
+const MISSING_TOPIC_MS = 1000;
 const COMMIT_INTERVAL_MS = 250;
 /** Of fetched records that wait for the handler. Below the first, a busy partition is fetched once ahead. */
 const READ_AHEAD_BYTES = 16 << 20;
@@ -50,6 +52,10 @@ export class TopicConsumer extends BackgroundTask {
   /** The partitions that are read under the current assignment. */
   readonly #active = new Set<PartitionRunner>();
   #consumer: Consumer | null = null;
+  /** A topic that is deleted and created again has a new id, and is read from its beginning. */
+  #topicId: string | null = null;
+  #firstTopicId: string | null = null;
+  #isOutdated = false;
 
   constructor(host: TaskHost, plan: ConsumerPlan) {
     super(host, plan.onError);
@@ -69,10 +75,8 @@ export class TopicConsumer extends BackgroundTask {
 
   protected async run(): Promise<void> {
     const member = this.#member;
-    const all = async (): Promise<readonly number[]> =>
-      (await this.#fetcher.topic(this.#plan.topic)).partitions.map(({ index }) => index);
     try {
-      await this.repeat(() => (member === null ? this.#read(all, null) : this.#readAssigned(member)));
+      await this.repeat(() => (member === null ? this.#readAll() : this.#readAssigned(member)));
     } finally {
       while ([...this.#runners.values()].some(({ backlog }) => backlog > 0)) await this.wakeup.wait();
     }
@@ -84,16 +88,54 @@ export class TopicConsumer extends BackgroundTask {
     return this.stopping || this.#member?.mustRejoin === true;
   }
 
+  #idKnownTo(kafka: KafkaClient): string | null {
+    return kafka.metadata.topics.get(this.#plan.topic)?.id ?? null;
+  }
+
+  #follow(topicId: string | null): void {
+    this.#topicId = topicId;
+    this.#firstTopicId ??= topicId;
+    this.#isOutdated = false;
+  }
+
+  /** Once true it stays so until the next read, because reading and committing must end together. */
+  #hasNewTopic(): boolean {
+    const clients = this.#member === null ? [this.#fetcher] : [this.#fetcher, this.kafka];
+    return (this.#isOutdated ||= clients.some((kafka) => (this.#idKnownTo(kafka) ?? this.#topicId) !== this.#topicId));
+  }
+
+  #startOf(partition: number): number {
+    return this.#topicId === this.#firstTopicId ? (this.#plan.starts[partition] ?? 0) : 0;
+  }
+
+  async #readAll(): Promise<void> {
+    const { topic } = this.#plan;
+    const known = (): Promise<KnownTopic> => this.#fetcher.topic(topic);
+    await this.#fetcher.retry(() => this.#fetcher.refresh([topic]));
+    this.#follow((await known()).id);
+    await this.#read(async () => (await known()).partitions.map(({ index }) => index), null);
+  }
+
+  /** Joining again meanwhile would rebalance the members that read other topics. */
+  async #untilTopicExists(): Promise<void> {
+    while (!this.#interrupted() && this.#idKnownTo(this.kafka) === null) {
+      await this.wakeup.wait(MISSING_TOPIC_MS);
+      await this.kafka.refresh([this.#plan.topic]);
+    }
+  }
+
   async #readAssigned(member: GroupMembership): Promise<void> {
     const { topic, group } = this.#plan;
     const assigned = await member.join();
+    this.#follow(this.#idKnownTo(this.kafka));
+    if (this.#topicId === null) return this.#untilTopicExists();
     const offsets = new Map<number, number>();
     for (const committed of await new GroupAdmin(this.kafka).offsets(group ?? '', true))
       if (committed.topic === topic) offsets.set(committed.partition, committed.offset);
     await this.#fetcher.refresh([topic]);
     // Without this commit, the next owner of a partition would look up "latest" again and skip records.
     const starts = assigned.flatMap((partition) =>
-      offsets.has(partition) ? [] : { topic, partition, offset: this.#plan.starts[partition] ?? 0 },
+      offsets.has(partition) ? [] : { topic, partition, offset: this.#startOf(partition) },
     );
     if (starts.length > 0 && !(await member.commit(starts))) return;
     for (const { partition, offset } of starts) {
@@ -105,7 +147,7 @@ export class TopicConsumer extends BackgroundTask {
       if (result.status === 'rejected') throw result.reason as unknown;
   }
 
-  /** Feeds the runners until a stop, a rebalance or an error. Their last handlers may still run afterwards. */
+  /** Feeds the runners until a stop, a rebalance, a new topic or an error. Their last handlers may still run afterwards. */
   async #read(
     partitions: () => Promise<readonly number[]> | readonly number[],
     offsets: ReadonlyMap<number, number> | null,
@@ -120,8 +162,11 @@ export class TopicConsumer extends BackgroundTask {
       while (!this.#interrupted()) {
         for (const partition of await partitions())
           this.#activate(consumer, partition, offsets?.get(partition) ?? null);
-        if ([...this.#active].every((runner) => this.#isFull(runner))) await this.wakeup.wait(IDLE_MS);
-        else for (const { partition, records } of await consumer.poll()) this.#runner(partition).push(records);
+        const isFull = [...this.#active].every((runner) => this.#isFull(runner));
+        if (isFull) await this.wakeup.wait(IDLE_MS);
+        const polled = isFull ? [] : await consumer.poll();
+        if (this.#hasNewTopic()) return;
+        for (const { partition, records } of polled) this.#runner(partition).push(records);
       }
     } finally {
       this.#consumer = null;
@@ -131,8 +176,7 @@ export class TopicConsumer extends BackgroundTask {
   }
 
   #runner(partition: number): PartitionRunner {
-    const runner =
-      this.#runners.get(partition) ?? new PartitionRunner(this.#context, partition, this.#plan.starts[partition] ?? 0);
+    const runner = this.#runners.get(partition) ?? new PartitionRunner(this.#context, partition);
     this.#runners.set(partition, runner);
     return runner;
   }
@@ -141,6 +185,8 @@ export class TopicConsumer extends BackgroundTask {
   #activate(consumer: Consumer, partition: number, committed: number | null): void {
     const runner = this.#runner(partition);
     if (this.#active.has(runner) || runner.backlog > 0) return;
+    if (runner.topicId !== this.#topicId) runner.position = committed ?? this.#startOf(partition);
+    runner.topicId = this.#topicId;
     // If nobody has moved the group's offset, what this member handled but could not commit is not repeated.
     if (committed !== null && committed !== runner.committed) runner.position = committed;
     runner.committed = committed;
@@ -166,6 +212,8 @@ export class TopicConsumer extends BackgroundTask {
     for (let isLast = false; !isLast;) {
       await this.wakeup.until(isDue, COMMIT_INTERVAL_MS);
       if (!member.isMember || this.kafka.closed) return;
+      // A position in a deleted topic would skip records of its successor.
+      if (this.#hasNewTopic()) return;
       if (this.#consumer !== null) readAt = clock.now();
       isLast = isOver();
       await this.#commit(member);
