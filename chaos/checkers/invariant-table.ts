@@ -84,7 +84,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   J3: 'each run of a schedule is enqueued exactly once',
   J4: "deliveries respect a pause, the rate and concurrency limits, and each job's attempts and backoff",
   J5: 'a replay brings back each message in its range once, and none that is unfinished or erased',
-  J6: 'a worker aborts a job that it can no longer finish, and keeps no job from idle workers',
+  J6: 'a worker aborts a job that it cannot finish, keeps no job from idle workers, and repeats no finished work without a fault',
   J7: 'a job id names at most one unfinished job, and is free once that job has ended',
   J8: 'a postponed job waits for its delay, and uses no attempt',
   S1: 'replicas that apply the same commands have the same states and results',
