@@ -309,7 +309,8 @@ export class ClusterNode implements NodeServices {
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
       onIgnored: (ignored) => this.ignoredOptions.report(ignored),
       sessionMs: config.timing.brokerSession,
-      heardAt: () => this.lifecycle.leasedAt,
+      heardAt: () => this.lifecycle.heardAt,
+      leasedAt: () => this.lifecycle.leasedAt,
     });
   }
 

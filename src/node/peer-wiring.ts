@@ -40,7 +40,8 @@ export function transportOptions(
       // An idle lane can be silent for two keep-alive intervals.
       keepAlive: millis(Math.min(timing.heartbeat, timing.brokerSession / 4)),
       silence: timing.brokerSession,
-      dataKeepAlive: timing.brokerSession,
+      // While the session timeout is being raised, peers still judge this lane by the old one.
+      dataKeepAlive: millis(Math.min(timing.brokerSession, 2000)),
       dataSilence: millis(4 * timing.brokerSession),
       hintMax: timing.brokerSession,
     },

@@ -54,12 +54,17 @@ it('a last survivor fails /readyz, and disconnects only the clients whose work i
     const served = await connect('watch local', 'ignore default');
     const starved = await connect('watch replicated', 'ignore default');
     const blocked = await connect('use replicated');
+    await stage.topic('mixed', { assignments: [[1], [2]], configs });
+    const { internal } = cluster.node(1).node.queues;
+    await cluster.wait(internal.publish('mixed', { value: Buffer.from('long job'), partition: 0 }));
+    const busy = await connect('watch mixed', 'ignore default', 'reserve');
     cluster.kill(2);
     cluster.kill(3);
     const job = served.request('reserve');
     void Promise.allSettled([starved.request('reserve'), blocked.request(putCommand('x'))]);
     await cluster.run(12_000);
     expect([sender, served, starved, blocked].map(({ closed }) => closed)).toEqual([false, false, true, true]);
+    expect(busy.closed).toBe(false);
     await cluster.wait(sender.request(putCommand('after')));
     expect((await cluster.wait(job)).body).toBe('after');
     expect(await readyz(stage, 1)).toBe(503);

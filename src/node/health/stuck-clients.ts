@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../raft/index.ts';
 import type { MetadataImage, Partition } from '../../cluster/metadata/index.ts';
-import type { CloseCause, ConnectionInfo } from '../../server/index.ts';
+import type { CloseCause, ConnectionInfo, ConsumerInfo } from '../../server/index.ts';
 
 const STUCK: CloseCause = { kind: 'shutdown', message: 'this node cannot reach its peers: use another node' };
 /** One session timeout. */
@@ -42,10 +42,15 @@ function readsBlocked(reach: Reach, connection: ConnectionInfo): boolean {
     const partition = (name == null ? topicsById.get(topicId ?? '') : topicsByName.get(name))?.partitions[index];
     return partition !== undefined && isBlocked(reach, partition);
   });
+  return fetches || connection.consumers().some((consumer) => isStarved(reach, consumer));
+}
+
+function isStarved(reach: Reach, { topic, unacknowledged }: ConsumerInfo): boolean {
+  const blocked = reach.image.topicsByName.get(topic)?.partitions.map((partition) => isBlocked(reach, partition));
   // A temporary queue has no topic, and nothing is routed to it without a controller.
-  const isStarved = (topic: string): boolean =>
-    topicsByName.get(topic)?.partitions.some((each) => isBlocked(reach, each)) ?? reach.metadata !== 'current';
-  return fetches || connection.consumers().some(({ topic }) => isStarved(topic));
+  if (blocked === undefined) return reach.metadata !== 'current' && unacknowledged === 0;
+  // It may be busy with a long job from a partition that works.
+  return unacknowledged > 0 ? !blocked.includes(false) : blocked.includes(true);
 }
 
 /** One for each period of trouble. */

@@ -25,8 +25,10 @@ export interface RoutingContext {
   /** A client has set an option that has no effect. */
   readonly onIgnored: (ignored: IgnoredArgument & { readonly protocol: string; readonly resource: string }) => void;
   readonly sessionMs: number;
-  /** When this node sent the last heartbeat that found it neither fenced nor demoted. The controller waits `sessionMs` from then. */
+  /** When this node sent the last heartbeat that found it unfenced. The controller waits `sessionMs` from then. */
   readonly heardAt: () => number;
+  /** The same, but it stands still while the node is demoted. */
+  readonly leasedAt: () => number;
 }
 
 export const RETRY_MS = 20;

@@ -25,9 +25,9 @@ export class TableLease {
   }
 
   isCurrent(): boolean {
-    const { ports, heardAt, sessionMs } = this.#context;
+    const { ports, leasedAt, sessionMs } = this.#context;
     if (ports.clock.now() >= this.#validUntil) return false;
-    this.#validUntil = heardAt() + sessionMs;
+    this.#validUntil = leasedAt() + sessionMs;
     return true;
   }
 
@@ -54,10 +54,10 @@ export class TableLease {
   }
 
   async #acquire(): Promise<boolean> {
-    const { ports, heardAt, sessionMs, image, self, queues } = this.#context;
+    const { ports, leasedAt, sessionMs, image, self, queues } = this.#context;
     const deadline = ports.clock.now() + REQUEST_TIMEOUT_MS;
     while (ports.clock.now() < deadline && !queues.leaders.closed) {
-      const until = heardAt() + sessionMs;
+      const until = leasedAt() + sessionMs;
       if (ports.clock.now() < until && (await this.#catchUp()) && isServing(image(), self)) this.#validUntil = until;
       if (this.isCurrent()) return true;
       await sleep(ports.clock, RETRY_MS);

@@ -56,7 +56,7 @@ function topicResponse(topic: Topic, live: readonly number[], version: number): 
   return { errorCode: 0, name: topic.name, topicId: topic.id, isInternal: topic.internal, partitions };
 }
 
-function leaderless({ name, partitions }: TopicResponse): readonly ReadPartition[] {
+function leaderless({ name = null, partitions }: TopicResponse): readonly ReadPartition[] {
   return partitions.flatMap(({ leaderId, partitionIndex: index }) =>
     leaderId < 0 ? { name, topicId: null, index } : [],
   );
