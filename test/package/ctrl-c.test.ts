@@ -1,12 +1,15 @@
 /** Commands of a build that have other processes behind them: Ctrl-C reaches all. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { resolve } from 'node:path';
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { Level } from 'level';
 import { describe, expect, it } from 'vitest';
 import { until } from '../e2e/deadline.ts';
 import { CHILDREN_INTERRUPTED } from '../e2e/early-interrupt.ts';
+import { root, scratchFolder } from './user-project.ts';
 
-const root = resolve(import.meta.dirname, '../..');
+const scratch = scratchFolder();
 
 describe('flotilla chaos run', () => {
   it('on Ctrl-C tells what ran so far', async () => {
@@ -43,17 +46,23 @@ it.each([
   ['Ctrl-C', 'SIGINT', -1],
   ['SIGTERM to its process group', 'SIGTERM', -1],
   ['SIGTERM to npm alone', 'SIGTERM', 1],
-] as const)('npm start stops its nodes on %s', async (_name, signal, sign) => {
-  const words = 'start --ignore-scripts -- --temp --nodes 1 --base-port 0'.split(' ');
-  const npm = spawn('npm', words, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
-  // The pipes close when the last process that inherited them has exited.
-  const closed = once(npm, 'close');
+  ['SIGINT to npm alone', 'SIGINT', 1],
+] as const)('npm start shuts its nodes down and then exits with 0 on %s', async (_name, signal, sign) => {
+  const data = mkdtempSync(join(scratch, 'data-'));
+  const words = [...'start --ignore-scripts -- --nodes 1 --base-port 0 --data'.split(' '), data];
+  const env = { ...process.env, FLOTILLA_HOME: scratch };
+  const npm = spawn('npm', words, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+  const exited = once(npm, 'exit');
   let output = '';
   for (const stream of [npm.stdout, npm.stderr]) stream.on('data', (text) => (output += text));
   await until('the cluster', 120_000, () => /^console /m.test(output));
   const node = Number(/http:\S+ +(\d+)$/m.exec(output)?.[1]);
   expect(process.kill(node, 0)).toBe(true);
   process.kill(sign * Number(npm.pid), signal);
-  await closed;
+  expect(await exited).toEqual([0, null]);
   expect(() => process.kill(node, 0)).toThrow('ESRCH');
+  const meta = new Level(join(data, 'node-1/meta'), { createIfMissing: false });
+  const standing = await meta.get('standing');
+  await meta.close();
+  expect(standing).toContain('"clean":true');
 });

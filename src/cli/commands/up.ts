@@ -243,6 +243,9 @@ async function supervise(running: Running, options: UpOptions): Promise<number> 
   return ended;
 }
 
+/** npm forwards signals, so one that is sent to the process group, such as Ctrl-C, arrives twice. */
+const FORWARDED_SIGNAL_MS = 1000;
+
 /** The first signal, or the end of the owner, asks all nodes to shut down; a second signal ends them at once. */
 function endOnSignals({ supervisor, faults, note, cluster }: Running): Promise<number> {
   return new Promise((resolve, reject) => {
@@ -252,8 +255,11 @@ function endOnSignals({ supervisor, faults, note, cluster }: Running): Promise<n
       isStopping = true;
       supervisor.stop().then(() => resolve(EXIT.ok), reject);
     };
+    let ignoreUntil = 0;
     const onSignal = (): void => {
+      if (performance.now() < ignoreUntil) return;
       if (isStopping) return supervisor.kill();
+      if (process.env['npm_lifecycle_event'] !== undefined) ignoreUntil = performance.now() + FORWARDED_SIGNAL_MS;
       note('stopping all nodes; press Ctrl-C again to kill them');
       stop();
     };
