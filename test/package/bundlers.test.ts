@@ -120,6 +120,26 @@ describe('the client', () => {
     expect(await runAlone(bundle)).toBe(OUTPUT);
   });
 
+  it('webpack builds a thread handler that has imports as a second entry', async () => {
+    writeFileSync(join(project, 'importing.mjs'), "export { default } from './handler.mjs';");
+    const body = `const client = await connect('${cluster.bootstrap[0]}');
+      const queue = await client.queue('entries', { keepResults: '1m' });
+      const { done } = queue.work(new URL(/* webpackIgnore: true */ './importing.mjs', import.meta.url));
+      console.log(await Promise.race([done, queue.result(await queue.send('thread'))]));
+      await client.close();`;
+    const out = writeProgram('mjs', 'flotilla-client', 'connect', body);
+    const bundle = newBundle('mjs');
+    await promisify(createRequire(out)('webpack'))({
+      mode: 'none',
+      target: 'node20',
+      context: project,
+      entry: { out, importing: { import: './importing.mjs', library: { type: 'module' } } },
+      output: { path: dirname(bundle), module: true },
+      experiments: { outputModule: true },
+    });
+    expect(await runAlone(bundle)).toBe('thread');
+  });
+
   it("recognises the errors of its other copies, the virtual cluster's included", async () => {
     const body = `const assert = require('node:assert/strict');
       const [one, other] = [require('flotilla-client'), await import('flotilla/client')];
@@ -136,6 +156,16 @@ describe('the client', () => {
       console.log(error instanceof other.ClientError, error instanceof other.BulkSendError);`;
     expect(await node(project, writeProgram('cjs', 'flotilla/testing', 'startCluster', body))).toBe('true false');
   });
+});
+
+it('flotilla/testing throws instances of the errors that flotilla and flotilla/raft export', async () => {
+  const body = `const [{ ListenError }, { AssertionError }] = [await import('flotilla'), await import('flotilla/raft')];
+    const world = new World({ seed: 1 });
+    const { network } = world.machine('a').ports();
+    const twice = Promise.all([network.listen('a', 1, () => {}), network.listen('a', 1, () => {})]);
+    console.log(await world.complete(twice.catch((error) => error instanceof ListenError)));
+    try { world.machine('a').ports(); } catch (error) { console.log(error instanceof AssertionError); }`;
+  expect(await node(project, writeProgram('mjs', 'flotilla/testing', 'World', body))).toBe('true\ntrue');
 });
 
 it.each([

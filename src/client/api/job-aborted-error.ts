@@ -1,5 +1,5 @@
 /** The reason of an aborted `job.signal`. After a timeout it is also the error of the failed attempt. */
-import { shareIdentity } from '../error-identity.ts';
+import { shareIdentity } from '../../../raft/error-identity.ts';
 
 /** `lock-lost`: the lock expired or could not be renewed in time, or the job was cancelled. */
 export type JobAbortKind = 'timeout' | 'shutdown' | 'lock-lost';

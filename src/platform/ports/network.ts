@@ -4,6 +4,7 @@
  * Real: `src/platform/runtime/node-network.ts`. Simulated: `chaos/sim/sim-network.ts`, with delay, cuts at any byte,
  * half-open links, partitions and refusals. Callbacks run in a fresh turn, never inside the call that caused them.
  */
+import { shareIdentity } from '../../../raft/error-identity.ts';
 
 /** `host:port`; an IPv6 address stands in brackets, as URLs need it. */
 export function formatAddress({ host, port }: { readonly host: string; readonly port: number }): string {
@@ -82,6 +83,7 @@ export class ListenError extends Error {
     this.address = address;
   }
 }
+shareIdentity(ListenError, 'ListenError');
 
 export interface Network {
   /** `accept` is called for each connection and returns its handler. Rejects with {@link ListenError}. */
