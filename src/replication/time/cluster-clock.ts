@@ -56,6 +56,8 @@ export class ClusterClock implements Clock {
   readonly utilization?: () => number;
   /** For each connected peer, its clock minus the cluster time; null until it has answered. */
   readonly #skews = new Map<NodeId, number | null>();
+  /** Peers whose release cannot report its clock, so waiting for them gains nothing. */
+  readonly #unreadable = new Set<NodeId>();
   #peers: ClockPeers | null = null;
   #estimate: Estimate = { correction: 0, isAgreed: false };
   /** The machine's clock minus the monotonic clock at the last check. */
@@ -91,7 +93,8 @@ export class ClusterClock implements Clock {
 
   /** True while a starting node waits for its peers' clocks. It should take no leadership yet. */
   get isProvisional(): boolean {
-    return !this.#isAgreed() && this.local.now() < this.#waitUntil;
+    if (this.#isAgreed() || this.local.now() >= this.#waitUntil) return false;
+    return this.#skews.size === 0 || [...this.#skews.keys()].some((node) => !this.#unreadable.has(node));
   }
 
   /** This machine's clock minus the cluster time. */
@@ -124,6 +127,7 @@ export class ClusterClock implements Clock {
 
   onConnected(node: NodeId): void {
     this.#skews.set(node, null);
+    this.#unreadable.delete(node);
     this.#roundDueAt = 0;
     if (!this.#estimate.isAgreed) void this.#poll();
   }
@@ -193,6 +197,7 @@ export class ClusterClock implements Clock {
     const sentAt = this.local.now();
     const result = await rpc.call(node, READ_CLOCK, hasStepped);
     const isOlder = result.kind === 'error' && result.code === 'unsupported';
+    if (isOlder && readOlderPeer === undefined) this.#unreadable.add(node);
     const report = isOlder ? await readOlderPeer?.(node) : result.value;
     if (report == null || ![report.machine, report.clock, report.agreed ?? 0].every(Number.isFinite)) return null;
     return { node, report, sentAt, receivedAt: this.local.now() };
