@@ -11,6 +11,8 @@ const HEALTHS = ['ok', 'restoring', 'behind', 'stuck', 'diverged'] as const;
 /** What a replica tells its peers about its machine. */
 export interface MachineReport {
   readonly version: number;
+  /** The version of its state before any upgrade. Null until a snapshot or an entry has set it. */
+  readonly startVersion: number | null;
   readonly minVersion: number | null;
   readonly maxVersion: number;
   readonly health: MachineHealth;

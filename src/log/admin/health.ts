@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../raft/index.ts';
 import type { Group } from '../contract.ts';
 import type { MachineHealth } from '../machine/index.ts';
+import type { MachineReport } from '../protocol.ts';
 import { reachableNodes } from './members.ts';
 
 const DESCRIPTIONS: Readonly<Record<MachineHealth, string | null>> = {
@@ -27,12 +28,24 @@ export function mayGainVote(group: Group, id: NodeId): boolean {
   return isHealthy(group, id) && group.machineOf(id)?.hasCaughtUp !== false;
 }
 
-/** Machines with a `minVersion` switch at the same offset, so a difference between two of those is only lag. */
+function mixedVersions(id: NodeId, own: MachineReport, other: MachineReport): string {
+  return `mixed machine versions: node ${id} runs version ${other.version}, and this node version ${own.version}`;
+}
+
+/** Machines with a `minVersion` switch at the same offset, so a difference is only lag if they started at the same version. */
+export function splitProblem(group: Group, id: NodeId, other = group.machineOf(id)): string | null {
+  const own = group.machineOf(group.settings.id);
+  if (own?.startVersion == null || other?.startVersion == null || other.minVersion === null) return null;
+  if (own.version === other.version || own.startVersion === other.startVersion) return null;
+  const next = 'run one version without minVersion on all nodes, call snapshot(), and then set minVersion to it';
+  return `${mixedVersions(id, own, other)}, because they started at different versions: ${next}`;
+}
+
 function versionProblem(group: Group, id: NodeId): string | null {
   const [own, other] = [group.machineOf(group.settings.id), group.machineOf(id)];
   if (own == null || other == null || own.version === other.version) return null;
-  if (own.minVersion !== null && other.minVersion !== null) return null;
-  return `mixed machine versions: node ${id} runs version ${other.version}, and this node version ${own.version}`;
+  if (own.minVersion !== null && other.minVersion !== null) return splitProblem(group, id);
+  return mixedVersions(id, own, other);
 }
 
 export function machineProblems(group: Group): readonly string[] {

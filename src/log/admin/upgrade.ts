@@ -6,10 +6,18 @@ import { encodeControl } from '../machine/index.ts';
 import type { MachineStatus } from '../machine/index.ts';
 import { checkInteger, invalid } from '../options.ts';
 import { MACHINE } from '../protocol.ts';
+import type { MachineReport } from '../protocol.ts';
 import type { AdminCall } from './admin-call.ts';
+import { splitProblem } from './health.ts';
 import { currentVoters, membersOf, reachableNodes } from './members.ts';
 
-/** Asks anew, because the last hello may be that of a process which older code has replaced. False: the node has not answered. */
+/** The entry would stop every replica that started at another version. */
+function refuseSplit(group: Group, id: NodeId, report?: MachineReport): void {
+  const problem = splitProblem(group, id, report);
+  if (problem !== null) throw new LogError('refused', `cannot upgrade with ${problem}`);
+}
+
+/** Asks anew, because the last hello may be that of a process which older code has replaced. False: its version is unknown. */
 async function confirmsSupport(group: Group, id: NodeId, version: number): Promise<boolean> {
   const refused = (reason: string): LogError =>
     new LogError('refused', `cannot upgrade to version ${version}: node ${id} ${reason}`);
@@ -20,7 +28,8 @@ async function confirmsSupport(group: Group, id: NodeId, version: number): Promi
   if (report == null) return false;
   if (report.maxVersion < version) throw refused(`supports only up to version ${report.maxVersion}`);
   if (report.minVersion === null) throw refused('has a machine without minVersion');
-  return true;
+  refuseSplit(group, id, report);
+  return report.startVersion !== null || group.machineOf(group.settings.id)?.startVersion === null;
 }
 
 async function awaitSupport(group: Group, call: AdminCall, version: number): Promise<void> {
@@ -48,6 +57,7 @@ export async function upgrade(
     await call.step(async (options) => (end = await group.barrier(options)));
     while (status().applied < end) await call.pause();
     const { version: from } = status();
+    if (!call.isRequested) for (const { node } of reachableNodes(group)) refuseSplit(group, node);
     if (from > to && !call.isRequested)
       throw new LogError('refused', `the group runs version ${from}, and cannot go back to version ${to}`);
     if (from >= to) return from;

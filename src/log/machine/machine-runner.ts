@@ -58,6 +58,7 @@ export class MachineRunner<State> {
   #progress: Pick<MachineStatus, 'version' | 'applied' | 'commands' | 'sessions'>;
   /** What the leader had committed when this state first heard of it. */
   #catchUpEnd = Infinity;
+  #startVersion: number | null = null;
   #report: MachineReport | null = null;
   #changedOutcomes: string | null = null;
   /** The next health check, or the time limit of a stop. */
@@ -182,11 +183,14 @@ export class MachineRunner<State> {
     else if (group.leader !== null && group.knownCommitted > 0)
       this.#catchUpEnd = Math.min(this.#catchUpEnd, group.knownCommitted);
     const [health, hasCaughtUp] = [this.#health(), applied >= this.#catchUpEnd];
-    if (last?.health === health && last.version === version && last.hasCaughtUp === hasCaughtUp) return last;
+    const startVersion = this.#startVersion;
+    const isSameVersion = last?.version === version && last.startVersion === startVersion;
+    if (isSameVersion && last.health === health && last.hasCaughtUp === hasCaughtUp) return last;
     if (health !== last?.health && health !== 'ok' && health !== 'restoring')
       group.sink.log('warn', 'machine is unhealthy', { health, applied, committed: group.knownCommitted });
     const report = {
       version,
+      startVersion,
       minVersion: machine.minVersion ?? null,
       maxVersion: versionOf(machine),
       health,
@@ -235,7 +239,7 @@ export class MachineRunner<State> {
       const bytes = batch.entries.reduce((sum, entry) => sum + entry.length, 0);
       this.snapshotter.schedule.applied(batch.end, bytes, replicated.commands - commands);
       this.#publish(replicated);
-      if (replicated.wantedSnapshot !== null && this.#environment.replay.expected === null)
+      if (replicated.wantsSnapshot && this.#environment.replay.expected === null)
         await this.snapshotter.take(replicated);
     }
     this.snapshotter.proposeIfDue(this.#progress.applied);
@@ -269,6 +273,8 @@ export class MachineRunner<State> {
       );
       this.#replicated = new ReplicatedState(this.#environment, state, offset, header);
       const hash = await reader.finish();
+      // A close or a crash may have come between this snapshot and its trim.
+      if (header.upgraded !== undefined) await this.#group.discardBefore(header.upgraded.end);
       this.#group.sink.log('info', 'snapshot restored', { offset, bytes: reader.bytes, version: header.version });
       this.snapshotter.restored({ offset, bytes: reader.bytes, version: header.version, hash }, header, startedAt);
       this.#environment.replay.loaded(header.commands);
@@ -282,7 +288,8 @@ export class MachineRunner<State> {
     }
   }
 
-  #publish({ state, version, applied, commands, sessions }: ReplicatedState<State>): void {
+  #publish({ state, version, startVersion, applied, commands, sessions }: ReplicatedState<State>): void {
+    this.#startVersion = startVersion;
     this.#progress = { version, applied, commands, sessions: sessions.table.size };
     if (this.#machine.minVersion !== undefined) this.submitter.version = version;
     this.#updateReport();
@@ -294,6 +301,7 @@ export class MachineRunner<State> {
     await this.snapshotter.idle;
     const replicated = this.#replicated;
     this.#replicated = null;
+    this.#startVersion = null;
     if (replicated !== null) await this.#machine.dispose?.(replicated.state);
   }
 

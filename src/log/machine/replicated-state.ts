@@ -42,8 +42,8 @@ export interface StateEnvironment<State> {
 export class ReplicatedState<State> {
   state: State;
   version: number;
-  /** An entry has asked for a snapshot. `trim`: the entries before it should not be replayed again, by any node. */
-  wantedSnapshot: 'keep-tail' | 'trim' | null = null;
+  /** An entry has asked for a snapshot. */
+  wantsSnapshot = false;
   readonly sessions: Sessions;
   /** The entries below this offset are applied. */
   applied: number;
@@ -51,6 +51,7 @@ export class ReplicatedState<State> {
   #timestamp: number;
   /** Neither a snapshot nor an entry has shown the group's version yet. */
   #isVersionAssumed: boolean;
+  #upgraded: SnapshotHeader['upgraded'];
   readonly #environment: StateEnvironment<State>;
   readonly #reader = new PlainReader();
 
@@ -60,10 +61,16 @@ export class ReplicatedState<State> {
     const { machine } = environment;
     this.version = machine.minVersion === undefined ? versionOf(machine) : (header?.version ?? machine.minVersion);
     this.#isVersionAssumed = header === undefined && machine.minVersion !== undefined;
+    this.#upgraded = header?.version === this.version ? header.upgraded : undefined;
     this.applied = applied;
     this.sessions = new Sessions(header?.sessions);
     this.commands = header?.commands ?? 0;
     this.#timestamp = header?.timestamp ?? 0;
+  }
+
+  /** The version before any upgrade. A log that began without `minVersion` does not record it, so replicas can disagree. */
+  get startVersion(): number | null {
+    return this.#isVersionAssumed ? null : (this.#upgraded?.from ?? this.version);
   }
 
   header(): SnapshotHeader {
@@ -75,6 +82,7 @@ export class ReplicatedState<State> {
       timestamp: this.#timestamp,
       commands,
       sessions: sessions.table,
+      ...(this.#upgraded !== undefined && { upgraded: this.#upgraded }),
     };
   }
 
@@ -94,13 +102,10 @@ export class ReplicatedState<State> {
         if (this.#isVersionAssumed) await this.#beginAt(entry.version ?? this.version);
         this.sessions.open(base + index, entry.timeoutMs, this.#timestamp);
         listener.opened(entry.token, base + index);
-      } else if (entry.kind === 'upgrade') {
-        if (this.#isVersionAssumed) await this.#beginAt(entry.from);
-        if (entry.to > this.version) this.wantedSnapshot = 'trim';
-        await this.#migrate(entry.to);
-      } else if (entry.kind === 'restored') this.commands = entry.nextIndex - 1;
+      } else if (entry.kind === 'upgrade') await this.#upgrade(entry.from, entry.to, end);
+      else if (entry.kind === 'restored') this.commands = entry.nextIndex - 1;
       else if (entry.kind === 'hash') this.#environment.onHash(entry);
-      else this.wantedSnapshot ??= 'keep-tail';
+      else this.wantsSnapshot = true;
     }
     this.sessions.expire(this.#timestamp);
     this.applied = end;
@@ -110,6 +115,22 @@ export class ReplicatedState<State> {
     this.#isVersionAssumed = false;
     checkSupported(this.#environment.machine, version, 'the start of the log');
     await this.#migrate(version);
+  }
+
+  /** Concurrent calls write several entries, so `from` may be any version that this state has had. */
+  async #upgrade(from: number, to: number, end: number): Promise<void> {
+    if (this.#isVersionAssumed) await this.#beginAt(from);
+    const start = this.#upgraded?.from ?? this.version;
+    if (this.#environment.machine.minVersion !== undefined && (from < start || from > this.version))
+      throw new LogError(
+        'unsupported-version',
+        `the group ran version ${from} before offset ${end}, but this replica applied those commands as version ${this.version}: ` +
+          'call snapshot() on another node, and reopen this one with an empty directory',
+      );
+    if (to <= this.version && this.#upgraded !== undefined) return;
+    await this.#migrate(to);
+    this.#upgraded = { from: Math.min(start, from), end };
+    this.wantsSnapshot = true;
   }
 
   async #migrate(to: number): Promise<void> {

@@ -196,10 +196,10 @@ export class Snapshotter<State> {
 
   async #write(replicated: ReplicatedState<State>, release: () => void): Promise<void> {
     const group = this.#group;
-    const { applied: offset, wantedSnapshot } = replicated;
+    const { applied: offset } = replicated;
     const startedAt = this.#clock.now();
-    const keepFrom = Math.max(this.schedule.begin(), wantedSnapshot === 'trim' ? offset : (this.newest?.offset ?? 0));
-    replicated.wantedSnapshot = null;
+    const keepFrom = Math.max(this.schedule.begin(), this.newest?.offset ?? 0);
+    replicated.wantsSnapshot = false;
     this.#writing = true;
     try {
       const header = replicated.header();
@@ -207,7 +207,8 @@ export class Snapshotter<State> {
       if (info === null || group.stopped !== null) return;
       this.#publish(this.#reportOf(info, header));
       release();
-      await group.discardBefore(keepFrom);
+      // No node should replay the commands of an earlier version.
+      await group.discardBefore(Math.max(keepFrom, header.upgraded?.end ?? 0));
       group.sink.log('info', 'snapshot taken', { ...info, ms: Math.round(this.#clock.now() - startedAt) });
       this.#settle(offset, null);
     } catch (cause) {

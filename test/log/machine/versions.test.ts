@@ -75,6 +75,101 @@ describe('the version in the log', () => {
   });
 });
 
+describe('a group that began without minVersion', () => {
+  const unsaved = {
+    ...versioned(2),
+    capture: () => {
+      throw new Error('no snapshot');
+    },
+  };
+  const second = { ...versioned(2), minVersion: undefined };
+
+  /** The log keeps the command, and a snapshot entry at which a new replica saves what it has replayed. */
+  async function optedIn(machine, count = 3) {
+    const nodes = await new SimMachines('opt-in', count).startAll(counter);
+    await nodes.submit(1, 1);
+    await nodes.run(nodes.logs[1].snapshot());
+    for (const id of nodes.ids) await nodes.deploy(id, machine);
+    return nodes;
+  }
+
+  it.each(['close', 'failure'])(
+    'trims the old commands after a %s during the snapshot of an upgrade',
+    async (fault) => {
+      let captures = 0;
+      const capture = (state) => {
+        if (++captures > 1) return state;
+        if (fault === 'failure') throw new Error('no snapshot');
+        return new Promise((resolve) => nodes.ports(1).clock.setTimer(2000, () => resolve(state)));
+      };
+      const nodes = await optedIn({ ...versioned(2), capture }, 1);
+      await nodes.submit(1, 1);
+      const { logEnd } = nodes.logs[1].status();
+      await nodes.run(nodes.logs[1].upgrade());
+      if (fault === 'close') await nodes.deploy(1, versioned(2, 2));
+      else await nodes.run(nodes.logs[1].snapshot());
+      await nodes.world.runFor(1000);
+      expect(nodes.logs[1].status().logStart).toBeGreaterThan(logEnd);
+      expect(await nodes.totals()).toEqual([20]);
+    },
+  );
+
+  it('stops a replica that replayed old commands under new rules, also after a restart', async () => {
+    const nodes = await optedIn(unsaved);
+    await nodes.run(nodes.logs[1].upgrade());
+    for (let round = 0; round < 2; round += 1) {
+      const totals = nodes.deploy(3, versioned(2, 2), { directory: '/empty' }).then(() => nodes.totals([3]));
+      await expect(totals).rejects.toMatchObject({ code: 'unsupported-version' });
+    }
+    for (const id of [1, 2]) await nodes.deploy(id, versioned(2));
+    await nodes.totals([1, 2]);
+    await nodes.world.runFor(1000);
+    await nodes.start(3, versioned(2, 2), { directory: '/other' });
+    expect(await nodes.totals()).toEqual([10, 10, 10]);
+  });
+
+  /** All nodes run version 2, but the snapshot of node 3 has version 1. */
+  async function savedMidRoll() {
+    const nodes = await new SimMachines('mid-roll').startAll(counter);
+    await nodes.submit(1, 1);
+    await nodes.totals();
+    for (const id of [1, 2]) await nodes.deploy(id, second);
+    await nodes.run(nodes.logs[3].snapshot());
+    await nodes.totals();
+    await nodes.deploy(3, second);
+    return nodes;
+  }
+
+  it('is told to take a snapshot if the last one is older than its version', async () => {
+    const nodes = await savedMidRoll();
+    await expect(nodes.deploy(3, versioned(2, 2))).rejects.toThrow('call snapshot()');
+  });
+
+  it('reports replicas that opted in at different versions, and refuses to upgrade until that is repaired', async () => {
+    const nodes = await savedMidRoll();
+    for (const id of nodes.ids) await nodes.deploy(id, versioned(2));
+    await nodes.world.runFor(2000);
+    for (const id of nodes.ids) {
+      expect(nodes.problems(id)).toContain('mixed machine versions');
+      await expect(nodes.run(nodes.logs[id].upgrade())).rejects.toThrow('mixed machine versions');
+    }
+    for (const id of nodes.ids) await nodes.deploy(id, second);
+    await nodes.run(nodes.logs[3].snapshot());
+    for (const id of nodes.ids) await nodes.deploy(id, versioned(3, 2));
+    expect(await nodes.run(nodes.logs[3].upgrade())).toBe(3);
+    expect([await nodes.totals(), nodes.problems(3)]).toEqual([[100, 100, 100], '']);
+  });
+
+  it('does not report a replica that has yet to migrate', async () => {
+    const nodes = await optedIn(versioned(2));
+    await nodes.deploy(3, { ...versioned(2), migrate: () => new Promise(() => undefined) });
+    await nodes.run(nodes.logs[1].upgrade());
+    await nodes.deploy(1, versioned(2));
+    expect(await nodes.run(nodes.logs[1].upgrade())).toBe(2);
+    expect(nodes.problems(1) + nodes.problems(3)).not.toContain('mixed');
+  });
+});
+
 describe('a finished command', () => {
   async function rejectedOnce(machine = limited(100), snapshots = 0) {
     const nodes = await new SimMachines('outcomes', 1).startAll(machine);
