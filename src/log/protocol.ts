@@ -1,8 +1,8 @@
 /** The calls between the replicas of an embedded log, besides Raft's own messages. Each request names its log. */
+import type { Voter } from '../../raft/index.ts';
 import { isListOf, isName, isVoters, isWhole } from '../../storage/index.ts';
 import { defineMethod, hasFields } from '../replication/rpc/index.ts';
 import type { RpcResult, StreamMethod } from '../replication/rpc/index.ts';
-import type { Founders } from './identity.ts';
 
 export type MachineHealth = (typeof HEALTHS)[number];
 
@@ -24,7 +24,7 @@ export interface PeerLog {
   readonly mode: string;
   /** The ids in its `voters` option. */
   readonly voters: readonly number[];
-  readonly founders: Founders | null;
+  readonly founders: readonly Voter[] | null;
   readonly restore?: string | undefined;
   /** It takes no more calls, and stays only while others need it. */
   readonly isClosing: boolean;
