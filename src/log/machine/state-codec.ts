@@ -24,7 +24,8 @@ export function checkSupported(
   const reason =
     version > own
       ? `machine.version is ${own}: deploy the newer code on this node`
-      : `the machine supports none below ${minVersion}: if the group already runs version ${minVersion} without minVersion, call snapshot() with that code first; ` +
+      : `the machine supports none below ${minVersion}: ` +
+        `if the group already runs version ${minVersion} without minVersion, call snapshot() with that code first; ` +
         `otherwise keep minVersion at ${version} until every node has a later version's snapshot`;
   throw new LogError('unsupported-version', `${subject} has version ${version}, but ${reason}`);
 }
