@@ -1,7 +1,7 @@
 /** Message filters and delivery headers: text from users that the broker parses. */
 import type { Random } from '../raft/index.ts';
 import { compileSqlFilter, compileTagFilter, HEADERS, invalidHeaders, textHeader } from '../src/message/index.ts';
-import { readAttributes } from '../src/queue/message/index.ts';
+import { readAttributes } from '../src/queue/engine/message/index.ts';
 import { once, pick } from './dice.ts';
 import { spoilAnywhere } from './mutate.ts';
 import { Wrong } from './target.ts';

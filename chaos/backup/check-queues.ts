@@ -6,8 +6,8 @@
 import { present } from '../../raft/index.ts';
 import { onQueueNode, receiveWithin, settleMessages } from '../../src/client/index.ts';
 import { HEADERS, readOrigin } from '../../src/message/index.ts';
-import type { Cause, MessageState } from '../../src/queue/machine/index.ts';
-import { readQueueControl } from '../../src/queue/partition/control-record.ts';
+import type { Cause, MessageState } from '../../src/queue/engine/machine/index.ts';
+import { readQueueControl } from '../../src/queue/engine/partition/control-record.ts';
 import { readBatchHeader } from '../../storage/batch/index.ts';
 import { violated } from '../workload/index.ts';
 import { recordId } from '../workload/record-content.ts';

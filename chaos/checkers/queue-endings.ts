@@ -4,7 +4,7 @@
  *   Q4 Q6  everything due is delivered, forwarded or dead-lettered      Q1 Q2 Q6  each replica's index and totals match the log
  *   Q11    the log shrinks to its unfinished messages
  */
-import { CAUSES } from '../../src/queue/machine/index.ts';
+import { CAUSES } from '../../src/queue/engine/machine/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import { DiskLog } from '../../storage/log/disk-log.ts';
 import type { SimCluster } from '../cluster/index.ts';

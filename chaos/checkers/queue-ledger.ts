@@ -3,7 +3,7 @@
  * one that the policy allows at that point (Q1 to Q4, Q6 to Q8).
  */
 import { readOptions } from '../../src/message/index.ts';
-import type { Cause, Change, MessageState, Receipt, Run } from '../../src/queue/machine/index.ts';
+import type { Cause, Change, MessageState, Receipt, Run } from '../../src/queue/engine/machine/index.ts';
 import type { LogRecord } from '../../storage/batch/index.ts';
 import { violated } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';

@@ -1,6 +1,6 @@
 /** What queue clients are told must agree with the committed log at the moment when they hear it (Q1 to Q3, Q6, Q9, Q10). */
 import type { ReceivedMessage, SettleAction } from '../../src/client/index.ts';
-import type { Cause } from '../../src/queue/machine/index.ts';
+import type { Cause } from '../../src/queue/engine/machine/index.ts';
 import { violated } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';
 import type { Acquisition, LedgerMessage, QueueLedger } from './queue-ledger.ts';

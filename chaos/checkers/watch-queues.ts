@@ -3,7 +3,7 @@
  * settlement that did not arrive. The log does not show that, and only these may end without counting as an attempt.
  */
 import { present } from '../../raft/index.ts';
-import type { NodeQueueEngine, Subscription } from '../../src/queue/index.ts';
+import type { NodeQueueEngine, Subscription } from '../../src/queue/engine/index.ts';
 import type { QueueLedger } from './queue-ledger.ts';
 
 export function listenToQueues(

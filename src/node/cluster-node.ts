@@ -55,7 +55,7 @@ import type { NodeServices, ProtocolServer } from '../protocols/index.ts';
 import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { kafkaProtocol } from '../protocols/kafka/index.ts';
 import type { KafkaServer } from '../protocols/kafka/server/index.ts';
-import { NodeQueueEngine } from '../queue/index.ts';
+import { NodeQueueEngine } from '../queue/engine/index.ts';
 import { NodeMessages } from '../queue/message-service/index.ts';
 import { NodeRouting } from '../queue/routing/index.ts';
 import { NodeQueues } from '../queue/service/index.ts';

@@ -13,7 +13,7 @@ import type { Coordinators } from '../coordinators/index.ts';
 import type { MirrorService } from '../mirror/index.ts';
 import type { FailedReplicas, Hosting, LossAcceptance, NodeBackups } from '../partition/index.ts';
 import type { Ports } from '../platform/ports/index.ts';
-import type { QueueEngine } from '../queue/index.ts';
+import type { QueueEngine } from '../queue/engine/index.ts';
 import type { MessageService } from '../queue/message-service/index.ts';
 import type { RoutingService } from '../queue/routing/index.ts';
 import type { QueueError, QueueService } from '../queue/service/index.ts';

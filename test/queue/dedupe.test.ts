@@ -1,12 +1,12 @@
 /** The owner of deduplication ids against a model, and the parts that it is made of. */
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../raft/index.ts';
-import { DedupeState, readDedupeEvent, RecentIds, writeDedupeEvent } from '../../src/queue/dedupe/index.ts';
-import { IdHash } from '../../src/queue/dedupe/id-hash.ts';
-import { IdLocator } from '../../src/queue/dedupe/id-locator.ts';
-import { IdOwner } from '../../src/queue/dedupe/id-owner.ts';
-import { RowReader, RowWriter } from '../../src/queue/dedupe/id-rows.ts';
-import { Decoder, Encoder, Pager } from '../../src/queue/index-store/index.ts';
+import { DedupeState, readDedupeEvent, RecentIds, writeDedupeEvent } from '../../src/queue/engine/dedupe/index.ts';
+import { IdHash } from '../../src/queue/engine/dedupe/id-hash.ts';
+import { IdLocator } from '../../src/queue/engine/dedupe/id-locator.ts';
+import { IdOwner } from '../../src/queue/engine/dedupe/id-owner.ts';
+import { RowReader, RowWriter } from '../../src/queue/engine/dedupe/id-rows.ts';
+import { Decoder, Encoder, Pager } from '../../src/queue/engine/index-store/index.ts';
 
 const MINUTE = 60_000;
 const hash = new IdHash('topic');

@@ -12,8 +12,8 @@ import {
   SubscriptionMachine,
   SubscriptionState,
   subscriptionPolicy,
-} from '../../src/queue/index.ts';
-import { buildQueueControl, readQueueControl } from '../../src/queue/partition/control-record.ts';
+} from '../../src/queue/engine/index.ts';
+import { buildQueueControl, readQueueControl } from '../../src/queue/engine/partition/control-record.ts';
 
 const ACK = { kind: 'ack' };
 const RELEASE = { kind: 'release' };

@@ -1,6 +1,6 @@
 /** Headers count against the limits of reads and deliveries, whatever their values. */
 import { expect, it } from 'vitest';
-import { DeliveryPipeline } from '../../src/queue/partition/delivery-pipeline.ts';
+import { DeliveryPipeline } from '../../src/queue/engine/partition/delivery-pipeline.ts';
 import { payloadBytes } from '../../src/queue/service/index.ts';
 
 const recordWith = (headers) => ({ key: null, value: null, headers });

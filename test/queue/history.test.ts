@@ -1,9 +1,9 @@
 /** The history's tables against a list of messages. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Pager } from '../../src/queue/index-store/index.ts';
-import { History } from '../../src/queue/machine/history.ts';
-import { plainRun } from '../../src/queue/machine/index.ts';
+import { Pager } from '../../src/queue/engine/index-store/index.ts';
+import { History } from '../../src/queue/engine/machine/history.ts';
+import { plainRun } from '../../src/queue/engine/machine/index.ts';
 
 const SIZE = 10;
 const position = fc.record({ time: fc.integer({ min: 1, max: 6 }), offset: fc.nat(200) });

@@ -6,9 +6,9 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Pager } from '../../src/queue/index-store/index.ts';
-import { hashOf, plainRun, SubscriptionMachine, SubscriptionState } from '../../src/queue/machine/index.ts';
-import { buildQueueControl, readQueueControl } from '../../src/queue/partition/control-record.ts';
+import { Pager } from '../../src/queue/engine/index-store/index.ts';
+import { hashOf, plainRun, SubscriptionMachine, SubscriptionState } from '../../src/queue/engine/machine/index.ts';
+import { buildQueueControl, readQueueControl } from '../../src/queue/engine/partition/control-record.ts';
 
 const LOCK_MS = 1000;
 const GRACE_MS = 300;

@@ -1,8 +1,8 @@
 /** Push delivery, filters and length limits of the queue state machine, and the pages under it. */
 import { expect, it } from 'vitest';
 import { emptyImage } from '../../src/cluster/metadata/index.ts';
-import { IndexDamaged, Pager, Table } from '../../src/queue/index-store/index.ts';
-import { SubscriptionMachine, SubscriptionState, subscriptionPolicy } from '../../src/queue/index.ts';
+import { IndexDamaged, Pager, Table } from '../../src/queue/engine/index-store/index.ts';
+import { SubscriptionMachine, SubscriptionState, subscriptionPolicy } from '../../src/queue/engine/index.ts';
 
 function machineWith(messages, configs = {}, filter = null) {
   const policy = subscriptionPolicy(emptyImage(), { name: 'q', configs: new Map(Object.entries(configs)) }, '');

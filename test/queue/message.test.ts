@@ -7,7 +7,7 @@ import {
   readDeadLetter,
   textHeader,
 } from '../../src/message/index.ts';
-import { orderKeyOf, PLAIN_ATTRIBUTES, readAttributes } from '../../src/queue/message/index.ts';
+import { orderKeyOf, PLAIN_ATTRIBUTES, readAttributes } from '../../src/queue/engine/message/index.ts';
 
 const NOW = 1_893_456_000_000; // 2030-01-01T00:00:00Z
 const headers = (values: Record<string, string>) =>

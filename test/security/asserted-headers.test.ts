@@ -2,7 +2,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { BATCH_HEADER_SIZE, buildBatch, intactHeader } from '../../storage/batch/index.ts';
 import { deadLetterHeaders, headerText, textHeader } from '../../src/message/index.ts';
-import { MessageBatch } from '../../src/queue/partition/message-batch.ts';
+import { MessageBatch } from '../../src/queue/engine/partition/message-batch.ts';
 import { startQueueRig } from './queue-rig.ts';
 import type { QueueRig } from './queue-rig.ts';
 import { acl } from './sasl-cluster.ts';

@@ -1,7 +1,7 @@
 /** One user cannot use up the routing table, the memory of temporary queues, the publish buffer, subscriptions or check-backs. */
 import { beforeAll, expect, it, vi } from 'vitest';
 import { ROUTING_LIMITS } from '../../src/cluster/metadata/routing/index.ts';
-import { DelayQueues } from '../../src/queue/delay/index.ts';
+import { DelayQueues } from '../../src/queue/rocketmq/delay/index.ts';
 import { PublishBuffer } from '../../src/queue/service/publish-buffer.ts';
 import { EXCLUSIVE, startQueueRig } from './queue-rig.ts';
 import type { QueueRig } from './queue-rig.ts';

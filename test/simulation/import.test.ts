@@ -7,7 +7,7 @@ import { AdminClient, ImportAdmin, importingTopics, Producer } from '../../src/c
 import { decodeImage, encodeImage } from '../../src/cluster/metadata/index.ts';
 import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
 import { importedProducerId } from '../../src/partition/index.ts';
-import { UNDECIDED_OWNER } from '../../src/queue/machine/run.ts';
+import { UNDECIDED_OWNER } from '../../src/queue/engine/machine/run.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
 import { Rig } from './forwarding-rig.ts';
 import { QueueRig, texts } from './queue-rig.ts';

@@ -2,7 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { AdminClient } from '../../src/client/index.ts';
 import { optionHeaders } from '../../src/message/index.ts';
-import type { Deduplicator } from '../../src/queue/dedupe/index.ts';
+import type { Deduplicator } from '../../src/queue/engine/dedupe/index.ts';
 import { amqplibStory } from './amqplib-rig.ts';
 import { withClient } from './job-rig.ts';
 

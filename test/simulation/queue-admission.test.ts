@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { Producer, TransactionalProducer } from '../../src/client/index.ts';
 import type { ClientError } from '../../src/client/index.ts';
-import { MESSAGE_BYTES_MAX, refuseMessages } from '../../src/queue/partition/publish-check.ts';
+import { MESSAGE_BYTES_MAX, refuseMessages } from '../../src/queue/engine/partition/publish-check.ts';
 import type { Result } from '../../src/queue/service/index.ts';
 import { BATCH_HEADER_SIZE, buildBatch, compressedBatch, readBatchHeader } from '../../storage/batch/index.ts';
 import { Rig, text } from './forwarding-rig.ts';

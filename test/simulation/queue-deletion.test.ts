@@ -1,6 +1,6 @@
 /** Conditional, automatic and explicit deletions against publishes, dead letters, consumers and failures. */
 import { describe, expect, it, vi } from 'vitest';
-import { encodeSeal } from '../../src/queue/routing/deletion-check.ts';
+import { encodeSeal } from '../../src/queue/routing/lifecycle/deletion-check.ts';
 import { bodies, REJECT, routingStory } from './routing-rig.ts';
 
 const others = (node: number): number[] => [1, 2, 3].filter((each) => each !== node);

@@ -1,7 +1,7 @@
 /** Publishes to a leader whose queue index stays unavailable, as during a long rebuild. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { IndexStore } from '../../src/queue/index-store/index.ts';
-import { encodeSeal } from '../../src/queue/routing/deletion-check.ts';
+import { IndexStore } from '../../src/queue/engine/index-store/index.ts';
+import { encodeSeal } from '../../src/queue/routing/lifecycle/deletion-check.ts';
 import { bodies, routingStory } from './routing-rig.ts';
 
 /** Restarts the only node. It loads no index until the returned function is called. */

@@ -1,6 +1,6 @@
 /** One queue partition in a simulated cluster, used through the engine on its current leader. */
 import { optionHeaders } from '../../src/message/index.ts';
-import { unlessDamaged } from '../../src/queue/index-store/index.ts';
+import { unlessDamaged } from '../../src/queue/engine/index-store/index.ts';
 import { buildBatch } from '../../storage/batch/index.ts';
 
 export const texts = (messages) => messages.map(({ record }) => Buffer.from(record.value).toString().trim());

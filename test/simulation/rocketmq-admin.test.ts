@@ -4,7 +4,7 @@ import { RemotingClient } from '../../chaos/wire/index.ts';
 import { createServer } from '../../src/protocols/rocketmq/index.ts';
 import { topicOf } from '../../src/protocols/rocketmq/names.ts';
 import { REQUEST } from '../../src/protocols/rocketmq/remoting/codes.ts';
-import { RollingCount } from '../../src/queue/pull/index.ts';
+import { RollingCount } from '../../src/queue/rocketmq/pull/index.ts';
 import { story as grpcStory } from './rocketmq-grpc-rig.ts';
 
 const QUEUE = { consumerGroup: 'g', topic: 't', queueId: 0 };

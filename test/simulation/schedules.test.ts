@@ -6,9 +6,9 @@ import { exportDefinitions } from '../../src/cli/commands/definitions.ts';
 import { deleteSchedule, listSchedules, setSchedule } from '../../src/cli/commands/schedule.ts';
 import { textHeader } from '../../src/message/index.ts';
 import { scheduleMetrics } from '../../src/protocols/http/node-metrics.ts';
-import { nextRun, intervalTimetable } from '../../src/queue/schedule/next-run.ts';
-import { SCHEDULE_NOTE } from '../../src/queue/index.ts';
-import { encodeSchedule } from '../../src/queue/schedule/stored-schedule.ts';
+import { nextRun, intervalTimetable } from '../../src/queue/operations/schedule/next-run.ts';
+import { SCHEDULE_NOTE } from '../../src/queue/engine/index.ts';
+import { encodeSchedule } from '../../src/queue/operations/schedule/stored-schedule.ts';
 import { acl, passwordOf, SaslCluster } from '../security/sasl-cluster.ts';
 import { serveApi } from './http-api-rig.ts';
 

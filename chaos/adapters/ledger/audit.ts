@@ -1,5 +1,5 @@
 /** The checks on a ledger whose queues have been drained. */
-import type { SubscriptionStats } from '../../../src/queue/machine/index.ts';
+import type { SubscriptionStats } from '../../../src/queue/engine/machine/index.ts';
 import { FAR_MS, Fates, SLACK_MS } from './fates.ts';
 import type { Fate } from './fates.ts';
 import type { DeliveryHistory, FaultHistory, MessageHistory, QueueHistory } from './history.ts';

@@ -1,6 +1,6 @@
 /**
  * The subscriptions of a topic with `queue.mode=subscriptions`, from feature level 3. The metadata says which exist and holds their
- * configs. Each partition's leader makes its own log agree (src/queue/partition/subscription-registry.ts).
+ * configs. Each partition's leader makes its own log agree (src/queue/engine/partition/subscription-registry.ts).
  */
 import { present } from '../../../raft/index.ts';
 import type { flotilla } from '../../generated/metadata.js';

@@ -8,7 +8,7 @@ import {
   topicConfig,
 } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
-import { QUEUE_GROUP } from '../../queue/index.ts';
+import { QUEUE_GROUP } from '../../queue/engine/index.ts';
 import type { RoutingService } from '../../queue/routing/index.ts';
 
 interface View {

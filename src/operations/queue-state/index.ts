@@ -3,7 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import { queueMode, readOnlyReason, subscriptionConfigs } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
-import { QUEUE_GROUP } from '../../queue/index.ts';
+import { QUEUE_GROUP } from '../../queue/engine/index.ts';
 import type { RoutingService } from '../../queue/routing/index.ts';
 import { ok, queueError } from '../../queue/service/index.ts';
 import type { Counts, Queues, Result } from '../../queue/service/index.ts';

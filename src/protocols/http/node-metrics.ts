@@ -4,7 +4,7 @@
 import { LATENCY_BOUNDS_MS } from '../../../storage/index.ts';
 import type { LatencyHistogram } from '../../../storage/index.ts';
 import type { LagReport } from '../../coordinators/index.ts';
-import type { Subscription, SubscriptionStats } from '../../queue/index.ts';
+import type { Subscription, SubscriptionStats } from '../../queue/engine/index.ts';
 import { counter, gauge } from '../../platform/metrics/index.ts';
 import type { MetricSample } from '../../platform/metrics/index.ts';
 import type { ClusterStatusView } from './admin-view.ts';

@@ -1,7 +1,7 @@
 /** What the connections of one RocketMQ listener share. The remoting and the gRPC listener may each be enabled alone. */
 import type { Clock } from '../../platform/ports/index.ts';
-import { CheckBacks } from '../../queue/check-backs/index.ts';
-import { DelayQueues } from '../../queue/delay/index.ts';
+import { CheckBacks } from '../../queue/rocketmq/check-backs/index.ts';
+import { DelayQueues } from '../../queue/rocketmq/delay/index.ts';
 import { AccessKeys } from '../../security/index.ts';
 import type { NodeServices } from '../index.ts';
 

@@ -2,7 +2,7 @@
  * Messages that wait for a lane or for a route. They are parked in the queue index, so a backlog of any length costs one note.
  * Messages that are owed to the same lanes share a backlog, which is read only while one of those lanes has room.
  */
-import type { Subscription } from '../index.ts';
+import type { Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import { intentKey } from './intent.ts';
 

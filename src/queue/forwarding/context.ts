@@ -3,7 +3,7 @@ import { metadataClock } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { Clock, LogSink } from '../../platform/ports/index.ts';
-import type { QueueEngine } from '../index.ts';
+import type { QueueEngine } from '../engine/index.ts';
 import type { PartitionRef, QueueService, Result } from '../service/index.ts';
 import type { ExchangeRouter } from './forward-plan.ts';
 

@@ -3,7 +3,7 @@
  * Until then a note records each copy, and commits with the deletion of its intent, so a later leader sends only the missing ones.
  * A message that has to wait for its remaining copies is parked, and its backlog replaces these notes.
  */
-import type { Subscription } from '../index.ts';
+import type { Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import type { Owed } from './backlogs.ts';
 

@@ -15,9 +15,9 @@ import {
   withoutAsserted,
 } from '../../message/index.ts';
 import type { AttemptError, Origin } from '../../message/index.ts';
-import { unwrapHalf } from '../half/half-record.ts';
-import { PATH_MAX, QUEUE_GROUP } from '../index.ts';
-import type { MessageInfo, SubscriptionPolicy } from '../machine/index.ts';
+import { unwrapHalf } from './half-record.ts';
+import { PATH_MAX, QUEUE_GROUP } from '../engine/index.ts';
+import type { MessageInfo, SubscriptionPolicy } from '../engine/machine/index.ts';
 
 export interface ForwardSource {
   readonly topic: string;

@@ -9,7 +9,7 @@ import { haveSameOrigin } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import type { PeekedMessage, Subscription } from '../index.ts';
+import type { PeekedMessage, Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import type { Owed } from './backlogs.ts';
 import { mayPark } from './context.ts';

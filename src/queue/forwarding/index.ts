@@ -9,8 +9,6 @@ export { LEADER_CHANGED } from './access.ts';
 export { hasBacklog } from './backlogs.ts';
 export type { ForwardingContext } from './context.ts';
 export type { ExchangeRouter } from './forward-plan.ts';
-export { Redrive } from './redrive.ts';
-export type { RedriveOptions, RedriveProgress } from './redrive.ts';
 
 export class Forwarding {
   readonly #pins: PinRelease;

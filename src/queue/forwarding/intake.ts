@@ -6,7 +6,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import type { Subscription } from '../index.ts';
+import type { Subscription } from '../engine/index.ts';
 import { Backlogs, NO_ROUTE } from './backlogs.ts';
 import type { Owed } from './backlogs.ts';
 import { mayPark } from './context.ts';

@@ -3,7 +3,7 @@
  * subscription before the batch is sent, so a later leader sends the same batch.
  */
 import type { ForwardSequence } from '../../message/index.ts';
-import type { Subscription } from '../index.ts';
+import type { Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 
 export interface Intent extends ForwardSequence {

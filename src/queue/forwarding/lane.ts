@@ -11,8 +11,8 @@
 import { metadataClock } from '../../cluster/metadata/index.ts';
 import { buildForwardedBatch } from '../../message/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
-import { messageBytes } from '../index.ts';
-import type { Subscription } from '../index.ts';
+import { messageBytes } from '../engine/index.ts';
+import type { Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import { mayPark, wasDeleted } from './context.ts';
 import type { AppendRequest, AppendResponse, SourceContext } from './context.ts';

@@ -2,7 +2,7 @@
 import type { NewRecord, RecordHeader } from '../../../storage/batch/index.ts';
 import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import type { PeekedMessage } from '../index.ts';
+import type { PeekedMessage } from '../engine/index.ts';
 
 export interface Outgoing {
   readonly offset: number;

@@ -9,7 +9,7 @@ import { readBatchHeader, stampTimestamp } from '../../../storage/batch/index.ts
 import { forwardSource, isAfter, readForwardId } from '../../message/index.ts';
 import type { ForwardId } from '../../message/index.ts';
 import type { Leading, Partition } from '../../partition/index.ts';
-import { bytesMaxOf } from '../index.ts';
+import { bytesMaxOf } from '../engine/index.ts';
 import { ok, queueError } from '../service/index.ts';
 import type { Result } from '../service/index.ts';
 import type { AppendRequest, AppendResponse, ForwardingContext } from './context.ts';

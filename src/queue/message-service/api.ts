@@ -1,14 +1,14 @@
 /** The operations on messages that span topics or outlive a message: redrive, half messages, lookup and trace. Any node serves them. */
 import type { Caller } from '../../security/index.ts';
-import type { KnownDuplicates } from '../dedupe/index.ts';
-import type { RedriveOptions, RedriveProgress } from '../forwarding/index.ts';
-import type { CheckBack, CheckOptions, Decision, PrepareOptions } from '../half/index.ts';
-import type { HistoryListing, HistoryOptions, ReplayOptions, ReplayProgress } from '../history/index.ts';
-import type { FoundMessage, TraceEvent } from '../lookup/index.ts';
-import type { NodeSchedules } from '../schedule/index.ts';
+import type { KnownDuplicates } from '../engine/dedupe/index.ts';
+import type { RedriveOptions, RedriveProgress } from '../operations/redrive.ts';
+import type { CheckBack, CheckOptions, Decision, PrepareOptions } from '../rocketmq/half/index.ts';
+import type { HistoryListing, HistoryOptions, ReplayOptions, ReplayProgress } from '../operations/history/index.ts';
+import type { FoundMessage, TraceEvent } from '../operations/lookup/index.ts';
+import type { NodeSchedules } from '../operations/schedule/index.ts';
 import type { MessageId, NewMessage, Result, Source } from '../service/index.ts';
-import type { BrowsedPage, BrowseOptions } from './browse.ts';
-import type { SentRange } from './deduplication.ts';
+import type { BrowsedPage, BrowseOptions } from '../operations/browse.ts';
+import type { SentRange } from '../operations/deduplication.ts';
 
 export interface MessageService {
   readonly schedules: Pick<NodeSchedules, 'ambiguousZones' | 'as' | 'listUnchecked' | 'usage'>;

@@ -4,15 +4,16 @@ import type { Partition } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Security } from '../../security/index.ts';
-import { Forwarding, Redrive } from '../forwarding/index.ts';
+import { Forwarding } from '../forwarding/index.ts';
+import { Redrive } from '../operations/redrive.ts';
 import type { ForwardingContext } from '../forwarding/index.ts';
-import { HalfMessages } from '../half/index.ts';
-import { HistoryService } from '../history/index.ts';
-import { Lookup, TraceStore } from '../lookup/index.ts';
-import { NodeSchedules } from '../schedule/index.ts';
+import { HalfMessages } from '../rocketmq/half/index.ts';
+import { HistoryService } from '../operations/history/index.ts';
+import { Lookup, TraceStore } from '../operations/lookup/index.ts';
+import { NodeSchedules } from '../operations/schedule/index.ts';
 import type { Messages, MessageService } from './api.ts';
-import { Deduplication } from './deduplication.ts';
-import { Browser } from './browse.ts';
+import { Deduplication } from '../operations/deduplication.ts';
+import { Browser } from '../operations/browse.ts';
 
 const TRACE_BYTES_MAX = 256 << 20;
 

@@ -17,7 +17,7 @@ import { mapInTurns } from '../../platform/ports/index.ts';
 import { queueNameOfTopic } from '../service/index.ts';
 import { denied } from '../service/denials.ts';
 import type * as api from './api.ts';
-import { applyAudited } from './exchange-operations.ts';
+import { applyAudited } from './session/exchange-operations.ts';
 import { exchangeResource, topicOfQueue } from './names.ts';
 import type { CallerParts } from './parts.ts';
 import { routingError } from './result.ts';

@@ -7,7 +7,7 @@ import type { Hosting } from '../../partition/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
 import type { Streams } from '../../replication/rpc/index.ts';
 import type { Security } from '../../security/index.ts';
-import type { QueueEngine } from '../index.ts';
+import type { QueueEngine } from '../engine/index.ts';
 import type { NodeQueues } from '../service/index.ts';
 
 export interface RoutingContext {

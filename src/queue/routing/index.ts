@@ -6,7 +6,7 @@ export { readEnvelope } from './envelope.ts';
 export type { Death } from './envelope.ts';
 export { DIRECT_REPLY, exchangeResource, topicOfQueue } from './names.ts';
 export { NodeRouting } from './node-routing.ts';
-export { memoryOf } from './temporary-totals.ts';
+export { memoryOf } from './temporary/temporary-totals.ts';
 export type { RoutingError, RoutingErrorCode, RoutingResult } from './result.ts';
 export { sortedByVhost } from './vhost-order.ts';
 export { DELAYED_TOPIC } from './names.ts';

@@ -3,14 +3,14 @@ import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
 import type { Principal, RequestAccess } from '../../security/index.ts';
 import type { Queues } from '../service/index.ts';
 import type { RoutingContext } from './context.ts';
-import type { QueueKeepers } from './queue-keepers.ts';
-import type { RoutedPublisher } from './routed-publisher.ts';
-import type { Routes } from './routes.ts';
-import type { StreamQueues } from './stream-queues.ts';
-import type { TableLease } from './table-lease.ts';
-import type { TableWriter } from './table-writer.ts';
-import type { OwnedQueue } from './owned-queue.ts';
-import type { TemporaryQueues } from './temporary-queues.ts';
+import type { QueueKeepers } from './lifecycle/queue-keepers.ts';
+import type { RoutedPublisher } from './exchanges/routed-publisher.ts';
+import type { Routes } from './exchanges/routes.ts';
+import type { StreamQueues } from './streams/stream-queues.ts';
+import type { TableLease } from './table/table-lease.ts';
+import type { TableWriter } from './table/table-writer.ts';
+import type { OwnedQueue } from './temporary/owned-queue.ts';
+import type { TemporaryQueues } from './temporary/temporary-queues.ts';
 
 export interface NodeParts {
   readonly context: RoutingContext;

@@ -12,7 +12,7 @@ import { compileSqlFilter, withoutAsserted } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { deniedForwarding, permittedSubscriptionConfigs } from '../../security/index.ts';
 import type { Action, RequestAccess } from '../../security/index.ts';
-import { QUEUE_GROUP } from '../index.ts';
+import { QUEUE_GROUP } from '../engine/index.ts';
 import { denied, deniedCreation } from './denials.ts';
 import { refuseQuery } from './job-calls.ts';
 import type { SubscriptionCalls } from './leader-calls.ts';

@@ -1,8 +1,8 @@
 /** One partition of a consumer, on the consumer's node: what it holds there, and what it has asked the leader for. */
 import { millis } from '../../../raft/index.ts';
 import type { Timer } from '../../platform/ports/index.ts';
-import { IDLE_STATUS } from '../index.ts';
-import type * as engine from '../index.ts';
+import { IDLE_STATUS } from '../engine/index.ts';
+import type * as engine from '../engine/index.ts';
 import { CONSUME } from './leader-consume.ts';
 import type { Announcement, ConsumeCommand, ConsumeEvent, ConsumeRequest, RelayedDelivery } from './leader-consume.ts';
 import type { Source } from './messages.ts';

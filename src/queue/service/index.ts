@@ -2,7 +2,7 @@
 export type * from './messages.ts';
 export { failuresOf } from './messages.ts';
 export { peekOffsets, withSubscription } from './leader-calls.ts';
-export { contentBytes, payloadBytes } from '../message/index.ts';
+export { contentBytes, payloadBytes } from '../engine/message/index.ts';
 export { changeTopic } from './queue-admin.ts';
 export type { TopicCommand } from './queue-admin.ts';
 export { queueNameOfTopic, topicOfQueueName } from '../../cluster/metadata/index.ts';

@@ -7,7 +7,7 @@
  */
 import { millis } from '../../../raft/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
-import type * as engine from '../index.ts';
+import type * as engine from '../engine/index.ts';
 import type { ConsumerLane } from './consumer-lane.ts';
 import type { RelayedDelivery } from './leader-consume.ts';
 

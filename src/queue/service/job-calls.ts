@@ -1,7 +1,7 @@
 /** Looks up messages by id at their leader, whether they are finished or not. */
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import type * as engine from '../index.ts';
+import type * as engine from '../engine/index.ts';
 import type { Jobs } from './jobs.ts';
 import { RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
 import { outOfRange } from './limits.ts';

@@ -1,5 +1,5 @@
 /** Messages as the queue service reports them when they are looked up by id. All of it is plain data. */
-import type * as engine from '../index.ts';
+import type * as engine from '../engine/index.ts';
 import type { StoredMessage } from './messages.ts';
 
 interface Job extends engine.JobStatus {

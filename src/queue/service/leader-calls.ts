@@ -1,8 +1,8 @@
 /** The calls that the service makes to a subscription on one partition, and what the leader does for each. */
 import type { Partition } from '../../partition/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
-import type * as engine from '../index.ts';
-import { QUEUE_GROUP } from '../index.ts';
+import type * as engine from '../engine/index.ts';
+import { QUEUE_GROUP } from '../engine/index.ts';
 import { readJobs } from './job-calls.ts';
 import type { Jobs } from './jobs.ts';
 import { readRange, RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';

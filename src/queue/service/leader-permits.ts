@@ -1,8 +1,8 @@
 /** Carries the permits of rate and concurrency limits between the leader of partition 0 and the other leaders of a subscription. */
 import { hasFields } from '../../replication/rpc/index.ts';
-import { LEDGER_PARTITION } from '../flow/index.ts';
-import type { PermitHello, PermitRelay, PermitReport } from '../flow/index.ts';
-import type { QueueEngine, Subscription } from '../index.ts';
+import { LEDGER_PARTITION } from '../engine/flow/index.ts';
+import type { PermitHello, PermitRelay, PermitReport } from '../engine/flow/index.ts';
+import type { QueueEngine, Subscription } from '../engine/index.ts';
 import { LEADERSHIP_LOST } from './leader-calls.ts';
 import { Attachment } from './relay/router.ts';
 import type { LeaderMethod, Router } from './relay/router.ts';

@@ -5,7 +5,7 @@
 import type { BatchFit } from '../../message/index.ts';
 import type { Partition, PartitionRefusal, ProduceOutcome } from '../../partition/index.ts';
 import type { ServerStream } from '../../replication/rpc/index.ts';
-import type { QueueEngine } from '../index.ts';
+import type { QueueEngine } from '../engine/index.ts';
 import type { LeaderMethod, StreamHandler } from './relay/router.ts';
 import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';

@@ -4,7 +4,7 @@ import type { LogRecord } from '../../../storage/batch/index.ts';
 import { decompressedBytesMax } from '../../../storage/compression/index.ts';
 import { openBatches } from '../../client/index.ts';
 import type { Partition } from '../../partition/index.ts';
-import { payloadBytes } from '../message/index.ts';
+import { payloadBytes } from '../engine/message/index.ts';
 import { errorOfRefusal } from './leader-publish.ts';
 import type { RecordRange, StoredMessage } from './messages.ts';
 import type { ReadOptions } from './queue-service.ts';

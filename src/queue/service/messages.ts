@@ -1,7 +1,7 @@
 /** Messages as the queue service accepts, delivers and reports them. All of it is plain data that can cross the relay. */
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import type { AttemptError, ErrorDetails } from '../../message/index.ts';
-import type { MessageInfo, MessageState, SubscriptionStats } from '../index.ts';
+import type { MessageInfo, MessageState, SubscriptionStats } from '../engine/index.ts';
 
 export type { MessageState };
 

@@ -7,7 +7,7 @@ import type { Ports } from '../../platform/ports/index.ts';
 import type { Streams } from '../../replication/rpc/index.ts';
 import { RequestAccess } from '../../security/index.ts';
 import type { Caller, Security } from '../../security/index.ts';
-import type { QueueEngine } from '../index.ts';
+import type { QueueEngine } from '../engine/index.ts';
 import { CallerQueues } from './caller-queues.ts';
 import type { ServiceParts } from './caller-queues.ts';
 import { ForwardingWait } from './forwarding-wait.ts';

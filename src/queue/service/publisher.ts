@@ -3,7 +3,7 @@ import { integerOf, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { debouncedId } from '../../message/index.ts';
-import { MESSAGE_BYTES_MAX } from '../partition/publish-check.ts';
+import { MESSAGE_BYTES_MAX } from '../engine/partition/publish-check.ts';
 import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
 import type { PublisherContext } from './partition-publisher.ts';

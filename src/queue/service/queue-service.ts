@@ -5,7 +5,7 @@
 import type { Partition } from '../../partition/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import type { Caller } from '../../security/index.ts';
-import type { JobQuery } from '../index.ts';
+import type { JobQuery } from '../engine/index.ts';
 import type { Jobs } from './jobs.ts';
 import type {
   Counts,

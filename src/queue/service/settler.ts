@@ -2,7 +2,7 @@
 import { REPORT_LIMITS } from '../../message/index.ts';
 import { Phase } from '../../replication/rpc/index.ts';
 import type { EndOfTurn } from '../../replication/rpc/index.ts';
-import type * as engine from '../index.ts';
+import type * as engine from '../engine/index.ts';
 import type { SettleRun, SubscriptionCalls } from './leader-calls.ts';
 import type { Receipt, Settlement } from './messages.ts';
 import { OK, queueError } from './result.ts';

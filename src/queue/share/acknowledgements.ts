@@ -1,5 +1,5 @@
 /** Kafka acknowledges offset ranges, the engine settles receipts: this checks the former and translates them. */
-import type { Receipt, Settlement } from '../machine/index.ts';
+import type { Receipt, Settlement } from '../engine/machine/index.ts';
 import type { AcknowledgementBatch, ShareError } from './share-consumer.ts';
 
 const [GAP, ACCEPT, RELEASE, REJECT, RENEW] = [0, 1, 2, 3, 4];

@@ -2,7 +2,7 @@
 import { byteCount } from '../../../raft/index.ts';
 import { readBatchHeader } from '../../../storage/batch/index.ts';
 import type { Partition, PartitionRead } from '../../partition/index.ts';
-import type { Grant, Receipt } from '../machine/index.ts';
+import type { Grant, Receipt } from '../engine/machine/index.ts';
 import { addRange } from './share-consumer.ts';
 import type { AcquiredRange, Acquisition } from './share-consumer.ts';
 

@@ -11,8 +11,8 @@ import { errorCode, murmur2, SHARE_OPERATIONS } from '../../kafka-wire/index.ts'
 import type { ErrorName, ManagedSharePartition, ShareProgress } from '../../kafka-wire/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
-import { QUEUE_GROUP } from '../partition/index.ts';
-import type { QueueEngine, Subscription } from '../partition/index.ts';
+import { QUEUE_GROUP } from '../engine/partition/index.ts';
+import type { QueueEngine, Subscription } from '../engine/partition/index.ts';
 import { PlainSubscription } from './plain-subscription.ts';
 import type { SkippedRecords } from './plain-subscription.ts';
 import { resetOffset } from './progress.ts';

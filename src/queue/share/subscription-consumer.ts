@@ -7,9 +7,9 @@
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
 import { isSpentId } from '../../message/index.ts';
 import type { Clock } from '../../../storage/index.ts';
-import { among, IDLE_STATUS } from '../machine/index.ts';
-import type { Receipt } from '../machine/index.ts';
-import type { Consumer, Delivery, Subscription } from '../partition/index.ts';
+import { among, IDLE_STATUS } from '../engine/machine/index.ts';
+import type { Receipt } from '../engine/machine/index.ts';
+import type { Consumer, Delivery, Subscription } from '../engine/partition/index.ts';
 import { settlementsOf } from './acknowledgements.ts';
 import { unlessLate } from './deadline.ts';
 import { ACQUIRE_BYTES_MAX, addRange, NOT_LEADER, NOTHING_ACQUIRED } from './share-consumer.ts';

@@ -6,8 +6,8 @@ import { applyRouting, bindingKey } from '../../../src/cluster/metadata/routing/
 import { textHeader } from '../../../src/message/index.ts';
 import { NodeCrypto } from '../../../src/platform/runtime/index.ts';
 import { topicOfQueue } from '../../../src/queue/routing/index.ts';
-import { Routes } from '../../../src/queue/routing/routes.ts';
-import { TopicTrie } from '../../../src/queue/routing/topic-trie.ts';
+import { Routes } from '../../../src/queue/routing/exchanges/routes.ts';
+import { TopicTrie } from '../../../src/queue/routing/exchanges/topic-trie.ts';
 
 const crypto = new NodeCrypto();
 const QUEUES = ['q1', 'q2', 'q3', 'q4'];

@@ -3,7 +3,7 @@ import { WireClient } from '../../../chaos/wire/index.ts';
 import { API_TABLE, FrameReader, readResponseHeader, requestFrame, WireCodec } from '../../../src/kafka-wire/index.ts';
 import { textHeader } from '../../../src/message/index.ts';
 import { buildBatch } from '../../../storage/batch/index.ts';
-import { MessageBatch } from '../../../src/queue/partition/message-batch.ts';
+import { MessageBatch } from '../../../src/queue/engine/partition/message-batch.ts';
 import type { Client } from './driver.ts';
 
 const codec = new WireCodec();

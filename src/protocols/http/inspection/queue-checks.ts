@@ -1,8 +1,8 @@
 /** The check of `flotilla doctor` for confirmed messages that are stuck in the queues that a node leads. */
 import type { Finding } from '../../../operations/index.ts';
 import { hasBacklog } from '../../../queue/forwarding/index.ts';
-import { QUEUE_GROUP } from '../../../queue/index.ts';
-import type { QueueEngine, Subscription } from '../../../queue/index.ts';
+import { QUEUE_GROUP } from '../../../queue/engine/index.ts';
+import type { QueueEngine, Subscription } from '../../../queue/engine/index.ts';
 
 type Result = Omit<Finding, 'check' | 'node'>;
 

@@ -4,7 +4,7 @@
  * The invisible duration is a lock, and a receipt handle holds the lock's token. A push consumer asks for automatic renewal
  * instead, and keeps its messages while it is connected, for up to three hours.
  */
-import { Inbox } from '../../../queue/inbox/index.ts';
+import { Inbox } from '../../../queue/rocketmq/inbox/index.ts';
 import { contentBytes } from '../../../queue/service/index.ts';
 import type { Delivery, Receipt, Result, Settlement } from '../../../queue/service/index.ts';
 import type { ConsumerInfo } from '../../../server/index.ts';

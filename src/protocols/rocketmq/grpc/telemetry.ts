@@ -1,8 +1,8 @@
 /** The Telemetry stream of a connection. The node answers the client's settings with its own, and sends producers their check-backs. */
 import { queueMode } from '../../../cluster/metadata/index.ts';
-import { QUEUE_GROUP, subscriptionPolicy } from '../../../queue/index.ts';
-import type { Producer } from '../../../queue/check-backs/index.ts';
-import type { CheckBack } from '../../../queue/half/index.ts';
+import { QUEUE_GROUP, subscriptionPolicy } from '../../../queue/engine/index.ts';
+import type { Producer } from '../../../queue/rocketmq/check-backs/index.ts';
+import type { CheckBack } from '../../../queue/rocketmq/half/index.ts';
 import { invalidTopic, nameOf, topicOf } from '../names.ts';
 import { Code, isRefusal, refusal, SUCCESS, timeOf, v2 } from './api.ts';
 import type { apache, Refusal } from './api.ts';

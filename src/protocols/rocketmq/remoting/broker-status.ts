@@ -1,6 +1,6 @@
 /** The table of `mqadmin brokerStatus` and `clusterList`. Clients see one broker, so it adds up the remoting ports of all nodes. */
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import { RollingCount } from '../../../queue/pull/index.ts';
+import { RollingCount } from '../../../queue/rocketmq/pull/index.ts';
 import { defineMethod } from '../../../replication/rpc/index.ts';
 import { VERSION as FLOTILLA_VERSION } from '../../../version.ts';
 import type { NodeServices } from '../../index.ts';

@@ -9,9 +9,9 @@ import {
 } from '../../../coordinators/pull-groups/index.ts';
 import { formatAddress, limitedLog } from '../../../platform/ports/index.ts';
 import type { LogSink } from '../../../platform/ports/index.ts';
-import { defineLogCalls, SharedWaits } from '../../../queue/pull/index.ts';
+import { defineLogCalls, SharedWaits } from '../../../queue/rocketmq/pull/index.ts';
 import type { ReadTurns } from '../../../server/index.ts';
-import type { LogCalls } from '../../../queue/pull/index.ts';
+import type { LogCalls } from '../../../queue/rocketmq/pull/index.ts';
 import type { NodeServices } from '../../index.ts';
 import { RocketServer } from '../server.ts';
 import { BrokerStatus } from './broker-status.ts';

@@ -1,7 +1,7 @@
 /** An authenticated remoting connection, as request handlers see it. */
 import { millis } from '../../../../raft/index.ts';
 import type { GroupClient } from '../../../coordinators/pull-groups/index.ts';
-import type { Producer } from '../../../queue/check-backs/index.ts';
+import type { Producer } from '../../../queue/rocketmq/check-backs/index.ts';
 import type { CheckBack } from '../../../queue/message-service/index.ts';
 import type { Reader } from '../../../server/index.ts';
 import type { ClientConnection } from '../../../server/index.ts';

@@ -1,5 +1,5 @@
 /** Stored records as the remoting protocol filters, encodes and finds them. */
-import type { LogFormat, PullRequest } from '../../../queue/pull/index.ts';
+import type { LogFormat, PullRequest } from '../../../queue/rocketmq/pull/index.ts';
 import { queueError } from '../../../queue/service/index.ts';
 import { fromRecord, PROPERTY } from '../message.ts';
 import type { Envelope, MessageEncoder, PlacedMessage } from './message-codec.ts';

@@ -3,7 +3,7 @@ import type { Static } from '@sinclair/typebox';
 import { setPaused } from '../../../../client/index.ts';
 import { queueMode } from '../../../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../../../cluster/metadata/index.ts';
-import { subscriptionPolicy } from '../../../../queue/index.ts';
+import { subscriptionPolicy } from '../../../../queue/engine/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';

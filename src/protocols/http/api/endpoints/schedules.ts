@@ -3,7 +3,7 @@ import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import type { ScheduleDefinition } from '../../../../message/index.ts';
 import { recordFromJson, scheduleJson } from '../../../../operations/index.ts';
-import type { Schedules } from '../../../../queue/schedule/index.ts';
+import type { Schedules } from '../../../../queue/operations/schedule/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';

@@ -5,7 +5,7 @@ import { API_TABLE, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { queueNames, subscriptionStates } from '../../../../operations/queue-state/index.ts';
 import type { SubscriptionState } from '../../../../operations/queue-state/index.ts';
-import { MESSAGE_STATES } from '../../../../queue/index.ts';
+import { MESSAGE_STATES } from '../../../../queue/engine/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { PeekedMessage, Queues, Result } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';

@@ -2,7 +2,7 @@
 import { API_TABLE, MESSAGE_BATCH_MAX, QUEUE_LIMITS, REPORT_SUPPORT, ZERO_UUID } from '../../../../kafka-wire/index.ts';
 import { readErrorReport, REPORT_LIMITS } from '../../../../message/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
-import { resultsMsOf } from '../../../../queue/index.ts';
+import { resultsMsOf } from '../../../../queue/engine/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Receipt, Result, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';

@@ -3,7 +3,7 @@ import { DURATION_MAX_MS } from '../../../../message/index.ts';
 import { API_TABLE, QUEUE_LIMITS, REPORT_SUPPORT, SETTLE_ACTIONS } from '../../../../kafka-wire/index.ts';
 import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
-import { subscriptionPolicy } from '../../../../queue/index.ts';
+import { subscriptionPolicy } from '../../../../queue/engine/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Result, Settlement } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';

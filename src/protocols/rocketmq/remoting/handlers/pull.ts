@@ -1,7 +1,7 @@
 /** Pulls, and the requests for the offsets of message queues and consumer groups. */
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import type { ResetCursor } from '../../../../coordinators/pull-groups/index.ts';
-import type { Pulled } from '../../../../queue/pull/index.ts';
+import type { Pulled } from '../../../../queue/rocketmq/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { PartitionRef, QueueError, Result } from '../../../../queue/service/index.ts';
 import type { Operation } from '../../../../security/index.ts';

@@ -1,6 +1,6 @@
 /** The offsets and rates of the broker and its topics: `mqadmin clusterList`, `brokerStatus`, `topicStatus` and `statsAll`. */
 import type { Topic } from '../../../../cluster/metadata/index.ts';
-import type { RecentTraffic } from '../../../../queue/pull/index.ts';
+import type { RecentTraffic } from '../../../../queue/rocketmq/pull/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
 import type { Result } from '../../../../queue/service/index.ts';
 import { isCreatedOnUse } from '../../names.ts';

@@ -2,7 +2,7 @@
 import { isTraced } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import { HEADER_PREFIX, HEADERS } from '../../../../message/index.ts';
-import type { KeySearch } from '../../../../queue/pull/index.ts';
+import type { KeySearch } from '../../../../queue/rocketmq/pull/index.ts';
 import { ok, payloadBytes, queueError } from '../../../../queue/service/index.ts';
 import type { Result, StoredMessage } from '../../../../queue/service/index.ts';
 import { fromRecord, PROPERTY, toRecord } from '../../message.ts';

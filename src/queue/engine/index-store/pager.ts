@@ -1,0 +1,202 @@
+/**
+ * The pages of one partition's index: a cache, and the changes since the last checkpoint.
+ *
+ * A page's version is the number of the checkpoint that writes it. Whoever points to a page also stores its version, so
+ * a lost or outdated page is detected like a corrupt one. A page stays in memory until its checkpoint is written.
+ */
+import { crc32c } from '../../../../storage/batch/index.ts';
+import { Decoder, Encoder } from './encoding.ts';
+
+/** The index cannot be trusted. Its owner rebuilds it from the log. */
+export class IndexDamaged extends Error {
+  override readonly name = 'IndexDamaged';
+}
+
+/** Runs `action`, or `onDamage` if the index turns out to be damaged. */
+export function unlessDamaged<T>(action: () => T, onDamage: (error: IndexDamaged) => T): T {
+  try {
+    return action();
+  } catch (error) {
+    if (!(error instanceof IndexDamaged)) throw error;
+    return onDamage(error);
+  }
+}
+
+export interface Page {
+  readonly id: number;
+  readonly leaf: boolean;
+  /** Numbers per row. */
+  readonly width: number;
+  version: number;
+  /** The rows, one after another. */
+  cells: number[];
+  /** The contents of a page that has no rows. They are replaced, never changed in place. */
+  blob: Uint8Array | null;
+  /** Used since the last eviction pass. */
+  used: boolean;
+}
+
+/** Changed pages by id; null deletes. They are encoded during the one iteration, so that the writer can spread the work. */
+export type PageWrites = Iterable<readonly [id: number, bytes: Uint8Array | null]>;
+
+/** What a checkpoint stores about the pager itself. */
+export interface PagerPosition {
+  readonly version: number;
+  readonly nextId: number;
+}
+
+export function withChecksum(bytes: Uint8Array): Uint8Array {
+  const sealed = Buffer.allocUnsafe(bytes.length + 4);
+  sealed.writeUInt32BE(crc32c(bytes));
+  sealed.set(bytes, 4);
+  return sealed;
+}
+
+/** Null if the checksum does not match. */
+export function checked(sealed: Uint8Array | null): Uint8Array | null {
+  if (sealed === null || sealed.length < 4) return null;
+  const bytes = sealed.subarray(4);
+  return new DataView(sealed.buffer, sealed.byteOffset).getUint32(0) === crc32c(bytes) ? bytes : null;
+}
+
+/** Each cell is stored as its difference to the cell above it. */
+function encodePage({ id, version, leaf, width, cells, blob }: Page): Uint8Array {
+  const encoder = new Encoder(2 * cells.length + (blob?.length ?? 0) + 64);
+  encoder.numbers([id, version, Number(leaf), width, cells.length]);
+  for (let at = 0; at < cells.length; at += 1)
+    encoder.number((cells[at] ?? 0) - (at < width ? 0 : (cells[at - width] ?? 0)));
+  if (blob !== null) encoder.bytes(blob);
+  return withChecksum(encoder.finish());
+}
+
+function* encodePages(freed: readonly number[], copies: Page[]): PageWrites {
+  for (const id of freed) yield [id, null];
+  for (let page = copies.pop(); page !== undefined; page = copies.pop()) yield [page.id, encodePage(page)];
+}
+
+function decodePage(bytes: Uint8Array): Page {
+  const decoder = new Decoder(bytes);
+  const [id = 0, version = 0, leaf = 0, width = 0, length = 0] = decoder.numbers();
+  const cells: number[] = [];
+  for (let at = 0; at < length; at += 1) cells.push(decoder.number() + (at < width ? 0 : (cells[at - width] ?? 0)));
+  return { id, version, leaf: leaf === 1, width, cells, blob: decoder.done ? null : decoder.bytes(), used: true };
+}
+
+export class Pager {
+  /** A page is split when it has more numbers than this. */
+  readonly pageCells: number;
+  readonly #read: (id: number) => Uint8Array | null;
+  readonly #pages = new Map<number, Page>();
+  #dirty = new Set<Page>();
+  #freed: number[] = [];
+  #version: number;
+  #nextId: number;
+  /** Pages from this id on have never been in a checkpoint. */
+  #firstNewId: number;
+  #writtenVersion: number;
+  #cachedMax = Infinity;
+  #evictAt = Infinity;
+
+  /** Without arguments, the pages live only in memory. */
+  constructor(
+    read: (id: number) => Uint8Array | null = () => null,
+    position: PagerPosition = { version: 0, nextId: 1 },
+    pageCells = 768,
+  ) {
+    this.#read = read;
+    this.#writtenVersion = position.version;
+    this.#version = position.version + 1;
+    this.#nextId = position.nextId;
+    this.#firstNewId = position.nextId;
+    this.pageCells = pageCells;
+  }
+
+  get dirtyPages(): number {
+    return this.#dirty.size;
+  }
+
+  /** Created since the last checkpoint. */
+  get newPages(): number {
+    return this.#nextId - this.#firstNewId;
+  }
+
+  get cachedPages(): number {
+    return this.#pages.size;
+  }
+
+  /** Throws {@link IndexDamaged}. */
+  get(id: number, version: number): Page {
+    const cached = this.#pages.get(id);
+    if (cached !== undefined) {
+      cached.used = true;
+      return cached;
+    }
+    const bytes = checked(this.#read(id));
+    const page = bytes === null ? null : decodePage(bytes);
+    if (page?.id !== id || page.version !== version)
+      throw new IndexDamaged(`index page ${id} is ${page === null ? 'missing or corrupt' : 'outdated'}`);
+    if (this.#pages.size >= this.#evictAt) this.#evict();
+    this.#pages.set(id, page);
+    return page;
+  }
+
+  create(leaf: boolean, width: number, cells: number[]): Page {
+    const page: Page = { id: this.#nextId, leaf, width, version: 0, cells, blob: null, used: true };
+    this.#nextId += 1;
+    this.touch(page);
+    return page;
+  }
+
+  /** Call this for every page that is changed. */
+  touch(page: Page): void {
+    if (page.version === this.#version) return;
+    page.version = this.#version;
+    this.#dirty.add(page);
+    // It may have been evicted while its children were loaded.
+    this.#pages.set(page.id, page);
+  }
+
+  free(page: Page): void {
+    this.#pages.delete(page.id);
+    this.#dirty.delete(page);
+    if (page.id < this.#firstNewId) this.#freed.push(page.id);
+  }
+
+  /** Ends the current version. The caller stores the result atomically and then calls {@link written}. */
+  checkpoint(): { readonly position: PagerPosition; readonly writes: PageWrites } {
+    const copies = Array.from(this.#dirty, (page) => ({ ...page, cells: page.cells.slice() }));
+    const writes = encodePages(this.#freed, copies);
+    const position = { version: this.#version, nextId: this.#nextId };
+    this.#dirty = new Set();
+    this.#freed = [];
+    this.#firstNewId = this.#nextId;
+    this.#version += 1;
+    return { position, writes };
+  }
+
+  written({ version }: PagerPosition): void {
+    this.#writtenVersion = version;
+    // Most blobs are never read, and would push the pages of tables out of the cache.
+    for (const page of this.#pages.values())
+      if (page.blob !== null && page.version === version) this.#pages.delete(page.id);
+    this.#evict();
+  }
+
+  /** Limits the number of cached pages. Unwritten pages are kept in any case. */
+  limitCache(pages: number): void {
+    this.#cachedMax = pages;
+    this.#evict();
+  }
+
+  /** Second-chance eviction, oldest first. */
+  #evict(): void {
+    for (let pass = 0; pass < 2 && this.#pages.size > this.#cachedMax; pass += 1) {
+      for (const page of this.#pages.values()) {
+        if (this.#pages.size <= this.#cachedMax) break;
+        if (page.used) page.used = false;
+        else if (page.version <= this.#writtenVersion) this.#pages.delete(page.id);
+      }
+    }
+    this.#evictAt = Math.max(this.#pages.size, this.#cachedMax) * 1.25;
+  }
+}

@@ -1,0 +1,187 @@
+/** Finds the next ready messages that a consumer may get: by order, message group, filter, selector and expiry. */
+import type { RecordHeader } from '../../../../storage/batch/index.ts';
+import { isSuspect } from './attempts.ts';
+import type { Consumers, MachineConsumer } from './consumers.ts';
+import { isBefore, MessageGroups } from './message-groups.ts';
+import type { Run } from './run.ts';
+import type { MachineClock, Transitions } from './transitions.ts';
+
+export interface MachineEnvironment extends MachineClock {
+  /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */
+  headers?(location: number, offset: number): readonly RecordHeader[] | null;
+}
+
+export type HeaderTest = (headers: readonly RecordHeader[]) => boolean;
+
+/** Runs or filtered messages that one call handles, so that a large backlog cannot block the event loop. */
+export const STEPS_MAX = 2000;
+
+type Verdict = 'unknown' | 'filtered' | 'unwanted' | 'wanted';
+
+export class Selection {
+  filter: HeaderTest | null = null;
+  /** What is left of the work that one turn may do. */
+  steps = STEPS_MAX;
+  readonly #transitions: Transitions;
+  readonly #environment: MachineEnvironment;
+  readonly #consumers: Consumers;
+  /** The consumers that have passed over ready messages. */
+  readonly #searching = new Set<MachineConsumer>();
+  #groups: MessageGroups | null = null;
+  /** The only consumer that groups may stay pinned to; null if any may keep them. */
+  #active: MachineConsumer | null = null;
+
+  constructor(transitions: Transitions, environment: MachineEnvironment, consumers: Consumers) {
+    this.#transitions = transitions;
+    this.#environment = environment;
+    this.#consumers = consumers;
+    transitions.state.onReady = (run) => this.#onReady(run);
+    this.configure();
+  }
+
+  /** Null unless the order is `group`. */
+  get groups(): MessageGroups | null {
+    return this.#groups;
+  }
+
+  /** Call it after the policy has changed. */
+  configure(): void {
+    const { policy, state } = this.#transitions;
+    for (const consumer of this.#searching) this.restart(consumer);
+    if (policy.order !== 'group') this.#groups = null;
+    else
+      this.#groups ??= new MessageGroups(state, {
+        isAvailable: (owner) =>
+          this.#consumers.get(owner)?.status.isCancelled === false && (this.#active?.owner ?? owner) === owner,
+        onUnpinned: (head) => this.#onReady(head),
+      });
+    state.onKeyed = this.#groups?.onChange.bind(this.#groups) ?? null;
+  }
+
+  /** A consumer on standby gets no messages, so its groups go to the single active one. */
+  followActiveConsumer(): void {
+    if (this.#groups === null) return;
+    const active = this.#transitions.policy.singleActiveConsumer ? this.#consumers.active : null;
+    if (active === this.#active) return;
+    this.#active = active;
+    this.#groups.unpinUnavailable();
+  }
+
+  /** Handles runs until there is none, or until the turn has done enough. */
+  drain(next: () => Run | null, handle: (run: Run) => void): void {
+    let steps = STEPS_MAX;
+    for (let run = next(); run !== null; run = next()) {
+      handle(run);
+      steps -= 1;
+      if (steps > 0) continue;
+      this.steps = 0;
+      return;
+    }
+  }
+
+  /** Forgets which messages the consumer has passed over. */
+  restart(consumer: MachineConsumer): void {
+    consumer.searchFrom = [0, 0];
+    this.#searching.delete(consumer);
+  }
+
+  isSuspect(run: Run, { options: { isolation } }: MachineConsumer): boolean {
+    return (
+      run.attempts > 0 && isolation !== 'none' && isSuspect(run, this.#transitions.policy, isolation === 'batches')
+    );
+  }
+
+  /** The ready run at or after a position in the delivery order. */
+  ready(priority = 0, offset = 0): Run | null {
+    const { policy, state } = this.#transitions;
+    if (policy.order === 'strict') {
+      const oldest = state.from(0);
+      if (oldest?.state !== 'ready') return null;
+      const wasPassed = oldest.priority < priority || (oldest.priority === priority && oldest.first < offset);
+      return wasPassed ? null : { ...oldest, last: oldest.first };
+    }
+    const run = state.first('ready', priority, offset);
+    if (run?.priority === priority) run.first = Math.max(run.first, offset);
+    return run;
+  }
+
+  /** The next messages for `consumer`, ignoring filters and expiry. Changes no message. */
+  peek(consumer: MachineConsumer): Run | null {
+    let run = this.ready(consumer.searchFrom[0], consumer.searchFrom[1]);
+    if (this.#groups === null && !consumer.status.skipsSuspects) return run;
+    for (; run !== null && !this.#isFor(run, consumer); run = this.ready(run.priority, run.last + 1)) {
+      if (this.steps <= 0) return null;
+      this.steps -= 1;
+      this.#pass(consumer, run);
+    }
+    const follower = this.#groups?.follower(consumer.owner, (each) => this.#isFor(each, consumer)) ?? null;
+    return follower !== null && (run === null || isBefore(follower, run)) ? follower : run;
+  }
+
+  /** The next messages that `consumer` may get. Expired and filtered messages before them are finished on the way. */
+  next(consumer: MachineConsumer, count: number): Run | null {
+    const { selector } = consumer.options;
+    for (;;) {
+      const run = this.peek(consumer);
+      if (run === null) return null;
+      const expired = run.expiresAt !== 0 && this.#hasExpired(run, consumer);
+      if (!expired && selector === undefined && this.filter === null) return run;
+      if (this.steps <= 0) return null;
+      const verdict = expired ? 'expired' : this.#examine(run, selector, count);
+      if (verdict === 'unknown') return null;
+      if (verdict === 'wanted') return run;
+      this.steps -= expired ? 1 : run.last - run.first + 1;
+      if (verdict === 'expired') this.#transitions.deadLetter(run, 'expired');
+      else if (verdict === 'filtered') this.#transitions.force(run, 'done', 'filtered');
+      else if (this.#groups?.ownerOf(run.key) === consumer.owner) this.#leaveGroup(consumer, run);
+      else this.#pass(consumer, run);
+    }
+  }
+
+  /** A new message does not expire for a consumer that was waiting in time: only the broker was late. */
+  #hasExpired({ expiresAt, attempts, cause }: Run, { waitingSince }: MachineConsumer): boolean {
+    if (expiresAt > this.#environment.wallNow()) return false;
+    return attempts > 0 || cause === 'kicked' || waitingSince > expiresAt;
+  }
+
+  #isFor(run: Run, consumer: MachineConsumer): boolean {
+    if (consumer.status.skipsSuspects && this.isSuspect(run, consumer)) return false;
+    return (this.#groups?.ownerOf(run.key) ?? consumer.owner) === consumer.owner;
+  }
+
+  /** The selector refuses a message of one of the consumer's groups, so the group has to move on. */
+  #leaveGroup(consumer: MachineConsumer, run: Run): void {
+    this.#groups?.end(run.key);
+    if (this.ready(consumer.searchFrom[0], consumer.searchFrom[1])?.first === run.first) this.#pass(consumer, run);
+  }
+
+  #pass(consumer: MachineConsumer, run: Run): void {
+    consumer.searchFrom = [run.priority, run.last + 1];
+    this.#searching.add(consumer);
+  }
+
+  #onReady({ priority, first, key }: Run): void {
+    if (this.#searching.size === 0) return;
+    const owner = this.#groups?.ownerOf(key);
+    for (const consumer of this.#searching) {
+      const [fromPriority, fromOffset] = consumer.searchFrom;
+      const wasPassed = priority < fromPriority || (priority === fromPriority && first < fromOffset);
+      if (wasPassed && (owner ?? consumer.owner) === consumer.owner) consumer.searchFrom = [priority, first];
+    }
+  }
+
+  /** Judges the first message of `run`, and cuts `run` to the messages with the same verdict. */
+  #examine(run: Run, selector: HeaderTest | undefined, count: number): Verdict {
+    const judge = (offset: number): Verdict => {
+      const headers = this.#environment.headers?.(run.location, offset) ?? null;
+      if (headers === null) return 'unknown';
+      if (this.filter?.(headers) === false) return 'filtered';
+      return selector?.(headers) === false ? 'unwanted' : 'wanted';
+    };
+    const verdict = judge(run.first);
+    const limit = Math.min(run.last, run.first + (verdict === 'wanted' ? count : this.steps) - 1);
+    run.last = run.first;
+    if (verdict !== 'unknown') while (run.last < limit && judge(run.last + 1) === verdict) run.last += 1;
+    return verdict;
+  }
+}

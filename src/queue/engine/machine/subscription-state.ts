@@ -1,0 +1,349 @@
+/**
+ * The replicated state of one subscription on one partition: its unfinished messages and its totals.
+ *
+ * It decides nothing and reads no clock. Every replica reaches the same state by adding the same messages and applying
+ * the same changes. Besides the runs by offset, it keeps lines: tables of (sort value, last offset of a run).
+ */
+import { present } from '../../../../raft/index.ts';
+import { Pager, Table } from '../index-store/index.ts';
+import type { Decoder, Encoder, TableRoot } from '../index-store/index.ts';
+import { History } from './history.ts';
+import {
+  CAUSE_CODES,
+  hashOf,
+  historyAfter,
+  plainRun,
+  rowOf,
+  RUN_WIDTH,
+  runOf,
+  STATE_CODES,
+  UNCOUNTED_MAX,
+  UNDECIDED_OWNER,
+} from './run.ts';
+import type { Run } from './run.ts';
+import { CAUSES, DEFAULT_PRIORITY, MESSAGE_STATES } from './types.ts';
+import type { Change, MessageState } from './types.ts';
+
+/**
+ * One line per state, then: waiting runs by expiry, all keyed messages by key, and copied runs by location. The `ready`
+ * line leaves out messages that wait for an earlier one with their key.
+ */
+const LINES = [...MESSAGE_STATES, 'expiring', 'keys', 'copied'] as const;
+export type Line = (typeof LINES)[number];
+
+/** What cannot be derived from the unfinished messages. The lists are indexed by cause code. */
+export interface Totals {
+  /** The highest token or position in line so far. */
+  sequence: number;
+  readonly events: number[];
+  /** From {@link FORWARDED_BASE} on: the forwarded messages by the cause of forwarding. Older releases only carry those along. */
+  readonly finished: number[];
+}
+
+export const FORWARDED_BASE = 32;
+
+export function writeTotals(encoder: Encoder, totals: Totals): void {
+  encoder.number(totals.sequence);
+  encoder.numbers(totals.events);
+  encoder.numbers(totals.finished);
+}
+
+export function readTotals(decoder: Decoder): Totals {
+  return { sequence: decoder.number(), events: decoder.numbers(), finished: decoder.numbers() };
+}
+
+function sortValue(run: Run): number {
+  if (run.state === 'ready') return run.priority;
+  if (run.state === 'uncommitted') return run.owner;
+  return run.state === 'acquired' ? 0 : run.mark;
+}
+
+function canExpire(run: Run): boolean {
+  return run.expiresAt !== 0 && (run.state === 'ready' || run.state === 'delayed');
+}
+
+/** These follow the states in the byte counters, once they are used. */
+const WAITING_VALUES = MESSAGE_STATES.length;
+const UNDECIDED_COUNT = WAITING_VALUES + 1;
+const UNDECIDED_BYTES = WAITING_VALUES + 2;
+const UNDECIDED_VALUES = WAITING_VALUES + 3;
+
+function increase(counters: number[], at: number, amount: number): void {
+  while (counters.length < at) counters.push(0);
+  counters[at] = (counters[at] ?? 0) + amount;
+}
+
+function countAttempt(run: Run, { state, cause, uncounted }: Change): void {
+  if (state === 'acquired') run.attempts += 1;
+  else if (uncounted === 'requeued' && run.requeues < UNCOUNTED_MAX) run.requeues += 1;
+  else if (uncounted === 'interrupted' && run.interruptions < UNCOUNTED_MAX) run.interruptions += 1;
+  else if (cause === 'returned' || uncounted !== undefined) run.attempts -= 1;
+}
+
+export class SubscriptionState {
+  totals: Totals;
+  readonly history: History;
+  /** Called when messages join the `ready` line. */
+  onReady: ((run: Run) => void) | null = null;
+  /** Called after a message with a key was added (from null) or changed. */
+  onKeyed: ((run: Run, from: MessageState | null, to: MessageState | 'done') => void) | null = null;
+  readonly #runs: Table;
+  readonly #lines: Readonly<Record<Line, Table>>;
+  /** By state code. */
+  readonly #counts: number[];
+  readonly #bytes: number[];
+  #urgent: number;
+
+  static inMemory(): SubscriptionState {
+    return new SubscriptionState(new Pager());
+  }
+
+  /** `saved` reads what {@link save} wrote. */
+  constructor(pager: Pager, saved?: Decoder, hasHistory = true) {
+    const root = (): TableRoot => [saved?.number() ?? 0, saved?.number() ?? 0];
+    this.history = new History(pager, hasHistory ? saved : undefined);
+    this.#runs = new Table(pager, RUN_WIDTH, root());
+    this.#lines = Object.fromEntries(LINES.map((line) => [line, new Table(pager, 2, root())])) as Record<Line, Table>;
+    this.#counts = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);
+    this.#bytes = saved?.numbers() ?? MESSAGE_STATES.map(() => 0);
+    this.#urgent = saved?.number() ?? 0;
+    this.totals =
+      saved === undefined
+        ? { sequence: 0, events: CAUSES.map(() => 0), finished: CAUSES.map(() => 0) }
+        : readTotals(saved);
+  }
+
+  save(encoder: Encoder): void {
+    this.history.save(encoder);
+    for (const table of this.#tables()) for (const part of table.root) encoder.number(part);
+    encoder.numbers(this.#counts);
+    encoder.numbers(this.#bytes);
+    encoder.number(this.#urgent);
+    writeTotals(encoder, this.totals);
+  }
+
+  /** Frees all pages. The state must not be used afterwards. */
+  destroy(): void {
+    for (const table of this.#tables()) table.clear();
+    this.history.destroy();
+  }
+
+  count(state: MessageState): number {
+    return this.#counts[STATE_CODES[state]] ?? 0;
+  }
+
+  /** Stored bytes of the messages in these states. */
+  bytes(states: readonly MessageState[] = MESSAGE_STATES): number {
+    return states.reduce((sum, state) => sum + (this.#bytes[STATE_CODES[state]] ?? 0), 0);
+  }
+
+  /** The sum of `valueSize` over ready and delayed messages. */
+  get waitingValueBytes(): number {
+    return this.#bytes[WAITING_VALUES] ?? 0;
+  }
+
+  /** The uncommitted messages that wait for their duplicate check, not for a transaction. */
+  get undecidedCount(): number {
+    return this.#bytes[UNDECIDED_COUNT] ?? 0;
+  }
+
+  undecidedBytes(countsValues: boolean): number {
+    return this.#bytes[countsValues ? UNDECIDED_VALUES : UNDECIDED_BYTES] ?? 0;
+  }
+
+  get urgent(): number {
+    return this.#urgent;
+  }
+
+  /** A copy of the run that contains `offset`, or else of the next one. */
+  from(offset: number): Run | null {
+    const row = this.#runs.seek(offset);
+    return row === null ? null : runOf(row);
+  }
+
+  at(offset: number): Run | null {
+    const run = this.from(offset);
+    return run !== null && run.first <= offset ? run : null;
+  }
+
+  /** The runs between two offsets, cut to that range. The state may be changed while iterating. */
+  *runs(first = 0, last = Infinity): Generator<Run> {
+    for (let next = first; next <= last;) {
+      const run = this.from(next);
+      if (run === null || run.first > last) return;
+      run.first = Math.max(run.first, next);
+      run.last = Math.min(run.last, last);
+      next = run.last + 1;
+      yield run;
+    }
+  }
+
+  /** The first run of a line, from the position (`value`, `offset`) on. */
+  first(line: Line, value = 0, offset = 0): Run | null {
+    const entry = this.#lines[line].seek(value, offset);
+    return entry === null ? null : present(this.from(entry[1] ?? 0), 'the run of a line entry');
+  }
+
+  /** The run that follows `run` in the line of its state. */
+  after(run: Run): Run | null {
+    return this.first(run.state, sortValue(run), run.last + 1);
+  }
+
+  /** The lowest sort value of a line; Infinity if it is empty. */
+  lowest(line: Line): number {
+    return this.#lines[line].seek()?.[0] ?? Infinity;
+  }
+
+  /** Adds newly published messages without attributes. */
+  append(first: number, last: number, bytesEach: number): void {
+    this.publish(plainRun(first, last, bytesEach));
+  }
+
+  /** Adds newly published messages. */
+  publish(run: Run): void {
+    increase(this.totals.events, CAUSE_CODES.published, run.last - run.first + 1);
+    this.restore(run);
+  }
+
+  /** Adds messages in any state without counting an event. None of their offsets may be present. */
+  restore(run: Run): void {
+    if (run.key !== 0) {
+      const head = this.first('keys', run.key);
+      if (head?.key === run.key && head.last > run.last) this.#lines.ready.delete(head.priority, head.last);
+      this.#lines.keys.put([run.key, run.last]);
+    }
+    this.#insert(run);
+    this.#account(run, 1);
+    if (run.key !== 0) this.onKeyed?.(run, null, run.state);
+  }
+
+  /** Changes are applied to the messages that are present; others are ignored. */
+  apply(change: Change): void {
+    const { state, cause, mark } = change;
+    if (state !== 'delayed' && state !== 'done' && mark > this.totals.sequence) this.totals.sequence = mark;
+    const owner = change.holder === null ? 0 : hashOf(change.holder);
+    for (let next = change.first; next <= change.last;) {
+      const run = this.#extract(next, change.last, state === 'done');
+      if (run === null) return;
+      next = run.last + 1;
+      // Parking moves a message within the forwarding line. It is no event.
+      if (state === 'forwarding' && run.state === 'forwarding') {
+        run.mark = mark;
+        this.#insert(run);
+        this.#account(run, 1);
+        continue;
+      }
+      increase(this.totals.events, CAUSE_CODES[cause], next - run.first);
+      const from = run.state;
+      if (state === 'done') {
+        increase(this.totals.finished, CAUSE_CODES[cause], next - run.first);
+        if (cause === 'forwarded')
+          increase(this.totals.finished, FORWARDED_BASE + CAUSE_CODES[run.cause], next - run.first);
+        if (mark !== 0) this.history.add(run, change);
+        this.#leaveKey(run);
+      } else {
+        countAttempt(run, change);
+        run.state = state;
+        run.cause = cause;
+        run.mark = mark;
+        run.owner = owner;
+        run.priority = change.priority ?? run.priority;
+        run.history = historyAfter(run.history, cause);
+        this.#insert(run);
+        this.#account(run, 1);
+      }
+      if (run.key !== 0) this.onKeyed?.(run, from, state);
+    }
+  }
+
+  /** Records that the messages from `first` to `last` are now stored at `location`. */
+  relocate(first: number, last: number, location: number, size: number): void {
+    for (let run = this.#extract(first, last, false); run !== null; run = this.#extract(run.last + 1, last, false)) {
+      run.location = location;
+      run.size = size;
+      this.#insert(run);
+      this.#account(run, 1);
+    }
+  }
+
+  /** Applies a transaction marker to the producer's open messages. */
+  endTransaction(producerId: number, committed: boolean): void {
+    for (;;) {
+      const run = this.first('uncommitted', producerId);
+      if (run?.owner !== producerId) return;
+      const state = !committed ? 'done' : run.mark === 0 ? 'ready' : 'delayed';
+      const { first, last, mark } = run;
+      const cause = committed ? 'commit' : 'aborted';
+      this.apply({ first, last, state, cause, mark: committed ? mark : 0, priority: null, holder: null });
+    }
+  }
+
+  #tables(): readonly Table[] {
+    return [this.#runs, ...LINES.map((line) => this.#lines[line])];
+  }
+
+  /**
+   * Takes the first run between two offsets out of the lines and the counts, splitting its row if necessary. Unless
+   * `deletes`, the caller must insert it again.
+   */
+  #extract(first: number, last: number, deletes: boolean): Run | null {
+    const run = first > last ? null : this.from(first);
+    if (run === null || run.first > last) return null;
+    const start = run.first;
+    if (run.last > last) {
+      run.first = last + 1;
+      this.#runs.put(rowOf(run));
+      run.first = start;
+      run.last = last;
+    } else {
+      this.#unlink(run);
+      if (deletes) this.#runs.delete(run.last, run.backoff);
+    }
+    if (start < first) {
+      this.#insert({ ...run, last: first - 1 });
+      run.first = first;
+    }
+    this.#account(run, -1);
+    return run;
+  }
+
+  #insert(run: Run): void {
+    this.#runs.put(rowOf(run));
+    if (run.state !== 'ready') this.#lines[run.state].put([sortValue(run), run.last]);
+    else if (run.key === 0 || this.#lines.keys.seek(run.key)?.[1] === run.last) this.#offer(run);
+    if (canExpire(run)) this.#lines.expiring.put([run.expiresAt, run.last]);
+    if (run.location > run.last) this.#lines.copied.put([run.location, run.last]);
+  }
+
+  #unlink(run: Run): void {
+    this.#lines[run.state].delete(sortValue(run), run.last);
+    if (canExpire(run)) this.#lines.expiring.delete(run.expiresAt, run.last);
+    if (run.location > run.last) this.#lines.copied.delete(run.location, run.last);
+  }
+
+  #offer(run: Run): void {
+    this.#lines.ready.put([run.priority, run.last]);
+    this.onReady?.(run);
+  }
+
+  /** A finished message lets the next one with its key go. */
+  #leaveKey({ key, last }: Run): void {
+    if (key === 0) return;
+    this.#lines.keys.delete(key, last);
+    const head = this.first('keys', key);
+    if (head?.key === key && head.state === 'ready') this.#offer(head);
+  }
+
+  #account(run: Run, sign: 1 | -1): void {
+    const count = sign * (run.last - run.first + 1);
+    increase(this.#counts, STATE_CODES[run.state], count);
+    increase(this.#bytes, STATE_CODES[run.state], count * run.size);
+    if (run.valueSize > 0 && (run.state === 'ready' || run.state === 'delayed'))
+      increase(this.#bytes, WAITING_VALUES, count * run.valueSize);
+    if (run.state === 'ready' && run.priority < DEFAULT_PRIORITY) this.#urgent += count;
+    if (run.state !== 'uncommitted' || run.owner !== UNDECIDED_OWNER) return;
+    increase(this.#bytes, UNDECIDED_COUNT, count);
+    increase(this.#bytes, UNDECIDED_BYTES, count * run.size);
+    increase(this.#bytes, UNDECIDED_VALUES, count * run.valueSize);
+  }
+}

@@ -1,0 +1,288 @@
+/**
+ * The leader's decisions about single messages: settlements, operator actions and timers.
+ *
+ * Each decision is a {@link Change}. It is applied to the state at once and collected for the host to replicate.
+ */
+import { HISTORY_CAUSES } from '../../../message/index.ts';
+import {
+  backoffDelay,
+  countDelivery,
+  jitterOf,
+  LOST_JITTER,
+  lostDelay,
+  randomShare,
+  scheduledDelay,
+} from './attempts.ts';
+import type { Ending } from './attempts.ts';
+import type { MachineConsumer } from './consumers.ts';
+import { Locks } from './locks.ts';
+import type { Lock } from './locks.ts';
+import type { Run } from './run.ts';
+import type { SubscriptionState } from './subscription-state.ts';
+import type {
+  Cause,
+  Change,
+  DeadLetterCause,
+  MessageState,
+  Outcome,
+  Receipt,
+  Settlement,
+  SubscriptionPolicy,
+  Uncounted,
+} from './types.ts';
+
+export interface MachineClock {
+  /** Monotonic milliseconds, for locks. */
+  now(): number;
+  /** For due times and expiry. */
+  wallNow(): number;
+  /** Tokens of a later term are higher, even if an unclean election lost the latest ones. */
+  readonly term: number;
+  /** Below 2^31, and the first token of each term. It keeps the receipts of a deleted subscription from matching a new one's. */
+  readonly incarnation?: number;
+}
+
+/** Is told before the state changes. */
+export interface TransitionObserver {
+  /** The current delivery of these messages has failed or was interrupted. */
+  onFailure(run: Run, cause: Cause): void;
+  onFinishing(change: Change): void;
+}
+
+type Range = Pick<Run, 'first' | 'last'> & Pick<Lock, 'acquiredAt'>;
+export type Target = Change['state'];
+
+const RELEASE: Settlement = { kind: 'release' };
+/** Told from {@link RELEASE} by its identity, since no holder can ask for it. */
+const DELAYED_RELEASE: Settlement = { kind: 'release' };
+const PRIORITY_MAX = 2 ** 32 - 1;
+const RUN_MS_MAX = 2 ** 32 - 1;
+const DELAY_MS_MAX = 2 ** 46;
+
+function clamp(value: number, max: number): number {
+  return value > 0 ? Math.min(Math.ceil(value), max) : 0;
+}
+
+export class Transitions {
+  readonly state: SubscriptionState;
+  readonly locks = new Locks();
+  policy: SubscriptionPolicy;
+  observer: TransitionObserver | null = null;
+  onReturned: ((token: number) => void) | null = null;
+  readonly #clock: MachineClock;
+  #changes: Change[] = [];
+  #revoked = new Map<MachineConsumer, Receipt[]>();
+
+  constructor(state: SubscriptionState, policy: SubscriptionPolicy, clock: MachineClock) {
+    this.state = state;
+    this.policy = policy;
+    this.#clock = clock;
+  }
+
+  takeChanges(): readonly Change[] {
+    const changes = this.#changes;
+    this.#changes = [];
+    return changes;
+  }
+
+  takeRevoked(): ReadonlyMap<MachineConsumer, readonly Receipt[]> {
+    const revoked = this.#revoked;
+    if (revoked.size > 0) this.#revoked = new Map();
+    return revoked;
+  }
+
+  nextMark(): number {
+    const { term, incarnation = 0 } = this.#clock;
+    return Math.max(this.state.totals.sequence + 1, Math.min(term, 2 ** 19) * 2 ** 32 + incarnation);
+  }
+
+  record(change: Change): void {
+    if (change.state === 'done') this.observer?.onFinishing(change);
+    this.state.apply(change);
+    const previous = this.#changes.at(-1);
+    const continues =
+      previous?.last === change.first - 1 &&
+      previous.state === change.state &&
+      previous.cause === change.cause &&
+      previous.mark === change.mark &&
+      previous.priority === change.priority &&
+      previous.uncounted === change.uncounted &&
+      previous.runMs === change.runMs &&
+      previous.holder === change.holder;
+    if (continues) this.#changes[this.#changes.length - 1] = { ...previous, last: change.last };
+    else this.#changes.push(change);
+  }
+
+  /** Moves a run without its holder's consent. */
+  force(run: Run, state: Target, cause: Cause): void {
+    if (run.state === 'acquired') for (let offset = run.first; offset <= run.last; offset += 1) this.#revoke(offset);
+    this.#move(run, state, cause);
+  }
+
+  /** Moves each of these messages that is in one of the states `from`. */
+  forceOffsets(offsets: readonly number[], from: readonly MessageState[], state: Target, cause: Cause): Outcome[] {
+    return offsets.map((offset) => {
+      const run = this.state.at(offset);
+      if (run === null) return 'finished';
+      if (!from.includes(run.state)) return 'stale';
+      run.first = offset;
+      run.last = offset;
+      this.force(run, state, cause);
+      return 'ok';
+    });
+  }
+
+  deadLetter(range: Range, cause: DeadLetterCause): void {
+    const action = this.policy.deadLetter;
+    this.#move(range, action === 'topic' ? 'forwarding' : action === 'bury' ? 'buried' : 'done', cause);
+  }
+
+  /** Releases messages whose consumer has gone. */
+  abandon(receipts: readonly Receipt[], ending: Ending, delaysLost = false): void {
+    this.settle(receipts, delaysLost ? DELAYED_RELEASE : RELEASE, 'consumer-gone', ending);
+  }
+
+  /** `cause` and `ending` describe a release that the holder did not ask for. */
+  settle(
+    receipts: readonly Receipt[],
+    settlement: Settlement,
+    cause: Cause = 'released',
+    ending: Ending = 'failed',
+  ): Outcome[] {
+    const outcomes: Outcome[] = [];
+    const range = { first: 0, last: -1, acquiredAt: undefined as number | undefined };
+    const isTimed = (this.policy.historyMs ?? 0) > 0;
+    const flush = (): void => {
+      if (range.last >= range.first) this.#settleRange(range, settlement, cause, ending);
+      range.first = range.last + 1;
+    };
+    for (const { offset, token } of receipts) {
+      const lock = this.locks.get(offset);
+      if (lock?.token !== token) {
+        flush();
+        outcomes.push(this.state.at(offset) === null ? 'finished' : 'stale');
+        continue;
+      }
+      outcomes.push('ok');
+      if (settlement.kind === 'renew') {
+        const durationMs = settlement.lockMs ?? lock.durationMs;
+        this.locks.set(offset, offset, {
+          ...lock,
+          durationMs,
+          deadline: this.#clock.now() + durationMs,
+          isInGrace: false,
+          isInherited: false,
+        });
+        continue;
+      }
+      this.locks.delete(offset);
+      if (settlement.kind === 'return' && settlement.wasStarted !== true) this.onReturned?.(token);
+      if (offset !== range.last + 1 || (isTimed && lock.acquiredAt !== range.acquiredAt)) {
+        flush();
+        range.first = offset;
+      }
+      range.last = offset;
+      if (isTimed) range.acquiredAt = lock.acquiredAt;
+    }
+    flush();
+    return outcomes;
+  }
+
+  expireLocks(): void {
+    const expired = this.locks.expired(this.#clock.now());
+    if (expired.length === 0) return;
+    const counts = this.locks.countByOwner();
+    const hasOthers = ({ owner, consumer }: Lock): boolean =>
+      (counts.get(owner) ?? 0) > 1 || consumer?.status.holdsOthers === true;
+    const owners = new Set(expired.map(({ offset }) => this.locks.get(offset)?.owner));
+    // Also those that expire later: they may be waiting behind one of these.
+    const shared = this.locks.where((lock) => lock.expiry === 'lost' && owners.has(lock.owner) && hasOthers(lock));
+    this.locks.update(shared, () => ({ expiry: 'interrupted' }));
+    for (const { offset } of expired) {
+      const lock = this.locks.get(offset);
+      // The grace period follows a failure of the cluster, not of the consumer.
+      const ending = lock === undefined || lock.isInGrace ? 'requeued' : lock.expiry;
+      this.#revoke(offset);
+      const release = lock?.consumer?.options.delaysLost === true ? DELAYED_RELEASE : RELEASE;
+      this.#settleRange({ first: offset, last: offset }, release, 'lock-expired', ending);
+    }
+  }
+
+  #revoke(offset: number): void {
+    const lock = this.locks.get(offset);
+    this.locks.delete(offset);
+    if (lock === undefined || lock.consumer === null) return;
+    const receipts = this.#revoked.get(lock.consumer) ?? [];
+    receipts.push({ offset, token: lock.token });
+    this.#revoked.set(lock.consumer, receipts);
+  }
+
+  #settleRange(range: Range, settlement: Settlement, cause: Cause, ending: Ending): void {
+    if (settlement.kind === 'ack')
+      return this.#move(range, 'done', settlement.filtered === true ? 'filtered' : 'acked');
+    if (settlement.kind === 'return') return this.#return(range, clamp(settlement.delayMs ?? 0, DELAY_MS_MAX));
+    if (settlement.kind === 'reject') return this.deadLetter(range, 'rejected');
+    if (settlement.kind === 'bury') return this.#move(range, 'buried', 'buried', settlement.priority);
+    const { policy } = this;
+    const release = settlement.kind === 'release' ? settlement : null;
+    for (const run of this.state.runs(range.first, range.last)) {
+      const count = countDelivery(run, policy, release?.failed === false ? 'requeued' : ending);
+      if (count !== 'requeued') this.observer?.onFailure(run, cause);
+      if (count === 'exhausted') {
+        this.deadLetter(run, 'attempts');
+        continue;
+      }
+      const asked = clamp(release?.delayMs ?? 0, DELAY_MS_MAX);
+      const isScheduled = release === null || (run.backoff !== 0 && count === 'failed' && asked === 0);
+      const lostMs = settlement === DELAYED_RELEASE && ending !== 'requeued' ? lostDelay(run, policy) : 0;
+      const delayMs =
+        (isScheduled ? scheduledDelay(run, policy) : asked || lostMs) ||
+        backoffDelay(run, policy, count === 'requeued');
+      const jitter = isScheduled ? jitterOf(run, policy) : lostMs > 0 ? LOST_JITTER : 0;
+      const uncounted = count === 'failed' ? undefined : count;
+      const wallNow = Math.ceil(this.#clock.wallNow());
+      const state = delayMs === 0 ? 'ready' : 'delayed';
+      if (jitter === 0) this.#move(run, state, cause, release?.priority, delayMs && wallNow + delayMs, uncounted);
+      else
+        for (let offset = run.first; offset <= run.last; offset += 1) {
+          const dueAt = wallNow + Math.ceil(delayMs * (1 - jitter * randomShare(offset, run.mark)));
+          this.#move({ first: offset, last: offset }, state, cause, release?.priority, dueAt, uncounted);
+        }
+    }
+  }
+
+  #return(range: Range, delayMs: number): void {
+    if (delayMs === 0) this.#move(range, 'ready', 'returned');
+    else this.#move(range, 'delayed', 'returned', undefined, Math.ceil(this.#clock.wallNow()) + delayMs);
+  }
+
+  #runMs(acquiredAt: number | undefined): number | undefined {
+    if (this.policy.hasRunTimes !== true) return undefined;
+    return acquiredAt === undefined ? 0 : Math.max(1, clamp(this.#clock.now() - acquiredAt, RUN_MS_MAX));
+  }
+
+  /** Not 0 if the message enters the history. */
+  #finishMark(cause: Cause): number {
+    const isKept = (this.policy.historyMs ?? 0) > 0 && (HISTORY_CAUSES as readonly Cause[]).includes(cause);
+    return isKept ? Math.max(1, Math.floor(this.#clock.wallNow())) : 0;
+  }
+
+  #move(
+    { first, last, acquiredAt }: Range,
+    state: Target,
+    cause: Cause,
+    newPriority?: number,
+    dueAt = 0,
+    uncounted?: Uncounted,
+  ): void {
+    const mark =
+      state === 'buried' || state === 'forwarding'
+        ? this.nextMark()
+        : state === 'done'
+          ? this.#finishMark(cause)
+          : dueAt;
+    const priority = newPriority === undefined ? null : clamp(newPriority, PRIORITY_MAX);
+    const runMs = state === 'done' && mark !== 0 ? this.#runMs(acquiredAt) : undefined;
+    this.record({ first, last, state, cause, mark, priority, holder: null, uncounted, runMs });
+  }
+}

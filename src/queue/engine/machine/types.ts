@@ -1,0 +1,223 @@
+/** The vocabulary of the queue state machine. Everything here is plain data. Wall times are milliseconds since 1970. */
+import type { ErrorDetails } from '../../../message/index.ts';
+
+/** States of an unfinished message. A finished message has no state: it is forgotten. Positions are stored on disk. */
+export const MESSAGE_STATES = ['ready', 'delayed', 'acquired', 'buried', 'forwarding', 'uncommitted'] as const;
+/** `forwarding` is irrevocable. `uncommitted`: part of an open Kafka transaction, or waiting for the verdict on its id. */
+export type MessageState = (typeof MESSAGE_STATES)[number];
+
+/** Why a message changed its state. Positions are stored on disk. */
+export const CAUSES = [
+  'published',
+  'delivered',
+  'acked',
+  'released',
+  'returned',
+  'lock-expired',
+  'consumer-gone',
+  'buried',
+  'kicked',
+  'due',
+  'rejected',
+  'attempts',
+  'expired',
+  'overflow',
+  'redrive',
+  'commit',
+  'forwarded',
+  'refused',
+  'dropped',
+  'filtered',
+  'deleted',
+  'purged',
+  'aborted',
+  'retention',
+  'duplicate',
+  'debounced',
+] as const;
+export type Cause = (typeof CAUSES)[number];
+
+/** The causes for which the policy's `deadLetter` action applies. */
+export type DeadLetterCause = Extract<Cause, 'rejected' | 'attempts' | 'expired' | 'overflow'>;
+export type ForwardCause = DeadLetterCause | Extract<Cause, 'due' | 'redrive' | 'commit'>;
+
+/** Why a delivery that ended does not count as a failed attempt (attempts.ts). Positions are stored on disk. */
+export const UNCOUNTED = ['requeued', 'interrupted'] as const;
+export type Uncounted = (typeof UNCOUNTED)[number];
+
+/** Lower numbers are delivered first. Priorities below the default count as urgent. */
+export const DEFAULT_PRIORITY = 1024;
+
+/** They hold for all partitions together. At least one is set. */
+export interface FlowLimits {
+  /** Deliveries per period. */
+  readonly rate: number | null;
+  readonly periodMs: number;
+  /** Acquired messages. */
+  readonly concurrency: number | null;
+}
+
+/** Under {@link FlowLimits}, each acquisition uses a permit. The host obtains them. */
+export interface Permits {
+  readonly available: number;
+  /** There is none, and asking would not bring one at once. */
+  readonly isExhausted: boolean;
+  spend(count: number, token: number): void;
+  /** The holder has returned a message of this acquisition without starting it. */
+  refund(token: number): void;
+}
+
+export interface SubscriptionPolicy {
+  /** How long a consumer may hold a message without renewing it, unless the message has its own lock duration. */
+  readonly lockMs: number;
+  /** How long an acquisition waits for its holder after a failover. */
+  readonly graceMs: number;
+  /** Delay after the first, second, ... failed attempt. The last entry repeats; empty means no delay. */
+  readonly retryScheduleMs: readonly number[];
+  /** Each of those delays is shortened by a random share of up to this many percent. */
+  readonly retryJitterPercent?: number;
+  /** Attempts after which a failed message is dead-lettered; null: unlimited. */
+  readonly deliveryLimit: number | null;
+  /** Delays a message that is released without a delay of its own, by `minMs` for each failure and at most `maxMs`. */
+  readonly delayedRetry?: {
+    readonly after: 'disabled' | 'all' | 'failed' | 'returned';
+    readonly minMs: number;
+    readonly maxMs: number;
+  };
+  /** Whether {@link UNCOUNTED} deliveries may be stored, which needs feature level 3. */
+  readonly hasRequeues?: boolean;
+  /** Whether the history may store run times and causes of forwarding, which needs feature level 4. */
+  readonly hasRunTimes?: boolean;
+  /** How long the outcomes of finished messages are kept; null: not set. */
+  readonly resultsMs?: number | null;
+  readonly deadLetter: 'topic' | 'bury' | 'drop';
+  /** Used when `deadLetter` is `topic`. */
+  readonly deadLetterTopic: string;
+  /** If set, due messages are forwarded there instead of being delivered. */
+  readonly forwardTopic: string | null;
+  readonly ttlMs: number | null;
+  /** How long finished messages are kept; 0: not at all. */
+  readonly historyMs?: number;
+  /** Limits on the ready and delayed messages of one partition. */
+  readonly lengthMax: number | null;
+  readonly bytesMax: number | null;
+  /** `bytesMax` counts the messages' values instead of their stored size. */
+  readonly countsValueBytes?: boolean;
+  readonly overflow: 'reject' | 'drop-head';
+  /** Acquired messages per partition. */
+  readonly inFlightMax: number;
+  readonly isPaused?: boolean;
+  readonly limits?: FlowLimits | undefined;
+  readonly order: 'none' | 'key' | 'group' | 'strict';
+  readonly singleActiveConsumer: boolean;
+  /** Source text of the filters; null: none. A message must pass both. */
+  readonly tagFilter: string | null;
+  readonly sqlFilter: string | null;
+}
+
+/** Proof of one acquisition. A token is a safe integer; the messages of one acquisition share it. */
+export interface Receipt {
+  readonly offset: number;
+  readonly token: number;
+  /** Stored with its settlement: the result of an ack, the progress of a renewal, or an error. Needs feature level 3. */
+  readonly report?: Uint8Array | ErrorDetails | undefined;
+}
+
+/** What a holder does with a message. */
+export type Settlement =
+  /** `mayLinger`: the commit may wait up to 5 ms for other changes. `endsGroup`: its message group may move on. */
+  | {
+      readonly kind: 'ack';
+      /** A receipt without a report has a result that the worker did not send. */
+      readonly withholdsResult?: boolean;
+      readonly mayLinger?: boolean;
+      readonly endsGroup?: boolean;
+      readonly filtered?: boolean;
+    }
+  /** Available again after `delayMs` (default 0). Unless `failed` is false, it is dead-lettered at the delivery limit. */
+  | {
+      readonly kind: 'release';
+      readonly delayMs?: number | undefined;
+      readonly priority?: number | undefined;
+      readonly failed?: boolean | undefined;
+    }
+  /** Like `release`, with the delay of the retry schedule. */
+  | { readonly kind: 'retry' }
+  /** Ready after `delayMs`, and the attempt does not count. Unless `wasStarted`, neither does the delivery against a rate limit. */
+  | { readonly kind: 'return'; readonly wasStarted?: boolean; readonly delayMs?: number }
+  | { readonly kind: 'reject' }
+  | { readonly kind: 'bury'; readonly priority?: number | undefined }
+  /** Restarts the lock, by default with its previous duration. */
+  | { readonly kind: 'renew'; readonly lockMs?: number | undefined };
+
+/**
+ * The result for one message. `finished`: there is no such unfinished message, for example after an earlier ack.
+ * `stale`: the token is not the current one, or the message is in a state that the operation does not apply to.
+ */
+export type Outcome = 'ok' | 'finished' | 'stale';
+
+export interface MessageInfo {
+  readonly offset: number;
+  readonly state: MessageState;
+  /** Why it entered this state. */
+  readonly cause: Cause;
+  /** Deliveries so far, including the current one. */
+  readonly attempts: number;
+  readonly priority: number;
+  readonly appendedAt: number;
+  /** Set while it is delayed. */
+  readonly dueAt: number | null;
+  readonly expiresAt: number | null;
+  /** The lock duration of the current or next delivery. */
+  readonly lockMs: number;
+  /** Set while it is acquired. `holder` is null until it is reclaimed after a failover. */
+  readonly lock: { readonly holder: string | null; readonly token: number; readonly remainingMs: number } | null;
+  /** The time since its delivery, if this leader made it. */
+  readonly runMs?: number;
+  /** How often each happened to this message. Each count stops at 8191. */
+  readonly history: {
+    readonly timeouts: number;
+    readonly releases: number;
+    readonly buries: number;
+    readonly kicks: number;
+  };
+}
+
+export type StateCounts = Readonly<Record<MessageState, number>>;
+export type CauseCounts = Readonly<Record<Cause, number>>;
+
+export interface SubscriptionStats {
+  readonly counts: StateCounts;
+  /** Ready messages with a priority below {@link DEFAULT_PRIORITY}. */
+  readonly urgent: number;
+  /** Stored bytes of all unfinished messages. */
+  readonly bytes: number;
+  /** Replicated totals: state changes by cause (`published`, `delivered`, `released`, ...). */
+  readonly events: CauseCounts;
+  /** Replicated totals: finished messages by cause. All but `acked` and `forwarded` are discards. */
+  readonly finished: CauseCounts;
+  /** Replicated totals: `finished.forwarded` by the cause of forwarding. It misses what older releases forwarded. */
+  readonly forwarded?: CauseCounts;
+  /** The unfinished message with the lowest offset. */
+  readonly oldest: { readonly offset: number; readonly appendedAt: number } | null;
+  readonly consumers: number;
+  readonly pausedMs: number;
+}
+
+/** A replicated state change of the unfinished messages from `first` to `last`, inclusive. */
+export interface Change {
+  readonly first: number;
+  readonly last: number;
+  readonly state: MessageState | 'done';
+  readonly cause: Cause;
+  /** The token (acquired), the due time (delayed), the position in line (buried, forwarding) or the finish time (history.ts); else 0. */
+  readonly mark: number;
+  /** The new priority, or null to keep it. */
+  readonly priority: number | null;
+  /** Set when `state` is `acquired`. */
+  readonly holder: string | null;
+  /** Set when the change ends a delivery that does not count. */
+  readonly uncounted?: Uncounted | undefined;
+  /** From feature level 4, set when the messages enter the history: how long their consumer held them, or 0. */
+  readonly runMs?: number | undefined;
+}

@@ -1,0 +1,24 @@
+/** The question and the answer when a message is looked up by its id, whether it is finished or not. */
+import type { AttemptError } from '../../../message/index.ts';
+import type { Cause, MessageState } from '../machine/index.ts';
+
+export interface JobQuery {
+  readonly offsets: readonly number[];
+  /** Set: leaves out the messages that may still be processed, and waits this long for the first outcome. */
+  readonly waitMs: number | null;
+}
+
+/** What is known of a message, finished or not. */
+export interface JobStatus {
+  readonly offset: number;
+  /** `failed`: dead-lettered. `removed`: finished by anything else but an ack. `unknown`: there is no message and no outcome. */
+  readonly state: MessageState | 'completed' | 'failed' | 'removed' | 'unknown';
+  readonly cause: Cause | null;
+  readonly attempts: number;
+  readonly finishedAt: number | null;
+  /** Oldest first. */
+  readonly errors: readonly AttemptError[];
+  /** As the worker sent them. */
+  readonly progress: Uint8Array | null;
+  readonly result: Uint8Array | null;
+}

@@ -1,0 +1,327 @@
+/**
+ * The history of a partition's subscriptions at its leader: reads it, replays it, and removes what is expired or erased.
+ *
+ * A replay appends copies in one batch. Applying that batch removes the originals from the history (partition-state.ts), so a
+ * message is either in the history or replayed, whatever fails.
+ */
+import { millis } from '../../../../raft/index.ts';
+import type { NewRecord } from '../../../../storage/batch/index.ts';
+import { buildReplayBatch } from '../../../message/index.ts';
+import type { ProduceOutcome } from '../../../partition/index.ts';
+import { unlessDamaged } from '../index-store/index.ts';
+import type { FinishedRun, History, HistoryPosition } from '../machine/index.ts';
+import { payloadBytes } from '../message/index.ts';
+import type { ControlEntry } from './control-record.ts';
+import type {
+  Copier,
+  FinishedMessage,
+  HistoryFilter,
+  HistoryPage,
+  PartitionHistory,
+  ReplayOutcome,
+  ReplayRange,
+} from './history-api.ts';
+import type { LedSubscription, SubscriptionHost } from './led-subscription.ts';
+import { applyEntry } from './partition-state.ts';
+import type { PartitionState } from './partition-state.ts';
+
+/** Runs that one control record forgets, and that one call examines. */
+const FORGET_RUNS_MAX = 2000;
+const SCAN_RUNS_MAX = 5000;
+const REPLAY_BYTES_MAX = 512 << 10;
+const ERASE_WAIT_MS = 8000;
+const ERASE_POLL_MS = 100;
+/** Replayed batches are checked like those of this Produce version. */
+const PRODUCE_VERSION = 11;
+/** Until their rows are forgotten: the messages that were finished before this time have expired under an earlier policy. */
+const EXPIRED_NOTE = 'history/expired';
+const END: HistoryPosition = { time: Number.MAX_SAFE_INTEGER, offset: 0 };
+
+/** What the history needs from the partition's leader. */
+export interface HistoryHost extends SubscriptionHost {
+  readonly state: PartitionState;
+  readonly closed: boolean;
+  subscription(group: string): LedSubscription | null;
+  subscriptions(): readonly LedSubscription[];
+  flush(): boolean;
+  append(entries: readonly ControlEntry[]): boolean;
+  confirmLeadership(id?: number): Promise<boolean>;
+}
+
+type Candidate = readonly [offset: number, run: FinishedRun];
+type Copy = readonly [offset: number, record: Omit<NewRecord, 'timestamp'>];
+
+function notedExpiry({ notes }: LedSubscription): number {
+  const note = notes.get(EXPIRED_NOTE);
+  return note === undefined ? -Infinity : Number(Buffer.from(note).toString());
+}
+
+export class LedHistory implements PartitionHistory {
+  readonly #leader: HistoryHost;
+  /** Replays take turns, and each waits until the state reflects the batch of the one before. */
+  #replays: Promise<unknown> = Promise.resolve();
+  #replayedEnd = 0;
+  readonly #erasures = new Set<{ readonly end: number }>();
+  #sweep = { end: 0, startedAt: -Infinity };
+
+  constructor(leader: HistoryHost) {
+    this.#leader = leader;
+  }
+
+  /** While a queue's history is being erased, the reclaimer has to move the log start up to here. Otherwise 0. */
+  get erasedEnd(): number {
+    return Math.max(0, ...[...this.#erasures].map(({ end }) => end));
+  }
+
+  /**
+   * Up to where the reclaimer copies what is unfinished while the history holds the log start. Left in place, each old message would
+   * hold its segment for another `queue.history` when it finishes. One sweep per `queue.history` keeps copies from being copied again.
+   */
+  sweepEnd(closedEnd: number): number {
+    const now = this.#leader.clock.now();
+    const historyMs = this.#leader.subscriptions()[0]?.policy.historyMs ?? 0;
+    if (now - this.#sweep.startedAt > historyMs) this.#sweep = { end: closedEnd, startedAt: now };
+    return this.#sweep.end;
+  }
+
+  newestTime(group: string): number | null {
+    return this.#with(this.#leader.subscription(group), (history) => history.before(END)?.finishedAt ?? 0);
+  }
+
+  async list(
+    group: string,
+    filter: HistoryFilter,
+    before: HistoryPosition,
+    max: number,
+    bytesMax: number,
+  ): Promise<HistoryPage | null> {
+    const subscription = this.#leader.subscription(group);
+    const candidates: Candidate[] = [];
+    let rest: HistoryPosition | null = before.time > filter.to ? { time: filter.to + 1, offset: 0 } : before;
+    const isScanned = this.#with(subscription, (history, keptFrom) => {
+      for (let runs = 0; rest !== null && runs < SCAN_RUNS_MAX && candidates.length < max; runs += 1) {
+        const run = history.before(rest);
+        if (run === null || run.finishedAt < Math.max(filter.from, keptFrom)) rest = null;
+        else if (!this.#matches(run, filter, keptFrom)) rest = { time: run.finishedAt, offset: run.first };
+        else {
+          const first = Math.max(run.first, run.last - (max - candidates.length) + 1);
+          for (let offset = run.last; offset >= first; offset -= 1) candidates.push([offset, run]);
+          rest = { time: run.finishedAt, offset: first };
+        }
+      }
+      return true;
+    });
+    const read = isScanned === null ? null : await this.#read(candidates, bytesMax);
+    if (read === null || subscription?.closed !== false) return null;
+    const last = read.isCut ? read.messages.at(-1) : undefined;
+    return {
+      messages: read.messages,
+      rest: last === undefined ? rest : { time: last.finishedAt, offset: last.record.offset },
+    };
+  }
+
+  replay(group: string, range: ReplayRange, copy: Copier): Promise<ReplayOutcome | null> {
+    const outcome = this.#replays.then(() => this.#replay(group, range, copy));
+    this.#replays = outcome;
+    return outcome;
+  }
+
+  hasExpired(): boolean {
+    return this.#leader
+      .subscriptions()
+      .some((each) => this.#with(each, ({ oldestTime }, keptFrom) => oldestTime < keptFrom) === true);
+  }
+
+  /** Call it before and after a change of the policy, so that a longer `queue.history` does not bring back what has expired. */
+  noteExpired(subscription: LedSubscription): void {
+    const time = this.#with(subscription, (history, keptFrom) =>
+      history.oldestTime < keptFrom ? Math.min(keptFrom, (history.before(END)?.finishedAt ?? 0) + 1) : null,
+    );
+    if (time !== null && time > notedExpiry(subscription)) subscription.putNote(EXPIRED_NOTE, Buffer.from(`${time}`));
+  }
+
+  async expire(): Promise<void> {
+    for (const subscription of this.#leader.subscriptions())
+      await this.#forget(subscription, this.#keptFrom(subscription));
+  }
+
+  /** Forgets every message that the history has now. */
+  async forgetAll(group: string): Promise<boolean> {
+    const newest = this.newestTime(group);
+    return newest !== null && this.#forget(this.#leader.subscription(group), newest + 1);
+  }
+
+  async erase(group: string): Promise<'erased' | 'held' | null> {
+    const leader = this.#leader;
+    const { partition, clock } = leader;
+    if (!(await this.forgetAll(group)) || !(await leader.confirmLeadership(leader.subscription(group)?.id)))
+      return null;
+    if (partition.settings.queue !== 'queue') return 'erased';
+    const erasure = { end: partition.logEnd };
+    const isErased = (): boolean => (partition.lowWatermark() ?? -1) >= erasure.end;
+    this.#erasures.add(erasure);
+    for (const deadline = clock.now() + ERASE_WAIT_MS; !leader.closed && !isErased() && clock.now() < deadline;) {
+      // A turn makes the reclaimer check again.
+      leader.schedule();
+      await new Promise<void>((resolve) => void clock.setTimer(millis(ERASE_POLL_MS), resolve));
+    }
+    this.#erasures.delete(erasure);
+    if (leader.closed) return null;
+    return isErased() ? 'erased' : 'held';
+  }
+
+  /** Messages that were finished before this time are expired, even if their rows are still there. */
+  #keptFrom(subscription: LedSubscription): number {
+    const { historyMs = 0 } = subscription.policy;
+    return historyMs === 0 ? Infinity : Math.max(this.#leader.clock.wallNow() - historyMs, notedExpiry(subscription));
+  }
+
+  /** On a topic with subscriptions, retention may have deleted the records. */
+  #matches(
+    { finishedAt, cause, location }: FinishedRun,
+    { from, to, causes }: HistoryFilter,
+    keptFrom: number,
+  ): boolean {
+    const isInRange = finishedAt >= Math.max(from, keptFrom) && finishedAt <= to;
+    return isInRange && causes.includes(cause) && location >= this.#leader.partition.logStart;
+  }
+
+  #with<T>(subscription: LedSubscription | null, use: (history: History, keptFrom: number) => T): T | null {
+    if (subscription === null || subscription.closed) return null;
+    return unlessDamaged<T | null>(
+      () => use(subscription.stored.state.history, this.#keptFrom(subscription)),
+      (error) => {
+        this.#leader.onDamage(error);
+        return null;
+      },
+    );
+  }
+
+  /** Forgets the messages that were finished before `time`, in several commits. */
+  async #forget(subscription: LedSubscription | null, time: number): Promise<boolean> {
+    const leader = this.#leader;
+    for (;;) {
+      const step = this.#with(subscription, (history) => {
+        if (subscription?.notes.has(EXPIRED_NOTE) === true && history.oldestTime >= notedExpiry(subscription))
+          subscription.putNote(EXPIRED_NOTE, null);
+        const upTo = history.oldest(time, FORGET_RUNS_MAX);
+        if (upTo === null || subscription === null) return 'done';
+        const entry: ControlEntry = { kind: 'forget', id: subscription.id, ...upTo };
+        // The entry has to follow the changes that added the messages.
+        if (!leader.flush() || !leader.append([entry])) return null;
+        applyEntry(subscription.stored, entry, 0);
+        return 'appended';
+      });
+      if (step !== 'appended') return step === 'done';
+      if (!(await leader.commit())) return false;
+    }
+  }
+
+  /** `isCut`: it stopped at `bytesMax`. Leaves out what has been deleted from the log meanwhile. */
+  async #read(
+    candidates: readonly Candidate[],
+    bytesMax: number,
+  ): Promise<{ readonly messages: readonly FinishedMessage[]; readonly isCut: boolean } | null> {
+    const { reader, partition } = this.#leader;
+    const messages: FinishedMessage[] = [];
+    let bytes = 0;
+    for (const [offset, { location: base, cause, attempts, finishedAt, dueAt, runMs, forwardCause }] of candidates) {
+      const location = reader.cached(base) ?? (await reader.read(base));
+      if (base < partition.logStart) continue;
+      if (location === null) return null;
+      const { record } = location.message(offset);
+      bytes += payloadBytes(record);
+      if (bytes > bytesMax && messages.length > 0) return { messages, isCut: true };
+      // A view would keep its whole batch in memory.
+      const own = (view: Uint8Array | null): Uint8Array | null => view && Buffer.from(view);
+      const headers = record.headers.map(({ key, value }) => ({ key, value: own(value) }));
+      messages.push({
+        cause,
+        attempts,
+        finishedAt,
+        dueAt,
+        runMs,
+        forwardCause,
+        record: { ...record, key: own(record.key), value: own(record.value), headers },
+      });
+    }
+    return { messages, isCut: false };
+  }
+
+  /** Adds the next messages of the range to `candidates`. Returns where to continue; the end of the range if nothing is left. */
+  #scan(history: History, keptFrom: number, range: ReplayRange, candidates: Candidate[]): number {
+    const { end, max, offsets } = range;
+    let next = range.start;
+    for (let runs = 0; runs < SCAN_RUNS_MAX && candidates.length < max; runs += 1) {
+      const wanted = offsets === null ? next : (offsets.find((offset) => offset >= next) ?? end);
+      const run = wanted < end ? history.from(wanted) : null;
+      if (run === null || run.first >= end) return end;
+      const first = Math.max(wanted, run.first);
+      const last = Math.min(offsets === null ? run.last : wanted, end - 1);
+      if (!this.#matches(run, range, keptFrom) || first > last) next = last + 1;
+      else for (next = first; next <= last && candidates.length < max; next += 1) candidates.push([next, run]);
+    }
+    return next;
+  }
+
+  async #replay(group: string, range: ReplayRange, copy: Copier): Promise<ReplayOutcome | null> {
+    const leader = this.#leader;
+    if (leader.state.applied < this.#replayedEnd) return null;
+    const subscription = leader.subscription(group);
+    const candidates: Candidate[] = [];
+    const scanned = this.#with(subscription, (history, keptFrom) => this.#scan(history, keptFrom, range, candidates));
+    // The copies have to follow the changes that finished their originals.
+    if (subscription === null || scanned === null || !leader.flush()) return null;
+    const read = await this.#read(candidates, REPLAY_BYTES_MAX);
+    if (read === null) return null;
+    const copies = read.messages.flatMap((message): Copy[] => {
+      const record = copy(message);
+      return record === null ? [] : [[message.record.offset, record]];
+    });
+    let next = read.isCut ? (read.messages.at(-1)?.record.offset ?? 0) + 1 : scanned;
+    if (copies.length > 0 && !range.dryRun) {
+      let outcome = await this.#append(subscription, copies);
+      while (outcome.kind === 'queue-full' && outcome.fit?.fits === true) {
+        next = copies.splice(outcome.fit.count)[0]?.[0] ?? next;
+        outcome = await this.#append(subscription, copies);
+      }
+      if (outcome.kind !== 'acknowledged') return outcome;
+    } else if (!range.dryRun && !(await leader.confirmLeadership(subscription.id))) return null;
+    const examined = read.messages.filter(({ record }) => record.offset < next).length;
+    return {
+      kind: 'replayed',
+      replayed: copies.length,
+      skipped: examined - copies.length,
+      next: next < range.end ? next : null,
+    };
+  }
+
+  /** Like a client's publish, it is refused by a length limit, a seal and a disk that is almost full. */
+  #append(subscription: LedSubscription, copies: readonly Copy[]): Promise<ProduceOutcome> {
+    const { partition, clock } = this.#leader;
+    const timestamp = Math.floor(clock.wallNow());
+    const built = buildReplayBatch(copies.map(([, record]) => ({ ...record, timestamp })));
+    const batch = Buffer.from(built.buffer, built.byteOffset, built.length);
+    const admission = {
+      kind: 'admitted',
+      batch,
+      offsets: copies.length,
+      producer: null,
+      logAppendTime: timestamp,
+    } as const;
+    const isWithdrawn = (): boolean =>
+      this.#with(subscription, (history) => copies.every(([offset]) => history.at(offset) !== null)) !== true;
+    return new Promise((resolve) => {
+      partition.produce(
+        batch,
+        'all',
+        { internal: false, version: PRODUCE_VERSION, isVerified: true, admission, isWithdrawn },
+        (outcome) => {
+          if (outcome.kind !== 'queue-full')
+            this.#replayedEnd = outcome.kind === 'acknowledged' ? outcome.end : partition.logEnd;
+          resolve(outcome);
+        },
+      );
+    });
+  }
+}

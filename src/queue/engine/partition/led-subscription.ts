@@ -1,0 +1,576 @@
+/**
+ * A subscription at its leader: connects the state machine to the log, and hands out messages once their acquisition is
+ * committed. After `close` it runs on an empty machine, so late calls find nothing and change nothing.
+ */
+import { millis } from '../../../../raft/index.ts';
+import type { RecordHeader } from '../../../../storage/batch/index.ts';
+import type { Clock } from '../../../../storage/index.ts';
+import { compileSqlFilter, compileTagFilter } from '../../../message/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import { SubscriptionFlow } from '../flow/index.ts';
+import { unlessDamaged } from '../index-store/index.ts';
+import type { IndexDamaged } from '../index-store/index.ts';
+import { CAUSE_CODES, hashOf, SubscriptionMachine, SubscriptionState, UNDECIDED_OWNER } from '../machine/index.ts';
+import type {
+  Cause,
+  Change,
+  ForwardCause,
+  Grant,
+  Head,
+  HeaderTest,
+  MachineConsumer,
+  MessageInfo,
+  MessageState,
+  Outcome,
+  Receipt,
+  Settlement,
+  SubscriptionPolicy,
+  SubscriptionStats,
+} from '../machine/index.ts';
+import type { Consumer, ConsumerOptions, Delivery, PeekedMessage, Subscription } from './api.ts';
+import type { ControlEntry } from './control-record.ts';
+import { DELIVERY_BYTES_MAX, DeliveryPipeline } from './delivery-pipeline.ts';
+import { Location } from './message-reader.ts';
+import type { MessageReader } from './message-reader.ts';
+import { applyEntry } from './partition-state.ts';
+import type { StoredSubscription } from './partition-state.ts';
+import { ReportReader } from './report-reader.ts';
+import type { JobQuery, JobStatus } from './job-status.ts';
+import { ReportWriter } from './report-writer.ts';
+
+/** What a subscription needs from the partition's leader. */
+export interface SubscriptionHost {
+  readonly partition: Partition;
+  readonly state: { readonly applied: number };
+  readonly clock: Clock;
+  readonly term: number;
+  readonly reader: MessageReader;
+  /** Asks for a turn. */
+  schedule(): void;
+  commit(mayLinger?: boolean): Promise<boolean>;
+  /** Appends everything decided so far. False if the log takes no writes. */
+  flush(): boolean;
+  /** Like `commit`, but appends a record even if nothing has changed. */
+  confirmLeadership(id: number): Promise<boolean>;
+  onDamage(error: IndexDamaged): void;
+}
+
+/** How long a new leader expires and drops nothing while waiting consumers attach. A new queue only puts off expiry. */
+const REATTACH_MS = 2000;
+const FIRST_ATTACH_MS = 100;
+/** How long a purge waits for the duplicate checks of earlier messages, before its caller has to retry. */
+const VERDICT_WAIT_MS = 2000;
+const VERDICT_POLL = millis(10);
+const READ_AHEAD_MESSAGES = 64;
+const READ_AHEAD_BATCHES = 8;
+const READ_AHEAD_BYTES = 1 << 20;
+const WAITING: readonly MessageState[] = ['ready', 'delayed', 'buried'];
+const REVOCABLE: readonly MessageState[] = [...WAITING, 'acquired'];
+
+function filterOf({ tagFilter, sqlFilter }: SubscriptionPolicy): HeaderTest | null {
+  const filters = [
+    tagFilter === null ? null : compileTagFilter(tagFilter),
+    sqlFilter === null ? null : compileSqlFilter(sqlFilter),
+  ].filter((filter) => filter?.kind === 'filter');
+  return filters.length === 0 ? null : (headers) => filters.every((filter) => filter.matches(headers));
+}
+
+export class LedSubscription implements Subscription {
+  readonly stored: StoredSubscription;
+  readonly flow: SubscriptionFlow;
+  readonly #host: SubscriptionHost;
+  readonly #consumers = new Map<string, { readonly state: MachineConsumer; readonly options: ConsumerOptions }>();
+  readonly #watchers = new Set<() => void>();
+  readonly #pipeline: DeliveryPipeline;
+  readonly #reportWriter: ReportWriter;
+  readonly #reportReader: ReportReader;
+  #machine: SubscriptionMachine;
+  #noteEntries: ControlEntry[] = [];
+  /** A batch that is being read for a filter or selector. */
+  #loading: Promise<unknown> | null = null;
+  /** What watchers were last told about. */
+  #seen = '';
+  #changed = false;
+  #closed = false;
+
+  constructor(host: SubscriptionHost, stored: StoredSubscription, policy: SubscriptionPolicy) {
+    this.#host = host;
+    this.stored = stored;
+    this.#pipeline = new DeliveryPipeline({
+      reader: host.reader,
+      commit: () => this.commit(),
+      schedule: () => host.schedule(),
+      isClosed: () => this.#closed,
+      holds: (offset, token) => this.#machine.holds(offset, token),
+      locate: (offset) => this.#locate(offset),
+      giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
+    });
+    this.flow = new SubscriptionFlow({
+      partition: host.partition,
+      term: host.term,
+      clock: host.clock,
+      notes: stored.notes,
+      putNote: (key, value) => this.putNote(key, value),
+      commit: (mayLinger) => this.commit(mayLinger),
+      schedule: () => host.schedule(),
+      wake: () => this.#wakeWatchers(),
+    });
+    this.#machine = this.#newMachine(stored.state, policy);
+    this.#reportWriter = new ReportWriter({ clock: host.clock, policy: () => this.policy }, stored);
+    this.#reportReader = new ReportReader(host, stored);
+    this.#machine.observe(this.#reportWriter);
+    this.configure(policy);
+    const hadConsumers = (stored.state.totals.events[CAUSE_CODES.delivered] ?? 0) > 0;
+    const reattachMs = hadConsumers ? Math.min(policy.graceMs, REATTACH_MS) : 0;
+    this.#machine.awaitConsumers(Math.max(reattachMs, FIRST_ATTACH_MS), reattachMs);
+  }
+
+  get partition(): Partition {
+    return this.#host.partition;
+  }
+  get group(): string {
+    return this.stored.group;
+  }
+  get id(): number {
+    return this.stored.id;
+  }
+  get policy(): SubscriptionPolicy {
+    return this.#machine.policy;
+  }
+  get closed(): boolean {
+    return this.#closed;
+  }
+  get notes(): ReadonlyMap<string, Uint8Array> {
+    return this.stored.notes;
+  }
+
+  attach(options: ConsumerOptions): Consumer {
+    const earlier = this.#consumers.get(options.holder);
+    const state = this.#change((machine) => machine.attach(options));
+    if (this.#closed) this.#host.clock.defer(() => options.onClosed?.('not-leader'));
+    else this.#consumers.set(options.holder, { state, options });
+    earlier?.options.onClosed?.('replaced');
+    const setCredit = (credit: number): void => this.#change((machine) => machine.setCredit(state, credit));
+    return {
+      holder: options.holder,
+      lost: state.lost,
+      get credit() {
+        return state.credit;
+      },
+      held: () => this.#machine.held(state),
+      addCredit: (count) => setCredit(state.credit + count),
+      drainCredit: () => {
+        const { credit } = state;
+        setCredit(0);
+        return credit;
+      },
+      setPrefetch: (prefetch) => {
+        state.prefetch = prefetch;
+        this.#host.schedule();
+      },
+      setStatus: (status) => {
+        // Consumers of a lower priority or on standby may have been waiting for this one, and this one for other messages.
+        const { skipsSuspects, isCancelled } = state.status;
+        this.#changed ||=
+          this.#machine.hasPriorities || status.skipsSuspects !== skipsSuspects || status.isCancelled !== isCancelled;
+        this.#change((machine) => machine.setStatus(state, status));
+      },
+      adopt: (receipts) => this.#change((machine) => machine.adopt(state, receipts)),
+      head: () => this.#head(state),
+      take: (count, bytesMax = DELIVERY_BYTES_MAX, acceptsSuspect = false) =>
+        this.#take(state, count, bytesMax, acceptsSuspect),
+      takeOffset: (offset) => this.#takeOffset(state, offset),
+      detach: (held, settling) => {
+        if (this.#consumers.get(options.holder)?.state === state) this.#consumers.delete(options.holder);
+        this.#change((machine) => machine.detach(state, held, settling));
+      },
+    };
+  }
+
+  holders(): readonly string[] {
+    return [...this.#consumers.keys()];
+  }
+
+  activeHolder(): string | null {
+    return this.#machine.activeHolder;
+  }
+
+  settle(receipts: readonly Receipt[], settlement: Settlement): Promise<readonly Outcome[] | null> {
+    const writer = this.#reportWriter;
+    const hasReports = receipts.some(({ report }) => report !== undefined);
+    if (hasReports && writer.isFull && !this.#host.flush()) return Promise.resolve(null);
+    const outcomes = this.#change((machine) => writer.settle(machine, receipts, settlement));
+    if (hasReports && settlement.kind === 'ack' && !this.#addLateResults(receipts, outcomes))
+      return Promise.resolve(null);
+    if (hasReports && writer.isFull) this.#host.flush();
+    return this.#reported(outcomes, settlement.kind === 'ack' && settlement.mayLinger === true);
+  }
+
+  delete(offsets: readonly number[], states = REVOCABLE): Promise<readonly Outcome[] | null> {
+    const from = states.filter((state) => REVOCABLE.includes(state));
+    return this.#reported(this.#change((machine) => machine.move(offsets, from, 'done', 'deleted')));
+  }
+
+  kickOffsets(offsets: readonly number[]): Promise<readonly Outcome[] | null> {
+    return this.#reported(this.#change((machine) => machine.move(offsets, ['buried', 'delayed'], 'ready', 'kicked')));
+  }
+
+  async kick(state: 'buried' | 'delayed', count: number): Promise<number | null> {
+    const wanted = Math.min(count, this.#machine.state.count(state));
+    if (wanted === 0) return this.#confirmed(0);
+    for (let total = 0; ;) {
+      const left = wanted - total;
+      const kicked = await this.#committed(this.#change((machine) => machine.kick(state, left)));
+      if (kicked === null) return null;
+      total += kicked;
+      if (kicked === 0 || total >= wanted) return total;
+    }
+  }
+
+  async purge(states = WAITING): Promise<number | null> {
+    const { logEnd } = this.partition;
+    // A sender may have its confirmation before the verdict. Purging without it would put duplicates into the history.
+    for (const deadline = this.#host.clock.now() + VERDICT_WAIT_MS; this.#hasUndecided(logEnd);) {
+      if (this.#host.clock.now() >= deadline) return null;
+      await new Promise<void>((resolve) => void this.#host.clock.setTimer(VERDICT_POLL, resolve));
+    }
+    const count = await this.discard(logEnd, states, 'purged');
+    return count === 0 ? this.#confirmed(0) : count;
+  }
+
+  /** Finishes the messages below `end` that are in `states`, in several commits. */
+  async discard(end: number, states: readonly MessageState[], cause: Cause): Promise<number | null> {
+    const revocable = states.filter((state) => REVOCABLE.includes(state));
+    for (let total = 0, from = 0; ;) {
+      const first = from;
+      const step = await this.#committed(this.#change((machine) => machine.discard(first, end, revocable, cause)));
+      if (step === null) return null;
+      total += step.count;
+      if (step.next === null) return total;
+      from = step.next;
+    }
+  }
+
+  pause(durationMs: number): void {
+    this.#change((machine) => machine.pause(durationMs));
+  }
+
+  head(): Head | null {
+    return this.#run((machine) => machine.head());
+  }
+  stats(): SubscriptionStats {
+    return this.#run((machine) => machine.stats());
+  }
+  info(offset: number): MessageInfo | null {
+    return this.#run((machine) => machine.info(offset));
+  }
+  next(state: MessageState, count: number): readonly MessageInfo[] {
+    return this.#run((machine) => machine.next(state, count));
+  }
+  list(state: MessageState | null, from: number, count: number): readonly MessageInfo[] {
+    return this.#run((machine) => machine.list(state, from, count));
+  }
+
+  async peek(offsets: readonly number[], bytesMax = Infinity): Promise<readonly PeekedMessage[] | null> {
+    if (this.#reportWriter.hasUnwrittenErrors && !(await this.commit())) return null;
+    const messages: PeekedMessage[] = [];
+    let bytes = 0;
+    for (const [index, offset] of offsets.entries()) {
+      const located = this.#locate(offset);
+      if (located instanceof Promise) this.#readAhead(offsets.slice(index + 1, index + READ_AHEAD_MESSAGES));
+      const location = located instanceof Promise ? await located : located;
+      const failed = this.#reportReader.errors(offset);
+      const errors = failed === null ? undefined : await failed;
+      const info = this.info(offset);
+      if (info === null) continue;
+      if (location === null || errors === null) return null;
+      const { record, batch } = location.message(offset);
+      bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+      if (errors !== undefined) bytes += JSON.stringify(errors).length;
+      if (bytes > bytesMax && messages.length > 0) break;
+      messages.push(Object.assign(info, { record, batch: batch.bytes, errors }));
+    }
+    // Only committed records are shown.
+    const newest = messages.reduce((highest, { offset }) => Math.max(highest, offset), -1);
+    if (newest >= this.partition.highWatermark) return this.#committed(messages);
+    return this.#closed ? null : messages;
+  }
+
+  async jobs(query: JobQuery): Promise<readonly JobStatus[] | null> {
+    await this.#reportReader.untilOutcome(query.offsets, query.waitMs ?? 0);
+    const isIndexed = query.offsets.every(
+      (offset) => offset < this.#host.state.applied || offset >= this.partition.logEnd,
+    );
+    const statuses = !this.#closed && isIndexed && this.#host.flush() ? await this.#reportReader.read(query) : null;
+    if (statuses === null) return null;
+    return statuses.some(({ state }) => state === 'unknown') ? this.#confirmed(statuses) : this.#committed(statuses);
+  }
+
+  watch(listener: () => void): () => void {
+    this.#watchers.add(listener);
+    return () => void this.#watchers.delete(listener);
+  }
+
+  forward(offsets: readonly number[], cause: ForwardCause): Promise<readonly Outcome[] | null> {
+    return this.#reported(this.#change((machine) => machine.move(offsets, REVOCABLE, 'forwarding', cause)));
+  }
+
+  takeForwarding(count: number): readonly MessageInfo[] {
+    const taken = this.#run((machine) => machine.takeForwarding(count).flatMap((offset) => machine.info(offset) ?? []));
+    if (taken.length > 0) this.#host.schedule();
+    return taken;
+  }
+
+  rewindForwarding(): void {
+    this.#machine.rewindForwarding();
+  }
+  park(offset: number, backlog: number): void {
+    this.#change((machine) => machine.park(offset, backlog));
+  }
+  parked(backlog: number, from: number, count: number): readonly number[] {
+    return this.#run((machine) => machine.parked(backlog, from, count));
+  }
+  backlogOf(offset: number): number | null {
+    return this.#run((machine) => machine.backlogOf(offset));
+  }
+
+  settleForwarded(
+    offsets: readonly number[],
+    result: 'forwarded' | 'dropped' | 'refused',
+  ): Promise<readonly Outcome[] | null> {
+    const to = result === 'refused' ? 'buried' : 'done';
+    return this.#committed(this.#change((machine) => machine.move(offsets, ['forwarding'], to, result)));
+  }
+
+  putNote(key: string, value: Uint8Array | null): void {
+    if (this.#closed) return;
+    const entry: ControlEntry = { kind: 'note', id: this.id, key, value };
+    applyEntry(this.stored, entry, 0);
+    this.#noteEntries.push(entry);
+    this.#host.schedule();
+  }
+
+  commit(mayLinger = false): Promise<boolean> {
+    return this.#closed ? Promise.resolve(false) : this.#host.commit(mayLinger);
+  }
+
+  configure(policy: SubscriptionPolicy): void {
+    this.#machine.configure(policy, filterOf(policy));
+    this.flow.configure(this.#machine);
+    this.#changed = true;
+  }
+
+  /** Whether a publish of this size must be refused. */
+  isFull(count: number, bytes: number): boolean {
+    return this.policy.overflow === 'reject' && this.#machine.exceedsLimit(count, bytes);
+  }
+
+  /** Runs the timers and pushes messages. Returns the milliseconds until the next turn is needed. */
+  turn(): number {
+    const machine = this.#machine;
+    machine.tick();
+    this.flow.turn();
+    for (const [consumer, grants] of machine.dispatch(this.#pipeline.room)) void this.#push(consumer, grants);
+    return Math.min(this.flow.turn(), machine.nextTickMs());
+  }
+
+  /** Moves what has to be replicated into `entries`. */
+  drainEntries(entries: ControlEntry[]): void {
+    this.#reportWriter.drain(entries);
+    const changes = this.#machine.takeChanges();
+    if (changes.length > 0) entries.push({ kind: 'changes', id: this.id, changes });
+    if (changes.length > 0) this.#changed = true;
+    for (const entry of this.#noteEntries) entries.push(entry);
+    this.#noteEntries = [];
+  }
+
+  /** Call it before finishing messages without the machine, so that they get an outcome. */
+  onFinishing(change: Change): void {
+    this.#reportWriter.onFinishing(change);
+  }
+
+  /** Everything that was drained is in the log. */
+  onWritten(): void {
+    this.#reportWriter.onWritten();
+  }
+
+  /** Calls consumers and watchers back, at the end of a turn. */
+  notify(): void {
+    const machine = this.#machine;
+    for (const [{ options }, receipts] of machine.takeRevoked())
+      this.#consumers.get(options.holder)?.options.onRevoked?.(receipts);
+    for (const { options } of machine.takeStalled()) this.#consumers.get(options.holder)?.options.onSuspect?.();
+    const { state, pausedMs, consumerCount, takeTimeouts, interrupted } = machine;
+    const published = state.totals.events[CAUSE_CODES.published];
+    const seen = `${published} ${state.count('uncommitted')} ${pausedMs > 0} ${consumerCount} ${takeTimeouts}`;
+    if (!this.#changed && !interrupted && seen === this.#seen) return;
+    this.#changed = false;
+    this.#seen = seen;
+    for (const watcher of [...this.#watchers]) watcher();
+  }
+
+  close(reason: 'not-leader' | 'deleted'): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.flow.close();
+    this.#reportReader.close();
+    this.stored.state.onReady = null;
+    this.stored.state.onKeyed = null;
+    this.#machine = this.#newMachine(SubscriptionState.inMemory(), this.policy);
+    // Later, because the partition may be in the middle of a change.
+    this.#host.clock.defer(() => {
+      for (const { options } of [...this.#consumers.values()]) options.onClosed?.(reason);
+      for (const watcher of [...this.#watchers]) watcher();
+    });
+  }
+
+  /** Keeps the results of repeated acks whose messages were finished without an outcome. False if the log takes no writes. */
+  #addLateResults(receipts: readonly Receipt[], outcomes: readonly Outcome[]): boolean {
+    if (this.#closed || !outcomes.includes('finished')) return true;
+    if (!this.#host.flush()) return false;
+    const finished = receipts.filter(
+      ({ offset }, at) => outcomes[at] === 'finished' && offset < this.#host.state.applied,
+    );
+    for (const [offset, report] of new Map(finished.map(({ offset, report }) => [offset, report])))
+      if (report instanceof Uint8Array && !this.#reportReader.hasOutcome(offset))
+        this.#reportWriter.addLateResult(offset, report);
+    return true;
+  }
+
+  #hasUndecided(end: number): boolean {
+    const run = this.#run(({ state }) => state.first('uncommitted', UNDECIDED_OWNER));
+    return run?.owner === UNDECIDED_OWNER && run.first < end;
+  }
+
+  #newMachine(state: SubscriptionState, policy: SubscriptionPolicy): SubscriptionMachine {
+    const { clock, term, partition } = this.#host;
+    return new SubscriptionMachine(state, policy, {
+      now: () => clock.now(),
+      wallNow: () => clock.wallNow(),
+      term,
+      incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
+      headers: (location, offset) => this.#headers(location, offset),
+    });
+  }
+
+  #headers(base: number, offset: number): readonly RecordHeader[] | null {
+    const read = this.#loading === null ? this.#host.reader.read(base) : this.#host.reader.cached(base);
+    if (read instanceof Location) return read.message(offset).record.headers;
+    this.#loading ??=
+      read?.then(() => {
+        this.#loading = null;
+        this.#wakeWatchers();
+      }) ?? null;
+    return null;
+  }
+
+  #run<T>(action: (machine: SubscriptionMachine) => T): T {
+    return unlessDamaged(
+      () => action(this.#machine),
+      (error) => {
+        this.#host.onDamage(error);
+        return action(this.#machine);
+      },
+    );
+  }
+
+  #change<T>(action: (machine: SubscriptionMachine) => T): T {
+    this.#host.schedule();
+    return this.#run(action);
+  }
+
+  async #committed<T>(result: T, mayLinger = false): Promise<T | null> {
+    return (await this.commit(mayLinger)) ? result : null;
+  }
+
+  /** A result that changed nothing may be that of a deposed leader, which does not know its successor's messages. */
+  async #confirmed<T>(result: T): Promise<T | null> {
+    return !this.#closed && (await this.#host.confirmLeadership(this.id)) ? result : null;
+  }
+
+  #reported(outcomes: readonly Outcome[], mayLinger = false): Promise<readonly Outcome[] | null> {
+    return outcomes.every((outcome) => outcome === 'ok')
+      ? this.#committed(outcomes, mayLinger)
+      : this.#confirmed(outcomes);
+  }
+
+  /** A search that was cut short goes on in the next turn, which calls the watchers. */
+  #head(consumer: MachineConsumer): Head | null {
+    const head = this.#run((machine) => machine.head(consumer));
+    if (head === null && this.#machine.interrupted) this.#wakeWatchers();
+    return head;
+  }
+
+  #wakeWatchers(): void {
+    this.#changed = true;
+    this.#host.schedule();
+  }
+
+  async #take(
+    consumer: MachineConsumer,
+    count: number,
+    bytesMax: number,
+    acceptsSuspect: boolean,
+  ): Promise<readonly Delivery[] | null> {
+    for (;;) {
+      const permits = this.flow.isLimited ? this.#requestPermits(consumer, count) : null;
+      if (permits !== null) await permits;
+      const { searchFrom } = consumer;
+      const grants = this.#change((machine) =>
+        machine.take(consumer, count, this.#pipeline.storedBytes(bytesMax), acceptsSuspect),
+      );
+      // What it has passed over is now free for other consumers.
+      if (consumer.searchFrom !== searchFrom) this.#wakeWatchers();
+      if (grants.length > 0) return this.#pipeline.deliver(grants);
+      if (this.#closed) return null;
+      if (this.#loading !== null) await this.#loading;
+      else if (this.#machine.interrupted) await this.commit();
+      // Another consumer may have used the permits that this one waited for.
+      else if (permits === null) return [];
+    }
+  }
+
+  #requestPermits(consumer: MachineConsumer, count: number): Promise<void> | null {
+    return this.#run((machine) =>
+      machine.head(consumer) === null ? null : this.flow.request(Math.min(count, machine.state.count('ready'))),
+    );
+  }
+
+  async #takeOffset(consumer: MachineConsumer, offset: number): Promise<readonly Delivery[] | null> {
+    const permit = this.#run(() => this.flow.request(1));
+    if (permit !== null) await permit;
+    return this.#pipeline.deliver(this.#change((machine) => machine.takeOffset(consumer, offset)));
+  }
+
+  async #push(consumer: MachineConsumer, grants: readonly Grant[]): Promise<void> {
+    const deliveries = await this.#pipeline.deliver(grants);
+    const attached = this.#consumers.get(consumer.options.holder);
+    if (deliveries === null || attached?.state !== consumer) return;
+    const revoked = grants.reduce((sum, { first, last }) => sum + last - first + 1, -deliveries.length);
+    if (revoked > 0) this.#change((machine) => machine.setCredit(consumer, consumer.credit + revoked));
+    if (deliveries.length > 0) attached.options.onDeliveries?.(deliveries);
+  }
+
+  /** Timers come due all over the log, and one disk read after the other would not keep up with them. */
+  #readAhead(offsets: readonly number[]): void {
+    const bases = new Set<number>();
+    let bytes = 0;
+    for (const offset of offsets) {
+      const run = this.#run(({ state }) => state.at(offset));
+      if (run === null || this.#host.reader.cached(run.location) !== null) continue;
+      bytes += run.size;
+      if (bytes > READ_AHEAD_BYTES || bases.size === READ_AHEAD_BATCHES) break;
+      bases.add(run.location);
+    }
+    for (const base of bases) void this.#host.reader.read(base);
+  }
+
+  /** The batch that holds an unfinished message now. The message may be copied forward during the read. */
+  #locate(offset: number): Location | Promise<Location | null> | null {
+    const current = (): number | undefined => this.#run(({ state }) => state.at(offset)?.location);
+    const base = current();
+    const read = base === undefined ? null : this.#host.reader.read(base);
+    if (!(read instanceof Promise)) return read;
+    return read.then((location) => location ?? (current() === base ? null : this.#locate(offset)));
+  }
+}

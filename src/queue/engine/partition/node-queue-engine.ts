@@ -1,0 +1,228 @@
+/** The queue engine of a node: its queue partitions and the index store that they share. Idle until the first queue appears. */
+import { millis } from '../../../../raft/index.ts';
+import type { DiskError, KeyValueError, Timer } from '../../../../storage/index.ts';
+import { QUEUE_INDEX_DIRECTORY, WorkBudget } from '../../../../storage/index.ts';
+import { topicChanges } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../../cluster/metadata/index.ts';
+import { memoryBudget } from '../../../config/index.ts';
+import type { NodeConfig } from '../../../config/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import type { Ports } from '../../../platform/ports/index.ts';
+import { IndexStore } from '../index-store/index.ts';
+import type { QueueEngine, QueueLeader, QueueObserver, ReplicaQueueState, Subscription } from './api.ts';
+import { ForwardCheck } from './forward-check.ts';
+import { MessageCache } from './message-reader.ts';
+import { subscriptionPolicy } from './policy.ts';
+import { QueuePartition } from './queue-partition.ts';
+import { NodeSubscriptionRegistry } from './subscription-registry.ts';
+import type { RegistryOptions } from './subscription-registry.ts';
+
+const REOPEN_MS = millis(10_000);
+/** Half for index pages and half for messages. */
+const CACHE_BYTES_MAX = 24 << 20;
+/** Heap bytes of a full index page. */
+const PAGE_BYTES = 8192;
+const CACHED_PAGES_MIN = 8;
+/** A very small cache gets small pages, so that it still holds a path through each table. */
+const SMALL_CACHE_BYTES = 1 << 20;
+const SMALL_PAGE_CELLS = 48;
+
+export interface QueueEngineOptions extends Pick<RegistryOptions, 'commands' | 'untilApplied'> {
+  readonly config: NodeConfig;
+  readonly ports: Ports;
+  readonly image: () => MetadataImage;
+  /** Free bytes on the data disk; null if unknown. */
+  readonly freeBytes: () => number | null;
+}
+
+export class NodeQueueEngine implements QueueEngine {
+  readonly registry: NodeSubscriptionRegistry;
+  readonly forwardCheck: ForwardCheck;
+  readonly #options: QueueEngineOptions;
+  readonly #partitions = new Map<Partition, QueuePartition>();
+  readonly #byTopic = new Map<string, Set<QueuePartition>>();
+  /** The number of partitions when all were last configured. */
+  #configuredCount = 0;
+  readonly #listeners: ((subscription: Subscription) => void)[] = [];
+  readonly #leaderListeners: ((leader: QueueLeader) => void)[] = [];
+  readonly #observers: (readonly [wants: (partition: Partition) => boolean, observer: QueueObserver])[] = [];
+  readonly #cacheBytes: number;
+  readonly #cache: MessageCache;
+  #store: IndexStore | null = null;
+  #opening: Promise<void> | null = null;
+  #reopenTimer: Timer | null = null;
+  #image: MetadataImage | null = null;
+  #closed = false;
+
+  constructor(options: QueueEngineOptions) {
+    this.#options = options;
+    const { flush, topics, security } = options.config;
+    this.forwardCheck = new ForwardCheck(options.image, { flush, ...topics }, security.authorizer);
+    this.#cacheBytes = Math.min(memoryBudget(options.config, options.ports.host).total / 32, CACHE_BYTES_MAX);
+    this.#cache = new MessageCache(this.#cacheBytes / 2);
+    const { clock, log: sink } = options.ports;
+    this.registry = new NodeSubscriptionRegistry({
+      ...options,
+      clock,
+      sink,
+      leaderOf: (partition) => this.leader(partition),
+    });
+  }
+
+  leader(partition: Partition): QueueLeader | null {
+    return this.#partitions.get(partition)?.leader ?? null;
+  }
+
+  whenLeader(partition: Partition): Promise<QueueLeader | null> {
+    return this.#partitions.get(partition)?.whenLeader() ?? Promise.resolve(null);
+  }
+
+  subscriptions(): readonly Subscription[] {
+    return [...this.#partitions.values()].flatMap(({ leader }) => leader?.subscriptions() ?? []);
+  }
+
+  onSubscription(listener: (subscription: Subscription) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Calls `listener` whenever this node starts to lead a queue partition, before its first turn. */
+  onLeader(listener: (leader: QueueLeader) => void): void {
+    this.#leaderListeners.push(listener);
+  }
+
+  observe(wants: (partition: Partition) => boolean, observer: QueueObserver): void {
+    this.#observers.push([wants, observer]);
+  }
+
+  inspect(partition: Partition): ReplicaQueueState | null {
+    return this.#partitions.get(partition)?.state ?? null;
+  }
+
+  /** Starts the engine on a replica of a queue topic. It stops when the partition closes or fails. */
+  host(partition: Partition): void {
+    const { config, ports, image, freeBytes } = this.#options;
+    let topic = { name: partition.id.topic, configs: new Map<string, string>() as ReadonlyMap<string, string> };
+    const siblings = this.#byTopic.get(partition.id.topicId) ?? new Set();
+    const hosted: QueuePartition = new QueuePartition({
+      partition,
+      clock: ports.clock,
+      sink: ports.log,
+      cache: this.#cache,
+      forwardCheck: this.forwardCheck,
+      observers: () => this.#observers.filter(([wants]) => wants(partition)).map(([, observer]) => observer),
+      featureLevel: () => image().featureLevel,
+      retentionCheckMs: config.timing.retentionCheck,
+      deduplicates: image().topicsById.get(partition.id.topicId)?.internal !== true,
+      pageCells: this.#cacheBytes < SMALL_CACHE_BYTES ? SMALL_PAGE_CELLS : undefined,
+      cachedPages: () => this.#cachedPages(),
+      policyOf: (group) => {
+        const served = hosted.leader?.subscription(group) ?? null;
+        if (served !== null && this.registry.isUnlisted(served)) return served.policy;
+        topic = image().topicsById.get(partition.id.topicId) ?? topic;
+        return subscriptionPolicy(image(), topic, group);
+      },
+      spareBytes: () => (freeBytes() ?? Infinity) - config.limits.freeBytesMin,
+      onLeader: (leader) => {
+        this.registry.reconcile(leader);
+        for (const listener of this.#leaderListeners) listener(leader);
+      },
+      onSubscription: (subscription) => {
+        this.#reconcile(hosted);
+        for (const listener of this.#listeners) listener(subscription);
+      },
+      onClosed: () => {
+        this.#partitions.delete(partition);
+        if (siblings.delete(hosted) && siblings.size === 0) this.#byTopic.delete(partition.id.topicId);
+      },
+    });
+    this.#byTopic.set(partition.id.topicId, siblings.add(hosted));
+    this.#partitions.set(partition, hosted);
+    partition.queueHooks = hosted;
+    if (this.#store !== null) hosted.useStore(this.#store);
+    else this.#opening ??= this.#open(false);
+  }
+
+  /** Call this after the hosted partitions have followed the image. */
+  onImage(image: MetadataImage): void {
+    const before = this.#image;
+    this.#image = image;
+    if (this.#store === null) return;
+    const changes = topicChanges(before, image);
+    // Each partition's share of the page cache follows their number, in steps.
+    const resized = Math.abs(this.#partitions.size - this.#configuredCount) > this.#configuredCount / 8;
+    const changesAll =
+      before?.groupConfigs !== image.groupConfigs ||
+      before.clusterConfigs !== image.clusterConfigs ||
+      before.featureLevel !== image.featureLevel;
+    if (resized || changesAll) {
+      this.#configuredCount = this.#partitions.size;
+      for (const hosted of this.#partitions.values()) this.#configure(hosted);
+    } else {
+      for (const { before: old, after } of changes)
+        if (after !== undefined && (old?.configs !== after.configs || old.subscriptions !== after.subscriptions))
+          for (const hosted of this.#byTopic.get(after.id) ?? []) this.#configure(hosted);
+    }
+    for (const { before: old, after } of changes) {
+      const replaced = old?.partitions.filter((record) => record !== after?.partitions[record.index]) ?? [];
+      for (const { topicId, index } of replaced) this.#dropIfRemoved(image, `${topicId}:${index}`);
+    }
+  }
+
+  /** Call this after the partitions were closed. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.registry.close();
+    this.#reopenTimer?.cancel();
+    await this.#opening;
+    await this.#store?.close();
+  }
+
+  #configure(hosted: QueuePartition): void {
+    this.#reconcile(hosted);
+    hosted.configure();
+  }
+
+  #reconcile({ leader }: QueuePartition): void {
+    if (leader !== null) this.registry.reconcile(leader);
+  }
+
+  #cachedPages(): number {
+    return Math.max(CACHED_PAGES_MIN, this.#cacheBytes / 2 / PAGE_BYTES / this.#partitions.size);
+  }
+
+  #dropIfRemoved(image: MetadataImage, key: string): void {
+    const [topicId = '', index] = key.split(':');
+    const replicas = image.topicsById.get(topicId)?.partitions[Number(index)]?.replicas;
+    if (replicas?.includes(this.#options.config.node) !== true) this.#store?.drop(key);
+  }
+
+  async #open(wipe: boolean): Promise<void> {
+    const { config, ports, image } = this.#options;
+    const failed = this.#store;
+    this.#store = null;
+    for (const hosted of this.#partitions.values()) hosted.useStore(null);
+    await failed?.close();
+    const store = new IndexStore({
+      path: `${config.dataDirectory}/${QUEUE_INDEX_DIRECTORY}`,
+      disk: ports.disk,
+      keyValues: ports.keyValues,
+      budget: WorkBudget.of(ports.clock),
+      onFailure: (error) => this.#onFailure(error, wipe),
+    });
+    await store.open(wipe);
+    this.#store = store;
+    for (const key of store.partitions) this.#dropIfRemoved(image(), key);
+    for (const hosted of this.#partitions.values()) hosted.useStore(store);
+  }
+
+  /** Until the store is open again, the partitions keep their changed pages in memory. */
+  #onFailure(error: KeyValueError | DiskError, wiped: boolean): void {
+    const { clock, log } = this.#options.ports;
+    if (this.#closed) return;
+    log.log('warn', 'the queue index store failed and will be reopened', { path: error.path, reason: error.message });
+    const damaged = error.kind === 'damaged';
+    this.#reopenTimer = clock.setTimer(damaged && !wiped ? millis(0) : REOPEN_MS, () => {
+      this.#opening = (this.#opening ?? Promise.resolve()).then(() => this.#open(damaged));
+    });
+  }
+}

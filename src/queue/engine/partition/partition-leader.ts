@@ -1,0 +1,379 @@
+/**
+ * The queue engine on a partition that this node leads, for one term.
+ *
+ * Decisions are applied to the state at once. Everything decided in a turn is then appended as one control record, and
+ * callers wait for its commit. On a busy partition, decisions that nobody is waiting for join a later record instead.
+ */
+import { assert, millis, present } from '../../../../raft/index.ts';
+import type { Clock } from '../../../../storage/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import type { DedupeLink, Deduplicator } from '../dedupe/index.ts';
+import { unlessDamaged } from '../index-store/index.ts';
+import type { IndexDamaged } from '../index-store/index.ts';
+import type { SubscriptionPolicy } from '../machine/index.ts';
+import { QUEUE_GROUP } from './api.ts';
+import type { QueueLeader, Subscription } from './api.ts';
+import { buildQueueControl, PARTITION_ID } from './control-record.ts';
+import type { ControlEntry } from './control-record.ts';
+import { hostDeduplicator } from './dedupe-host.ts';
+import { LedHistory } from './led-history.ts';
+import { LedSubscription } from './led-subscription.ts';
+import type { SubscriptionHost } from './led-subscription.ts';
+import { MessageReader } from './message-reader.ts';
+import type { MessageCache } from './message-reader.ts';
+import { setNote } from './partition-state.ts';
+import type { PartitionState, StoredSubscription } from './partition-state.ts';
+import { SEAL_NOTE } from './seal.ts';
+
+export const SUBSCRIPTIONS_MAX = 100;
+const RETRY_WRITE_MS = 100;
+/** Decisions that may linger are appended at most this often. Otherwise each ack would cost a replication round of its own. */
+const LINGER_MS = 5;
+/** How long an explicit deletion waits for messages that are being forwarded. */
+export const FORWARDING_WAIT_MS = 5000;
+const HOLD_PUBLISHES_MS = 1000;
+/** The id of a queue's only subscription. */
+const QUEUE_ID = 0;
+/** Never set. Deleting it is a record that changes nothing. */
+const LEADER_NOTE = 'deletion/leader';
+
+export interface LeaderOptions {
+  readonly partition: Partition;
+  readonly state: PartitionState;
+  readonly term: number;
+  readonly clock: Clock;
+  readonly cache: MessageCache;
+  readonly policyOf: (group: string) => SubscriptionPolicy;
+  readonly schedule: () => void;
+  readonly onDamage: (error: IndexDamaged) => void;
+  readonly onSubscription: (subscription: Subscription) => void;
+}
+
+interface Commit {
+  readonly promise: Promise<boolean>;
+  readonly resolve: (committed: boolean) => void;
+}
+
+interface Wait {
+  readonly check: () => void;
+  readonly holdsUntil: number;
+}
+
+export class PartitionLeader implements QueueLeader, SubscriptionHost {
+  readonly partition: Partition;
+  readonly state: PartitionState;
+  readonly clock: Clock;
+  readonly term: number;
+  readonly reader: MessageReader;
+  readonly history: LedHistory = new LedHistory(this);
+  readonly schedule: () => void;
+  readonly onDamage: (error: IndexDamaged) => void;
+  readonly #options: LeaderOptions;
+  /** By group. */
+  readonly #served = new Map<string, LedSubscription>();
+  #unwritten: ControlEntry[] = [];
+  #nextCommit: Commit | null = null;
+  #isUrgent = false;
+  #writeFailed = false;
+  #appendedAt = -Infinity;
+  /** Callers of `subscribe` that wait for an index. */
+  #waiting: (() => void)[] = [];
+  readonly #waits = new Set<Wait>();
+  #seal: Uint8Array | null;
+  #dedupeLink: DedupeLink | null = null;
+  #dedupe: Deduplicator | null = null;
+  #closed = false;
+
+  constructor(options: LeaderOptions) {
+    this.#options = options;
+    this.partition = options.partition;
+    this.state = options.state;
+    this.clock = options.clock;
+    this.term = options.term;
+    this.schedule = options.schedule;
+    this.onDamage = options.onDamage;
+    this.reader = new MessageReader(options.partition.replica.log, options.cache, options.state.deduplicates);
+    this.#seal = options.state.subscriptions.get(QUEUE_ID)?.notes.get(SEAL_NOTE) ?? null;
+  }
+
+  get seal(): Uint8Array | null {
+    return this.#seal;
+  }
+
+  get holdsPublishes(): boolean {
+    if (this.#waits.size === 0) return this.#seal !== null;
+    return this.#seal !== null || [...this.#waits].some(({ holdsUntil }) => holdsUntil > this.clock.now());
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  get applied(): number {
+    return this.state.applied;
+  }
+
+  get notes(): ReadonlyMap<string, Uint8Array> {
+    return this.state.notes;
+  }
+
+  get isServingAll(): boolean {
+    return this.#served.size === this.state.subscriptions.size;
+  }
+
+  get isCurrent(): boolean {
+    return this.state.applied === this.partition.logEnd && this.isServingAll;
+  }
+
+  get dedupe(): Deduplicator | null {
+    return this.state.dedupe === null || this.#closed ? null : this.startDedupe();
+  }
+
+  linkDedupe(link: DedupeLink): void {
+    this.#dedupeLink = link;
+  }
+
+  startDedupe(): Deduplicator {
+    return (this.#dedupe ??= hostDeduplicator(this, present(this.#dedupeLink, 'the link to the ids'), (entry) => {
+      this.#drain();
+      this.#unwritten.push(entry);
+      void this.commit();
+    }));
+  }
+
+  subscription(group: string): LedSubscription | null {
+    return this.#served.get(group) ?? null;
+  }
+
+  subscriptions(): readonly LedSubscription[] {
+    return [...this.#served.values()];
+  }
+
+  groups(): readonly string[] {
+    return [...this.state.subscriptions.values()].map(({ group }) => group);
+  }
+
+  /** Whether any subscription refuses publishes at a length limit. */
+  get hasLengthLimit(): boolean {
+    return this.isFull(Infinity, Infinity);
+  }
+
+  isFull(count = 1, bytes = 0): boolean {
+    for (const subscription of this.#served.values()) if (subscription.isFull(count, bytes)) return true;
+    return false;
+  }
+
+  async subscribe(
+    group: string,
+    start: number,
+    notes: ReadonlyMap<string, Uint8Array> = new Map(),
+  ): Promise<Subscription | 'too-many' | null> {
+    if (!this.#closed && !this.groups().includes(group)) {
+      assert(this.partition.settings.queue === 'subscriptions', 'a queue has exactly one subscription');
+      // One with notes is in the metadata, where the controller has applied the limit.
+      if (notes.size === 0 && this.state.subscriptions.size >= SUBSCRIPTIONS_MAX) return 'too-many';
+      const { logEnd } = this.partition;
+      const used = [...this.state.subscriptions.keys(), ...this.#unwritten.map(({ id }) => id)];
+      const id = Math.max(logEnd, ...used) + 1;
+      const from = Math.max(0, Math.min(start, logEnd));
+      this.state.subscribe(id, group, from);
+      this.#unwritten.push({ kind: 'subscribe', id, group, start: from });
+      for (const [key, value] of notes) {
+        this.state.subscriptions.get(id)?.notes.set(key, value);
+        this.#unwritten.push({ kind: 'note', id, key, value });
+      }
+      this.flush();
+    }
+    if (!(await this.commit())) return null;
+    while (!this.#closed && !this.#served.has(group) && this.groups().includes(group))
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    return this.subscription(group);
+  }
+
+  async unsubscribe(group: string): Promise<boolean | null> {
+    assert(this.partition.settings.queue === 'subscriptions', 'a queue has exactly one subscription');
+    const find = (): StoredSubscription | undefined =>
+      [...this.state.subscriptions.values()].find((each) => each.group === group);
+    const stored = find();
+    const isForwarded = (): boolean => !this.isForwarding(group);
+    if (!isForwarded()) await this.until(isForwarded, FORWARDING_WAIT_MS);
+    if (stored !== undefined && stored.id === find()?.id && !this.#closed) {
+      this.stopServing(group, 'deleted');
+      this.#unwritten.push({ kind: 'unsubscribe', id: stored.id });
+      unlessDamaged(() => this.state.unsubscribe(stored.id), this.onDamage);
+      this.flush();
+    }
+    return (await this.commit()) ? stored !== undefined : null;
+  }
+
+  isForwarding(group: string): boolean {
+    const subscription = this.subscription(group);
+    if (subscription === null) return false;
+    const {
+      policy,
+      stored: { state },
+    } = subscription;
+    if (state.count('forwarding') > 0) return true;
+    if (policy.deadLetter !== 'topic') return false;
+    // A new leader puts off expiry and overflow for a moment, until its consumers are back.
+    const isOverlong = state.count('ready') + state.count('delayed') > (policy.lengthMax ?? Infinity);
+    const overflows = policy.overflow === 'drop-head' && isOverlong && state.count('ready') > 0;
+    return overflows || state.lowest('expiring') <= this.clock.wallNow();
+  }
+
+  setSeal(seal: Uint8Array | null, stored: boolean): boolean {
+    assert(this.partition.settings.queue === 'queue', 'only a queue is sealed');
+    if (!this.flush()) return false;
+    if (seal !== null) this.stopServing(QUEUE_GROUP, 'not-leader');
+    this.schedule();
+    if (stored && !this.append([{ kind: 'note', id: QUEUE_ID, key: SEAL_NOTE, value: seal }])) return false;
+    this.#seal = seal;
+    return true;
+  }
+
+  putNote(key: string, value: Uint8Array | null): void {
+    if (this.#closed) return;
+    setNote(this.state.notes, key, value);
+    this.#unwritten.push({ kind: 'note', id: PARTITION_ID, key, value });
+    this.schedule();
+  }
+
+  confirmLeadership(id = QUEUE_ID): Promise<boolean> {
+    if (this.#unwritten.length === 0) this.#unwritten.push({ kind: 'note', id, key: LEADER_NOTE, value: null });
+    return this.commit();
+  }
+
+  until(isDone: () => boolean, timeoutMs: number): Promise<void> {
+    if (this.#closed || isDone()) return Promise.resolve();
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        this.#waits.delete(wait);
+        this.schedule();
+        resolve();
+      };
+      const timer = this.clock.setTimer(millis(timeoutMs), end);
+      const wait: Wait = {
+        check: () => (this.#closed || isDone() ? end() : undefined),
+        holdsUntil: this.clock.now() + HOLD_PUBLISHES_MS,
+      };
+      this.#waits.add(wait);
+    });
+  }
+
+  /** Changes that were not flushed are lost. */
+  stopServing(group: string, reason: 'not-leader' | 'deleted'): void {
+    this.#served.get(group)?.close(reason);
+    this.#served.delete(group);
+    this.#wakeWaiting();
+  }
+
+  /** Reads the policies again. */
+  configure(): void {
+    for (const subscription of this.#served.values()) {
+      const policy = this.#options.policyOf(subscription.group);
+      if (JSON.stringify(policy) === JSON.stringify(subscription.policy)) continue;
+      this.history.noteExpired(subscription);
+      subscription.configure(policy);
+      this.history.noteExpired(subscription);
+    }
+  }
+
+  commit(mayLinger = false): Promise<boolean> {
+    if (this.#closed) return Promise.resolve(false);
+    if (!mayLinger && !this.#isUrgent) {
+      this.#isUrgent = true;
+      this.schedule();
+    }
+    if (this.#nextCommit === null) {
+      let resolve: Commit['resolve'] = () => undefined;
+      const promise = new Promise<boolean>((settle) => {
+        resolve = settle;
+      });
+      this.#nextCommit = { promise, resolve };
+      this.schedule();
+    }
+    return this.#nextCommit.promise;
+  }
+
+  /** Returns the milliseconds until the next turn is needed. While `throttled`, nothing new is started. */
+  turn(throttled: boolean): number {
+    if (this.#writeFailed && !this.flush()) return RETRY_WRITE_MS;
+    if (!this.isServingAll) this.#serve();
+    let nextMs = throttled ? Infinity : (this.dedupe?.turn() ?? Infinity);
+    if (!throttled) for (const subscription of this.#served.values()) nextMs = Math.min(nextMs, subscription.turn());
+    const lingerMs = this.#isUrgent ? 0 : this.#appendedAt + LINGER_MS - this.clock.now();
+    if (lingerMs > 0) {
+      this.#drain();
+      if (this.#unwritten.length > 0 || this.#nextCommit !== null) nextMs = Math.min(nextMs, lingerMs);
+    } else if (!this.flush()) nextMs = RETRY_WRITE_MS;
+    for (const subscription of this.#served.values()) subscription.notify();
+    for (const { check } of this.#waits) check();
+    return nextMs;
+  }
+
+  /** Appends everything decided so far. False if the log takes no writes; a later call tries again. */
+  flush(): boolean {
+    if (this.#closed) return false;
+    this.#drain();
+    const entries = this.#unwritten;
+    const commit = this.#nextCommit;
+    this.#unwritten = [];
+    this.#nextCommit = null;
+    this.#isUrgent = false;
+    this.#writeFailed = entries.length > 0 && !this.append(entries);
+    if (this.#writeFailed) {
+      this.#unwritten = entries;
+      this.#nextCommit = commit;
+      return false;
+    }
+    for (const subscription of this.#served.values()) subscription.onWritten();
+    if (commit !== null)
+      this.partition.whenCommitted(this.partition.logEnd, (result) => commit.resolve(result === 'reached'));
+    return true;
+  }
+
+  /** Appends one control record at the log end. The caller applies it to the state, except to the index of reports. */
+  append(entries: readonly ControlEntry[]): boolean {
+    const bytes = buildQueueControl(entries, this.clock.wallNow());
+    const proposed = this.partition.replica.propose([{ bytes, offsets: 1 }]);
+    if (proposed.kind !== 'appended') return false;
+    this.state.writtenEnd = proposed.end;
+    this.state.term = proposed.term;
+    this.#appendedAt = this.clock.now();
+    for (const { stored } of this.#served.values()) stored.writtenEnd = proposed.end;
+    unlessDamaged(() => {
+      for (const entry of entries) this.state.subscriptions.get(entry.id)?.reports.apply(entry, proposed.end - 1);
+    }, this.onDamage);
+    return !this.#closed;
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const group of this.#served.keys()) this.stopServing(group, 'not-leader');
+    this.#nextCommit?.resolve(false);
+    for (const { check } of this.#waits) check();
+    this.#wakeWaiting();
+    this.#dedupe?.close();
+    this.reader.close();
+  }
+
+  #drain(): void {
+    for (const subscription of this.#served.values()) subscription.drainEntries(this.#unwritten);
+  }
+
+  #serve(): void {
+    if (this.#seal !== null || this.state.applied < this.partition.logEnd) return;
+    for (const stored of this.state.subscriptions.values()) {
+      if (stored.cursor !== null || this.#served.has(stored.group)) continue;
+      const subscription = new LedSubscription(this, stored, this.#options.policyOf(stored.group));
+      this.#served.set(stored.group, subscription);
+      this.clock.defer(() => (subscription.closed ? undefined : this.#options.onSubscription(subscription)));
+      this.#wakeWaiting();
+    }
+  }
+
+  #wakeWaiting(): void {
+    for (const wake of this.#waiting.splice(0)) wake();
+  }
+}

@@ -1,0 +1,299 @@
+/**
+ * The queue state of one partition as a function of its log: its subscriptions, up to the offset `applied`.
+ *
+ * Replaying the log from its start gives the whole state. Entries about messages below the log start are ignored, and
+ * the leader repeats whatever is still needed before it moves the log start (reclaimer.ts).
+ */
+import { readBatchHeader, readControlBatch } from '../../../../storage/batch/index.ts';
+import { applyToMessages, DedupeState } from '../dedupe/index.ts';
+import type { IdUse } from '../dedupe/index.ts';
+import { isReplayBatch, replayedOffset } from '../../../message/index.ts';
+import { Decoder, Encoder, Pager } from '../index-store/index.ts';
+import type { PagerPosition, PageWrites } from '../index-store/index.ts';
+import { SubscriptionState } from '../machine/index.ts';
+import type { Run } from '../machine/index.ts';
+import { QUEUE_GROUP } from './api.ts';
+import { PARTITION_ID, readQueueControl } from './control-record.ts';
+import type { ControlEntry } from './control-record.ts';
+import { MessageBatch } from './message-batch.ts';
+import type { IndexShape } from './message-batch.ts';
+import { ReportIndex } from './report-index.ts';
+import { noteRun } from './schedule-notes.ts';
+
+/** Format 1 has no ids, history, reports or notes of the partition. Checkpoints of any other format are discarded. */
+const CHECKPOINT_FORMAT = 2;
+
+export interface StoredSubscription {
+  readonly id: number;
+  readonly group: string;
+  /** Messages below this offset do not belong to it. */
+  readonly start: number;
+  readonly shape: IndexShape;
+  readonly state: SubscriptionState;
+  readonly reports: ReportIndex;
+  readonly notes: Map<string, Uint8Array>;
+  /** How far it has read the log on its own; null once it has caught up with `applied`. */
+  cursor: number | null;
+  /** Its entries below this offset were applied when this node, as leader, wrote them. */
+  writtenEnd: number;
+}
+
+export interface PartitionStateOptions {
+  readonly readPage: (id: number) => Uint8Array | null;
+  readonly pageCells: number | undefined;
+  readonly shapeOf: (group: string) => IndexShape;
+  readonly logStart: () => number;
+  /** False in an internal queue, whose messages carry their ids on to their targets. */
+  readonly deduplicates: boolean;
+}
+
+export interface Checkpoint {
+  readonly bytes: Uint8Array;
+  readonly position: PagerPosition;
+  readonly writes: PageWrites;
+}
+
+const flagsOf = ({ keyed, sized = false }: IndexShape): number => Number(keyed) + 2 * Number(sized);
+const shapeOfFlags = (flags: number, ttlMs: number | null): IndexShape => ({
+  keyed: flags % 2 === 1,
+  sized: flags >= 2,
+  ttlMs,
+});
+
+export function setNote(notes: Map<string, Uint8Array>, key: string, value: Uint8Array | null): void {
+  if (value === null) notes.delete(key);
+  else notes.set(key, value);
+}
+
+function writeNotes(encoder: Encoder, notes: ReadonlyMap<string, Uint8Array>): void {
+  encoder.number(notes.size);
+  for (const [key, value] of notes) {
+    encoder.text(key);
+    encoder.bytes(value);
+  }
+}
+
+function readNotes(decoder: Decoder): Map<string, Uint8Array> {
+  return new Map(decoder.list(() => [decoder.text(), Uint8Array.from(decoder.bytes())] as const));
+}
+
+export class PartitionState {
+  readonly pager: Pager;
+  /** By id. */
+  readonly subscriptions = new Map<number, StoredSubscription>();
+  /** Those of the partition itself, such as its schedules. */
+  notes = new Map<string, Uint8Array>();
+  applied: number;
+  /** As in {@link StoredSubscription}, for the entries that create and delete subscriptions. */
+  writtenEnd = 0;
+  /** The term of the last record that the state reflects; null if there is none. */
+  term: number | null = null;
+  /** Null until the first message with a deduplication id. */
+  dedupe: DedupeState | null = null;
+  readonly deduplicates: boolean;
+  readonly #options: PartitionStateOptions;
+
+  constructor(options: PartitionStateOptions, position?: PagerPosition) {
+    this.#options = options;
+    this.deduplicates = options.deduplicates;
+    this.pager = new Pager(options.readPage, position, options.pageCells);
+    this.applied = options.logStart();
+  }
+
+  /** Null if the checkpoint has another format. */
+  static load(options: PartitionStateOptions, checkpoint: Uint8Array): PartitionState | null {
+    const decoder = new Decoder(checkpoint);
+    const format = decoder.number();
+    if (format !== 1 && format !== CHECKPOINT_FORMAT) return null;
+    const added = format === 1 ? null : decoder;
+    const loaded = new PartitionState(options, { version: decoder.number(), nextId: decoder.number() });
+    const optional = (): number | null => {
+      const value = decoder.number();
+      return value < 0 ? null : value;
+    };
+    loaded.applied = decoder.number();
+    loaded.writtenEnd = decoder.number();
+    loaded.term = optional();
+    if (added?.number() === 1) loaded.dedupe = new DedupeState(loaded.pager, decoder);
+    const subscriptions = decoder.list((): StoredSubscription => ({
+      id: decoder.number(),
+      group: decoder.text(),
+      start: decoder.number(),
+      shape: shapeOfFlags(decoder.number(), optional()),
+      cursor: optional(),
+      writtenEnd: decoder.number(),
+      state: new SubscriptionState(loaded.pager, decoder, added !== null),
+      reports: new ReportIndex(loaded.pager, added ?? undefined),
+      notes: readNotes(decoder),
+    }));
+    for (const subscription of subscriptions) loaded.subscriptions.set(subscription.id, subscription);
+    if (added !== null) loaded.notes = readNotes(added);
+    return loaded;
+  }
+
+  /** The state is valid as long as the log has a record of `term` just below this offset. */
+  get end(): number {
+    return Math.max(this.applied, this.writtenEnd);
+  }
+
+  checkpoint(): Checkpoint {
+    const { position, writes } = this.pager.checkpoint();
+    const encoder = new Encoder();
+    const head = [CHECKPOINT_FORMAT, position.version, position.nextId, this.applied, this.writtenEnd, this.term ?? -1];
+    for (const value of [...head, Number(this.dedupe !== null)]) encoder.number(value);
+    this.dedupe?.save(encoder);
+    encoder.number(this.subscriptions.size);
+    for (const { id, group, start, shape, cursor, writtenEnd, state, reports, notes } of this.subscriptions.values()) {
+      encoder.number(id);
+      encoder.text(group);
+      for (const value of [start, flagsOf(shape), shape.ttlMs ?? -1, cursor ?? -1, writtenEnd]) encoder.number(value);
+      state.save(encoder);
+      reports.save(encoder);
+      writeNotes(encoder, notes);
+    }
+    writeNotes(encoder, this.notes);
+    return { bytes: encoder.finish(), position, writes };
+  }
+
+  startDedupe(offset: number): DedupeState {
+    return (this.dedupe ??= new DedupeState(this.pager, offset));
+  }
+
+  /** Adds an empty subscription that reads the log from `start`. It replaces one with the same id. */
+  subscribe(id: number, group: string, start: number): void {
+    this.unsubscribe(id);
+    const from = Math.max(start, this.#options.logStart());
+    this.subscriptions.set(id, {
+      id,
+      group,
+      start,
+      shape: this.#options.shapeOf(group),
+      state: new SubscriptionState(this.pager),
+      reports: new ReportIndex(this.pager),
+      notes: new Map(),
+      cursor: from,
+      writtenEnd: 0,
+    });
+  }
+
+  unsubscribe(id: number): void {
+    this.subscriptions.get(id)?.state.destroy();
+    this.subscriptions.get(id)?.reports.destroy();
+    this.subscriptions.delete(id);
+  }
+
+  /** A subscription that still has to read the log below `applied`. Those that have caught up join the others. */
+  lagging(): StoredSubscription | null {
+    let found: StoredSubscription | null = null;
+    for (const subscription of this.subscriptions.values()) {
+      if (subscription.cursor === null) continue;
+      if (subscription.cursor >= this.applied) subscription.cursor = null;
+      else found ??= subscription;
+    }
+    return found;
+  }
+
+  /** Applies the batch at `applied`, or the one at the cursor of a lagging subscription. */
+  apply(bytes: Uint8Array, lagging: StoredSubscription | null): void {
+    const header = readBatchHeader(bytes);
+    const { baseOffset } = header;
+    const targets =
+      lagging === null ? [...this.subscriptions.values()].filter(({ cursor }) => cursor === null) : [lagging];
+    if (!header.control) {
+      const batch = new MessageBatch(bytes, header);
+      const ids = this.deduplicates ? batch.idUse() : 'none';
+      if (ids !== 'none' && lagging === null)
+        this.startDedupe(baseOffset).addBatch(baseOffset, baseOffset + header.lastOffsetDelta + 1);
+      for (const subscription of targets) publish(subscription, batch, ids);
+      if (lagging === null && this.notes.size > 0) noteRun(this.notes, batch);
+    } else if (header.transactional) {
+      const committed = readControlBatch(bytes)?.[0]?.type === 'commit';
+      for (const { state } of targets) state.endTransaction(header.producerId, committed);
+    } else {
+      const open = targets.filter(({ writtenEnd }) => baseOffset >= writtenEnd);
+      const managed = lagging === null && baseOffset >= this.writtenEnd;
+      if (managed || open.length > 0) this.#applyEntries(readQueueControl(bytes), baseOffset, open, managed);
+      for (const { reports } of targets)
+        if (!reports.isEmpty) reports.expire(header.maxTimestamp, this.#options.logStart());
+    }
+    const end = baseOffset + header.lastOffsetDelta + 1;
+    if (lagging !== null) lagging.cursor = end;
+    else this.applied = end;
+    if (lagging === null && end >= this.writtenEnd) this.term = header.term;
+  }
+
+  /** `managed`: subscriptions are created and deleted as well. */
+  #applyEntries(
+    entries: readonly ControlEntry[],
+    position: number,
+    targets: readonly StoredSubscription[],
+    managed: boolean,
+  ): void {
+    for (const entry of entries) {
+      const subscription = this.subscriptions.get(entry.id);
+      if (entry.kind === 'subscribe') {
+        if (managed && subscription === undefined) this.subscribe(entry.id, entry.group, entry.start);
+      } else if (entry.kind === 'dedupe') {
+        if (managed) this.startDedupe(position).apply(entry.event, position);
+        for (const { state } of targets) applyToMessages(state, entry.event);
+      } else if (entry.kind === 'note' && entry.id === PARTITION_ID) {
+        if (managed) setNote(this.notes, entry.key, entry.value);
+      } else if (entry.kind === 'unsubscribe') {
+        if (managed) this.unsubscribe(entry.id);
+      } else if (subscription !== undefined && targets.includes(subscription))
+        applyEntry(subscription, entry, position);
+    }
+  }
+}
+
+function publish({ state, shape, group, start }: StoredSubscription, batch: MessageBatch, ids: IdUse): void {
+  const isReplay = isReplayBatch(batch.bytes, batch.header);
+  for (const run of batch.runs(shape, group === QUEUE_GROUP ? null : group, ids)) {
+    if (isReplay)
+      for (const { headers } of batch.records.slice(
+        run.first - batch.header.baseOffset,
+        run.last + 1 - batch.header.baseOffset,
+      ))
+        state.history.remove(replayedOffset(headers) ?? -1);
+    if (run.last < start) continue;
+    run.first = Math.max(run.first, start);
+    if (batch.header.transactional) {
+      run.state = 'uncommitted';
+      run.owner = batch.header.producerId;
+    }
+    state.publish(run);
+  }
+}
+
+/** Applies an entry of the control record at `position` to its subscription. */
+export function applyEntry(subscription: StoredSubscription, entry: ControlEntry, position: number): void {
+  const { state, notes } = subscription;
+  subscription.reports.apply(entry, position);
+  if (entry.kind === 'changes') for (const change of entry.changes) state.apply(change);
+  else if (entry.kind === 'totals') state.totals = entry.totals;
+  else if (entry.kind === 'forget') state.history.forget(entry);
+  else if (entry.kind === 'copy') applyCopy(subscription, entry.batch, entry.runs, position);
+  else if (entry.kind === 'note') setNote(notes, entry.key, entry.value);
+}
+
+function applyCopy(subscription: StoredSubscription, batch: Uint8Array, runs: readonly Run[], location: number): void {
+  const { state, shape } = subscription;
+  let derived: readonly Run[] | null = null;
+  let at = 0;
+  for (const run of runs) {
+    if (state.at(run.first) !== null) {
+      state.relocate(run.first, run.last, location, run.size);
+      continue;
+    }
+    // This replay began after the original. The key, expiry and value size follow this index's shape, not the leader's.
+    derived ??= new MessageBatch(batch).runs(shape, null);
+    for (let part = derived[at]; part !== undefined && part.first <= run.last; part = derived[at]) {
+      const first = Math.max(part.first, run.first);
+      const last = Math.min(part.last, run.last);
+      const { key, expiresAt, valueSize } = part;
+      if (first <= last) state.restore({ ...run, first, last, location, key, expiresAt, valueSize });
+      if (part.last > run.last) break;
+      at += 1;
+    }
+  }
+}

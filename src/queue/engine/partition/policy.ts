@@ -1,0 +1,83 @@
+/** Reads a subscription's policy from the `queue.*` configs: its own value, else the group's, the topic's or the default. */
+import {
+  defaultDeadLetterTopic,
+  durationsOf,
+  integerOf,
+  subscriptionConfigs,
+  topicConfig,
+} from '../../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../../cluster/metadata/index.ts';
+import { BACKOFF, backoffSteps } from '../../../message/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { millisecondsOrNull } from '../../../platform/units/index.ts';
+import type { SubscriptionPolicy } from '../machine/index.ts';
+import { QUEUE_GROUP } from './api.ts';
+
+/** `queue.results.ms` alone, for callers that ask with every request. Null: it is not set. */
+export function resultsMsOf(
+  image: MetadataImage,
+  topic: Pick<Topic, 'configs' | 'subscriptions'>,
+  group: string,
+): number | null {
+  const key = 'queue.results.ms';
+  const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
+  const value = integerOf(
+    subscriptionConfigs(topic, group).get(key) ?? overrides?.get(key) ?? topic.configs.get(key) ?? '-1',
+  );
+  return value < 0 ? null : value;
+}
+
+/** `defaults` replaces built-in defaults, by config key. */
+export function subscriptionPolicy(
+  image: MetadataImage,
+  topic: Pick<Topic, 'name' | 'configs' | 'subscriptions'>,
+  group: string,
+  defaults: ReadonlyMap<string, string> = new Map(),
+): SubscriptionPolicy {
+  const own = subscriptionConfigs(topic, group);
+  const overrides = group === QUEUE_GROUP ? undefined : image.groupConfigs.get(group);
+  const text = (key: string): string =>
+    own.get(key) ??
+    overrides?.get(key) ??
+    topic.configs.get(key) ??
+    defaults.get(key) ??
+    topicConfig(image, topic, key) ??
+    '';
+  const limit = (key: string): number | null => (integerOf(text(key)) < 0 ? null : integerOf(text(key)));
+  const deliveryLimit = limit('queue.delivery.limit');
+  const retryMinMs = integerOf(text('queue.delayed.retry.min.ms'));
+  const backoff = BACKOFF.parse(text('queue.retry.schedule'));
+  const [rate, concurrency] = [limit('queue.rate.limit'), limit('queue.concurrency')];
+  const periodMs = integerOf(text('queue.rate.period.ms'));
+  return {
+    lockMs: integerOf(text('queue.lock.ms')),
+    graceMs: integerOf(text('queue.failover.grace.ms')),
+    retryScheduleMs: backoff === null ? (durationsOf(text('queue.retry.schedule')) ?? []) : backoffSteps(backoff),
+    retryJitterPercent: backoff?.jitterPercent ?? 0,
+    deliveryLimit: deliveryLimit === 0 ? null : deliveryLimit,
+    deadLetter: text('queue.dead.letter') as SubscriptionPolicy['deadLetter'],
+    deadLetterTopic: text('queue.dead.letter.topic') || defaultDeadLetterTopic(topic.name, group),
+    forwardTopic: text('queue.forward.topic') || null,
+    ttlMs: limit('queue.ttl.ms'),
+    historyMs: millisecondsOrNull(text('queue.history')) ?? 0,
+    lengthMax: limit('queue.max.length'),
+    bytesMax: limit('queue.max.bytes'),
+    countsValueBytes: text('queue.max.bytes.counted') === 'values',
+    overflow: text('queue.overflow') as SubscriptionPolicy['overflow'],
+    inFlightMax: integerOf(text('queue.max.in.flight')),
+    isPaused: text('queue.paused') === 'true',
+    limits: rate === null && concurrency === null ? undefined : { rate, periodMs, concurrency },
+    order: text('queue.order') as SubscriptionPolicy['order'],
+    singleActiveConsumer: text('queue.single.active.consumer') === 'true',
+    tagFilter: text('queue.filter.tags') || null,
+    sqlFilter: text('queue.filter.sql') || null,
+    delayedRetry: {
+      after: text('queue.delayed.retry') as 'disabled' | 'all' | 'failed' | 'returned',
+      minMs: retryMinMs,
+      maxMs: limit('queue.delayed.retry.max.ms') ?? retryMinMs,
+    },
+    resultsMs: resultsMsOf(image, topic, group),
+    hasRequeues: image.featureLevel >= FeatureLevel.V3,
+    hasRunTimes: image.featureLevel >= FeatureLevel.V4,
+  };
+}

@@ -1,0 +1,502 @@
+/**
+ * The queue engine on one replica: keeps the state up to date with the log, checkpoints it, and leads when the replica does.
+ *
+ * A follower applies committed records only. A leader applies its whole log, so that a message and its acquisition
+ * commit in the same round. A checkpoint is written only once all that it reflects is committed, and a deposed leader
+ * goes back to its last checkpoint.
+ */
+import { byteCount, millis, offset as toOffset, termBefore } from '../../../../raft/index.ts';
+import { readBatchHeader, stampTimestamp } from '../../../../storage/batch/index.ts';
+import { batchesOf, failureOf } from '../../../../storage/index.ts';
+import type { BatchRun, Clock, Timer } from '../../../../storage/index.ts';
+import { queueReserveBytes } from '../../../partition/index.ts';
+import type { Admitted, BatchOrigin, Partition, PartitionRefusal, QueueHooks } from '../../../partition/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import type { LogSink } from '../../../platform/ports/index.ts';
+import { duplicateChanges } from '../dedupe/index.ts';
+import { unlessDamaged } from '../index-store/index.ts';
+import type { IndexFile, IndexStore } from '../index-store/index.ts';
+import type { SubscriptionPolicy } from '../machine/index.ts';
+import { QUEUE_GROUP } from './api.ts';
+import type { QueueObserver, Subscription } from './api.ts';
+import { readQueueControl } from './control-record.ts';
+import type { ForwardCheck } from './forward-check.ts';
+import type { LedSubscription } from './led-subscription.ts';
+import { MessageBatch } from './message-batch.ts';
+import type { IndexShape } from './message-batch.ts';
+import type { MessageCache } from './message-reader.ts';
+import { PartitionLeader } from './partition-leader.ts';
+import { PartitionState } from './partition-state.ts';
+import type { Checkpoint, PartitionStateOptions, StoredSubscription } from './partition-state.ts';
+import { batchFit, refuseMessages, valueSizes } from './publish-check.ts';
+import { PublishGate } from './publish-gate.ts';
+import { Reclaimer } from './reclaimer.ts';
+import { endsUnsealed } from './seal.ts';
+
+const READ_BYTES = byteCount(512 << 10);
+/** Reads per turn. */
+const READS_MAX = 8;
+const CHECKPOINT_MS = 1000;
+/** Timers and priorities change pages all over the index. The more there are, the more changes each write should carry. */
+const CHECKPOINT_MS_PER_PAGE = 3;
+const CHECKPOINT_PAGES = 2560;
+const CHECKPOINT_NEW_PAGES = 512;
+/** With this many unwritten pages, the state waits for the index store. */
+const DIRTY_PAGES_MAX = 4096;
+/** Publishes are refused while the state is this many offsets behind the log. */
+const LAG_MAX = 500_000;
+/** The wall clock can jump, so it is read again after this long. */
+const SLEEP_MS_MAX = 500;
+
+export interface QueuePartitionOptions {
+  readonly partition: Partition;
+  readonly clock: Clock;
+  readonly sink: LogSink;
+  readonly cache: MessageCache;
+  readonly forwardCheck: ForwardCheck;
+  readonly observers: () => readonly QueueObserver[];
+  readonly featureLevel: () => number;
+  readonly retentionCheckMs: number;
+  readonly deduplicates: boolean;
+  readonly pageCells: number | undefined;
+  /** This partition's share of the page cache. */
+  readonly cachedPages: () => number;
+  readonly policyOf: (group: string) => SubscriptionPolicy;
+  /** Free bytes above the reserve at which the node stops writing. */
+  readonly spareBytes: () => number;
+  readonly onSubscription: (subscription: Subscription) => void;
+  /** Called before the leader's first turn. */
+  readonly onLeader?: (leader: PartitionLeader) => void;
+  readonly onClosed: () => void;
+}
+
+/** A loaded state, and the work in progress on it. */
+interface Loaded {
+  readonly state: PartitionState;
+  readonly store: IndexStore;
+  readonly file: IndexFile;
+  /** The term in which this node has applied uncommitted records. */
+  ledTerm: number | null;
+  reading: boolean;
+  /** When the state first differed from the last checkpoint. */
+  changedAt: number | null;
+  checkpoint: (Checkpoint & { readonly end: number; writing: boolean }) | null;
+}
+
+export class QueuePartition implements QueueHooks {
+  readonly #options: QueuePartitionOptions;
+  readonly #partition: Partition;
+  readonly #gate: PublishGate;
+  #store: IndexStore | null = null;
+  #loaded: Loaded | null = null;
+  #leader: PartitionLeader | null = null;
+  #reclaimer: Reclaimer | null = null;
+  #waiting: ((leader: PartitionLeader | null) => void)[] = [];
+  #timer: { readonly timer: Timer; readonly due: number } | null = null;
+  /** What the end of the log says, while this node leads without an index. */
+  #tail: { isUnsealed: boolean } | null = null;
+  #deferred = false;
+  #immediate = false;
+  #loads = 0;
+  #truncations = 0;
+
+  constructor(options: QueuePartitionOptions) {
+    this.#options = options;
+    this.#partition = options.partition;
+    this.#gate = new PublishGate(
+      options.clock,
+      () => this.#partition.leading === null || this.#leader?.holdsPublishes === false || this.#needsNoIndex(),
+    );
+  }
+
+  get leader(): PartitionLeader | null {
+    return this.#leader;
+  }
+
+  /** This replica's state; null while it is being loaded. For inspection only. */
+  get state(): PartitionState | null {
+    return this.#loaded?.state ?? null;
+  }
+
+  whenLeader(): Promise<PartitionLeader | null> {
+    if (this.#leader !== null || this.#partition.leading === null) return Promise.resolve(this.#leader);
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  /** Loads the state from this store. Null unloads it. */
+  useStore(store: IndexStore | null): void {
+    this.#store = store;
+    this.#reload(null);
+  }
+
+  /** Applies changed configs. */
+  configure(): void {
+    this.#guard(() => {
+      const loaded = this.#loaded;
+      if (loaded === null) return;
+      for (const { id, group, start, shape } of [...loaded.state.subscriptions.values()]) {
+        const wanted = this.#shapeOf(group);
+        if (wanted.keyed === shape.keyed && wanted.sized === shape.sized && wanted.ttlMs === shape.ttlMs) continue;
+        if (this.#leader?.flush() === false) return this.#reload(null);
+        this.#leader?.stopServing(group, 'not-leader');
+        loaded.state.subscribe(id, group, start);
+      }
+      loaded.state.pager.limitCache(this.#options.cachedPages());
+      this.#leader?.configure();
+      this.#schedule();
+    });
+  }
+
+  whenWritable(publish: () => void): void {
+    this.#gate.pass(publish);
+  }
+
+  refuse({ batch, offsets }: Admitted, origin: BatchOrigin): PartitionRefusal | null {
+    const wallNow = this.#options.clock.wallNow();
+    if (origin.internal) {
+      stampTimestamp(batch, 'append', Math.floor(wallNow));
+      return this.#refuseUnserved();
+    }
+    if (this.#leader === null) this.#readTail();
+    const featureLevel = this.#options.featureLevel();
+    const marksAsserted = origin.isVerified !== true && featureLevel >= FeatureLevel.V3;
+    return (
+      refuseMessages(batch, this.#partition.settings, wallNow, marksAsserted, featureLevel) ??
+      this.#options.forwardCheck.refuseBatch(this.#partition.id.topicId, batch) ??
+      this.#refuseLoad() ??
+      this.#refuseLength(batch, offsets) ??
+      this.#refuseUnserved()
+    );
+  }
+
+  onAppended(): void {
+    if (this.#partition.leading === null || this.#immediate) return;
+    this.#immediate = true;
+    // Before the replica sends at the end of this turn, so that acquisitions travel with their messages.
+    void Promise.resolve().then(() => {
+      this.#immediate = false;
+      this.#guard(() => this.#turn());
+    });
+  }
+
+  onProgress(): void {
+    if (this.#leader === null || this.#loaded?.checkpoint?.writing === false) this.#schedule();
+  }
+
+  onTruncated(): void {
+    this.#truncations += 1;
+    if (this.#loaded !== null && !this.#matchesLog(this.#loaded.state)) this.#reload(null);
+  }
+
+  onLeadership(): void {
+    this.#tail = null;
+    const term = this.#partition.leading?.term ?? null;
+    const led = this.#loaded?.ledTerm ?? null;
+    if (led !== null && led !== term) this.#reload(null);
+    if (term === null) this.#resolveWaiting();
+    this.#gate.check();
+    this.#schedule();
+  }
+
+  onClosed(): void {
+    this.#tail = null;
+    this.useStore(null);
+    this.#resolveWaiting();
+    this.#gate.check();
+    this.#options.onClosed();
+  }
+
+  #refuseLoad(): PartitionRefusal | null {
+    if (this.#options.spareBytes() < queueReserveBytes(this.#partition))
+      return { kind: 'storage', reason: 'the disk is almost full; the rest is kept for acknowledgements' };
+    const lag = this.#partition.logEnd - (this.#loaded?.state.applied ?? Infinity);
+    return lag > LAG_MAX ? { kind: 'storage', reason: `the queue index is ${lag} records behind the log` } : null;
+  }
+
+  #refuseLength(batch: Uint8Array, count: number): PartitionRefusal | null {
+    if (this.#leader?.hasLengthLimit !== true) return null;
+    this.#guard(() => this.#follow());
+    const countsValues = this.#leader?.subscriptions()[0]?.policy.countsValueBytes === true;
+    const size = countsValues ? valueSizes(batch).reduce((sum, each) => sum + each, 0) : batch.length;
+    // Forwarded messages ignore the dead letters, or a cycle of full queues could never drain.
+    const fullAt = (added: number, addedBytes: number): LedSubscription | undefined =>
+      this.#leader?.subscriptions().find((subscription) => {
+        const { state } = subscription.stored;
+        // Messages that wait for the verdict on their ids are about to be ready.
+        const messages = added + state.undecidedCount;
+        const bytes = addedBytes + state.undecidedBytes(countsValues);
+        const leaving = state.count('forwarding');
+        return leaving > 0 && this.#options.forwardCheck.limitsDeadLetters(this.#partition.id.topic)
+          ? subscription.isFull(messages + leaving, bytes + state.bytes(['forwarding']))
+          : subscription.isFull(messages, bytes);
+      });
+    if (fullAt(count, size) === undefined) return null;
+    // Waiting consumers first take what has been appended in this turn.
+    this.#guard(() => this.#turn());
+    const full = fullAt(count, size);
+    if (full === undefined) return null;
+    const limits = `queue.max.length=${full.policy.lengthMax ?? -1}, queue.max.bytes=${full.policy.bytesMax ?? -1}`;
+    const reason = `the queue is full (${limits}): consume messages or raise the limit`;
+    const fit = count === 1 ? null : batchFit(batch, countsValues, (...part) => fullAt(...part) !== undefined);
+    return { kind: 'queue-full', reason, fit };
+  }
+
+  #refuseUnserved(): PartitionRefusal | null {
+    if (this.#leader === null)
+      return this.#needsNoIndex() ? null : { kind: 'storage', reason: 'the queue index is being loaded' };
+    return this.#leader.seal === null ? null : { kind: 'storage', reason: 'the queue is being deleted' };
+  }
+
+  /** A rebuild can take minutes. Only a seal or a length limit makes publishes wait for it. */
+  #needsNoIndex(): boolean {
+    if (this.#tail?.isUnsealed !== true) return false;
+    const { overflow, lengthMax, bytesMax } = this.#options.policyOf(QUEUE_GROUP);
+    return overflow !== 'reject' || (lengthMax === null && bytesMax === null);
+  }
+
+  #readTail(): void {
+    if (this.#tail !== null) return;
+    const tail = { isUnsealed: false };
+    this.#tail = tail;
+    endsUnsealed(this.#partition, () => tail === this.#tail).then(
+      (isUnsealed) => {
+        tail.isUnsealed = isUnsealed;
+        this.#gate.check();
+      },
+      (error: unknown) => {
+        // The log reports its own failure, which takes the partition offline.
+        if (failureOf(error) === null && tail === this.#tail) throw error;
+      },
+    );
+  }
+
+  #shapeOf(group: string): IndexShape {
+    const { order, ttlMs, countsValueBytes: sized = false } = this.#options.policyOf(group);
+    return { keyed: order === 'key' || order === 'group', sized, ttlMs };
+  }
+
+  #guard(action: () => void): void {
+    unlessDamaged(action, (error) => this.#reload(error.message));
+  }
+
+  #resolveWaiting(): void {
+    for (const resolve of this.#waiting.splice(0)) resolve(this.#leader);
+  }
+
+  #matchesLog({ end, term, applied, subscriptions }: PartitionState): boolean {
+    const { logStart, replica } = this.#partition;
+    if (applied < logStart || [...subscriptions.values()].some(({ cursor }) => (cursor ?? applied) < logStart))
+      return false;
+    return term === null ? applied === logStart : termBefore(replica.core, toOffset(end)) === term;
+  }
+
+  /** Drops the state and loads the last checkpoint. With `damage`, the index is rebuilt from the log instead. */
+  #reload(damage: string | null): void {
+    this.#leader?.close();
+    this.#reclaimer?.stop();
+    this.#timer?.timer.cancel();
+    this.#leader = null;
+    this.#keepTail();
+    this.#reclaimer = null;
+    this.#timer = null;
+    this.#loaded = null;
+    this.#loads += 1;
+    const load = this.#loads;
+    const store = this.#store;
+    void store?.settled().then(() => {
+      if (load === this.#loads) this.#guard(() => this.#load(store, damage));
+    });
+  }
+
+  #load(store: IndexStore, damage: string | null): void {
+    const { clock, sink, pageCells } = this.#options;
+    const { id, replica, settings } = this.#partition;
+    const optionsFor = (file: IndexFile): PartitionStateOptions => ({
+      readPage: (page) => store.readPage(file, page),
+      pageCells,
+      deduplicates: this.#options.deduplicates,
+      shapeOf: (group) => this.#shapeOf(group),
+      logStart: () => this.#partition.logStart,
+    });
+    const found = damage === null ? store.load(replica.group) : null;
+    const saved = found === null ? null : PartitionState.load(optionsFor(found.file), found.checkpoint);
+    const usable = found !== null && saved !== null && this.#matchesLog(saved);
+    const file = usable ? found.file : store.create(replica.group, clock.wallNow());
+    const state = usable ? saved : new PartitionState(optionsFor(file));
+    if (!usable && settings.queue === 'queue') state.subscribe(0, QUEUE_GROUP, 0);
+    if (!usable && (found !== null || damage !== null)) {
+      const fields = { topic: id.topic, partition: id.index, reason: damage ?? 'it does not match the log' };
+      sink.log(damage === null ? 'info' : 'warn', 'rebuilding the queue index', fields);
+    }
+    this.#loaded = { state, store, file, ledTerm: null, reading: false, changedAt: null, checkpoint: null };
+    this.configure();
+  }
+
+  #schedule(): void {
+    if (this.#deferred) return;
+    this.#deferred = true;
+    this.#options.clock.defer(() => {
+      this.#deferred = false;
+      this.#guard(() => this.#turn());
+    });
+  }
+
+  #wakeAfter(delayMs: number): void {
+    if (delayMs === Infinity) return;
+    if (delayMs <= 0) return this.#schedule();
+    const { clock } = this.#options;
+    const sleep = Math.ceil(Math.min(delayMs, SLEEP_MS_MAX));
+    const due = clock.now() + sleep;
+    if (this.#timer !== null && this.#timer.due <= due + 1) return;
+    this.#timer?.timer.cancel();
+    const timer = clock.setTimer(millis(sleep), () => {
+      this.#timer = null;
+      this.#guard(() => this.#turn());
+    });
+    this.#timer = { timer, due };
+  }
+
+  #turn(): void {
+    const loaded = this.#loaded;
+    this.#follow();
+    if (loaded === null || loaded !== this.#loaded) return;
+    const starting = this.#leader === null;
+    if (starting) this.#lead(loaded);
+    const nextMs = this.#leader?.turn(loaded.state.pager.dirtyPages >= DIRTY_PAGES_MAX) ?? Infinity;
+    if (loaded !== this.#loaded) return;
+    if (starting && this.#leader !== null) this.#resolveWaiting();
+    this.#gate.check();
+    this.#reclaimer?.onActivity();
+    this.#keepTail();
+    this.#wakeAfter(Math.min(nextMs, this.#checkpoint(loaded)));
+  }
+
+  /** Delayed messages are read in the order of their due times, which would cost a disk read for each batch. */
+  #keepTail(): void {
+    const hasDelayed = this.#leader?.subscriptions().some(({ stored }) => stored.state.count('delayed') > 0);
+    this.#partition.replica.log.keepTail(hasDelayed ?? false);
+  }
+
+  #lead({ state, ledTerm }: Loaded): void {
+    const { partition, clock, cache, policyOf, onSubscription, retentionCheckMs } = this.#options;
+    if (ledTerm === null || state.applied < partition.logEnd) return;
+    if (partition.settings.queue === 'queue' && state.lagging() !== null) return;
+    const leader: PartitionLeader = new PartitionLeader({
+      partition,
+      state,
+      term: ledTerm,
+      clock,
+      cache,
+      policyOf,
+      onSubscription,
+      schedule: () => this.#schedule(),
+      onDamage: (error) => (leader.closed ? undefined : this.#reload(error.message)),
+    });
+    this.#leader = leader;
+    this.#tail = null;
+    this.#reclaimer = new Reclaimer(leader, retentionCheckMs);
+    this.#options.onLeader?.(leader);
+  }
+
+  /** Applies the log as far as that is possible without waiting. */
+  #follow(): void {
+    const loaded = this.#loaded;
+    if (loaded === null) return;
+    const { state } = loaded;
+    const { leading, replica } = this.#partition;
+    if (leading !== null) loaded.ledTerm = leading.term;
+    for (let reads = 0; !loaded.reading && state.pager.dirtyPages < DIRTY_PAGES_MAX; reads += 1) {
+      const end = leading === null ? Math.min(this.#partition.highWatermark, replica.log.logEnd) : replica.log.logEnd;
+      const behind = state.lagging();
+      const lagging = state.applied < end && reads % 2 === 0 ? null : behind;
+      const from = lagging?.cursor ?? state.applied;
+      if (from < replica.log.logStart) return this.#reload(null);
+      if (lagging === null && from >= end) return;
+      if (reads === READS_MAX) return this.#schedule();
+      const limit = { end: toOffset(lagging === null ? end : state.applied), bytesMax: READ_BYTES, atLeastOne: true };
+      const read = replica.log.read(toOffset(from), limit);
+      if (read instanceof Promise) this.#applyLater(loaded, read, from, lagging);
+      else this.#apply(loaded, read, lagging);
+    }
+  }
+
+  #applyLater(loaded: Loaded, read: Promise<BatchRun>, from: number, lagging: StoredSubscription | null): void {
+    const truncations = this.#truncations;
+    loaded.reading = true;
+    read.then(
+      (run) => {
+        loaded.reading = false;
+        const wanted = lagging === null || loaded.state.subscriptions.get(lagging.id) === lagging;
+        const valid = loaded === this.#loaded && truncations === this.#truncations && from >= this.#partition.logStart;
+        this.#guard(() => {
+          if (wanted && valid) this.#apply(loaded, run, lagging);
+          this.#turn();
+        });
+      },
+      (error: unknown) => {
+        // The log reports its own failure, which takes the partition offline.
+        if (failureOf(error) === null && loaded === this.#loaded) throw error;
+      },
+    );
+  }
+
+  #apply(loaded: Loaded, run: BatchRun, lagging: StoredSubscription | null): void {
+    const observers = lagging === null ? this.#options.observers() : [];
+    for (const batch of batchesOf(run)) {
+      loaded.state.apply(batch, lagging);
+      if (observers.length > 0) this.#report(observers, loaded.state, Buffer.from(batch));
+    }
+    run.release();
+    loaded.changedAt ??= this.#options.clock.now();
+  }
+
+  #report(observers: readonly QueueObserver[], state: PartitionState, bytes: Uint8Array): void {
+    const partition = this.#partition;
+    const header = readBatchHeader(bytes);
+    const report = (): void => {
+      const entries = header.control ? readQueueControl(bytes) : [];
+      for (const observer of observers) {
+        if (!header.control) observer.onMessages?.(partition, new MessageBatch(bytes, header).records);
+        for (const entry of entries) {
+          if (entry.kind === 'dedupe' && entry.event.type === 'verdict' && entry.event.duplicates.length > 0) {
+            const changes = duplicateChanges(entry.event.duplicates);
+            observer.onChanges?.(partition, QUEUE_GROUP, changes, header.baseOffset, header.maxTimestamp);
+          }
+          const group = state.subscriptions.get(entry.id)?.group;
+          if (entry.kind === 'changes' && group !== undefined)
+            observer.onChanges?.(partition, group, entry.changes, header.baseOffset, header.maxTimestamp);
+        }
+      }
+    };
+    if (partition.leading === null) report();
+    else partition.whenCommitted(toOffset(state.applied), (result) => (result === 'reached' ? report() : undefined));
+  }
+
+  /** Takes or writes a checkpoint if one is due. Returns the milliseconds until the next one. */
+  #checkpoint(loaded: Loaded): number {
+    const { state, store, file } = loaded;
+    if (loaded.checkpoint === null && loaded.changedAt !== null) {
+      const { dirtyPages, newPages } = state.pager;
+      const intervalMs = Math.max(CHECKPOINT_MS, dirtyPages * CHECKPOINT_MS_PER_PAGE);
+      const waitMs = loaded.changedAt + intervalMs - this.#options.clock.now();
+      if (waitMs > 0 && dirtyPages < CHECKPOINT_PAGES && Math.min(newPages, dirtyPages) < CHECKPOINT_NEW_PAGES)
+        return waitMs;
+      if (this.#leader?.flush() === false) return CHECKPOINT_MS;
+      loaded.checkpoint = { ...state.checkpoint(), end: state.end, writing: false };
+      loaded.changedAt = null;
+    }
+    const { checkpoint } = loaded;
+    const { highWatermark, replica } = this.#partition;
+    if (checkpoint === null || checkpoint.writing || checkpoint.end > Math.min(highWatermark, replica.durableEnd))
+      return Infinity;
+    checkpoint.writing = true;
+    void store.write(file, checkpoint.bytes, checkpoint.writes).then((written) => {
+      if (!written || loaded !== this.#loaded) return;
+      state.pager.written(checkpoint.position);
+      loaded.checkpoint = null;
+      if (state.pager.dirtyPages > 0) loaded.changedAt ??= this.#options.clock.now();
+      this.#schedule();
+    });
+    return Infinity;
+  }
+}

@@ -1,0 +1,268 @@
+/**
+ * Frees a queue partition's disk space by moving the log start. Only the leader runs this; followers follow its log start.
+ *
+ * A queue gives up the segments below its oldest unfinished message. When most of the log is finished, the unfinished
+ * messages of the oldest segment are first copied to the end of the log, keeping their offsets. A topic with
+ * subscriptions follows its retention settings instead, and counts the unfinished messages that it loses.
+ */
+import { millis } from '../../../../raft/index.ts';
+import type { Timer } from '../../../../storage/index.ts';
+import { unlessDamaged } from '../index-store/index.ts';
+import { MESSAGE_STATES } from '../machine/index.ts';
+import type { Run, SubscriptionState } from '../machine/index.ts';
+import { PARTITION_ID } from './control-record.ts';
+import type { ControlEntry } from './control-record.ts';
+import type { MessageBatch } from './message-batch.ts';
+import type { Location } from './message-reader.ts';
+import { deadLetterDelayed } from './overtaken-delays.ts';
+import type { PartitionLeader } from './partition-leader.ts';
+import { applyEntry } from './partition-state.ts';
+import type { StoredSubscription } from './partition-state.ts';
+import { reportRetainer } from './report-retainer.ts';
+import type { Retainer } from './retainer.ts';
+
+/** Delay of a check after activity. */
+const CHECK_MS = 250;
+/** Nothing is copied while the finished part of the log is smaller than this many segments. */
+const SLACK_SEGMENTS = 4;
+const COPY_BYTES_MAX = 512 << 10;
+const COPY_RUNS_MAX = 2000;
+/** Batches that one copy may hold in memory. */
+const COPY_READ_BYTES_MAX = 16 << 20;
+/** An upper estimate of a run in a `copy` entry. Counting it keeps copies from looking like finished messages. */
+const RUN_BYTES = 64;
+
+export class Reclaimer {
+  readonly #leader: PartitionLeader;
+  readonly #idleCheckMs: number;
+  #timer: Timer | null = null;
+  #soon = false;
+  #running = false;
+  /** Every unfinished message below this offset has been copied. */
+  #copiedBelow: number;
+
+  constructor(leader: PartitionLeader, idleCheckMs: number) {
+    this.#leader = leader;
+    this.#idleCheckMs = idleCheckMs;
+    this.#copiedBelow = leader.partition.logStart;
+  }
+
+  onActivity(): void {
+    if (this.#soon) return;
+    this.#soon = true;
+    this.#checkAfter(CHECK_MS);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #checkAfter(delayMs: number, timing?: 'aligned'): void {
+    this.#timer?.cancel();
+    const check = (): void => {
+      this.#soon = false;
+      this.#checkAfter(this.#idleCheckMs, 'aligned');
+      if (!this.#running) void this.#run();
+    };
+    this.#timer = this.#leader.clock.setTimer(millis(delayMs), check, timing);
+  }
+
+  async #run(): Promise<void> {
+    this.#running = true;
+    if (this.#leader.history.hasExpired()) await this.#leader.history.expire();
+    if (this.#leader.partition.settings.queue === 'subscriptions') await this.#applyRetention();
+    else while (await this.#guard(() => this.#reclaimStep()));
+    this.#running = false;
+  }
+
+  #guard<T>(action: () => T): T | null {
+    if (this.#leader.closed) return null;
+    return unlessDamaged<T | null>(action, (error) => {
+      this.#leader.onDamage(error);
+      return null;
+    });
+  }
+
+  /** Records from here on may be needed for a transaction, a forwarded batch, the verdict on an id or a backup. */
+  #limit(): number {
+    const { partition, dedupe } = this.#leader;
+    if (partition.isHeld) return partition.logStart;
+    const undecided = dedupe?.undecidedFrom() ?? Infinity;
+    return Math.min(partition.lastStableOffset() ?? 0, partition.forwardPin ?? Infinity, undecided);
+  }
+
+  async #applyRetention(): Promise<void> {
+    const { partition, clock } = this.#leader;
+    const target = partition.replica.log.retentionTarget(clock.wallNow(), partition.highWatermark);
+    let end = Math.min(target ?? 0, this.#guard(() => this.#limit()) ?? 0);
+    if (end <= partition.logStart) return;
+    for (const subscription of this.#leader.subscriptions()) {
+      await deadLetterDelayed(this.#leader, subscription, end);
+      await subscription.discard(end, MESSAGE_STATES, 'retention');
+    }
+    // Ids are repeated only while that frees as much as it writes.
+    const { dedupe } = this.#leader;
+    const { log } = partition.replica;
+    while (dedupe !== null && log.sizeBytes > 2 * dedupe.bytes() && (await this.#guard(() => dedupe.repeat(end))));
+    await this.#guard(() => {
+      end = Math.min(end, dedupe?.neededFrom() ?? end);
+      // What is left is being forwarded.
+      for (const { stored } of this.#leader.subscriptions()) end = Math.min(end, stored.state.from(0)?.location ?? end);
+      return this.#advance(end);
+    });
+  }
+
+  #retainers(stored: StoredSubscription): readonly Retainer[] {
+    const { dedupe } = this.#leader;
+    const { history } = stored.state;
+    const kept = { neededFrom: () => history.firstLocation, bytes: () => history.bytes };
+    return [reportRetainer(this.#leader, stored), kept, ...(dedupe === null ? [] : [dedupe])];
+  }
+
+  /** Resolves to whether it made progress. */
+  #reclaimStep(): Promise<boolean> | null {
+    const { log } = this.#leader.partition.replica;
+    const stored = this.#leader.subscriptions()[0]?.stored;
+    if (stored === undefined) return null;
+    // The commit spreads the work over turns.
+    if (stored.reports.expire(this.#leader.clock.wallNow(), log.logStart)) return this.#leader.commit();
+    const retainers = this.#retainers(stored);
+    const { erasedEnd } = this.#leader.history;
+    if (erasedEnd > log.logStart && erasedEnd <= this.#limit()) return this.#eraseStep(stored, retainers, erasedEnd);
+    const held = retainers.map((each) => (each.repeat === undefined ? each.neededFrom() : Infinity));
+    const limit = Math.min(this.#limit(), this.#leader.state.applied, ...held);
+    const ends = log.closedSegmentEnds().filter((end) => end > log.logStart && end <= limit);
+    const [firstEnd] = ends;
+    if (firstEnd === undefined) return this.#sweepStep(stored, retainers);
+    const needed = Math.min(this.#oldest(stored), ...retainers.map((each) => each.neededFrom()));
+    if (firstEnd <= needed) return this.#advance(ends.findLast((end) => end <= needed) ?? firstEnd);
+    const behind = retainers.find((each) => each.neededFrom() < firstEnd);
+    return this.#isMostlyFinished(stored, retainers)
+      ? (behind?.repeat?.(firstEnd) ?? this.#copy(stored, firstEnd))
+      : null;
+  }
+
+  /** Copies old unfinished messages while the history holds the log start. */
+  #sweepStep(stored: StoredSubscription, retainers: readonly Retainer[]): Promise<boolean> | null {
+    if (stored.state.history.bytes === 0 || !this.#isMostlyFinished(stored, retainers)) return null;
+    const limit = this.#limit();
+    const closedEnd = this.#leader.partition.replica.log.closedSegmentEnds().findLast((end) => end <= limit);
+    const end = closedEnd === undefined ? 0 : this.#leader.history.sweepEnd(closedEnd);
+    return this.#oldest(stored) < end ? this.#copy(stored, end) : null;
+  }
+
+  /** Moves the log start to `end` whatever that costs, so that the finished records below it cannot be read. */
+  #eraseStep(stored: StoredSubscription, retainers: readonly Retainer[], end: number): Promise<boolean> | null {
+    if (this.#oldest(stored) < end) return this.#copy(stored, end);
+    if (stored.state.history.firstLocation < end) return this.#leader.history.forgetAll(stored.group);
+    const behind = retainers.find((each) => each.neededFrom() < end);
+    return behind === undefined ? this.#advance(end) : (behind.repeat?.(end) ?? null);
+  }
+
+  #isMostlyFinished({ state }: StoredSubscription, retainers: readonly Retainer[]): boolean {
+    const { log } = this.#leader.partition.replica;
+    const live = retainers.reduce((sum, each) => sum + each.bytes(), state.bytes());
+    const finished = log.sizeBytes - live;
+    return finished > Math.max(live, SLACK_SEGMENTS * log.settings.segmentBytesMax);
+  }
+
+  /** The lowest location of an unfinished message. */
+  #oldest(stored: StoredSubscription): number {
+    return Math.min(this.#firstOriginal(stored.state)?.location ?? Infinity, stored.state.lowest('copied'));
+  }
+
+  /** The oldest run that is still stored where it was published. */
+  #firstOriginal(state: SubscriptionState): Run | null {
+    for (const run of state.runs(this.#copiedBelow)) {
+      if (run.location <= run.first) return run;
+      this.#copiedBelow = run.last + 1;
+    }
+    return null;
+  }
+
+  /** Repeats the state that belongs to no message, and moves the log start once that is committed and so synced. */
+  async #advance(end: number): Promise<boolean> {
+    const leader = this.#leader;
+    const { partition } = leader;
+    if (end <= partition.logStart) return false;
+    if (!leader.isCurrent) this.onActivity();
+    if (!leader.isCurrent || !leader.flush()) return false;
+    const own = [...leader.notes].map(([key, value]) => ({ kind: 'note' as const, id: PARTITION_ID, key, value }));
+    if (own.length > 0 && !leader.append(own)) return false;
+    for (const { id, group, start, state, notes } of leader.state.subscriptions.values()) {
+      const entries: ControlEntry[] = [
+        { kind: 'subscribe', id, group, start },
+        { kind: 'totals', id, totals: state.totals },
+        ...[...notes].map(([key, value]) => ({ kind: 'note' as const, id, key, value })),
+      ];
+      if (!leader.append(entries)) return false;
+    }
+    const ids = [...leader.state.subscriptions.keys()];
+    if (!(await leader.commit()) || leader.closed) return false;
+    // A subscription that was created or reset meanwhile reads from the old log start.
+    if (!leader.isServingAll || leader.subscriptions().some(({ id }) => !ids.includes(id))) return false;
+    // So does one that is created while the move waits for a backup.
+    if (partition.isHeld) return false;
+    partition.advanceLogStart(end);
+    // Segments are deleted in the background, so the size of the log is not up to date yet.
+    this.onActivity();
+    return false;
+  }
+
+  /** Runs that are stored below `end`, oldest first, up to the size of one copy. */
+  #candidates(state: SubscriptionState, end: number): readonly Run[] {
+    const runs: Run[] = [];
+    let bytes = 0;
+    const add = (run: Run | null): run is Run => {
+      if (run === null || run.location >= end || bytes >= COPY_BYTES_MAX || runs.length >= COPY_RUNS_MAX) return false;
+      runs.push(run);
+      bytes += (run.last - run.first + 1) * run.size;
+      return true;
+    };
+    for (let run = state.first('copied'); add(run);) run = state.first('copied', run.location, run.last + 1);
+    for (const run of state.runs(this.#copiedBelow)) if (run.location <= run.first && !add(run)) break;
+    return runs;
+  }
+
+  async #copy(stored: StoredSubscription, end: number): Promise<boolean> {
+    const leader = this.#leader;
+    const loaded: (readonly [Run, Location])[] = [];
+    let readBytes = 0;
+    for (const run of this.#guard(() => this.#candidates(stored.state, end)) ?? []) {
+      const previous = loaded.at(-1);
+      const location = previous?.[0].location === run.location ? previous[1] : await leader.reader.read(run.location);
+      if (location === null) return false;
+      loaded.push([run, location]);
+      if (location !== previous?.[1]) readBytes += location.message(run.first).batch.body.length;
+      if (readBytes > COPY_READ_BYTES_MAX) break;
+    }
+    const appended = this.#guard(() => {
+      // The copied state must reflect every record before the copy, including transaction markers.
+      if (!leader.isCurrent || leader.subscriptions()[0]?.stored !== stored || !leader.flush()) return false;
+      const entries = copyEntries(stored, loaded);
+      const position = leader.partition.logEnd;
+      if (entries.length === 0 || !leader.append(entries)) return false;
+      for (const entry of entries) applyEntry(stored, entry, position);
+      return true;
+    });
+    return appended === true && leader.commit();
+  }
+}
+
+/** One entry per batch, with the current state of the messages that are still unfinished. */
+function copyEntries({ id, state }: StoredSubscription, loaded: readonly (readonly [Run, Location])[]): ControlEntry[] {
+  const byBatch = new Map<MessageBatch, Run[]>();
+  for (const [{ first, last }, location] of loaded) {
+    const { batch } = location.message(first);
+    const runs = byBatch.get(batch) ?? [];
+    for (const run of state.runs(first, last)) runs.push(run);
+    if (runs.length > 0) byBatch.set(batch, runs);
+  }
+  return [...byBatch].map(([original, runs]) => {
+    const offsets = new Set<number>();
+    for (const { first, last } of runs) for (let offset = first; offset <= last; offset += 1) offsets.add(offset);
+    const batch = original.keeping(offsets);
+    const size = Math.ceil((batch.length + runs.length * RUN_BYTES) / offsets.size);
+    return { kind: 'copy', id, batch, runs: runs.map((run) => ({ ...run, size })) };
+  });
+}

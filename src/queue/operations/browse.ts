@@ -1,0 +1,173 @@
+/**
+ * Pages through the unfinished messages of a subscription, by partition and offset, and searches them.
+ *
+ * The leader filters, so only matches cross the network. A call examines a bounded number of messages and returns a cursor.
+ */
+import { queueMode } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
+import { readDeadLetter } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import { hasFields } from '../../replication/rpc/index.ts';
+import type { RequestAccess } from '../../security/index.ts';
+import { LEADER_CHANGED, notWithin } from '../forwarding/access.ts';
+import type { ForwardingContext } from '../forwarding/index.ts';
+import { QUEUE_GROUP } from '../engine/index.ts';
+import type { Subscription } from '../engine/index.ts';
+import { ok, payloadBytes, peekOffsets, queueError, withSubscription } from '../service/index.ts';
+import type {
+  LeaderCall,
+  MessageId,
+  MessageState,
+  PeekedMessage,
+  QueueError,
+  Result,
+  Source,
+} from '../service/index.ts';
+
+interface Match {
+  /** Default: any. */
+  readonly state?: MessageState | undefined;
+  /** Bytes in the key, the value or a header's value. */
+  readonly contains?: Uint8Array | undefined;
+  /** Only dead letters, and of those only the ones from this topic and group, if given. */
+  readonly deadLetters?: Partial<Source> | undefined;
+}
+
+export interface BrowseOptions extends Match {
+  /** From 1 to 1,000. */
+  readonly max: number;
+  /** Default: the first message. */
+  readonly from?: MessageId | undefined;
+}
+
+export interface BrowsedPage {
+  readonly messages: readonly PeekedMessage[];
+  /** Null at the end. A page can be short or empty before that. */
+  readonly next: MessageId | null;
+}
+
+interface ScanRequest extends Match {
+  readonly group: string;
+  readonly from: number;
+  readonly max: number;
+}
+
+interface Scanned {
+  readonly messages: readonly PeekedMessage[];
+  readonly next: number | null;
+  readonly bytesRead: number;
+}
+
+const SCAN_MESSAGES = 1000;
+/** The budget of one call. The scan that exceeds a byte limit is the last. */
+const LIMITS = { scans: 100, bytesRead: 64 << 20, bytesReturned: 4 << 20 };
+
+const NEEDS_LEVEL_3 = queueError(
+  'unsupported',
+  'browsing a queue needs feature level 3: run `flotilla cluster upgrade`',
+);
+
+const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+function matches({ key, value, headers }: PeekedMessage, { contains, deadLetters }: Match): boolean {
+  if (deadLetters !== undefined) {
+    const letter = readDeadLetter(headers);
+    if (letter === null) return false;
+    const { topic = letter.origin.topic, group = letter.group } = deadLetters;
+    if (topic !== letter.origin.topic || group !== letter.group) return false;
+  }
+  if (contains === undefined || contains.length === 0) return true;
+  const wanted = bufferOf(contains);
+  return [key, value, ...headers.map((header) => header.value)].some(
+    (part) => part !== null && bufferOf(part).includes(wanted),
+  );
+}
+
+/** Null if leadership was lost. */
+async function scan(subscription: Subscription, request: ScanRequest): Promise<Scanned | null> {
+  const { state, max } = request;
+  // Listing by state would skip any number of other messages in one turn of the event loop.
+  const listed = subscription.list(null, request.from, SCAN_MESSAGES);
+  const inState = listed.filter((each) => each.state === (state ?? each.state)).map(({ offset }) => offset);
+  const isSearch = request.deadLetters !== undefined || (request.contains?.length ?? 0) > 0;
+  const read = await peekOffsets(subscription, isSearch ? inState : inState.slice(0, max));
+  if (read === null) return null;
+  const messages = read.filter((each) => each.state === (state ?? each.state) && matches(each, request)).slice(0, max);
+  // If none could be read, those that were asked for have been finished in the meantime.
+  const last = (messages.length === max ? messages : read).at(-1)?.offset ?? inState[0];
+  const end = listed.length < SCAN_MESSAGES ? null : (listed.at(-1)?.offset ?? 0) + 1;
+  const next = inState.find((offset) => offset > (last ?? -1)) ?? end;
+  return { messages, next, bytesRead: read.reduce((sum, each) => sum + payloadBytes(each), 0) };
+}
+
+function readableTopic(image: MetadataImage, access: RequestAccess, name: string, group: string): Result<Topic> {
+  const hasGroup = group !== QUEUE_GROUP;
+  if (hasGroup && access.denies('read', 'group', group))
+    return queueError('denied', `not authorized to read group ${group}`);
+  if (access.denies('read', 'topic', name)) return queueError('denied', `not authorized to read topic ${name}`);
+  const topic = image.topicsByName.get(name);
+  if (topic === undefined) return queueError('not-found', `no queue or topic is named ${name}`);
+  if (queueMode(topic) === (hasGroup ? 'subscriptions' : 'queue')) return ok(topic);
+  return queueError(
+    'conflict',
+    `topic ${name} ${hasGroup ? 'has no subscriptions' : 'is not a queue: name a group if it has subscriptions'}`,
+  );
+}
+
+const isScanRequest = hasFields({
+  group: (group) => typeof group === 'string',
+  from: Number.isSafeInteger,
+  max: Number.isSafeInteger,
+});
+
+export class Browser {
+  readonly #context: ForwardingContext;
+  readonly #scan: LeaderCall<ScanRequest, Scanned>;
+
+  constructor(context: ForwardingContext) {
+    this.#context = context;
+    this.#scan = context.queues.leaders.define<ScanRequest, Scanned>(
+      'browse',
+      async (partition, request) => {
+        const found = await new Promise<Subscription | QueueError>((resolve, reject) =>
+          withSubscription(context.engine, partition, { group: request.group }, resolve, reject),
+        );
+        if ('kind' in found) return found;
+        const scanned = await scan(found, request);
+        return scanned === null ? LEADER_CHANGED : ok(scanned);
+      },
+      isScanRequest,
+    );
+  }
+
+  async page(
+    access: RequestAccess,
+    { topic: name, group = QUEUE_GROUP }: Source,
+    options: BrowseOptions,
+  ): Promise<Result<BrowsedPage>> {
+    const { max, from = { partition: 0, offset: 0 }, ...match } = options;
+    const image = this.#context.image();
+    const topic = notWithin('max', max, 1, SCAN_MESSAGES) ?? readableTopic(image, access, name, group);
+    if (topic.kind === 'error') return topic;
+    if (image.featureLevel < FeatureLevel.V3) return NEEDS_LEVEL_3;
+    const { id: topicId, partitions } = topic.value;
+    const messages: PeekedMessage[] = [];
+    let { partition, offset } = from;
+    let [scans, bytesRead, bytesReturned] = [0, 0, 0];
+    while (partition < partitions.length) {
+      const isSpent = scans >= LIMITS.scans || bytesRead >= LIMITS.bytesRead || bytesReturned >= LIMITS.bytesReturned;
+      if (isSpent || messages.length === max) return ok({ messages, next: { partition, offset } });
+      const scanned = await this.#scan(
+        { topicId, partition },
+        { ...match, group, from: offset, max: max - messages.length },
+      );
+      if (scanned.kind === 'error') return scanned;
+      scans += 1;
+      bytesRead += scanned.value.bytesRead;
+      for (const message of scanned.value.messages) bytesReturned += payloadBytes(message);
+      messages.push(...scanned.value.messages);
+      [partition, offset] = scanned.value.next === null ? [partition + 1, 0] : [partition, scanned.value.next];
+    }
+    return ok({ messages, next: null });
+  }
+}

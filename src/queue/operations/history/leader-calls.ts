@@ -1,0 +1,124 @@
+/** The calls that the history service makes to the leader of one partition. Each may be repeated. */
+import type { Partition } from '../../../partition/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { hasFields } from '../../../replication/rpc/index.ts';
+import type { RequestCheck } from '../../../replication/rpc/index.ts';
+import { LEADER_CHANGED } from '../../forwarding/index.ts';
+import type { ForwardingContext } from '../../forwarding/index.ts';
+import { QUEUE_GROUP } from '../../engine/index.ts';
+import type {
+  FinishedMessage,
+  HistoryFilter,
+  HistoryPosition,
+  PartitionHistory,
+  ReplayRange,
+} from '../../engine/index.ts';
+import { errorOfRefusal } from '../../service/leader-publish.ts';
+import { storedMessage } from '../../service/leader-read.ts';
+import { OK, ok, queueError } from '../../service/index.ts';
+import type { LeaderCall as Call, Result, StoredMessage } from '../../service/index.ts';
+import { replayCopier } from './replay-copy.ts';
+
+/** An older leader leaves out the optional fields. */
+export interface HistoryMessage
+  extends
+    StoredMessage,
+    Pick<FinishedMessage, 'cause' | 'attempts' | 'finishedAt'>,
+    Partial<Pick<FinishedMessage, 'runMs' | 'forwardCause'>> {}
+
+interface InGroup {
+  readonly group: string;
+}
+
+interface ListRequest extends InGroup, HistoryFilter {
+  readonly before: HistoryPosition;
+  readonly max: number;
+  readonly bytesMax: number;
+}
+
+export interface HistoryCalls {
+  /** What a replay that starts now covers. `newest` is 0 if the history is empty. */
+  readonly bounds: Call<InGroup, { readonly end: number; readonly newest: number }>;
+  readonly list: Call<
+    ListRequest,
+    { readonly messages: readonly HistoryMessage[]; readonly rest: HistoryPosition | null }
+  >;
+  readonly replay: Call<
+    InGroup & ReplayRange & { readonly again: boolean },
+    { readonly replayed: number; readonly skipped: number; readonly next: number | null }
+  >;
+  readonly erase: Call<InGroup, null>;
+}
+
+const RECORDS_HELD = queueError(
+  'conflict',
+  'the history is erased, but its records are still in the log: an open transaction, forwarding or a slow replica holds them; try again',
+);
+
+const isCount: RequestCheck = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
+const IN_GROUP = { group: (value: unknown) => typeof value === 'string' };
+const FILTER = { ...IN_GROUP, from: isCount, to: isCount, causes: Array.isArray, max: isCount };
+const REQUESTS = {
+  'history-bounds': hasFields(IN_GROUP),
+  'history-list': hasFields({ ...FILTER, before: hasFields({ time: isCount, offset: isCount }), bytesMax: isCount }),
+  'history-replay': hasFields({
+    ...FILTER,
+    start: isCount,
+    end: isCount,
+    offsets: (offsets) => offsets === null || (Array.isArray(offsets) && offsets.every(isCount)),
+  }),
+  'history-erase': hasFields(IN_GROUP),
+};
+
+export function defineHistoryCalls({ queues, engine, clock, image }: ForwardingContext): HistoryCalls {
+  /** `serve` resolves to null if the subscription is no longer served. */
+  const define = <Request extends InGroup, Response>(
+    method: keyof typeof REQUESTS,
+    serve: (history: PartitionHistory, request: Request, partition: Partition) => Promise<Result<Response> | null>,
+  ): Call<Request, Response> =>
+    queues.leaders.define(
+      method,
+      async (partition, request: Request) => {
+        const leader = await engine.whenLeader(partition);
+        if (leader === null) return LEADER_CHANGED;
+        if (request.group !== QUEUE_GROUP && !leader.groups().includes(request.group))
+          return queueError('not-found', `group ${request.group} has no subscription to topic ${partition.id.topic}`);
+        return (await serve(leader.history, request, partition)) ?? LEADER_CHANGED;
+      },
+      REQUESTS[method],
+    );
+  return {
+    bounds: define('history-bounds', async (history, { group }, partition) => {
+      // A deposed leader would miss what its successor has finished.
+      const isLeader = (await engine.leader(partition)?.confirmLeadership()) === true;
+      const newest = isLeader ? history.newestTime(group) : null;
+      return newest === null ? null : ok({ end: partition.logEnd, newest });
+    }),
+    list: define('history-list', async (history, request: ListRequest, { id }) => {
+      const page = await history.list(request.group, request, request.before, request.max, request.bytesMax);
+      if (page === null) return null;
+      const messages = page.messages.map(({ record, cause, attempts, finishedAt, runMs, forwardCause }) => ({
+        ...storedMessage(id.index, record),
+        cause,
+        attempts,
+        finishedAt,
+        runMs,
+        forwardCause,
+      }));
+      return ok({ messages, rest: page.rest });
+    }),
+    replay: define('history-replay', async (history, request: Parameters<HistoryCalls['replay']>[1]) => {
+      const outcome = await history.replay(
+        request.group,
+        request,
+        replayCopier(request.group, request.again, clock.wallNow(), image().featureLevel >= FeatureLevel.V4),
+      );
+      if (outcome === null) return null;
+      return outcome.kind === 'replayed' ? ok(outcome) : errorOfRefusal(outcome);
+    }),
+    erase: define('history-erase', async (history, { group }) => {
+      const outcome = await history.erase(group);
+      return outcome && (outcome === 'erased' ? OK : RECORDS_HELD);
+    }),
+  };
+}

@@ -1,0 +1,194 @@
+/**
+ * Redrive: forwards dead letters back to their origin.
+ *
+ * The leader lists candidates, the caller's node authorizes their origins, and the leader then marks them by offset. Marking is
+ * idempotent, so a retried call moves no further messages. Below feature level 3, a Kafka producer can forge an origin.
+ */
+import type { LogRecord } from '../../../storage/batch/index.ts';
+import { queueMode } from '../../cluster/metadata/index.ts';
+import { compileSqlFilter, errorGroupKey, readDeadLetter } from '../../message/index.ts';
+import type { ErrorText } from '../../message/index.ts';
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type { RequestAccess } from '../../security/index.ts';
+import { QUEUE_GROUP } from '../engine/index.ts';
+import type { Subscription } from '../engine/index.ts';
+import { ok, queueError } from '../service/index.ts';
+import type { LeaderCall as Call, MessageId, PartitionRef, QueueError, Result } from '../service/index.ts';
+import { LEADER_CHANGED, notWithin, permittedTopic } from '../forwarding/access.ts';
+import type { ForwardingContext } from '../forwarding/context.ts';
+
+export interface RedriveOptions {
+  /** Most messages to move in this call, from 1 to 1,000. */
+  readonly max: number;
+  /** Only these, at most 1,000. */
+  readonly ids?: readonly MessageId[] | undefined;
+  /** Only those that match this SQL filter, such as `"flotilla-dead-letter-reason" = 'expired'`. */
+  readonly filter?: string | undefined;
+  /** Only those whose last error is in the same group. Without an error, the name is the reason for dead-lettering. */
+  readonly error?: ErrorText | undefined;
+  readonly cursor?: string | undefined;
+}
+
+export interface RedriveProgress {
+  /** Committed to be forwarded. The queue counts them as `forwarding` until they have arrived. */
+  readonly redriven: number;
+  /** Selected, but held by a consumer, not a dead letter, or from a topic that no longer exists. */
+  readonly skipped: number;
+  /** Null at the end. Messages that arrive after the first call are left alone. */
+  readonly cursor: string | null;
+}
+
+const PAGE_MESSAGES = 1000;
+const PAGE_BYTES = 4 << 20;
+
+/** What is left of one partition. */
+type Range = readonly [partition: number, from: number, end: number];
+
+interface ListRequest {
+  readonly from: number;
+  readonly end: number;
+  readonly max: number;
+  readonly offsets: readonly number[] | null;
+  readonly filter: string;
+  /** From feature level 4: an older leader would ignore it. */
+  readonly errorKey?: string;
+}
+
+interface Page {
+  /** `origin` is null if the message is not a dead letter. */
+  readonly candidates: readonly { readonly offset: number; readonly origin: string | null }[];
+  /** Null at the end of the range. */
+  readonly next: number | null;
+}
+
+function errorKeyOf({ headers }: LogRecord): string | null {
+  const letter = readDeadLetter(headers);
+  return letter && errorGroupKey(letter.error ?? { name: letter.reason, message: '' });
+}
+
+async function list(subscription: Subscription, request: ListRequest): Promise<Page | null> {
+  const { from, end, max, errorKey } = request;
+  const unfinished = request.offsets ?? subscription.list(null, from, PAGE_MESSAGES).map(({ offset }) => offset);
+  const offsets = unfinished.filter((offset) => offset >= from && offset < end);
+  const messages = await subscription.peek(offsets, PAGE_BYTES);
+  const filter = compileSqlFilter(request.filter);
+  if (messages === null || filter.kind === 'invalid') return null;
+  const candidates = messages
+    .filter(({ state, record }) => state !== 'forwarding' && filter.matches(record.headers))
+    .filter(({ record }) => errorKey === undefined || errorKeyOf(record) === errorKey)
+    .slice(0, max)
+    .map(({ offset, record }) => ({ offset, origin: readDeadLetter(record.headers)?.origin.topic ?? null }));
+  const last = (candidates.length === max ? candidates : messages).at(-1)?.offset ?? offsets.at(-1);
+  const isAll = last === undefined || (last === offsets.at(-1) && offsets.length < PAGE_MESSAGES);
+  return { candidates, next: isAll ? null : last + 1 };
+}
+
+/** Returns how many were held by a consumer. The others are on their way, because of this call or an earlier one. */
+async function mark(subscription: Subscription, offsets: readonly number[]): Promise<number | null> {
+  const free = offsets.filter((offset) => subscription.info(offset)?.state !== 'acquired');
+  return (await subscription.forward(free, 'redrive')) && offsets.length - free.length;
+}
+
+function decodeCursor(cursor: string): Result<readonly Range[]> {
+  const ranges = cursor.split(',').map((range) => /^(\d{1,9}):(\d{1,15})-(\d{1,15})$/.exec(range));
+  if (ranges.includes(null)) return queueError('invalid', 'cursor must be the one that the previous call returned');
+  return ok(ranges.map((match) => [Number(match?.[1]), Number(match?.[2]), Number(match?.[3])]));
+}
+
+function encodeCursor(ranges: readonly Range[]): string | null {
+  return ranges.length === 0 ? null : ranges.map(([partition, from, end]) => `${partition}:${from}-${end}`).join(',');
+}
+
+function invalidOptions({ max, ids = [], filter = '' }: RedriveOptions): QueueError | null {
+  const compiled = compileSqlFilter(filter);
+  if (compiled.kind === 'invalid') return queueError('invalid', `filter: ${compiled.reason}`);
+  const badId = ids
+    .map(({ offset }) => notWithin('offset', offset, 0, Number.MAX_SAFE_INTEGER))
+    .find((error) => error !== null);
+  return (
+    notWithin('max', max, 1, PAGE_MESSAGES) ??
+    notWithin('the number of ids', ids.length, 0, PAGE_MESSAGES) ??
+    badId ??
+    null
+  );
+}
+
+export class Redrive {
+  readonly #context: ForwardingContext;
+  readonly #end: Call<null, number>;
+  readonly #list: Call<ListRequest, Page>;
+  readonly #mark: Call<readonly number[], number>;
+
+  constructor(context: ForwardingContext) {
+    this.#context = context;
+    const define = <Request, Response>(
+      method: string,
+      work: (subscription: Subscription, request: Request) => Promise<Response | null>,
+    ): Call<Request, Response> =>
+      context.queues.leaders.define(method, async (partition, request: Request) => {
+        const subscription = (await context.engine.whenLeader(partition))?.subscription(QUEUE_GROUP) ?? null;
+        const response = subscription && (await work(subscription, request));
+        return response === null ? LEADER_CHANGED : ok(response);
+      });
+    this.#end = define('redrive-end', ({ partition }) => Promise.resolve(partition.highWatermark));
+    this.#list = define('redrive-list', list);
+    this.#mark = define('redrive-mark', mark);
+  }
+
+  async step(access: RequestAccess, queue: string, options: RedriveOptions): Promise<Result<RedriveProgress>> {
+    const topic = invalidOptions(options) ?? permittedTopic(this.#context.image(), access, 'read', queue);
+    if (topic.kind === 'error') return topic;
+    if (queueMode(topic.value) !== 'queue')
+      return queueError('conflict', `topic ${queue} is not a queue, so it cannot be redriven`);
+    const { error } = options;
+    if (error !== undefined && this.#context.image().featureLevel < FeatureLevel.V4)
+      return queueError('unsupported', 'a redrive by error needs feature level 4: run `flotilla cluster upgrade`');
+    const { id: topicId, partitions } = topic.value;
+    const wanted = [...new Set(options.ids?.map(({ partition }) => partition) ?? partitions.keys())];
+    const ranges = options.cursor === undefined ? await this.#ranges(topicId, wanted) : decodeCursor(options.cursor);
+    if (ranges.kind === 'error') return ranges;
+    const [range, ...rest] = ranges.value;
+    if (range === undefined) return ok({ redriven: 0, skipped: 0, cursor: null });
+    const [partition, from, end] = range;
+    const offsets = options.ids?.flatMap((id) => (id.partition === partition ? [id.offset] : []));
+    const sorted = offsets === undefined ? null : [...new Set(offsets)].sort((left, right) => left - right);
+    const page = await this.#list(
+      { topicId, partition },
+      {
+        from,
+        end,
+        max: options.max,
+        offsets: sorted,
+        filter: options.filter ?? '',
+        ...(error && { errorKey: errorGroupKey(error) }),
+      },
+    );
+    if (page.kind === 'error') return page;
+    const { candidates, next } = page.value;
+    const redriven = await this.#start(access, { topicId, partition }, candidates);
+    if (redriven.kind === 'error') return redriven;
+    const cursor = encodeCursor(next === null ? rest : [[partition, next, end], ...rest]);
+    return ok({ redriven: redriven.value, skipped: candidates.length - redriven.value, cursor });
+  }
+
+  async #ranges(topicId: string, partitions: readonly number[]): Promise<Result<readonly Range[]>> {
+    const ranges: Range[] = [];
+    for (const partition of partitions) {
+      const end = await this.#end({ topicId, partition }, null);
+      if (end.kind === 'error') return end;
+      ranges.push([partition, 0, end.value]);
+    }
+    return ok(ranges);
+  }
+
+  async #start(access: RequestAccess, queue: PartitionRef, candidates: Page['candidates']): Promise<Result<number>> {
+    const offsets: number[] = [];
+    for (const { offset, origin } of candidates) {
+      const topic = origin === null ? null : permittedTopic(this.#context.image(), access, 'write', origin);
+      if (topic?.kind === 'error' && topic.code === 'denied') return topic;
+      if (topic?.kind === 'ok') offsets.push(offset);
+    }
+    const held = offsets.length === 0 ? ok(0) : await this.#mark(queue, offsets);
+    return held.kind === 'error' ? held : ok(offsets.length - held.value);
+  }
+}

@@ -1,0 +1,272 @@
+/**
+ * Runs the schedules of one partition at its leader, for one term.
+ *
+ * Changes and rounds of runs take turns, and each ends only when the notes reflect what it has appended. So every decision sees all
+ * earlier runs, those of former leaders too, and a run whose outcome was lost is repeated only if it is not in the log.
+ */
+import { millis } from '../../../../raft/index.ts';
+import { buildBatch } from '../../../../storage/batch/index.ts';
+import type { Timer } from '../../../../storage/index.ts';
+import { runHeaders, SCHEDULE_LIMITS } from '../../../message/index.ts';
+import type { ScheduleDefinition, ScheduleStatus, ScheduleTiming } from '../../../message/index.ts';
+import type { ProduceOutcome } from '../../../partition/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
+import type { Ports, Timetable } from '../../../platform/ports/index.ts';
+import { LEADER_CHANGED } from '../../forwarding/index.ts';
+import { bytesMaxOf, LAST_RUN_NOTE, lastRunOf, SCHEDULE_NOTE } from '../../engine/index.ts';
+import type { QueueLeader } from '../../engine/index.ts';
+import { ok, queueError } from '../../service/index.ts';
+import type { QueueError, Result } from '../../service/index.ts';
+import { intervalTimetable, nextRun } from './next-run.ts';
+import type { NextRun } from './next-run.ts';
+import { decodeSchedule, encodeSchedule } from './stored-schedule.ts';
+import type { StoredSchedule } from './stored-schedule.ts';
+import { ambiguousZone } from './zone-abbreviations.ts';
+
+/** The wall clock can jump, so it is read again after this long. */
+const SLEEP_MS_MAX = 1000;
+const RETRY_MS = 500;
+/** Between two retries of any schedules. Planning an overdue cron run takes over a millisecond. */
+const RETRY_GAP_MS = 20;
+const INDEX_POLL_MS = 10;
+/** Bounds the cron arithmetic of one turn. */
+const ROUND_RUNS_MAX = 32;
+/** Runs are checked like batches of this Produce version. */
+const PRODUCE_VERSION = 11;
+
+export type SchedulerPorts = Pick<Ports, 'clock' | 'log' | 'cron'>;
+
+interface Entry {
+  readonly schedule: StoredSchedule;
+  /** Null if this node cannot compile it, such as a time zone that its Node.js does not know yet. */
+  readonly timetable: Timetable | null;
+  lastRunAt: number | null;
+  nextRunAt: number | null;
+  /** The wall time of the next attempt. */
+  wakeAt: number;
+  problem: string | null;
+}
+
+const isSameTiming = (left: ScheduleTiming, right: ScheduleTiming): boolean =>
+  left.cron === right.cron && left.timeZone === right.timeZone && left.everyMs === right.everyMs;
+
+/** The name is in the keys of both notes. */
+const storedBytes = (name: string, note: Uint8Array | undefined): number => 2 * name.length + (note?.length ?? 0);
+
+function runBatch({ name, value, headers }: ScheduleDefinition, time: number, now: number): Buffer {
+  const record = { key: null, value, headers: [...headers, ...runHeaders({ name, time })], timestamp: now };
+  const batch = buildBatch({ records: [record] });
+  return Buffer.from(batch.buffer, batch.byteOffset, batch.byteLength);
+}
+
+export class Scheduler {
+  readonly leader: QueueLeader;
+  /** Runs that were committed in this term. */
+  runs = 0;
+  readonly #ports: SchedulerPorts;
+  readonly #onEnd: () => void;
+  readonly #entries = new Map<string, Entry>();
+  readonly #loaded: Promise<void>;
+  #turns: Promise<unknown>;
+  #timer: Timer | null = null;
+  /** The monotonic time of the last retry that is planned. */
+  #retryAt = -Infinity;
+
+  /** `onEnd` is called within a second after the leader has closed. */
+  constructor(leader: QueueLeader, ports: SchedulerPorts, onEnd: () => void) {
+    this.leader = leader;
+    this.#ports = ports;
+    this.#onEnd = onEnd;
+    this.#loaded = this.#load();
+    this.#turns = this.#loaded.then(() => this.#arm());
+  }
+
+  get counts(): { readonly schedules: number; readonly blocked: number } {
+    const blocked = [...this.#entries.values()].filter(({ problem }) => problem !== null).length;
+    return { schedules: this.#entries.size, blocked };
+  }
+
+  /** One sentence for each schedule whose time zone may not be the one that its author meant. */
+  ambiguousZones(): readonly string[] {
+    return [...this.#entries.values()].flatMap(({ schedule: { name, timeZone } }) => {
+      const found = ambiguousZone(timeZone);
+      if (found === undefined) return [];
+      return `schedule ${name} of ${this.leader.partition.id.topic}: ${timeZone} means ${found.zone}, not ${found.other}`;
+    });
+  }
+
+  async list(withMessages: boolean): Promise<Result<readonly ScheduleStatus[]>> {
+    await this.#loaded;
+    if (this.leader.closed) return LEADER_CHANGED;
+    const entries = [...this.#entries.values()].sort((left, right) =>
+      left.schedule.name < right.schedule.name ? -1 : 1,
+    );
+    return ok(entries.map((entry) => statusOf(entry, withMessages)));
+  }
+
+  /** A definition with the same timing keeps its place, so an application may set its schedules at every start. */
+  set(definition: ScheduleDefinition): Promise<Result<ScheduleStatus>> {
+    return this.#inTurn(async () => {
+      const { name } = definition;
+      const now = this.#now();
+      const before = this.#entries.get(name)?.schedule;
+      const abbreviation = before?.timeZone === definition.timeZone ? undefined : ambiguousZone(definition.timeZone);
+      if (abbreviation?.isMisleading === true)
+        return queueError(
+          'invalid',
+          `timeZone: "${definition.timeZone}" would mean ${abbreviation.zone}; use an IANA name such as ${abbreviation.other}`,
+        );
+      const since = before !== undefined && isSameTiming(before, definition) ? before.since : now;
+      const note = encodeSchedule({ ...definition, since });
+      const schedule = decodeSchedule(name, note);
+      const timetable = await this.#compile(schedule);
+      if ('kind' in timetable) return timetable;
+      if (timetable.next(now) === null) return queueError('invalid', `cron: "${schedule.cron}" never matches`);
+      const refusal = this.#refuseSize(schedule, note);
+      if (refusal !== null) return refusal;
+      this.leader.putNote(SCHEDULE_NOTE + name, note);
+      if (!(await this.leader.commit())) return LEADER_CHANGED;
+      return ok(statusOf(this.#add(schedule, timetable), true));
+    });
+  }
+
+  /** Resolves to whether it existed. The record is written either way, so that a deposed leader cannot answer. */
+  delete(name: string): Promise<Result<boolean>> {
+    return this.#inTurn(async () => {
+      this.leader.putNote(SCHEDULE_NOTE + name, null);
+      this.leader.putNote(LAST_RUN_NOTE + name, null);
+      return (await this.leader.commit()) ? ok(this.#entries.delete(name)) : LEADER_CHANGED;
+    });
+  }
+
+  #now(): number {
+    return Math.floor(this.#ports.clock.wallNow());
+  }
+
+  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
+    const done = this.#turns.then(work);
+    this.#turns = done.then(() => this.#arm());
+    return done;
+  }
+
+  async #load(): Promise<void> {
+    const notes = [...this.leader.notes].filter(([key]) => key.startsWith(SCHEDULE_NOTE));
+    for (const [index, [key, note]] of notes.entries()) {
+      if ((index + 1) % ROUND_RUNS_MAX === 0) await sleep(this.#ports.clock, 0);
+      const schedule = decodeSchedule(key.slice(SCHEDULE_NOTE.length), note);
+      const timetable = await this.#compile(schedule);
+      if ('kind' in timetable) this.#block(this.#add(schedule, null), timetable.message);
+      else this.#add(schedule, timetable);
+    }
+  }
+
+  async #compile({ cron, timeZone, everyMs, since }: StoredSchedule): Promise<Timetable | QueueError> {
+    if (everyMs !== null) return intervalTimetable(since, everyMs);
+    const compiled = (await this.#ports.cron.load())(cron ?? '', timeZone);
+    if (!('field' in compiled)) return compiled;
+    const value = JSON.stringify({ cron, timeZone }[compiled.field]);
+    return queueError('invalid', `${compiled.field}: invalid value ${value}; ${compiled.reason}`);
+  }
+
+  #refuseSize(schedule: StoredSchedule, note: Uint8Array): QueueError | null {
+    const { partition, notes } = this.leader;
+    const { topic } = partition.id;
+    const [bytes, bytesMax] = [runBatch(schedule, this.#now(), this.#now()).length, bytesMaxOf(partition.settings)];
+    if (bytes > bytesMax)
+      return queueError('too-large', `a run of ${bytes} bytes exceeds max.message.bytes (${bytesMax}) of ${topic}`);
+    const others = [...this.#entries.keys()].filter((name) => name !== schedule.name);
+    const total = others.reduce(
+      (sum, name) => sum + storedBytes(name, notes.get(SCHEDULE_NOTE + name)),
+      storedBytes(schedule.name, note),
+    );
+    const { schedules, totalBytes } = SCHEDULE_LIMITS;
+    return others.length < schedules && total <= totalBytes
+      ? null
+      : queueError('full', `${topic} can have ${schedules} schedules of ${totalBytes} bytes in total: delete some`);
+  }
+
+  #add(schedule: StoredSchedule, timetable: Timetable | null): Entry {
+    const entry: Entry = { schedule, timetable, lastRunAt: null, nextRunAt: null, wakeAt: Infinity, problem: null };
+    this.#entries.set(schedule.name, entry);
+    this.#plan(entry);
+    return entry;
+  }
+
+  #plan(entry: Entry): NextRun | null {
+    const { schedule, timetable } = entry;
+    const now = this.#now();
+    entry.lastRunAt = lastRunOf(this.leader.notes, schedule.name);
+    const after = Math.max(schedule.since, entry.lastRunAt ?? 0);
+    const run = timetable && nextRun(timetable, schedule.missed, after, now);
+    entry.nextRunAt = run?.time ?? null;
+    // Not before now, so that a schedule which is catching up takes turns with the others.
+    entry.wakeAt = Math.max(run?.time ?? Infinity, now);
+    if (run !== null && run.time > now) entry.problem = null;
+    return run;
+  }
+
+  #arm(): void {
+    this.#timer?.cancel();
+    if (this.leader.closed) return this.#onEnd();
+    const now = this.#now();
+    let delayMs = SLEEP_MS_MAX;
+    for (const { wakeAt } of this.#entries.values()) delayMs = Math.min(delayMs, Math.max(0, wakeAt - now));
+    this.#timer = this.#ports.clock.setTimer(millis(delayMs), () => void this.#inTurn(() => this.#round()));
+  }
+
+  async #round(): Promise<void> {
+    const now = this.#now();
+    const due = [...this.#entries.values()].filter(({ wakeAt }) => wakeAt <= now);
+    due.sort((left, right) => left.wakeAt - right.wakeAt);
+    await Promise.all(due.slice(0, ROUND_RUNS_MAX).map((entry) => this.#run(entry)));
+  }
+
+  async #run(entry: Entry): Promise<void> {
+    const { leader } = this;
+    const run = leader.closed ? null : this.#plan(entry);
+    if (run === null || run.time > this.#now()) return;
+    const outcome = await this.#append(entry.schedule, run.time);
+    // Even a refused run may be in the log, waiting for disk space.
+    for (const end = leader.partition.logEnd; !leader.closed && leader.applied < end;)
+      await sleep(this.#ports.clock, INDEX_POLL_MS);
+    if (leader.closed) return;
+    this.#plan(entry);
+    if (entry.lastRunAt === run.time) return this.#onEnqueued(entry, run);
+    const now = this.#ports.clock.now();
+    this.#retryAt = Math.max(now + RETRY_MS, this.#retryAt + RETRY_GAP_MS);
+    entry.wakeAt = this.#now() + Math.ceil(this.#retryAt - now);
+    this.#block(entry, 'reason' in outcome ? outcome.reason : outcome.kind.replaceAll('-', ' '));
+  }
+
+  /** A run meets every check of a client's publish: the length limit, free space, in-sync replicas and a deletion's seal. */
+  #append(schedule: StoredSchedule, time: number): Promise<ProduceOutcome> {
+    const { leader } = this;
+    const origin = { internal: false, version: PRODUCE_VERSION, isVerified: true, isWithdrawn: () => leader.closed };
+    return new Promise((resolve) =>
+      leader.partition.produce(runBatch(schedule, time, this.#now()), 'all', origin, resolve),
+    );
+  }
+
+  #onEnqueued(entry: Entry, { time, droppedFrom }: NextRun): void {
+    this.runs += 1;
+    entry.problem = null;
+    if (droppedFrom === null) return;
+    const fields = { topic: this.leader.partition.id.topic, schedule: entry.schedule.name };
+    this.#ports.log.log('warn', 'missed runs of a schedule were dropped', {
+      ...fields,
+      from: droppedFrom,
+      resumedAt: time,
+    });
+  }
+
+  #block(entry: Entry, reason: string): void {
+    const fields = { topic: this.leader.partition.id.topic, schedule: entry.schedule.name, reason };
+    if (entry.problem === null) this.#ports.log.log('warn', 'a scheduled run cannot be enqueued', fields);
+    entry.problem = reason;
+  }
+}
+
+function statusOf({ schedule, nextRunAt, lastRunAt, problem }: Entry, withMessage: boolean): ScheduleStatus {
+  const { since: _since, value, headers, ...definition } = schedule;
+  return { ...definition, nextRunAt, lastRunAt, problem, message: withMessage ? { value, headers } : null };
+}

@@ -1,0 +1,171 @@
+/** Sends a routed message to its targets. While the node's table may be out of date, messages wait here in order, unrouted. */
+import type { NodeId } from '../../../../raft/index.ts';
+import type { RecordHeader } from '../../../../storage/batch/index.ts';
+import { queueSettings } from '../../../cluster/metadata/routing/index.ts';
+import { HEADERS, spendDedupeId, textHeader } from '../../../message/index.ts';
+import { OK, queueError } from '../../service/index.ts';
+import type { NewMessage, Result } from '../../service/index.ts';
+import { PublishBuffer } from '../../service/publish-buffer.ts';
+import type { BufferShare } from '../../service/publish-buffer.ts';
+import type { RoutedMessage } from '../api.ts';
+import type { RoutingContext } from '../context.ts';
+import { NONE, publishedHeaders, withPriority, withTtl } from './copy-headers.ts';
+import { DELAYED_TOPIC, homeNode } from '../names.ts';
+import { heldHeader, routeDeadLetter } from './rerouting.ts';
+import type { Rerouted } from './rerouting.ts';
+import type { RoutingError } from '../result.ts';
+import type { Route, Routes, Target } from './routes.ts';
+import { NO_CONTROLLER } from '../table/table-lease.ts';
+import type { TableLease } from '../table/table-lease.ts';
+import { TemporarySender } from '../temporary/temporary-sender.ts';
+import type { LocalQueues } from '../temporary/temporary-sender.ts';
+import { memoryOf } from '../temporary/temporary-totals.ts';
+
+type Sent = Promise<Result<unknown>>;
+type Payload = Pick<NewMessage, 'key' | 'value'>;
+
+/** Of the messages that wait for the table, or are on their way to temporary queues. */
+const BUFFER_BYTES = 64 << 20;
+
+/** A queue that was deleted meanwhile refuses nothing. */
+export const isRefusal = (result: Result<unknown>): boolean => result.kind === 'error' && result.code !== 'not-found';
+
+/** `not-found` only if every target was deleted meanwhile. */
+function all(sent: readonly Sent[]): Sent {
+  const combine = (results: readonly Result<unknown>[]): Result<unknown> =>
+    results.find(isRefusal) ?? results.find(({ kind }) => kind === 'ok') ?? results[0] ?? OK;
+  return (sent.length === 1 ? sent[0] : undefined) ?? Promise.all(sent).then(combine);
+}
+
+export class RoutedPublisher {
+  readonly #context: RoutingContext;
+  readonly #lease: TableLease;
+  readonly #buffer = new PublishBuffer(BUFFER_BYTES);
+  readonly #share: BufferShare = { bytes: 0, isStalled: false };
+  readonly #sender: TemporarySender;
+  readonly #local: LocalQueues;
+  readonly #routes: Routes;
+  #waiting: ((isCurrent: boolean) => void)[] = [];
+
+  constructor(context: RoutingContext, lease: TableLease, local: LocalQueues, routes: Routes) {
+    this.#context = context;
+    this.#lease = lease;
+    this.#sender = new TemporarySender(context, this.#buffer, local);
+    this.#local = local;
+    this.#routes = routes;
+  }
+
+  get mayRoute(): boolean {
+    return this.#waiting.length === 0 && this.#lease.isCurrent();
+  }
+
+  /** Calls `publish` once the table is current, after those that waited longer. */
+  later<Value>(
+    message: RoutedMessage,
+    user: string | null,
+    publish: () => Promise<Value>,
+  ): Promise<Value | RoutingError> {
+    const bytes = memoryOf(message);
+    const refusal = this.#buffer.take(this.#share, user, bytes);
+    if (refusal !== null) return Promise.resolve(refusal);
+    if (this.#waiting.length === 0)
+      void this.#lease.whenCurrent().then((isCurrent) => {
+        for (const resume of this.#waiting.splice(0)) resume(isCurrent);
+      });
+    return new Promise((resolve) => {
+      this.#waiting.push((isCurrent) => {
+        this.#buffer.free(this.#share, user, bytes);
+        resolve(isCurrent ? publish() : NO_CONTROLLER);
+      });
+    });
+  }
+
+  backpressure(user: string | null): Promise<void> | null {
+    return this.#context.queues.publisher.buffer.backpressure(user) ?? this.#buffer.backpressure(user);
+  }
+
+  publish(vhost: string, route: Route, message: RoutedMessage, user: string | null): Sent {
+    const { targets, holders } = route;
+    const { key = null, value, priority, ttlMs } = message;
+    const published = publishedHeaders(message, route);
+    const headers = withTtl(published, ttlMs);
+    const [only] = targets;
+    const { publisher } = this.#context.queues;
+    if (targets.length === 1 && holders.length === 0 && only?.temporary === null && only.deadLettersRefused !== true)
+      return publisher.publish(only.topic, { key, value, headers: withPriority(headers, priority, only) }, user);
+    const held = holders.map((exchange) =>
+      this.#hold(message, [...published, heldHeader(vhost, exchange, ttlMs, message.bcc ?? NONE)], user),
+    );
+    return all(targets.length === 0 ? held : [...held, this.#send({ targets, headers, priority }, message, user)]);
+  }
+
+  /** For copies whose publisher is not waiting, so a refusal can only be counted. */
+  sendUnconfirmed(rerouted: Rerouted, payload: Payload): void {
+    void this.#send(rerouted, payload, null).then((result) => {
+      // The node of a reply queue counts no message that comes after the queue's end.
+      const isMissed = result.kind === 'error' && rerouted.targets.some(({ name }) => homeNode(name) !== null);
+      if (isMissed || isRefusal(result)) this.#local.totals.discard('undeliverable');
+    });
+  }
+
+  #send(
+    { targets, headers: shared, priority }: Rerouted,
+    { key = null, value }: Payload,
+    user: string | null,
+    refusedEarlier?: Set<string>,
+  ): Sent {
+    let refused = refusedEarlier;
+    const sent: Sent[] = [];
+    const plain = { key, value, headers: shared };
+    const byNode = new Map<NodeId, string[]>();
+    for (const target of targets) {
+      const headers = withPriority(shared, priority, target);
+      const message = headers === shared ? plain : { key, value, headers };
+      const { temporary } = target;
+      if (target.deadLettersRefused === true)
+        sent.push(this.#sendOrDeadLetter(target, message, user, (refused ??= new Set())));
+      else if (temporary === null || message !== plain) sent.push(this.#sendTo(target, message, user));
+      else if (byNode.get(temporary.node)?.push(temporary.address) === undefined)
+        byNode.set(temporary.node, [temporary.address]);
+    }
+    for (const [node, addresses] of byNode) sent.push(this.#sender.send(node, addresses, plain, user));
+    return all(sent);
+  }
+
+  #sendTo({ topic, temporary }: Target, message: NewMessage, user: string | null): Sent {
+    return temporary === null
+      ? this.#context.queues.publisher.publish(topic, message, user)
+      : this.#sender.send(temporary.node, [temporary.address], message, user);
+  }
+
+  /**
+   * `reject-publish-dlx`. The publisher gets the refusal once the dead letter's targets have responded, whatever they say.
+   * `refused` lets each queue dead-letter a publish once. Otherwise n full queues behind one exchange would make n! copies.
+   */
+  async #sendOrDeadLetter(target: Target, message: NewMessage, user: string | null, refused: Set<string>): Sent {
+    const result = await this.#sendTo(target, message, user);
+    if (result.kind === 'ok' || result.isLengthLimit !== true || refused.has(target.topic)) return result;
+    refused.add(target.topic);
+    const { image, ports } = this.#context;
+    const queue = image().routing.queues.get(target.topic);
+    if (queue === undefined) return result;
+    const headers = spendDedupeId(message.headers ?? NONE);
+    const settings = queueSettings(image().routing, queue);
+    const dying = { queue, settings, reason: 'maxlen', time: ports.clock.wallNow(), headers } as const;
+    const rerouted = routeDeadLetter(this.#routes, dying, headers);
+    if (rerouted !== null) await this.#send(rerouted, message, user, refused);
+    return result;
+  }
+
+  async #hold(
+    { key = null, value, delayMs = 0 }: RoutedMessage,
+    headers: readonly RecordHeader[],
+    user: string | null,
+  ): Sent {
+    const delayed = [...headers, textHeader(HEADERS.delay, Math.ceil(delayMs))];
+    const result = await this.#context.queues.publisher.publish(DELAYED_TOPIC, { key, value, headers: delayed }, user);
+    return result.kind === 'ok' || isRefusal(result)
+      ? result
+      : queueError('unavailable', `topic ${DELAYED_TOPIC} is missing: declare the delayed exchange again`);
+  }
+}

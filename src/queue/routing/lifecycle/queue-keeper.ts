@@ -1,0 +1,172 @@
+/**
+ * Knows the consumers of a replicated queue on all nodes, at the leader of its first partition. It enforces exclusive consumers and
+ * deletes the queue when auto-delete or `x-expires` says so. Consumers register again after a leader change, within the grace period.
+ */
+import { millis } from '../../../../raft/index.ts';
+import { queueSettings } from '../../../cluster/metadata/routing/index.ts';
+import type { DeclaredQueue } from '../../../cluster/metadata/routing/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import type { Timer } from '../../../platform/ports/index.ts';
+import type { ServerStream } from '../../../replication/rpc/index.ts';
+import type { Subscription } from '../../engine/index.ts';
+import { queueError } from '../../service/index.ts';
+import type { QueueError } from '../../service/index.ts';
+import { LEADERSHIP_LOST } from '../../service/leader-calls.ts';
+import { ROUTED_HOLDER } from '../../service/node-queues.ts';
+import type { QueueCounts, QueueStatistics } from '../api.ts';
+import { TIMER_MAX_MS } from '../context.ts';
+import type { RoutingContext } from '../context.ts';
+import { IN_USE } from './deletion-check.ts';
+import type { QueueDeletions } from './queue-deletions.ts';
+
+/** Replicated, so that a later leader knows that the queue has had a consumer. */
+const CONSUMED_NOTE = 'routing/consumed';
+const RETRY_DELETION_MS = 1000;
+const MAY_BE_IN_USE = queueError('unavailable', 'consumers may still be reconnecting (queue.failover.grace.ms)');
+
+export class QueueKeeper {
+  readonly #context: RoutingContext;
+  readonly #deletions: QueueDeletions;
+  readonly #subscription: Subscription;
+  /** The value says whether the consumer is exclusive. */
+  readonly #consumers = new Map<ServerStream, boolean>();
+  #usedAt: number;
+  /** Until then, a consumer whose stream broke may return. */
+  #graceUntil: number;
+  #retryAt = 0;
+  #timer: Timer | null = null;
+  #deletion: Promise<void> | null = null;
+  /** Null unless the queue can be deleted automatically. */
+  #hadOtherConsumers: boolean | null = null;
+  #hasWarned = false;
+
+  /** `takenOverAt`: when the subscription replaced an earlier one, whose consumers are now attaching again. */
+  constructor(context: RoutingContext, deletions: QueueDeletions, subscription: Subscription, takenOverAt: number) {
+    this.#context = context;
+    this.#deletions = deletions;
+    this.#subscription = subscription;
+    this.#usedAt = context.ports.clock.now();
+    this.#graceUntil = takenOverAt + subscription.policy.graceMs;
+    subscription.watch(() => {
+      if (!subscription.closed) return this.#onChange();
+      this.#timer?.cancel();
+      for (const stream of this.#consumers.keys()) stream.end(LEADERSHIP_LOST);
+    });
+  }
+
+  counts(): QueueCounts {
+    const { messages, unacknowledged, consumers } = this.statistics();
+    return { messages, unacknowledged, consumers };
+  }
+
+  statistics(): QueueStatistics {
+    const { counts, events, finished } = this.#subscription.stats();
+    // Other consumers attach to every partition.
+    const others = this.#subscription.partition.id.index === 0 ? this.#otherConsumers() : 0;
+    return {
+      messages: counts.ready,
+      unacknowledged: counts.acquired,
+      consumers: this.#consumers.size + others,
+      published: events.published,
+      delivered: events.delivered,
+      acknowledged: finished.acked,
+    };
+  }
+
+  /** Null if the partition is certain to have no consumer. */
+  refuseUse(): QueueError | null {
+    if (this.#isInUse()) return IN_USE;
+    return this.#context.ports.clock.now() < this.#graceUntil ? MAY_BE_IN_USE : null;
+  }
+
+  touch(): void {
+    this.#usedAt = this.#context.ports.clock.now();
+  }
+
+  /** False if exclusive use forbids it. */
+  join(stream: ServerStream, exclusive: boolean): boolean {
+    const [first] = this.#consumers.values();
+    if (first !== undefined && (first || exclusive)) return false;
+    this.#consumers.set(stream, exclusive);
+    if (this.#entry()?.autoDelete === true && !this.#subscription.notes.has(CONSUMED_NOTE)) {
+      this.#subscription.putNote(CONSUMED_NOTE, Uint8Array.of(1));
+      void this.#subscription.commit();
+    }
+    return true;
+  }
+
+  /** Resolves after the deletion that it causes, if any. */
+  leave(stream: ServerStream, mayReturn: boolean): Promise<void> {
+    if (!this.#consumers.delete(stream)) return Promise.resolve();
+    this.touch();
+    if (mayReturn) this.#graceUntil = this.#usedAt + this.#subscription.policy.graceMs;
+    this.review();
+    return this.#deletion ?? Promise.resolve();
+  }
+
+  /** Deletes the queue if that is due, or sets the timer. */
+  review(): void {
+    const { clock } = this.#context.ports;
+    this.#timer?.cancel();
+    const entry = this.#entry();
+    const isAutomatic = entry !== undefined && (entry.autoDelete || this.#expiresMs(entry) !== null);
+    this.#hadOtherConsumers = isAutomatic ? this.#otherConsumers() > 0 : null;
+    const wait = this.#deletion === null ? Math.max(this.#deletionDueAt(), this.#retryAt) - clock.now() : Infinity;
+    if (wait <= 0) this.#deletion = this.#delete();
+    else if (wait < Infinity) this.#timer = clock.setTimer(millis(Math.min(wait, TIMER_MAX_MS)), () => this.#onTimer());
+  }
+
+  /** Consumers of other protocols attach to the engine only. Below feature level 3, old nodes' AMQP consumers look like them. */
+  #otherConsumers(): number {
+    if (this.#context.image().featureLevel < FeatureLevel.V3) return 0;
+    return this.#subscription.holders().filter((holder) => !holder.startsWith(ROUTED_HOLDER)).length;
+  }
+
+  #isInUse(): boolean {
+    return this.#consumers.size > 0 || this.#otherConsumers() > 0;
+  }
+
+  #onChange(): void {
+    if (this.#hadOtherConsumers === null || this.#hadOtherConsumers === this.#otherConsumers() > 0) return;
+    this.touch();
+    this.review();
+  }
+
+  /** A cancelled consumer stays attached while it holds messages. */
+  #onTimer(): void {
+    if (this.#subscription.stats().consumers > 0) this.touch();
+    this.review();
+  }
+
+  #entry(): DeclaredQueue | undefined {
+    const { routing, topicsById } = this.#context.image();
+    const { topic, topicId, index } = this.#subscription.partition.id;
+    const entry = index === 0 && topicsById.has(topicId) ? routing.queues.get(topic) : undefined;
+    return entry?.home === null ? entry : undefined;
+  }
+
+  #expiresMs(entry: DeclaredQueue): number | null {
+    return queueSettings(this.#context.image().routing, entry).expiresMs;
+  }
+
+  #deletionDueAt(): number {
+    const entry = this.#entry();
+    if (entry === undefined || this.#subscription.closed || this.#isInUse()) return Infinity;
+    if (entry.autoDelete && this.#subscription.notes.has(CONSUMED_NOTE)) return this.#graceUntil;
+    return Math.max(this.#graceUntil, this.#usedAt + (this.#expiresMs(entry) ?? Infinity));
+  }
+
+  async #delete(): Promise<void> {
+    const { clock, log } = this.#context.ports;
+    const { partition } = this.#subscription;
+    const isDue = (): boolean => this.#deletionDueAt() <= clock.now();
+    const result = await this.#deletions.deleteUnused(partition, () => (isDue() ? null : IN_USE));
+    this.#deletion = null;
+    if (isDue()) this.#retryAt = clock.now() + RETRY_DELETION_MS;
+    if (result.kind === 'error' && result.code === 'conflict' && isDue() && !this.#hasWarned) {
+      this.#hasWarned = true;
+      log.log('warn', 'automatic queue deletion is postponed', { topic: partition.id.topic, reason: result.message });
+    }
+    this.review();
+  }
+}

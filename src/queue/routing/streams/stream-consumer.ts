@@ -1,0 +1,171 @@
+/**
+ * A consumer of a stream, on the node that its client is connected to. It owns its position, so it continues at a new leader without
+ * a gap or a repeat. It buffers nothing: records that arrive after its room has shrunk are asked for again.
+ */
+import { millis } from '../../../../raft/index.ts';
+import { DEFAULT_PRIORITY, DURATION_MAX_MS } from '../../../message/index.ts';
+import type { Timer } from '../../../platform/ports/index.ts';
+import { Phase } from '../../../replication/rpc/index.ts';
+import { OK } from '../../service/index.ts';
+import type { Delivery, QueueError, Result, Settlement, Source, SourcedReceipt } from '../../service/index.ts';
+import { Attachment, REQUEST_TIMEOUT_MS, timedOut } from '../../service/relay/router.ts';
+import type { Router } from '../../service/relay/router.ts';
+import type { ConsumeOptions, QueueConsumer, StreamOptions } from '../api.ts';
+import { READ_STREAM } from './stream-reader.ts';
+import type { Acknowledged, Chunk, Demand } from './stream-reader.ts';
+
+const SETTLED = Promise.resolve(OK);
+const DEMAND_MAX = 4096;
+
+export interface StreamConsumerOptions extends Pick<ConsumeOptions, 'prefetch' | 'credit' | 'onDeliveries'> {
+  readonly stream: StreamOptions;
+  /** Called whenever the ACLs change. An error ends the consumer. */
+  readonly authorize: () => QueueError | null;
+  /** Not called before it has started, or after `cancel`. */
+  readonly onEnd: (error: QueueError) => void;
+  readonly onClosed: () => void;
+}
+
+export class StreamConsumer implements QueueConsumer {
+  readonly sources: readonly [Source];
+  /** Resolves once the leader has turned its start into an offset, or it is closed. */
+  readonly started: Promise<void>;
+  prefetch: number;
+  unacknowledged = 0;
+  /** What ended it. That may happen between its start and the code that awaits `started`. */
+  failure: QueueError | null = null;
+  readonly #router: Router;
+  readonly #options: StreamConsumerOptions;
+  readonly #attachment: Attachment<Demand | Acknowledged, Chunk>;
+  readonly #timer: Timer;
+  #onStarted: () => void = () => undefined;
+  /** Null until it has started. */
+  #position: number | null = null;
+  #credit: number;
+  /** Not yet reported. */
+  #acknowledged = 0;
+  /** `waiting`: for a chunk. `due`: the last chunk has not been confirmed. `idle`: it was, without a demand for more. */
+  #state: 'opening' | 'waiting' | 'due' | 'idle' | 'closed' = 'opening';
+
+  constructor(router: Router, topic: { readonly id: string; readonly name: string }, options: StreamConsumerOptions) {
+    const { self: node, clock } = router.context;
+    const { start, filter } = options.stream;
+    this.sources = [{ topic: topic.name }];
+    this.prefetch = options.prefetch;
+    this.#router = router;
+    this.#options = options;
+    this.#credit = options.credit ?? Infinity;
+    this.started = new Promise((resolve) => {
+      this.#onStarted = resolve;
+    });
+    this.#timer = clock.setTimer(millis(REQUEST_TIMEOUT_MS), () =>
+      this.#end(timedOut(REQUEST_TIMEOUT_MS, 'the leader did not respond')),
+    );
+    this.#attachment = new Attachment(
+      router,
+      READ_STREAM,
+      { topicId: topic.id, partition: 0 },
+      {
+        request: () => ({ node, start: this.#position === null || typeof start === 'number' ? start : 'next', filter }),
+        onMessage: (chunk) => this.#onChunk(chunk),
+        onInterrupted: () => {
+          this.#state = 'opening';
+        },
+        onEnd: (result) => (result.kind === 'error' ? this.#end(result) : this.close()),
+      },
+    );
+  }
+
+  /** Nothing is stored or redelivered. Every kind of settlement only frees a place in the prefetch. */
+  settle(_receipt: SourcedReceipt, settlement: Settlement): Promise<Result> {
+    if (settlement.kind !== 'renew') this.unacknowledged -= 1;
+    if (settlement.kind === 'ack') this.#acknowledged += 1;
+    this.#schedule();
+    return SETTLED;
+  }
+
+  setPrefetch(prefetch: number): void {
+    this.prefetch = prefetch;
+    this.#schedule();
+  }
+
+  setCredit(credit: number): void {
+    this.#credit = credit;
+    this.#schedule();
+  }
+
+  cancel(): Promise<void> {
+    this.close();
+    return Promise.resolve();
+  }
+
+  close(): void {
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
+    this.#timer.cancel();
+    this.#attachment.stop();
+    this.#onStarted();
+    this.#options.onClosed();
+  }
+
+  onAcls(): void {
+    const denial = this.#options.authorize();
+    if (denial !== null) this.#end(denial);
+  }
+
+  #end(error: QueueError): void {
+    this.failure = error;
+    this.close();
+    if (this.#position !== null) this.#options.onEnd(error);
+  }
+
+  #room(): number {
+    return Math.max(0, Math.min(this.#credit, this.prefetch - this.unacknowledged, DEMAND_MAX));
+  }
+
+  /** Only the first leader decides where it starts. */
+  #onOpened(start: number): void {
+    this.#position ??= start;
+    this.#state = 'due';
+    this.#timer.cancel();
+    this.#onStarted();
+    this.#schedule();
+  }
+
+  #onChunk({ records, next }: Chunk): void {
+    if (this.#state === 'opening') return this.#onOpened(next);
+    const [source] = this.sources;
+    const deliveries = records.slice(0, this.#room()).map(({ offset, timestamp, key, value, headers }): Delivery => ({
+      partition: 0,
+      offset,
+      timestamp,
+      key,
+      value,
+      headers,
+      token: 0,
+      attempts: 1,
+      priority: DEFAULT_PRIORITY,
+      lockMs: DURATION_MAX_MS,
+      source,
+    }));
+    this.#position = records[deliveries.length]?.offset ?? next;
+    this.#credit -= deliveries.length;
+    this.unacknowledged += deliveries.length;
+    this.#state = 'due';
+    this.#schedule();
+    if (deliveries.length > 0) this.#options.onDeliveries(deliveries);
+  }
+
+  #schedule(): void {
+    this.#router.context.streams.turn.add(Phase.Consumers, this.#demand);
+  }
+
+  readonly #demand = (): void => {
+    if (this.#acknowledged > 0) this.#attachment.send({ acknowledged: this.#acknowledged });
+    this.#acknowledged = 0;
+    const max = this.#room();
+    if (this.#position === null || !(this.#state === 'due' || (this.#state === 'idle' && max > 0))) return;
+    this.#state = max > 0 ? 'waiting' : 'idle';
+    this.#attachment.send({ from: this.#position, max });
+  };
+}

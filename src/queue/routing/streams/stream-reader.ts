@@ -1,0 +1,257 @@
+/**
+ * The leader's side of a stream consumer. It keeps no position: the consumer names the offset in every demand.
+ *
+ * ```
+ *  consumer:  open(start) ─────────▶          demand(from, max) ─▶                        demand(…)
+ *  leader:                 chunk([], next) ─▶                      chunk(records, next) ─▶
+ * ```
+ * The consumer answers each chunk at once, with `max` 0 if it has no room. That confirms the chunk, and frees its bytes in the budget.
+ */
+import { offset as toOffset } from '../../../../raft/index.ts';
+import type { LogRecord } from '../../../../storage/batch/index.ts';
+import { headerText } from '../../../message/index.ts';
+import type { Partition } from '../../../partition/index.ts';
+import { hasFields } from '../../../replication/rpc/index.ts';
+import type { ServerListener, ServerStream } from '../../../replication/rpc/index.ts';
+import { readPage, readStoredPage } from '../../service/pages.ts';
+import type { PageRemainders } from '../../service/pages.ts';
+import { ok, payloadBytes, queueError } from '../../service/index.ts';
+import type { Result, StoredMessage } from '../../service/index.ts';
+import { LEADERSHIP_LOST } from '../../service/leader-calls.ts';
+import { storedMessage } from '../../service/leader-read.ts';
+import type { LeaderMethod } from '../../service/relay/router.ts';
+import type { StreamOptions, StreamStart } from '../api.ts';
+import { RecordScanner } from './record-scanner.ts';
+
+export interface ReadRequest extends StreamOptions {
+  /** The consumer's node. */
+  readonly node: number;
+}
+
+export interface Demand {
+  readonly from: number;
+  readonly max: number;
+}
+
+/** Only for statistics. */
+export interface Acknowledged {
+  readonly acknowledged: number;
+}
+
+export interface Chunk {
+  readonly records: readonly StoredMessage[];
+  readonly next: number;
+}
+
+const isOffset = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
+const isDemand = hasFields({ from: isOffset, max: isOffset });
+const isAcknowledged = hasFields({ acknowledged: isOffset });
+const isTime = hasFields({ time: isOffset });
+const isFilter = hasFields({ values: Array.isArray });
+
+/** Needs feature level 3, as every stream does. */
+export const READ_STREAM: LeaderMethod<ReadRequest, Demand | Acknowledged, Chunk> = {
+  name: 'routing-read-stream',
+  isRequest: hasFields({
+    node: isOffset,
+    start: (start) => start === 'first' || start === 'last' || start === 'next' || isOffset(start) || isTime(start),
+    filter: (filter) => filter === null || isFilter(filter),
+  }),
+};
+
+const FILTER_HEADER = 'x-stream-filter-value';
+/** Unless its only record is larger. */
+const CHUNK_BYTES_MAX = 1 << 20;
+const RECORD_OVERHEAD = 64;
+const BUDGET_BYTES = 16 << 20;
+/** Charged while a page is read and its size is not known. */
+const READ_BYTES = 2 << 20;
+
+/** Bounds what is being read for, or is on its way to, the consumers of one node. Each of them gets a copy of every record. */
+export class ReadBudget {
+  readonly #waiting = new Set<() => void>();
+  #bytes = 0;
+
+  /** Resolves once `READ_BYTES` are charged, in the order of the calls. */
+  reserve(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiting.add(resolve);
+      this.add(0);
+    });
+  }
+
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    for (const start of this.#waiting) {
+      if (this.#bytes >= BUDGET_BYTES) return;
+      this.#waiting.delete(start);
+      this.#bytes += READ_BYTES;
+      start();
+    }
+  }
+}
+
+/** Markers and aborted records may follow the last message, so the search goes back in growing steps. */
+async function lastOffset(partition: Partition, end: number): Promise<Result<number>> {
+  for (let back = 1; ; back *= 2) {
+    const from = Math.max(end - back, partition.logStart);
+    const page = await readPage(partition, from);
+    if (page.kind === 'error') return page;
+    const last = page.value?.records.findLast(({ offset }) => offset < end);
+    if (last !== undefined || from <= partition.logStart) return ok(last?.offset ?? from);
+  }
+}
+
+async function startOffset(partition: Partition, start: StreamStart): Promise<Result<number>> {
+  const end = partition.latest();
+  if (typeof end !== 'number') return LEADERSHIP_LOST;
+  if (start === 'first') return ok(partition.logStart);
+  if (start === 'next') return ok(end);
+  if (typeof start === 'number') return ok(Math.min(start, end));
+  if (start === 'last') return lastOffset(partition, partition.lastStableOffset() ?? end);
+  return partition.replica.log.findTimestamp(start.time, toOffset(end)).then(
+    (found) => ok(found?.offset ?? end),
+    // The log reports its own failure, and another replica takes over.
+    (error: unknown) => queueError('unavailable', `the leader cannot read its log: ${String(error)}`),
+  );
+}
+
+/** A consumer that starts at an offset beyond the end skips the records until then. */
+function matcherOf({ start, filter }: StreamOptions): (record: LogRecord) => boolean {
+  const first = typeof start === 'number' ? start : 0;
+  const values = new Set(filter?.values);
+  return ({ offset, headers }) => {
+    if (offset < first || filter === null) return offset >= first;
+    const value = headerText(headers, FILTER_HEADER);
+    return value === null ? filter.matchesUnfiltered : values.has(value);
+  };
+}
+
+/** Of one stream, while this node hosts it. */
+export interface StreamTotals {
+  consumers: number;
+  delivered: number;
+  acknowledged: number;
+}
+
+export interface ReaderContext {
+  /** Unique on this node. */
+  readonly id: number;
+  readonly budget: ReadBudget;
+  readonly remainders: PageRemainders<RecordScanner>;
+  readonly totals: StreamTotals;
+}
+
+export class StreamReader implements ServerListener<Demand | Acknowledged> {
+  readonly #context: ReaderContext;
+  readonly #partition: Partition;
+  readonly #stream: ServerStream<Chunk, Result<unknown>>;
+  readonly #matches: (record: LogRecord) => boolean;
+  #demand: Demand | null = null;
+  #unconfirmedBytes = 0;
+  #isReading = false;
+  #isEnded = false;
+
+  constructor(
+    context: ReaderContext,
+    partition: Partition,
+    request: ReadRequest,
+    stream: ServerStream<Chunk, Result<unknown>>,
+  ) {
+    this.#context = context;
+    this.#partition = partition;
+    this.#stream = stream;
+    this.#matches = matcherOf(request);
+    context.totals.consumers += 1;
+    partition.watch(this.#wake);
+    void this.#respond(async () => {
+      const next = await startOffset(partition, request.start);
+      return next.kind === 'ok' ? ok({ records: [], next: next.value }) : next;
+    });
+  }
+
+  onMessage(command: Demand | Acknowledged): void {
+    if (!isDemand(command) && !isAcknowledged(command)) return this.#end(queueError('invalid', 'malformed command'));
+    if ('acknowledged' in command) {
+      this.#context.totals.acknowledged += command.acknowledged;
+      return;
+    }
+    this.#confirm();
+    this.#demand = command.max > 0 ? command : null;
+    this.#wake();
+  }
+
+  onAbort(): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#partition.unwatch(this.#wake);
+    this.#confirm();
+    this.#context.totals.consumers -= 1;
+  }
+
+  #end(result: Result<unknown>): void {
+    this.onAbort();
+    this.#stream.end(result);
+  }
+
+  #confirm(): void {
+    this.#context.budget.add(-this.#unconfirmedBytes);
+    this.#unconfirmedBytes = 0;
+  }
+
+  readonly #wake = (): void => {
+    const demand = this.#demand;
+    if (this.#partition.leading === null) return this.#end(LEADERSHIP_LOST);
+    if (demand === null || this.#isReading || demand.from === this.#partition.highWatermark) return;
+    void this.#respond(() => this.#read(demand));
+  };
+
+  /** `read` resolves to null if there is nothing to send yet. */
+  async #respond(read: () => Promise<Result<Chunk | null>>): Promise<void> {
+    const { budget } = this.#context;
+    this.#isReading = true;
+    await budget.reserve();
+    const { moves } = this.#partition;
+    const chunk = this.#isEnded ? ok(null) : await read();
+    this.#isReading = false;
+    const isSent = !this.#isEnded && chunk.kind === 'ok' && chunk.value !== null;
+    const bytes = isSent ? chunk.value.records.reduce((sum, each) => sum + payloadBytes(each) + RECORD_OVERHEAD, 0) : 0;
+    this.#unconfirmedBytes += bytes;
+    budget.add(bytes - READ_BYTES);
+    if (this.#isEnded) return;
+    if (chunk.kind === 'error') return this.#end(chunk);
+    if (chunk.value === null) return moves === this.#partition.moves ? undefined : this.#wake();
+    this.#demand = null;
+    this.#context.totals.delivered += chunk.value.records.length;
+    this.#stream.send(chunk.value);
+  }
+
+  async #read({ from, max }: Demand): Promise<Result<Chunk | null>> {
+    const partition = this.#partition;
+    const kept = this.#context.remainders.take(partition, from, this.#context.id);
+    if (kept !== null) return this.#select(kept, max);
+    const page = await readStoredPage(partition, from);
+    if (page.kind === 'error') return page;
+    if (page.value !== null) return this.#select(new RecordScanner(page.value, from), max);
+    // Retention has overtaken the consumer, or an unclean election has shortened the log.
+    return ok({ records: [], next: from < partition.logStart ? partition.logStart : partition.highWatermark });
+  }
+
+  #select(scanner: RecordScanner, max: number): Result<Chunk | null> {
+    const from = scanner.position;
+    const records: StoredMessage[] = [];
+    for (let bytes = 0; records.length < max && bytes < CHUNK_BYTES_MAX;) {
+      const record = scanner.next();
+      if (record === null) break;
+      if (!this.#matches(record)) continue;
+      records.push(storedMessage(0, record));
+      bytes += payloadBytes(record) + RECORD_OVERHEAD;
+    }
+    const { position: next, unreadable } = scanner;
+    if (!scanner.isDone) this.#context.remainders.keep(this.#partition, next, scanner, this.#context.id);
+    if (next > from) return ok({ records, next });
+    return unreadable === null
+      ? ok(null)
+      : queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
+  }
+}

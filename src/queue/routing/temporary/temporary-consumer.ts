@@ -1,0 +1,120 @@
+/** A consumer of a temporary queue, or a single get from one. It holds its deliveries until they are settled. */
+import type { Filter } from '../../../message/index.ts';
+import { OK, queueError } from '../../service/index.ts';
+import type { Delivery, Result, Settlement, Source, SourcedReceipt } from '../../service/index.ts';
+import type { ConsumeOptions, QueueConsumer } from '../api.ts';
+import type { RoutingError } from '../result.ts';
+import type { Kept, Recipient, TemporaryQueue } from './temporary-queue.ts';
+
+const SETTLED = Promise.resolve(OK);
+const STALE = queueError('stale', 'the message is not held by this consumer');
+const NO_LOCK_MS = 2 ** 31 - 1;
+
+export class TemporaryConsumer implements QueueConsumer, Recipient {
+  readonly exclusive: boolean;
+  readonly priority: number;
+  readonly sources: readonly Source[];
+  prefetch: number;
+  readonly #queue: TemporaryQueue;
+  readonly #options: ConsumeOptions;
+  readonly #filter: Filter | null;
+  /** Called once it is cancelled and holds nothing. */
+  readonly #onDone: () => void;
+  readonly #held = new Map<number, Kept>();
+  #taken: Delivery[] = [];
+  #credit: number;
+  /** Set once it is cancelled. */
+  #detached: Promise<void> | null = null;
+
+  constructor(queue: TemporaryQueue, options: ConsumeOptions, filter: Filter | null, onDone: () => void) {
+    this.exclusive = options.exclusive === true;
+    this.priority = options.priority ?? 0;
+    this.sources = [queue.source];
+    this.#queue = queue;
+    this.#options = options;
+    this.#filter = filter;
+    this.#onDone = onDone;
+    this.prefetch = options.prefetch;
+    this.#credit = options.credit ?? Infinity;
+  }
+
+  get unacknowledged(): number {
+    return this.#held.size;
+  }
+
+  get room(): number {
+    return Math.min(this.#credit, this.prefetch - this.#held.size);
+  }
+
+  accepts({ headers }: Kept): boolean {
+    return this.#filter?.matches(headers) ?? true;
+  }
+
+  take(message: Kept): void {
+    const { offset, timestamp, key, value, headers, attempts, requeues, token, priority } = message;
+    const { source } = this.#queue;
+    this.#held.set(offset, message);
+    this.#credit -= 1;
+    this.#taken.push({
+      partition: 0,
+      offset,
+      timestamp,
+      key,
+      value,
+      headers,
+      token,
+      attempts,
+      requeues,
+      priority,
+      lockMs: NO_LOCK_MS,
+      source,
+    });
+  }
+
+  deliver(): void {
+    if (this.#taken.length > 0) this.#options.onDeliveries(this.#taken.splice(0));
+  }
+
+  end(error: RoutingError): void {
+    this.close();
+    this.#options.onEnd(error);
+  }
+
+  settle({ offset, token }: SourcedReceipt, settlement: Settlement): Promise<Result> {
+    const message = this.#held.get(offset);
+    if (message?.token !== token) return this.#queue.ended ? SETTLED : Promise.resolve(STALE);
+    if (settlement.kind === 'renew') return SETTLED;
+    this.#held.delete(offset);
+    this.#queue.settle(message, settlement);
+    if (this.#detached !== null && this.#held.size === 0) this.#onDone();
+    return SETTLED;
+  }
+
+  setPrefetch(prefetch: number): void {
+    this.prefetch = prefetch;
+    this.#queue.schedule();
+  }
+
+  setCredit(credit: number): void {
+    this.#returnTaken();
+    this.#credit = credit;
+    this.#queue.schedule();
+  }
+
+  cancel(): Promise<void> {
+    this.#returnTaken();
+    if (this.#held.size === 0) this.#onDone();
+    return (this.#detached ??= this.#queue.detach(this));
+  }
+
+  close(): void {
+    this.#returnTaken();
+    for (const message of this.#held.values()) this.#queue.settle(message, { kind: 'release' });
+    this.#held.clear();
+    void this.cancel();
+  }
+
+  #returnTaken(): void {
+    for (const delivery of this.#taken.splice(0)) void this.settle(delivery, { kind: 'release', uncounted: true });
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Holds the dead letters of temporary queues until the end of the turn, because a queue may be its own target.
+ * A dead letter can cause more: n queues that overflow into one fanout exchange make about n! of them. So the memory for waiting
+ * ones is limited, and so is the work in one turn.
+ */
+import type { Clock } from '../../../platform/ports/index.ts';
+import { WITH_RESERVE } from '../../service/user-bytes.ts';
+import { routeDeadLetter } from '../exchanges/rerouting.ts';
+import type { Dying, Rerouted } from '../exchanges/rerouting.ts';
+import type { RoutedPublisher } from '../exchanges/routed-publisher.ts';
+import type { Routes } from '../exchanges/routes.ts';
+import { TEMPORARY_LIMITS } from './temporary-queue.ts';
+import type { Kept } from './temporary-queue.ts';
+import type { TemporaryTotals } from './temporary-totals.ts';
+
+interface Parts {
+  readonly clock: Clock;
+  readonly routes: Routes;
+  readonly publisher: RoutedPublisher;
+  readonly totals: TemporaryTotals;
+}
+
+type Letter = readonly [Rerouted, Kept];
+
+/** Enough for all messages of the node to expire at once. */
+const WAITING_BYTES_MAX = TEMPORARY_LIMITS.nodeBytes * WITH_RESERVE;
+/** Sending pauses once it has caused this many bytes of further dead letters. */
+const SLICE_BYTES = 4 << 20;
+
+export class TemporaryDeadLetters {
+  readonly #parts: Parts;
+  #arrived: Letter[] = [];
+  /** Older than those, and the oldest last. */
+  #sending: Letter[] = [];
+  #waitingBytes = 0;
+  #causedBytes = 0;
+  #isScheduled = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  add(dying: Dying, message: Kept): void {
+    if (dying.settings.deadLetterExchange === null) return;
+    this.#causedBytes += message.bytes;
+    if (this.#waitingBytes + message.bytes > WAITING_BYTES_MAX) return this.#parts.totals.discard('undeliverable');
+    const rerouted = routeDeadLetter(this.#parts.routes, dying, message.headers);
+    if (rerouted === null || rerouted.targets.length === 0) return;
+    this.#waitingBytes += message.bytes;
+    this.#arrived.push([rerouted, message]);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#parts.clock.defer(() => this.#send());
+  }
+
+  #send(): void {
+    this.#isScheduled = false;
+    for (this.#causedBytes = 0; this.#causedBytes < SLICE_BYTES;) {
+      if (this.#sending.length === 0) [this.#sending, this.#arrived] = [this.#arrived.reverse(), this.#sending];
+      const letter = this.#sending.pop();
+      if (letter === undefined) return;
+      this.#waitingBytes -= letter[1].bytes;
+      this.#parts.publisher.sendUnconfirmed(...letter);
+    }
+    this.#schedule();
+  }
+}

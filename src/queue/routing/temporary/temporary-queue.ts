@@ -1,0 +1,395 @@
+/**
+ * A queue in the memory of its owner's node. It has no locks, because its consumers are on the same connection.
+ * As in RabbitMQ, a message expires only once it is next in line.
+ */
+import { millis } from '../../../../raft/index.ts';
+import type { QueueSettings } from '../../../cluster/metadata/routing/index.ts';
+import { backoffDelayMs, HEADERS, invalidHeaders, isDedupeId, isJobId, spendDedupeId } from '../../../message/index.ts';
+import type { Filter } from '../../../message/index.ts';
+import type { Clock, Timer } from '../../../platform/ports/index.ts';
+import { RecentIds } from '../../engine/dedupe/index.ts';
+import { randomShare } from '../../engine/machine/index.ts';
+import { readAttributes } from '../../engine/message/index.ts';
+import { OK, queueError } from '../../service/index.ts';
+import type { Delivery, NewMessage, Result, Settlement, Source } from '../../service/index.ts';
+import { WITH_RESERVE } from '../../service/user-bytes.ts';
+import type { QueueCounts, QueueStatistics } from '../api.ts';
+import { TIMER_MAX_MS } from '../context.ts';
+import type { Death } from '../envelope.ts';
+import type { RoutingError } from '../result.ts';
+import { memoryOf } from './temporary-totals.ts';
+import type { DiscardReason, TemporaryTotals } from './temporary-totals.ts';
+
+export const TEMPORARY_LIMITS = { queueBytes: 32 << 20, nodeBytes: 96 << 20 } as const;
+
+export interface Kept extends Pick<Delivery, 'offset' | 'timestamp' | 'key' | 'value' | 'headers' | 'priority'> {
+  readonly bytes: number;
+  readonly expiresAt: number;
+  dueAt: number;
+  attempts: number;
+  /** Deliveries that ended without a failure. */
+  requeues: number;
+  /** Of its latest delivery. Unlike `attempts`, it never goes back. */
+  token: number;
+}
+
+export interface Recipient {
+  readonly exclusive: boolean;
+  /** Those with a lower one get messages only while it has no room. */
+  readonly priority: number;
+  /** How many more messages it takes now. */
+  readonly room: number;
+  accepts(message: Kept): boolean;
+  take(message: Kept): void;
+  /** Hands out what it has taken. */
+  deliver(): void;
+  end(error: RoutingError): void;
+}
+
+export interface QueueHost {
+  readonly clock: Clock;
+  readonly totals: TemporaryTotals;
+  /** Who is charged for its memory. */
+  readonly user: string | null;
+  onDead(message: Kept, reason: Death['reason']): void;
+  /** It has expired, or is auto-delete and has lost its last consumer. */
+  onUnused(): Promise<unknown>;
+}
+
+export interface TemporaryOptions {
+  readonly name: string;
+  readonly topic: string;
+  readonly autoDelete: boolean;
+  readonly filter: Filter | null;
+}
+
+const comesBefore = (left: Kept, right: Kept): boolean =>
+  (left.priority - right.priority || left.offset - right.offset) < 0;
+const isDueBefore = (left: Kept, right: Kept): boolean => left.dueAt < right.dueAt;
+/** A view would keep the whole network buffer in memory. */
+const copy = (bytes: Uint8Array | null | undefined): Uint8Array | null => (bytes ? Buffer.from(bytes) : null);
+
+function insert(list: Kept[], message: Kept, isBefore: (left: Kept, right: Kept) => boolean): void {
+  let [low, high] = [0, list.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(message, list[middle] ?? message)) high = middle;
+    else low = middle + 1;
+  }
+  if (low === list.length) list.push(message);
+  else list.splice(low, 0, message);
+}
+
+export class TemporaryQueue {
+  readonly name: string;
+  readonly source: Source;
+  readonly #options: TemporaryOptions;
+  readonly #host: QueueHost;
+  #settings: QueueSettings | null = null;
+  #ready: Kept[] = [];
+  #delayed: Kept[] = [];
+  /** In the order of attachment, and least recently served first. */
+  readonly #consumers = new Set<Recipient>();
+  readonly #rotation = new Set<Recipient>();
+  #unacknowledged = 0;
+  #bytes = 0;
+  /** Of the bodies of ready messages. */
+  #readyBytes = 0;
+  #nextOffset = 0;
+  #delivered = 0;
+  #acknowledged = 0;
+  #ids: RecentIds | null = null;
+  #usedAt: number;
+  #timer: Timer | null = null;
+  #timerAt = Infinity;
+  #scheduled = false;
+  #ended = false;
+
+  constructor(options: TemporaryOptions, host: QueueHost) {
+    this.name = options.name;
+    this.source = { topic: options.topic };
+    this.#options = options;
+    this.#host = host;
+    this.#usedAt = host.clock.wallNow();
+  }
+
+  get ended(): boolean {
+    return this.#ended;
+  }
+
+  configure(settings: QueueSettings): void {
+    this.#settings = settings;
+    this.schedule();
+  }
+
+  counts(): QueueCounts {
+    return { messages: this.#ready.length, unacknowledged: this.#unacknowledged, consumers: this.#consumers.size };
+  }
+
+  statistics(): QueueStatistics {
+    return {
+      ...this.counts(),
+      published: this.#nextOffset,
+      delivered: this.#delivered,
+      acknowledged: this.#acknowledged,
+    };
+  }
+
+  /** Restarts `x-expires`. */
+  touch(): void {
+    this.#usedAt = this.#host.clock.wallNow();
+  }
+
+  enqueue(message: NewMessage): Result {
+    const given = message.headers ?? [];
+    if (this.#ended || this.#options.filter?.matches(given) === false) return OK;
+    const timestamp = Math.floor(this.#host.clock.wallNow());
+    const invalid = invalidHeaders(given, timestamp);
+    if (invalid !== null) return queueError('invalid', invalid);
+    if (given.some(isJobId)) return queueError('invalid', `${HEADERS.jobId} cannot be used in a temporary queue`);
+    const bytes = memoryOf(message);
+    if (this.#settings?.overflow === 'drop-head' && !this.#dropForMemory(bytes)) {
+      this.#host.totals.discard('memory');
+      return OK;
+    }
+    const bodyBytes = message.value?.length ?? 0;
+    // Waiting consumers first take what has arrived in this turn.
+    if (this.#exceedsLimit(1, bodyBytes)) this.#share(this.#able());
+    const refusal = this.#refuse(bytes, bodyBytes);
+    if (refusal !== null) return refusal;
+    if (given.some(isDedupeId) && this.#isDuplicate(given, timestamp)) return OK;
+    const { dueAt, priority, expiresAt } = readAttributes(given, timestamp);
+    this.#account(bytes);
+    this.#add({
+      offset: (this.#nextOffset += 1) - 1,
+      timestamp,
+      key: copy(message.key),
+      value: copy(message.value),
+      headers: spendDedupeId(given).map(({ key, value }) => ({ key, value: copy(value) })),
+      priority,
+      bytes,
+      expiresAt: Math.min(expiresAt ?? Infinity, timestamp + (this.#settings?.ttlMs ?? Infinity)),
+      dueAt: dueAt ?? 0,
+      attempts: 0,
+      requeues: 0,
+      token: 0,
+    });
+    // A waiting consumer gets it however short its TTL is.
+    if (expiresAt !== null || this.#settings?.ttlMs != null) this.#share(this.#able(), timestamp);
+    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
+      this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
+    return OK;
+  }
+
+  purge(reason: DiscardReason = 'purged'): number {
+    const purged = [...this.#ready.splice(0), ...this.#delayed.splice(0)];
+    for (const { bytes } of purged) this.#account(-bytes);
+    this.#readyBytes = 0;
+    this.#host.totals.discard(reason, purged.length);
+    return purged.length;
+  }
+
+  /** False if exclusive use forbids it. */
+  attach(consumer: Recipient): boolean {
+    const [first] = this.#consumers;
+    if (first !== undefined && (first.exclusive || consumer.exclusive)) return false;
+    this.#consumers.add(consumer);
+    this.#rotation.add(consumer);
+    this.schedule();
+    return true;
+  }
+
+  async detach(consumer: Recipient): Promise<void> {
+    if (!this.#consumers.delete(consumer) || this.#ended) return;
+    this.#rotation.delete(consumer);
+    this.touch();
+    this.schedule();
+    if (this.#consumers.size === 0 && this.#options.autoDelete) await this.#host.onUnused();
+  }
+
+  /** Gives ready messages to one recipient that is not attached. */
+  offer(recipient: Recipient): void {
+    this.touch();
+    this.#share([recipient]);
+  }
+
+  settle(message: Kept, settlement: Settlement): void {
+    if (this.#ended) return;
+    this.#unacknowledged -= 1;
+    this.schedule();
+    if (settlement.kind === 'ack') {
+      this.#acknowledged += 1;
+      return this.#account(-message.bytes);
+    }
+    if (settlement.kind !== 'release') return this.#kill(message, 'rejected');
+    if (settlement.uncounted === true) message.attempts -= 1;
+    else if (settlement.failed === false) message.requeues += 1;
+    const failures = message.attempts - message.requeues;
+    const { attemptsMax, backoff } = readAttributes(message.headers, message.timestamp);
+    if (failures >= (attemptsMax ?? (this.#settings?.deliveryLimit ?? Infinity) + 1))
+      return this.#kill(message, 'delivery_limit');
+    const backsOff = backoff !== null && settlement.uncounted !== true && settlement.failed !== false;
+    const delayMs =
+      settlement.delayMs || (backsOff ? backoffDelayMs(backoff, failures, randomShare(message.offset, failures)) : 0);
+    message.dueAt = delayMs === 0 ? 0 : this.#host.clock.wallNow() + delayMs;
+    this.#add(message);
+  }
+
+  end(error: RoutingError): void {
+    if (this.#ended) return;
+    this.purge('deleted');
+    this.#host.totals.discard('deleted', this.#unacknowledged);
+    this.#account(-this.#bytes);
+    this.#ended = true;
+    this.#timer?.cancel();
+    this.endConsumers(error);
+  }
+
+  endConsumers(error: RoutingError): void {
+    for (const consumer of [...this.#consumers]) consumer.end(error);
+  }
+
+  schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#host.clock.defer(() => this.#dispatch());
+  }
+
+  /** For the next message. If it is debounced, it replaces the one that waits with its id. */
+  #isDuplicate(headers: Kept['headers'], now: number): boolean {
+    const earlier = (this.#ids ??= new RecentIds()).claim(headers, this.#nextOffset, now);
+    if (earlier === 'duplicate') this.#host.totals.discard('duplicate');
+    const at = typeof earlier === 'number' ? this.#delayed.findIndex(({ offset }) => offset === earlier) : -1;
+    for (const { bytes } of at < 0 ? [] : this.#delayed.splice(at, 1)) {
+      this.#account(-bytes);
+      this.#host.totals.discard('debounced');
+    }
+    return earlier === 'duplicate';
+  }
+
+  #refuse(bytes: number, bodyBytes: number): Result | null {
+    if (this.#settings?.overflow === 'reject' && this.#exceedsLimit(1, bodyBytes))
+      return { ...queueError('full', `queue '${this.name}' is at its length limit`), isLengthLimit: true };
+    const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
+    if (this.#bytes + bytes > queueBytes)
+      return queueError('full', `temporary queue '${this.name}' has reached its limit of ${queueBytes} bytes`);
+    const { totals, user } = this.#host;
+    return totals.users.isFull(user, bytes, totals.bytes, nodeBytes)
+      ? queueError('full', `the temporary queues of a node have reached their limit of ${nodeBytes} bytes`)
+      : null;
+  }
+
+  #exceedsLimit(count: number, bytes: number): boolean {
+    const { lengthMax, bytesMax } = this.#settings ?? {};
+    return this.#ready.length + count > (lengthMax ?? Infinity) || this.#readyBytes + bytes > (bytesMax ?? Infinity);
+  }
+
+  /**
+   * A queue that asks for `drop-head` would rather lose messages than stop its publishers. Its backlog leaves half of the node's
+   * memory, or of what its user may hold, to queues that keep up.
+   * False: what its consumers hold leaves no room, so the new message is dropped.
+   */
+  #dropForMemory(bytes: number): boolean {
+    const { queueBytes, nodeBytes } = TEMPORARY_LIMITS;
+    const { totals, user } = this.#host;
+    const isShort = (): boolean =>
+      this.#bytes + bytes > queueBytes ||
+      (totals.bytes + bytes > nodeBytes / 2 &&
+        totals.users.exceeds(user, bytes, (nodeBytes * WITH_RESERVE - totals.bytes) / 2));
+    if (isShort()) this.#makeRoom(isShort, 'memory');
+    return this.#bytes + bytes <= queueBytes;
+  }
+
+  /** A message that a consumer can take does not count against the limit. */
+  #makeRoom(isNeeded: () => boolean, counted: DiscardReason): void {
+    this.#share(this.#able());
+    for (let head = this.#ready[0]; head !== undefined && isNeeded(); head = this.#ready[0]) {
+      this.#ready.shift();
+      this.#readyBytes -= head.value?.length ?? 0;
+      this.#kill(head, 'maxlen', counted);
+    }
+  }
+
+  #account(bytes: number): void {
+    this.#bytes += bytes;
+    this.#host.totals.bytes += bytes;
+    this.#host.totals.users.add(this.#host.user, bytes);
+  }
+
+  #add(message: Kept): void {
+    this.schedule();
+    if (message.dueAt !== 0) return insert(this.#delayed, message, isDueBefore);
+    insert(this.#ready, message, comesBefore);
+    this.#readyBytes += message.value?.length ?? 0;
+  }
+
+  #kill(message: Kept, reason: Death['reason'], counted: DiscardReason = reason): void {
+    this.#host.totals.discard(counted);
+    this.#account(-message.bytes);
+    this.#host.onDead(message, reason);
+  }
+
+  #able(): Recipient[] {
+    const consumers =
+      this.#settings?.singleActiveConsumer === true ? [...this.#consumers].slice(0, 1) : [...this.#rotation];
+    return consumers.filter(({ room }) => room > 0);
+  }
+
+  #share(able: Recipient[], now = this.#host.clock.wallNow()): void {
+    const skipped: Kept[] = [];
+    let seen = 0;
+    for (const message of this.#ready) {
+      const isExpired = message.expiresAt <= now;
+      if (!isExpired && able.length === 0) break;
+      seen += 1;
+      if (!isExpired && !this.#give(message, able)) skipped.push(message);
+      else this.#readyBytes -= message.value?.length ?? 0;
+      if (isExpired) this.#kill(message, 'expired');
+    }
+    if (skipped.length === 0) this.#ready.splice(0, seen);
+    else this.#ready = skipped.concat(this.#ready.slice(seen));
+  }
+
+  #give(message: Kept, able: Recipient[]): boolean {
+    let index = -1;
+    for (const [each, consumer] of able.entries())
+      if (consumer.priority > (able[index]?.priority ?? -Infinity) && consumer.accepts(message)) index = each;
+    const [consumer] = index < 0 ? [] : able.splice(index, 1);
+    if (consumer === undefined) return false;
+    message.attempts += 1;
+    message.token += 1;
+    this.#unacknowledged += 1;
+    this.#delivered += 1;
+    consumer.take(message);
+    if (consumer.room > 0) able.push(consumer);
+    if (this.#rotation.size > 1 && this.#rotation.delete(consumer)) this.#rotation.add(consumer);
+    return true;
+  }
+
+  #dispatch(): void {
+    if (this.#ended) return;
+    const now = this.#host.clock.wallNow();
+    const waiting = this.#delayed.findIndex(({ dueAt }) => dueAt > now);
+    for (const due of this.#delayed.splice(0, waiting < 0 ? Infinity : waiting))
+      this.#add(Object.assign(due, { dueAt: 0 }));
+    this.#scheduled = false;
+    this.#share(this.#able());
+    // Requeued messages count against the limit too.
+    if (this.#settings?.overflow !== 'reject' && this.#exceedsLimit(0, 0))
+      this.#makeRoom(() => this.#exceedsLimit(0, 0), 'maxlen');
+    const unusedAt = this.#consumers.size > 0 ? Infinity : this.#usedAt + (this.#settings?.expiresMs ?? Infinity);
+    if (unusedAt <= now) return void this.#host.onUnused();
+    this.#wakeAt(Math.min(unusedAt, this.#ready[0]?.expiresAt ?? Infinity, this.#delayed[0]?.dueAt ?? Infinity), now);
+    for (const consumer of this.#consumers) consumer.deliver();
+  }
+
+  #wakeAt(time: number, now: number): void {
+    if (time >= this.#timerAt) return;
+    this.#timer?.cancel();
+    this.#timerAt = time;
+    this.#timer = this.#host.clock.setTimer(millis(Math.min(TIMER_MAX_MS, Math.max(1, time - now))), () => {
+      this.#timerAt = Infinity;
+      this.schedule();
+    });
+  }
+}

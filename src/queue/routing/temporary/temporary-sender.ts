@@ -1,0 +1,122 @@
+/**
+ * Carries messages to the temporary queues of other nodes, in order and once. One numbered batch per node is in flight. It is sent
+ * again until the node responds, and the node remembers its last response. The queues of a fenced node count as gone.
+ */
+import type { NodeId } from '../../../../raft/index.ts';
+import { sleep } from '../../../platform/ports/index.ts';
+import type { StreamMethod } from '../../../replication/rpc/index.ts';
+import { OK, ok } from '../../service/index.ts';
+import type { NewMessage, QueueError, Result } from '../../service/index.ts';
+import type { BufferShare, PublishBuffer } from '../../service/publish-buffer.ts';
+import { REQUEST_TIMEOUT_MS, timedOut } from '../../service/relay/router.ts';
+import { isServing, RETRY_MS } from '../context.ts';
+import type { RoutingContext } from '../context.ts';
+import { memoryOf } from './temporary-totals.ts';
+import type { TemporaryTotals } from './temporary-totals.ts';
+
+/** A message travels once to a node, however many of its queues get it. */
+interface Parcel {
+  readonly addresses: readonly string[];
+  readonly message: NewMessage;
+}
+
+interface Batch {
+  readonly from: number;
+  readonly incarnation: string;
+  readonly sequence: number;
+  readonly parcels: readonly Parcel[];
+}
+
+interface Waiting extends Parcel {
+  readonly bytes: number;
+  readonly user: string | null;
+  readonly resolve: (result: Result) => void;
+}
+
+/** Null for a parcel that every queue accepted. */
+type Refusals = readonly (QueueError | null)[];
+
+export interface LocalQueues {
+  readonly totals: TemporaryTotals;
+  enqueue(addresses: readonly string[], message: NewMessage): Result;
+}
+
+const BATCH_BYTES = 1 << 20;
+const CALL_TIMEOUT_MS = 1000;
+
+const ENQUEUE: StreamMethod<Batch, Result<Refusals>> = { name: 'routing-enqueue' };
+
+export class TemporarySender {
+  readonly #context: RoutingContext;
+  readonly #buffer: PublishBuffer;
+  readonly #share: BufferShare = { bytes: 0, isStalled: false };
+  readonly #local: LocalQueues;
+  /** A node is here while its loop runs. */
+  readonly #waiting = new Map<NodeId, Waiting[]>();
+  readonly #received = new Map<number, Omit<Batch, 'parcels' | 'from'> & { readonly refusals: Refusals }>();
+  #sequence = 0;
+
+  constructor(context: RoutingContext, buffer: PublishBuffer, local: LocalQueues) {
+    this.#context = context;
+    this.#buffer = buffer;
+    this.#local = local;
+    context.streams.serve(ENQUEUE, (batch) => ok(this.#receive(batch)));
+  }
+
+  send(node: NodeId, addresses: readonly string[], message: NewMessage, user: string | null): Promise<Result> {
+    if (node === this.#context.self) return Promise.resolve(this.#local.enqueue(addresses, message));
+    const bytes = memoryOf(message) + 64 * addresses.length;
+    const refusal = this.#buffer.take(this.#share, user, bytes);
+    if (refusal !== null) return Promise.resolve(refusal);
+    const waiting = this.#waiting.get(node) ?? this.#start(node);
+    return new Promise((resolve) => waiting.push({ addresses, message, bytes, user, resolve }));
+  }
+
+  #start(node: NodeId): Waiting[] {
+    const waiting: Waiting[] = [];
+    this.#waiting.set(node, waiting);
+    this.#context.ports.clock.defer(() => void this.#run(node, waiting));
+    return waiting;
+  }
+
+  async #run(node: NodeId, waiting: Waiting[]): Promise<void> {
+    while (waiting.length > 0) {
+      let room = BATCH_BYTES;
+      const count = waiting.findIndex(({ bytes }, index) => (room -= bytes) < 0 && index > 0);
+      const sent = waiting.splice(0, count < 0 ? Infinity : count);
+      const result = await this.#transfer(node, sent);
+      const finished = result.kind === 'ok' ? sent : sent.concat(waiting.splice(0));
+      for (const [index, { bytes, user, resolve }] of finished.entries()) {
+        this.#buffer.free(this.#share, user, bytes);
+        resolve(result.kind === 'ok' ? (result.value[index] ?? OK) : result);
+      }
+    }
+    this.#waiting.delete(node);
+  }
+
+  async #transfer(node: NodeId, sent: readonly Waiting[]): Promise<Result<Refusals>> {
+    const { self: from, incarnation, image, ports, queues } = this.#context;
+    const parcels = sent.map(({ addresses, message }) => ({ addresses, message }));
+    const batch = { from, incarnation, sequence: (this.#sequence += 1), parcels };
+    const deadline = ports.clock.now() + REQUEST_TIMEOUT_MS;
+    for (let timeoutMs = CALL_TIMEOUT_MS; isServing(image(), node); timeoutMs += CALL_TIMEOUT_MS) {
+      const result = await this.#context.streams.call(node, ENQUEUE, batch, Math.min(timeoutMs, 5 * CALL_TIMEOUT_MS));
+      if (result.kind === 'ok' || queues.leaders.closed) return result;
+      if (ports.clock.now() >= deadline) return timedOut(REQUEST_TIMEOUT_MS, result.message);
+      await sleep(ports.clock, RETRY_MS);
+    }
+    for (const { addresses } of sent) this.#local.totals.discard('undeliverable', addresses.length);
+    return ok([]);
+  }
+
+  #receive({ from, incarnation, sequence, parcels }: Batch): Refusals {
+    const last = this.#received.get(from);
+    if (last?.incarnation === incarnation && last.sequence >= sequence) return last.refusals;
+    const refusals = parcels.map(({ addresses, message }) => {
+      const result = this.#local.enqueue(addresses, message);
+      return result.kind === 'error' ? result : null;
+    });
+    this.#received.set(from, { incarnation, sequence, refusals });
+    return refusals;
+  }
+}

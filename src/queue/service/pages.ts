@@ -1,0 +1,128 @@
+/**
+ * Decodes a partition's committed records at its leader, a page at a time.
+ *
+ * A pull takes 32 messages, and a stored batch may hold thousands. What a pull leaves of a page is kept for the next one.
+ */
+import { byteCount, millis } from '../../../raft/index.ts';
+import { nextBatch, readBatchHeader } from '../../../storage/batch/index.ts';
+import type { LogRecord } from '../../../storage/batch/index.ts';
+import { decompressedBytesMax } from '../../../storage/compression/index.ts';
+import { openBatches } from '../../client/index.ts';
+import type { AbortedFrom } from '../../client/index.ts';
+import type { Partition } from '../../partition/index.ts';
+import type { Clock, Timer } from '../../platform/ports/index.ts';
+import { LEADER_CHANGED } from '../forwarding/index.ts';
+import { ok, payloadBytes, queueError } from './index.ts';
+import type { Result } from './index.ts';
+
+const PAGE_BYTES = 256 << 10;
+const KEPT_BYTES_MAX = 32 << 20;
+/** Heap that a decoded record takes besides its bytes. */
+const RECORD_OVERHEAD = 512;
+const HEADER_OVERHEAD = 128;
+const KEPT_MS = millis(5000);
+export const VIEW = { term: null, lastFetchedTerm: null, isolation: 'committed' } as const;
+
+export interface Page {
+  readonly records: readonly LogRecord[];
+  /** Where the next page starts. At the end of the log, where this one does. */
+  readonly next: number;
+  /** Of the whole page, also after records were taken from it. */
+  readonly bytes: number;
+}
+
+function hasCompressedBatch(batches: Buffer): boolean {
+  for (let at = 0, next = nextBatch(batches, 0); 'size' in next; at += next.size, next = nextBatch(batches, at))
+    if (readBatchHeader(batches.subarray(at)).compression !== 'none') return true;
+  return false;
+}
+
+export interface StoredPage {
+  /** Empty at the end of the log. */
+  readonly batches: Buffer;
+  readonly aborted: readonly AbortedFrom[];
+  readonly next: number;
+}
+
+/** Null if `from` is outside the log. */
+export async function readStoredPage(partition: Partition, from: number): Promise<Result<StoredPage | null>> {
+  const read = await partition.read(from, byteCount(PAGE_BYTES), true, VIEW);
+  if (read.kind === 'offset-out-of-range') return ok(null);
+  if (read.kind !== 'read') return LEADER_CHANGED;
+  const { run, aborted } = read;
+  const [batches, next] = [Buffer.concat(run?.buffers ?? []), run?.positions.at(-1)?.end ?? from];
+  run?.release();
+  return ok({ batches, aborted: aborted ?? [], next });
+}
+
+/**
+ * Null if `from` is outside the log.
+ * @param wanted records are not decoded unless the page may contain these bytes
+ */
+export async function readPage(partition: Partition, from: number, wanted?: Buffer): Promise<Result<Page | null>> {
+  const stored = await readStoredPage(partition, from);
+  if (stored.kind === 'error') return stored;
+  if (stored.value === null) return ok(null);
+  const { batches: bytes, aborted, next } = stored.value;
+  if (wanted !== undefined && !bytes.includes(wanted) && !hasCompressedBatch(bytes))
+    return ok({ records: [], next, bytes: bytes.length });
+  const batchBytesMax = decompressedBytesMax(bytes.length);
+  const { records, position, unreadable } = openBatches(bytes, { from, aborted, batchBytesMax });
+  if (unreadable !== null && position === from)
+    return queueError('conflict', `the batch at offset ${from} cannot be read: ${unreadable}`);
+  const decoded = records.reduce(
+    (sum, record) => sum + RECORD_OVERHEAD + record.headers.length * HEADER_OVERHEAD + payloadBytes(record),
+    0,
+  );
+  return ok({ records, next: position, bytes: Math.max(bytes.length, decoded) });
+}
+
+/** A page must not change its `bytes` while it is kept. */
+export class PageRemainders<Kept extends Pick<Page, 'bytes'> = Page> {
+  readonly #clock: Clock;
+  /** Oldest first. */
+  readonly #kept = new Map<string, Kept>();
+  #bytes = 0;
+  #expiry: Timer | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Removes and returns the page that was kept for this offset. Readers that follow each other closely need a `reader` each. */
+  take(partition: Partition, from: number, reader = 0): Kept | null {
+    return from < partition.logStart ? null : this.#remove(keyOf(partition, from, reader));
+  }
+
+  keep(partition: Partition, from: number, page: Kept, reader = 0): void {
+    const key = keyOf(partition, from, reader);
+    this.#remove(key);
+    this.#kept.set(key, page);
+    this.#bytes += page.bytes;
+    for (const oldest of this.#kept.keys()) {
+      // The newest stays whatever its size, or a huge batch would be decompressed again for every read.
+      if (this.#bytes <= KEPT_BYTES_MAX || oldest === key) break;
+      this.#remove(oldest);
+    }
+    this.#expiry ??= this.#clock.setTimer(KEPT_MS, () => this.clear());
+  }
+
+  clear(): void {
+    this.#expiry?.cancel();
+    this.#expiry = null;
+    this.#kept.clear();
+    this.#bytes = 0;
+  }
+
+  #remove(key: string): Kept | null {
+    const page = this.#kept.get(key) ?? null;
+    this.#kept.delete(key);
+    this.#bytes -= page?.bytes ?? 0;
+    return page;
+  }
+}
+
+/** With the term, because an unclean election can replace committed records. */
+function keyOf({ id, leading }: Partition, from: number, reader: number): string {
+  return `${id.topicId}/${id.index}/${leading?.term}/${from}/${reader}`;
+}
