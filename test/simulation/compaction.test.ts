@@ -193,8 +193,11 @@ describe('a compacted topic', () => {
     ['isr', 'stopped'],
     ['quorum', 'stopped'],
     ['quorum', 'cut off from the leader'],
+    ['quorum', 'cut off and demoted'],
   ])('keeps a tombstone until a replica that was away has it: %s, %s', async (replication, how) => {
-    await tell({ nodes: 4, voters: 3, segmentBytes: 1000 }, async (stage) => {
+    // Below feature level 4 a node with a broken link is not demoted.
+    const settings = how === 'cut off from the leader' ? ['feature.level.initial=3'] : [];
+    await tell({ nodes: 4, voters: 3, segmentBytes: 1000, settings }, async (stage) => {
       const { cluster } = stage;
       const configs = { ...LIFE, replication, 'delete.retention.ms': '1000' };
       // A follower that is cut off from the controller would be fenced.
@@ -219,7 +222,7 @@ describe('a compacted topic', () => {
       await churn();
       if (how === 'stopped') await cluster.wait(cluster.start(follower));
       else {
-        expect(cluster.image().brokers.get(follower).fenced).toBe(false);
+        expect(cluster.image().brokers.get(follower).fenced).toBe(how === 'cut off and demoted');
         cluster.heal();
       }
       await cluster.run(5000);
