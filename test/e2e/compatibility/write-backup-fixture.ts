@@ -1,0 +1,28 @@
+/** `npm run task -- backup:fixture COMMIT [built directory]`: archives a release's backup of the sample, which has every kind of state. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { resolveBuild } from './builds.ts';
+import { writeLevel2Sample } from './level-2-sample.ts';
+import { writeLevel3Sample } from './level-3-sample.ts';
+import { withMixedCluster } from './mixed-cluster.ts';
+import { writeQueueSample } from './queue-sample.ts';
+import { writeSample } from './sample-data.ts';
+
+const [commit, directory = commit] = process.argv.slice(2);
+assert.ok(commit !== undefined, 'name the commit of a release');
+const build = resolveBuild(directory);
+
+await withMixedCluster(async (cluster) => {
+  cluster.servesAllProtocols = true;
+  cluster.servesManagement = true;
+  await cluster.startAll(build);
+  await writeSample(cluster.brokers);
+  await writeLevel2Sample(cluster.brokers);
+  await writeQueueSample(cluster, build);
+  await writeLevel3Sample(cluster, build);
+  await cluster.succeeding(build)(`backup create --to ${join(cluster.nodes.dataDir, 'repository')}`);
+  const archive = `test/fixtures/backups/sample-${commit}.tar.gz`;
+  execFileSync('tar', ['--numeric-owner', '-czf', archive, '-C', cluster.nodes.dataDir, 'repository']);
+  console.log(`wrote ${archive}`);
+});
