@@ -46,7 +46,7 @@ export const SETTINGS = {
   'cluster.id': {
     kind: { kind: 'text', allowed: 'the cluster id shown by `flotilla cluster status`' },
     default: null,
-    doc: 'If set, the node only joins the cluster with this id. By default an id is generated at the first start.',
+    doc: 'A new cluster takes this id, and the node joins no cluster with another. Set it on all voters or on none. Default: a generated id.',
   },
   'feature.level.initial': {
     kind: count(THIS_SOFTWARE.minLevel, THIS_SOFTWARE.maxLevel),

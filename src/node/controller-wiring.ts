@@ -26,6 +26,7 @@ export function controllerSettings(config: NodeConfig): ConstructorParameters<ty
       voters: config.voters.length,
       partitionsPerCommandMax: PARTITIONS_PER_COMMAND_MAX,
       flush: config.flush,
+      clusterId: config.clusterId,
     },
   };
 }

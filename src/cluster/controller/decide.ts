@@ -110,7 +110,8 @@ const DECIDERS: { readonly [C in Command as C['kind']]: Decider<C> } = {
 /** The first record of a cluster's life is its id. */
 function decideCreateCluster(image: MetadataImage, context: DecisionContext): Decision<null> {
   if (image.clusterId !== null) return { records: [], answer: null };
-  const records: MetadataRecord[] = [{ kind: 'cluster-created', clusterId: randomId(context.random) }];
+  const clusterId = context.defaults.clusterId || randomId(context.random);
+  const records: MetadataRecord[] = [{ kind: 'cluster-created', clusterId }];
   const level = context.versions.foundingLevel();
   if (level > image.featureLevel) records.push({ kind: 'feature-level-set', level });
   return { records, answer: null };

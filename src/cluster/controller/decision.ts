@@ -27,6 +27,8 @@ export interface ControllerDefaults {
   readonly partitionsPerCommandMax: number;
   /** The nodes' `flush` setting: that of topics that set none. */
   readonly flush: FlushPolicy;
+  /** The id of a cluster that this controller founds. Default: a random one. */
+  readonly clusterId?: string | null;
 }
 
 export interface MemberVersion {
