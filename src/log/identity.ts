@@ -1,11 +1,12 @@
 /** The file that says which group a log belongs to. It is written before the replica talks to any peer. */
-import type { Voter } from '../../raft/index.ts';
+import type { LogPosition, Voter } from '../../raft/index.ts';
 import { crc32c, isJsonObject, isListOf, isName, isVoters, readJson } from '../../storage/index.ts';
 import type { Disk } from '../../storage/index.ts';
 import type { Settings } from './contract.ts';
 import { logPath } from './directory.ts';
 import { damagedError, LogError } from './errors.ts';
 import { formatVoters, invalid } from './options.ts';
+import { isFloor } from './protocol.ts';
 
 /** Only a restored group has format 2. */
 const VERSION = 2;
@@ -19,13 +20,19 @@ export interface Identity {
   readonly founders: Founders | null;
   /** A fingerprint of the restored data with which the group begins. */
   readonly restore?: string | undefined;
+  /** Where this node's restored log ends; once the group is founded, the highest among the founders. No lower log may be elected. */
+  readonly floor?: LogPosition | undefined;
 }
 
 export function describeMode(mode: unknown): string {
   return mode === 'machine' ? 'with a machine' : 'without a machine';
 }
 
-export async function writeIdentity(disk: Disk, settings: Settings, { founders, restore }: Identity): Promise<void> {
+export async function writeIdentity(
+  disk: Disk,
+  settings: Settings,
+  { founders, restore, floor }: Identity,
+): Promise<void> {
   const directory = logPath(settings);
   const { mode, voters } = settings;
   const json = Buffer.from(
@@ -34,6 +41,7 @@ export async function writeIdentity(disk: Disk, settings: Settings, { founders, 
       mode,
       founders,
       restore,
+      floor,
       voters: formatVoters(voters),
     }),
   );
@@ -61,16 +69,16 @@ export async function readIdentity(
   const body = bytes.subarray(CRC_BYTES);
   const json = body.length > 0 && bytes.readUInt32BE(0) === crc32c(body) ? readJson(body) : null;
   if (!isJsonObject(json)) throw damagedError(`${path}: checksum mismatch`);
-  const { version, mode, founders, restore, voters } = json;
+  const { version, mode, founders, restore, floor, voters } = json;
   if (version !== 1 && version !== VERSION)
     throw new LogError(
       'wrong-directory',
       `${path} has format ${String(version)}; this version reads formats up to ${VERSION}`,
     );
   const isOrigin = (founders === null || isVoters(founders)) && (restore === undefined || isName(restore));
-  if (!isOrigin || !isListOf(voters, isName) || (mode !== 'log' && mode !== 'machine'))
+  if (!isOrigin || !isFloor(floor) || !isListOf(voters, isName) || (mode !== 'log' && mode !== 'machine'))
     throw damagedError(`${path}: invalid fields`);
-  return { founders, restore, mode, voters };
+  return { founders, restore, floor, mode, voters };
 }
 
 /** Refuses settings that do not fit the group, and records a changed voter list. */

@@ -6,7 +6,8 @@
  * the same founders.
  *
  * If some of the voters were restored, only those are founders, and the others copy the log before they vote. A restored node joins
- * no group that was founded without it: its log need not be a prefix of theirs.
+ * no group that was founded without it: its log need not be a prefix of theirs. Restored logs end in different terms that no
+ * election has granted, so the highest must lead first. Otherwise it could later overwrite what the others have committed.
  */
 import { includesVoter, millis, sameVoters } from '../../raft/index.ts';
 import type { Incarnation, NodeId, Voter } from '../../raft/index.ts';
@@ -46,11 +47,13 @@ export class Peers {
   readonly #linked = new Map<NodeId, PeerIdentity>();
   #founders: Founders | null;
   #restore: string | undefined;
+  #floor: Identity['floor'];
   #machine: PeerLog['machine'];
   /** The write of the identity file. Nobody hears of the founders before they are durable. */
   joining: Promise<void> | null = null;
 
-  constructor(owner: PeersOwner, { founders, restore }: Identity) {
+  constructor(owner: PeersOwner, { founders, restore, floor }: Identity) {
+    this.#floor = floor;
     this.#restore = restore;
     this.#owner = owner;
     this.#founders = founders;
@@ -58,6 +61,7 @@ export class Peers {
   }
 
   start(connected: Iterable<NodeId>): void {
+    this.#applyFloor();
     for (const node of connected) this.#greet(node, true);
     this.#found();
   }
@@ -186,7 +190,7 @@ export class Peers {
     const { id, name, mode, voters, directory } = this.#owner.settings;
     if (this.#founders === null) {
       if (!this.#fitsRestore(log)) return;
-      if (log.mode === mode) return this.#join(founders, log.restore);
+      if (log.mode === mode) return this.#join(founders, log.restore, log.floor);
       return this.#owner.fail(
         invalid(`node ${from} runs log "${name}" ${describeMode(log.mode)}, so this node must too`),
       );
@@ -221,6 +225,7 @@ export class Peers {
     const { settings, host } = this.#owner;
     if (this.#founders !== null || !settings.voters.has(settings.id)) return;
     const founders = [host.self];
+    let floor = this.#floor;
     for (const node of settings.voters.keys()) {
       if (node === settings.id) continue;
       const log = this.#logOf(node);
@@ -229,18 +234,25 @@ export class Peers {
       if (log.restore === undefined && this.#restore !== undefined) continue;
       if (log.restore !== this.#restore || node < settings.id) return;
       founders.push({ node, directory: identity.directory });
+      if ((log.floor?.term ?? 0) > (floor?.term ?? 0)) floor = log.floor;
     }
-    this.#join(founders, this.#restore);
+    this.#join(founders, this.#restore, floor);
   }
 
-  #join(founders: Founders, restore: string | undefined): void {
+  #applyFloor(): void {
+    if (this.#floor !== undefined) this.#owner.replica.input({ kind: 'election-floor', position: this.#floor });
+  }
+
+  #join(founders: Founders, restore: string | undefined, floor: Identity['floor']): void {
     const owner = this.#owner;
     if (owner.stopped !== null) return;
-    this.joining ??= writeIdentity(owner.host.ports.disk, owner.settings, { founders, restore }).then(
+    this.joining ??= writeIdentity(owner.host.ports.disk, owner.settings, { founders, restore, floor }).then(
       () => {
         if (owner.stopped !== null) return;
         this.#founders = founders;
         this.#restore = restore;
+        this.#floor = floor;
+        this.#applyFloor();
         owner.replica.input({ kind: 'bootstrap', voters: founders });
         for (const node of this.#known()) this.onConnected(node);
       },
@@ -261,6 +273,7 @@ export class Peers {
           voters: [...voters.keys()],
           founders: this.#founders,
           restore: this.#restore,
+          floor: this.#floor,
           isClosing: stopped !== null,
           machine: this.#machine,
         }

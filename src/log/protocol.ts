@@ -1,6 +1,6 @@
 /** The calls between the replicas of an embedded log, besides Raft's own messages. Each request names its log. */
-import type { Voter } from '../../raft/index.ts';
-import { isListOf, isName, isVoters, isWhole } from '../../storage/index.ts';
+import type { LogPosition, Voter } from '../../raft/index.ts';
+import { isJsonObject, isListOf, isName, isVoters, isWhole } from '../../storage/index.ts';
 import { defineMethod, hasFields } from '../replication/rpc/index.ts';
 import type { RpcResult, StreamMethod } from '../replication/rpc/index.ts';
 
@@ -26,6 +26,7 @@ export interface PeerLog {
   readonly voters: readonly number[];
   readonly founders: readonly Voter[] | null;
   readonly restore?: string | undefined;
+  readonly floor?: LogPosition | undefined;
   /** It takes no more calls, and stays only while others need it. */
   readonly isClosing: boolean;
   /** Null: the machine has not started yet. Absent: the log has none, or the release does not report it. */
@@ -47,10 +48,15 @@ const isMachineReport = hasFields({
   health: (health) => HEALTHS.some((known) => known === health),
 });
 
+export function isFloor(value: unknown): value is PeerLog['floor'] {
+  return value === undefined || (isJsonObject(value) && isWhole(value['term']) && isWhole(value['end']));
+}
+
 const isPeerLog = hasFields({
   machine: (machine) => machine == null || isMachineReport(machine),
   mode: isName,
   restore: (restore) => restore === undefined || isName(restore),
+  floor: isFloor,
   voters: (voters) => isListOf(voters, isWhole),
   founders: (founders) => founders === null || (isVoters(founders) && founders.length > 0),
 });

@@ -58,10 +58,12 @@ describe('a restored group', () => {
     const { nodes, content } = await backedUp();
     await nodes.submit(1, 100);
     nodes.killAll();
-    for (const id of ids) await nodes.restore(id, content);
+    const reports = [];
+    for (const id of ids) reports.push(...(await nodes.restore(id, content)));
     for (const id of ids) nodes.machine(id).powerLoss();
     await nodes.startAll(tokens, NEW);
-    expect(await nodes.submit(1, 1)).toBe(1_000_000_003);
+    expect(await nodes.submit(1, 1)).toBe(reports.at(-1).nextIndex);
+    expect(reports[0].nextIndex).toBeGreaterThan(1_000_000_003);
     await nodes.world.runFor(3000);
     expect(nodes.logs[1].status()).toMatchObject({
       problems: [],
@@ -97,6 +99,47 @@ describe('a restored group', () => {
     expect(await nodes.totals([1, 2])).toEqual([23, 23]);
   });
 
+  it.each([
+    ['a machine', tokens, (log) => log.submit(1)],
+    ['a plain log', undefined, (log) => log.append(bytes('entry'))],
+  ])('of %s uses no token of an earlier restore of the same backup', async (_, machine, write) => {
+    const nodes = new Nodes('twice', 1);
+    await nodes.start(1, machine);
+    const content = await nodes.backup(1);
+    let used = { term: 0, index: 0 };
+    for (const [round, days] of [0, 0, 400, 400].entries()) {
+      const directory = `/new${round}`;
+      nodes.machine(1).clock.setWallSkew(days * 86_400_000);
+      await nodes.restore(1, content, { directory });
+      const log = await nodes.deploy(1, machine, { directory });
+      expect(await nodes.run(write(log))).toBeGreaterThan(used.index);
+      expect(log.status().term).toBeGreaterThan(used.term);
+      used = { term: log.status().term, index: await nodes.run(write(log)) };
+    }
+  });
+
+  it.each([-1, 4000])('is warned if a clock that is off by %i days cannot tell restores apart', async (days) => {
+    const { nodes, content } = await backedUp(1);
+    nodes.machine(1).clock.setWallSkew(days * 86_400_000);
+    expect((await nodes.restore(1, content))[0].warning).toContain('set minTerm and minIndex');
+  });
+
+  it('commits nothing that the node which was restored last would overwrite', async () => {
+    const { nodes, content } = await backedUp();
+    nodes.killAll();
+    for (const id of [3, 2, 1]) await nodes.restore(id, content).then(() => nodes.world.runFor(20_000));
+    for (const id of nodes.ids) await nodes.start(id, tokens, NEW);
+    await nodes.world.run(() => nodes.logs[2].status().role !== 'learner', { milliseconds: 5000 });
+    nodes.killAll();
+    for (const id of [2, 3]) await nodes.start(id, tokens, NEW);
+    const written = nodes.logs[2].submit(1);
+    await nodes.world.runFor(15_000);
+    await nodes.start(1, tokens, NEW);
+    await nodes.run(written);
+    await nodes.world.runFor(5000);
+    expect(await nodes.totals()).toEqual([4, 4, 4]);
+  });
+
   it('is not founded from different backups', async () => {
     const { nodes, content } = await backedUp(2);
     await nodes.submit(1, 1);
@@ -109,14 +152,15 @@ describe('a restored group', () => {
 
   it('starts at the given floors, checks the outcomes, and can be backed up itself', async () => {
     const { nodes, content } = await backedUp(1);
-    await nodes.restore(1, content, { minTerm: 500_000, minIndex: 7e12 });
+    const [{ nextTerm, nextIndex }] = await nodes.restore(1, content, { minTerm: 500_000, minIndex: 7e12 });
+    expect([nextTerm, nextIndex]).toEqual([500_001, 7e12 + 1e6]);
     await expect(nodes.deploy(1, { ...counter, minVersion: 1 }, NEW)).rejects.toMatchObject({
       code: 'outcome-changed',
     });
     await nodes.start(1, tokens, NEW);
-    expect([await nodes.submit(1, 1), nodes.logs[1].status().term]).toEqual([7e12, 500_000]);
+    expect([await nodes.submit(1, 1), nodes.logs[1].status().term]).toEqual([nextIndex, nextTerm]);
     const again = await nodes.restore(1, await nodes.backup(1), { directory: '/again' });
-    expect(again).toMatchObject([{ nextTerm: 600_000, nextIndex: 7e12 + 1e9 + 1 }]);
+    expect(again).toMatchObject([{ nextTerm: nextTerm + 100_001, nextIndex: nextIndex + 1 + 1e9 + 1e6 }]);
   });
 
   it('without a machine keeps its offsets and its start, and continues after a gap', async () => {

@@ -3,6 +3,9 @@
  *
  * Entries keep their offsets, terms and timestamps, on which a replay depends. The old group's membership records become no-ops, and
  * batches of a much higher term follow: the jump of the index, and the new voters. Equal input gives an equal log on every node.
+ *
+ * A second jump grows with the age of the data, so that a later restore starts above an earlier one. It differs between the nodes, and
+ * so does its term. Raft treats it as any uncommitted suffix, provided that the highest one wins the first election (`peers.ts`).
  */
 import { offset as toOffset, term as toTerm } from '../../../raft/index.ts';
 import { readBatchHeader, stampBatch } from '../../../storage/batch/index.ts';
@@ -11,6 +14,7 @@ import type { LogChange, ReplicaLog } from '../../../storage/index.ts';
 import { buildControl, positionOf } from '../../replication/replica/index.ts';
 import { FOUNDERS } from '../admin/index.ts';
 import { AppliedFile } from '../applied-file.ts';
+import type { AppliedRecord } from '../applied-file.ts';
 import { decodeBatch, decodeNote, encodeBatch } from '../batches.ts';
 import type { Content } from '../batches.ts';
 import type { Host, Settings, Sizes } from '../contract.ts';
@@ -26,6 +30,10 @@ import type { CopyHead, LogCopy } from './log-copy.ts';
 
 const TERM_MARGIN = 100_000;
 const INDEX_MARGIN = 1_000_000_000;
+/** For each second of age. Skipping the offsets of a plain log costs segments. */
+const INDEXES_PER_SECOND = { machine: 1_000_000, log: 10_000 };
+/** About three years. It bounds what a wrong clock can use up. */
+const AGE_SECONDS_MAX = 100_000_000;
 /** A term is an int32. */
 export const TERM_MAX = 2_000_000_000;
 /** A batch spans one margin at most, and a segment two. */
@@ -46,6 +54,8 @@ export interface Target extends Pick<Host, 'ports' | 'store'> {
 export interface Floors {
   readonly minTerm: number;
   readonly minIndex: number;
+  /** The time of the restore, in whole seconds since 1970. */
+  readonly second: number;
 }
 
 function* batchesIn(run: Buffer): Generator<Buffer> {
@@ -64,6 +74,12 @@ function warningOf({ name, committed, end, facts }: CopyHead): string {
   const kept =
     end === committed ? '' : `; offsets ${committed} to ${end - 1} are kept, although they may never have committed`;
   return `log "${name}": any write from offset ${end} on${time} is lost, even if it was acknowledged${kept}`;
+}
+
+function ageWarning(age: number): string {
+  if (age >= 0 && age <= AGE_SECONDS_MAX) return '';
+  const cause = age < 0 ? "this machine's clock is behind the log's time" : 'the last write is over three years old';
+  return `; ${cause}, so if this data was restored before, set minTerm and minIndex above the tokens in use`;
 }
 
 class LogWriter {
@@ -111,6 +127,13 @@ class LogWriter {
   }
 }
 
+async function writeApplied(ports: Target['ports'], settings: Settings, record: AppliedRecord): Promise<void> {
+  const applied = new AppliedFile(ports.disk, logPath(settings), ports.log);
+  await applied.open();
+  applied.write(record);
+  await applied.close();
+}
+
 export async function importLog(
   { ports, store, sizes }: Target,
   settings: Settings,
@@ -118,21 +141,20 @@ export async function importLog(
   floors: Floors,
 ): Promise<RestoredLog> {
   const { head } = copy;
-  const {
-    name,
-    end,
-    committed,
-    facts: { timestamp },
-  } = head;
+  const { name, end, committed } = head;
+  const { timestamp } = head.facts;
   const isMachine = head.mode === 'machine';
   if (!isMachine) checkInteger('minIndex', floors.minIndex, 0, end + OFFSET_JUMP_MAX);
-  const nextTerm = checkInteger('the new term', Math.max(head.term + TERM_MARGIN, floors.minTerm), 0, TERM_MAX);
-  const term = toTerm(nextTerm - 1);
+  const leastTerm = checkInteger('the new term', Math.max(head.term + TERM_MARGIN, floors.minTerm), 0, TERM_MAX);
+  let term = toTerm(leastTerm - 1);
   const log = await openStoredLog(store, name, sizes);
   const writer = new LogWriter(log);
   await writer.persist({ hardState: { term, votedFor: null } });
   let index = await writer.snapshot(new SnapshotFiles(ports.disk, logPath(settings)), copy);
+  let writtenAt = timestamp;
   for await (const run of copy.batches) {
+    // A log that is used only to elect a leader has no time of its own.
+    if (writtenAt <= 0) writtenAt = readBatchHeader(run).maxTimestamp;
     const batches = [...batchesIn(run)];
     if (isMachine) index = batches.flatMap((batch) => decodeBatch(batch).entries).reduce(indexAfter, index);
     await writer.append(batches.map(withoutMembership));
@@ -144,33 +166,30 @@ export async function importLog(
     stampBatch(batch, toOffset(writer.end), term);
     return writer.append([batch]);
   };
-  const nextIndex = Math.max((isMachine ? index + 1 : end) + INDEX_MARGIN, floors.minIndex);
-  if (isMachine) await add([encodeControl({ kind: 'restored', nextIndex })]);
-  else
+  const jumpTo = async (nextIndex: number): Promise<void> => {
+    if (isMachine) return add([encodeControl({ kind: 'restored', nextIndex })]);
     while (writer.end < nextIndex)
       await add({ kind: 'trim', before: 0 }, Math.min(INDEX_MARGIN, nextIndex - writer.end));
+  };
+  const leastIndex = Math.max((isMachine ? index + 1 : end) + INDEX_MARGIN, floors.minIndex);
+  await jumpTo(leastIndex);
   await add({
     kind: 'attribute',
     name: FOUNDERS,
     value: [...settings.voters].map(([id, address]) => ({ id, address })),
   });
+  const restore = `${writer.end}-${writer.crc.toString(16)}`;
+
+  const age = floors.second - Math.floor(writtenAt / 1000);
+  const seconds = Math.min(Math.max(age, 0), AGE_SECONDS_MAX);
+  const [nextTerm, nextIndex] = [leastTerm + seconds, leastIndex + seconds * INDEXES_PER_SECOND[head.mode]];
+  term = toTerm(nextTerm - 1);
+  await writer.persist({ hardState: { term, votedFor: null } });
+  await jumpTo(nextIndex);
   log.noteHighWatermark(toOffset(end));
 
-  if (head.applied !== null) {
-    const applied = new AppliedFile(ports.disk, logPath(settings), ports.log);
-    await applied.open();
-    applied.write(head.applied);
-    await applied.close();
-  }
-  await writeIdentity(ports.disk, settings, { founders: null, restore: `${writer.end}-${writer.crc.toString(16)}` });
-  return {
-    name,
-    offset: end,
-    lastTerm,
-    timestamp,
-    unconfirmed: end - committed,
-    nextTerm,
-    nextIndex,
-    warning: warningOf(head),
-  };
+  if (head.applied !== null) await writeApplied(ports, settings, head.applied);
+  await writeIdentity(ports.disk, settings, { founders: null, restore, floor: { term, end: toOffset(writer.end) } });
+  const warning = warningOf(head) + ageWarning(age);
+  return { name, offset: end, lastTerm, timestamp, unconfirmed: end - committed, nextTerm, nextIndex, warning };
 }

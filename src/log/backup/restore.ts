@@ -1,4 +1,5 @@
 /** `restoreLog` and `recoverLog`: fill an empty directory from backups or from a survivor's directory, completely or not at all. */
+import { millis } from '../../../raft/index.ts';
 import { listData } from '../../../storage/index.ts';
 import type { LogPorts, Settings } from '../contract.ts';
 import { logNameOf, openStoreIn, refuseOtherContent, RESTORE_MARKER, storePath } from '../directory.ts';
@@ -36,6 +37,7 @@ function planOf(ports: LogPorts, subject: string, options: NewGroupOptions): Pla
     settings: checkOptions({ id, directory, voters }, 'log', []),
     minTerm: checkInteger('minTerm', minTerm, 0, TERM_MAX),
     minIndex: checkInteger('minIndex', minIndex, 0, 2 ** 52),
+    second: Math.floor(ports.clock.wallNow() / 1000) + 1,
   };
 }
 
@@ -70,7 +72,7 @@ async function fillDirectory(
   guard: Guard,
   source: (add: AddLog, target: Target) => Promise<void>,
 ): Promise<RestoredLog[]> {
-  const { disk } = ports;
+  const { disk, clock } = ports;
   const { id, directory, voters } = plan;
   const existed = await disk.exists(directory);
   const [found] = existed ? await listData(disk, directory) : [];
@@ -88,6 +90,9 @@ async function fillDirectory(
   try {
     for (const path of existed ? [directory] : [directory, parentOf(directory)]) await disk.syncDirectory(path);
     await withStore(ports, plan.settings, guard, (target) => guard.wait(source((copy) => addTo(target, copy), target)));
+    // The next restore must fall into a later second. A timer may be a little early.
+    const rest = Math.min(1000 * plan.second - clock.wallNow(), 1000);
+    if (rest > 0) await guard.wait(new Promise<void>((resolve) => clock.setTimer(millis(rest + 5), resolve)));
   } catch (error) {
     await disk.removeTree(storePath(directory));
     await (existed ? disk.removeFile(marker) : disk.removeTree(directory));
