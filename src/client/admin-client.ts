@@ -183,14 +183,16 @@ export class AdminClient {
   }
 
   /** `count`: of all partitions afterwards. */
-  async createPartitions(name: string, count: number): Promise<void> {
+  async createPartitions(name: string, count: number, onWarning?: (text: string) => void): Promise<void> {
     const answer = await this.#ask(API_TABLE.createPartitions.schema, {
       topics: [{ name, count, assignments: null }],
       timeoutMs: this.#client.requestTimeoutMs,
       validateOnly: false,
     });
-    for (const { errorCode, errorMessage } of answer.results)
+    for (const { errorCode, errorMessage } of answer.results) {
       this.#refuseUnlessOk(errorCode, `add partitions to ${name}`, errorMessage);
+      if (errorMessage) onWarning?.(errorMessage);
+    }
   }
 
   async describeConfigs(

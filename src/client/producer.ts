@@ -14,7 +14,7 @@
 import { millis } from '../../raft/index.ts';
 import type { Timer } from '../platform/ports/index.ts';
 import { API_TABLE, errorCode } from '../kafka-wire/index.ts';
-import { debouncedId, readBatchFit } from '../message/index.ts';
+import { partitionKey, readBatchFit } from '../message/index.ts';
 import type { BatchFit } from '../message/index.ts';
 import { ClientError, refusal } from './client-error.ts';
 import { Deadlines } from './deadlines.ts';
@@ -228,10 +228,7 @@ export class Producer {
   #place(record: OutgoingRecord, size: number, deadline: number, delivered: Delivered): PartitionQueue | null {
     const count = this.#client.metadata.topics.get(record.topic)?.partitions.length ?? 0;
     const index =
-      record.partition ??
-      (count === 0
-        ? 0
-        : this.#partitioner.choose(record.topic, count, record.key ?? debouncedId(record.headers), size));
+      record.partition ?? (count === 0 ? 0 : this.#partitioner.choose(record.topic, count, partitionKey(record), size));
     if (this.#closed !== null || index >= count) {
       delivered(this.#closed ?? refusal(3, `partition ${index} of topic ${record.topic}, which has ${count}`));
       return null;

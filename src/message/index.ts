@@ -19,7 +19,6 @@ export type { MessageOptions } from './message-options.ts';
 export { deadLetterHeaders, originHeaders, readDeadLetter, readOrigin } from './origin.ts';
 export type { Origin } from './origin.ts';
 export {
-  debouncedId,
   DEDUPE_HEADERS,
   DEFAULT_DEDUPE_WINDOW_MS,
   isDedupeId,
@@ -66,6 +65,7 @@ export {
 } from './job-reports.ts';
 export type { AttemptError, ErrorDetails } from './job-reports.ts';
 export { buildReplayBatch, HISTORY_CAUSES, isReplayBatch, REPLAY_HEADER, replayedOffset } from './history.ts';
+export { partitionKey } from './partition-key.ts';
 export { isoTime } from './iso-time.ts';
 export {
   invalidScheduleName,

@@ -61,6 +61,11 @@ export class AclIndex {
       .map(({ name, pattern }) => (pattern === 'prefixed' ? `${name}\0` : name));
   }
 
+  /** The allow ACLs that apply to the caller, for any operation. */
+  grantsOf(caller: Caller, type: ResourceType): readonly Acl[] {
+    return applicable(this.#indexOf(type).byPrincipal, caller, null).filter(({ permission }) => permission === 'allow');
+  }
+
   #indexOf(type: ResourceType): TypeIndex {
     return getOrAdd(this.#types, type, () => ({
       literal: new Map(),
@@ -71,9 +76,9 @@ export class AclIndex {
   }
 }
 
-function applicable(acls: ByPrincipal, { principal, host }: Caller, operation: Operation): readonly Acl[] {
+function applicable(acls: ByPrincipal, { principal, host }: Caller, operation: Operation | null): readonly Acl[] {
   return [...(acls.get(principal) ?? []), ...(acls.get('User:*') ?? [])].filter(
-    (acl) => (acl.host === '*' || acl.host === host) && covers(acl, operation),
+    (acl) => (acl.host === '*' || acl.host === host) && (operation === null || covers(acl, operation)),
   );
 }
 

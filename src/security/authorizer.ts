@@ -5,7 +5,7 @@ import { AclIndex } from './acl-index.ts';
 import type { AclMatch } from './acl-index.ts';
 import type { AuditLog } from './audit-log.ts';
 import type { Caller } from './principal.ts';
-import { operationOf, vhostQuestion } from './vhost-access.ts';
+import { coversVhost, operationOf, vhostQuestion } from './vhost-access.ts';
 import type { Action } from './vhost-access.ts';
 
 export interface AuthorizerSettings {
@@ -16,7 +16,14 @@ export interface AuthorizerSettings {
 
 export interface Verdict {
   readonly allowed: boolean;
-  readonly by: AclMatch | 'authorizer-off' | 'super-user' | 'not-ready';
+  readonly by: AclMatch | 'authorizer-off' | 'super-user' | 'not-ready' | 'vhost-permission-only';
+}
+
+interface Question {
+  readonly action: Action;
+  readonly type: ResourceType;
+  readonly name: string;
+  readonly request: string;
 }
 
 /** The current ACLs; null while the node has not caught up with the metadata log. */
@@ -30,6 +37,9 @@ interface Indexes {
 }
 
 const isDeny = (match: AclMatch): boolean => typeof match !== 'string' && match.permission === 'deny';
+
+export const isVhostGrant = ({ allowed, by }: Verdict): boolean =>
+  allowed && typeof by === 'object' && by.resourceType === 'topic' && by.name.startsWith(VHOST_RESOURCE);
 
 export class Authorizer {
   readonly enabled: boolean;
@@ -67,7 +77,11 @@ export class Authorizer {
    * @param request the API or route, for the audit log
    */
   authorize(caller: Caller, action: Action, type: ResourceType, name: string, request = ''): boolean {
-    const verdict = this.explain(caller, action, type, name);
+    return this.enforce(this.explain(caller, action, type, name), caller, { action, type, name, request });
+  }
+
+  /** Audits the verdict if it is a denial. */
+  enforce(verdict: Verdict, caller: Caller, { action, type, name, request }: Question): boolean {
     if (!verdict.allowed)
       this.#audit?.denied(caller, {
         request,
@@ -96,6 +110,17 @@ export class Authorizer {
     const names = ['*', ...(this.#indexes()?.all.namesOf(caller, operation, type, 'deny') ?? [])];
     // With `allow.everyone.if.no.acl.found`, any ACL of another user closes its resource.
     return by !== 'no-acls' && names.every((name) => this.allows(caller, operation, type, name));
+  }
+
+  /** Whether an ACL allows the caller something on the cluster, or on a queue or exchange that this virtual host could have. */
+  reachesVhost(caller: Caller, vhost: string): boolean {
+    if (!this.enabled || this.isSuperUser(caller) || this.#settings.allowIfNoAcl) return true;
+    const index = this.#indexes()?.all;
+    if (index === undefined) return false;
+    return (
+      index.grantsOf(caller, 'cluster').length > 0 ||
+      index.grantsOf(caller, 'topic').some((acl) => coversVhost(acl, vhost))
+    );
   }
 
   explain(caller: Caller, action: Action, type: ResourceType, name: string): Verdict {
@@ -139,6 +164,7 @@ export function describeVerdict({ allowed, by }: Verdict): string {
     'authorizer-off': 'the authorizer is off',
     'super-user': 'the principal is in super.users',
     'not-ready': 'the node has not loaded the current ACLs',
+    'vhost-permission-only': 'a RabbitMQ permission does not cover this feature',
     'no-matching-acl': 'no ACL on the resource allows it',
     'no-acls': `the resource has no ACLs and allow.everyone.if.no.acl.found is ${allowed}`,
   }[by];

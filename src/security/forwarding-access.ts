@@ -2,8 +2,17 @@
  * Who may configure forwarding. The broker forwards with its own authority, so whoever names a target must be allowed to do the
  * same by hand: write to the target, create it if the broker would, and read the source.
  */
-import { defaultDeadLetterTopic, QUEUE_MODE, subscriptionConfigs, subscriptionsOf } from '../cluster/metadata/index.ts';
+import {
+  defaultDeadLetterTopic,
+  invalidTopicName,
+  listOf,
+  QUEUE_MODE,
+  RESTRICTED_TARGETS,
+  subscriptionConfigs,
+  subscriptionsOf,
+} from '../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../cluster/metadata/index.ts';
+import { FeatureLevel } from '../platform/feature-level/index.ts';
 import type { RequestAccess } from './request-access.ts';
 
 export interface ConfigChange {
@@ -122,4 +131,26 @@ export function deniedForwarding(
   return adopts && image.topicsByName.has(fallback) && access.denies('write', 'topic', fallback)
     ? `dead letters go to the existing topic ${fallback}, which needs the write permission`
     : deniedTrigger(access, image, change);
+}
+
+/**
+ * The config to add to a new queue if only a RabbitMQ permission allows one of its targets.
+ * @param routed where the default exchange sends its dead letters; `*` if that depends on each message
+ */
+export function restrictTargets(
+  access: RequestAccess | null,
+  image: MetadataImage,
+  { name, configs }: Omit<ConfigChange, 'type'>,
+  routed = '',
+): Readonly<Record<string, string>> {
+  if (access === null || image.featureLevel < FeatureLevel.V4) return {};
+  const direct = access.withoutVhostGrants();
+  const named = [routed, ...[FORWARD_TOPIC, DEAD_LETTER_TOPIC].map((key) => configs.get(key)?.trim() ?? '')];
+  const isImplied =
+    usesDefaultDeadLetterTopic(configs) && !access.allows('create', 'cluster') && access.allowsByVhost('create', name);
+  const targets = [...named, isImplied ? defaultDeadLetterTopic(name, '') : ''].filter(
+    (target) => target === '*' || (invalidTopicName(target) === null && !direct.allows('write', 'topic', target)),
+  );
+  const all = new Set([...listOf(configs.get(RESTRICTED_TARGETS) ?? ''), ...targets]);
+  return targets.length === 0 ? {} : { [RESTRICTED_TARGETS]: [...all].join(',') };
 }

@@ -17,6 +17,6 @@ export { acquireAll, QuotaAccount } from './quotas/quota-account.ts';
 export type { Claim, Cost } from './quotas/quota-account.ts';
 export type { QuotaSubject } from './quotas/precedence.ts';
 export { Quotas } from './quotas/quotas.ts';
-export { deniedForwarding, permittedSubscriptionConfigs } from './forwarding-access.ts';
+export { deniedForwarding, permittedSubscriptionConfigs, restrictTargets } from './forwarding-access.ts';
 export { operationOf, vhostQuestion } from './vhost-access.ts';
 export type { Action } from './vhost-access.ts';

@@ -1,7 +1,8 @@
 /** The authorizer as one request uses it: bound to the caller, and to the request's name for the audit log. */
-import { CLUSTER_RESOURCE, VHOST_RESOURCE } from '../cluster/metadata/index.ts';
+import { CLUSTER_RESOURCE, vhostResource } from '../cluster/metadata/index.ts';
 import type { Operation, ResourceType } from '../cluster/metadata/index.ts';
-import type { Authorizer } from './authorizer.ts';
+import { isVhostGrant } from './authorizer.ts';
+import type { Authorizer, Verdict } from './authorizer.ts';
 import type { Caller } from './principal.ts';
 import type { Action } from './vhost-access.ts';
 
@@ -11,6 +12,7 @@ export class RequestAccess {
   readonly #authorizer: Authorizer;
   readonly #caller: Caller;
   readonly #request: string;
+  #hasVhostGrants = true;
 
   constructor(authorizer: Authorizer, caller: Caller, request: string) {
     this.user = authorizer.enabled ? caller.principal : null;
@@ -24,20 +26,44 @@ export class RequestAccess {
     return this.#authorizer.stamp;
   }
 
+  /** The same caller, for a feature that RabbitMQ does not have: a permission on a virtual host allows nothing. */
+  withoutVhostGrants(): RequestAccess {
+    const access = new RequestAccess(this.#authorizer, this.#caller, this.#request);
+    access.#hasVhostGrants = false;
+    return access;
+  }
+
   /** Audits a denial. */
   denies(action: Action, type: ResourceType, name: string = CLUSTER_RESOURCE): boolean {
-    return !this.#authorizer.authorize(this.#caller, action, type, name, this.#request);
+    return !this.#authorizer.enforce(this.#explain(action, type, name), this.#caller, {
+      action,
+      type,
+      name,
+      request: this.#request,
+    });
   }
 
   /** Audits nothing: for listings, and for the first of two alternatives. */
   allows(operation: Operation, type: ResourceType, name: string = CLUSTER_RESOURCE): boolean {
-    return this.#authorizer.allows(this.#caller, operation, type, name);
+    return this.#explain(operation, type, name).allowed;
   }
 
   /** Whether it is a permission on a virtual host that allows it. RabbitMQ's stricter rules then apply. */
   allowsByVhost(operation: Operation, name: string): boolean {
-    const { by } = this.#authorizer.explain(this.#caller, operation, 'topic', name);
-    return typeof by === 'object' && by.name.startsWith(VHOST_RESOURCE);
+    return isVhostGrant(this.#explain(operation, 'topic', name));
+  }
+
+  /** Whether it is refused only because no ACL allows it, and not by a deny ACL. */
+  isUnmatched(operation: Operation, name: string): boolean {
+    const { allowed, by } = this.#explain(operation, 'topic', name);
+    return !allowed && typeof by === 'string';
+  }
+
+  /** Whether no ACL allows anything in the virtual host. Audits a denial. */
+  deniesVhost(vhost: string): boolean {
+    return (
+      !this.#authorizer.reachesVhost(this.#caller, vhost) && this.denies('describe', 'topic', vhostResource(vhost, ''))
+    );
   }
 
   allowsAny(operation: Operation, type: ResourceType): boolean {
@@ -56,5 +82,10 @@ export class RequestAccess {
   /** Also for an exchange. */
   deniesQueueCreation(name: string): boolean {
     return !this.allows('create', 'cluster') && this.denies('create', 'topic', name);
+  }
+
+  #explain(action: Action, type: ResourceType, name: string): Verdict {
+    const verdict = this.#authorizer.explain(this.#caller, action, type, name);
+    return this.#hasVhostGrants || !isVhostGrant(verdict) ? verdict : { allowed: false, by: 'vhost-permission-only' };
   }
 }

@@ -1,5 +1,5 @@
 /** The security services of one node: authentication, the authorizer, quotas and the audit log. They know no protocol. */
-import { queueMode, SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
+import { isPlainTopic, SECURITY_NAME_MAX } from '../cluster/metadata/index.ts';
 import type { MetadataImage, SecurityImage } from '../cluster/metadata/index.ts';
 import type { CertificateSubject, Clock, CryptoPort, TokenRules, TokenVerifier } from '../platform/ports/index.ts';
 import { AuditLog } from './audit-log.ts';
@@ -36,12 +36,6 @@ export interface SecurityOptions extends BootstrapOptions {
 
 /** How long after its start a node holds logins back while it catches up. */
 const READY_WAIT_MS = 10_000;
-
-/** A temporary queue may have the name of a topic, which does not make that a queue. */
-function isPlainTopic({ topicsByName, routing }: MetadataImage, name: string): boolean {
-  const topic = topicsByName.get(name);
-  return topic !== undefined && queueMode(topic) !== 'queue' && routing.queues.get(name)?.home !== null;
-}
 
 export class Security {
   readonly settings: SecuritySettings;

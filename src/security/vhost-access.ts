@@ -4,8 +4,8 @@
  * They differ from those of topics. Write on a queue allows binding it, and not sending to it, which needs write on `amq.default`.
  * A purge needs read.
  */
-import { queueOfStoredName, vhostResource } from '../cluster/metadata/index.ts';
-import type { Operation } from '../cluster/metadata/index.ts';
+import { queueOfStoredName, VHOST_RESOURCE, vhostResource, vhostTopicPrefix } from '../cluster/metadata/index.ts';
+import type { Acl, Operation } from '../cluster/metadata/index.ts';
 
 /**
  * Binding a queue and purging it are asked for by name, because the two kinds of ACL need different operations for them.
@@ -40,4 +40,14 @@ export function vhostQuestion(action: Action, resource: string): VhostQuestion |
   // No pattern contains a control character, so only prefixes match a truncated name.
   const operation = action === 'purge' ? 'read' : operationOf(action);
   return { operation, name: vhostResource(vhost, isTruncated ? `${name}\0` : name) };
+}
+
+/** Whether an ACL on topics can match a queue or an exchange of the virtual host. */
+export function coversVhost({ name, pattern }: Acl, vhost: string): boolean {
+  const overlaps = (start: string): boolean =>
+    name.startsWith(start) || (pattern === 'prefixed' && start.startsWith(name));
+  if (name.startsWith(VHOST_RESOURCE)) return overlaps(vhostResource(vhost, ''));
+  const prefix = vhostTopicPrefix(vhost);
+  if (prefix === '') return !/^(?:exchange:)?q--.+--/.test(name);
+  return name === '*' || overlaps(prefix) || overlaps(EXCHANGE + prefix);
 }

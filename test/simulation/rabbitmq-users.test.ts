@@ -360,3 +360,72 @@ it('imports many users in few commits, and splits a batch of large permissions',
   const { accounts, acls } = node.image().security;
   expect([accounts.size, acls.size]).toEqual([120, 120 * 4 + 5 * 198]);
 });
+
+it('keeps the password of a user that is read and put back, and removes it when asked', async () => {
+  const { ok, logsIn } = await start();
+  await ok('PUT /users/app', hashed('app', passwordOf('app')));
+  await ok('PUT /user-limits/app/max-channels', { value: 3 });
+  for (const [user, removal] of Object.entries({ alice: {}, app: { password_hash: '' } })) {
+    const read = await ok(`GET /users/${user}`);
+    await ok(`PUT /users/${user}`, { ...read, tags: ['monitoring'] });
+    await ok(`PUT /users/${user}`, { hashing_algorithm: read.hashing_algorithm, tags: 'policymaker' });
+    expect([await logsIn(user, passwordOf(user)), (await ok(`GET /users/${user}`)).tags]).toEqual([
+      true,
+      ['policymaker'],
+    ]);
+    await ok(`PUT /users/${user}`, { tags: '', ...removal });
+    expect(await logsIn(user, passwordOf(user))).toBe(false);
+  }
+});
+
+it('keeps strangers out of a virtual host', async () => {
+  const { node, api, ok, sessionOf } = await start();
+  const opens = (user: string) => node.routing.as(callerOf(user), 'amqp').connect('shop').kind === 'ok';
+  await ok('PUT /vhosts/shop', {});
+  await ok('PUT /users/app', hashed('app', 'x'));
+  await ok('PUT /permissions/%2F/app', ALL);
+  expect(['app', 'alice'].map(opens)).toEqual([false, true]);
+  const early = sessionOf('alice', 'shop');
+  await ok('PUT /vhost-limits/shop/max-queues', { value: 5 });
+  await ok('PUT /permissions/shop/app', { configure: '', write: '', read: '' });
+  expect(['app', 'alice', 'admin'].map(opens)).toEqual([true, false, true]);
+  expect(await early('declareQueue', { name: '', exclusive: true })).toBe('denied');
+  const prefixes = {
+    q: true,
+    'q--shop--a': true,
+    'exchange:': true,
+    'vhost:shop:a': true,
+    'q--shops--': false,
+    orders: false,
+  };
+  for (const [at, [name, expected]] of Object.entries(prefixes).entries()) {
+    await api.ok('POST /acls', acl('read', 'topic', name, { principal: `User:u${at}`, pattern: 'prefixed' }));
+    expect(opens(`u${at}`), name).toBe(expected);
+  }
+});
+
+it.each([
+  ['{}', 0],
+  ['{"queue.mode":"queue"}', 5],
+])('lets a permission reach a later topic with %s by %i of 5 ways', async (configs, expected) => {
+  const { cluster, api, ok, sessionOf } = await start();
+  await ok('PUT /permissions/%2F/alice', ALL);
+  const [alice, asAlice] = [sessionOf('alice', '/'), basic('alice', passwordOf('alice'))];
+  const keyless = { 'x-message-ttl': 0, 'x-dead-letter-exchange': '' };
+  const keyed = { ...keyless, 'x-dead-letter-routing-key': 'e.dlq' };
+  expect([
+    await alice('declareQueue', { name: 'a', arguments: keyed }),
+    await alice('declareQueue', { name: 'b', arguments: keyed, exclusive: true }),
+    await alice('declareQueue', { name: 'c', arguments: keyless }),
+    await alice('bind', { source: 'amq.fanout', destination: 'c', destinationType: 'queue', routingKey: '' }),
+  ]).toEqual(Array(4).fill('ok'));
+  const forwards = { 'queue.mode': 'queue', 'queue.forward.topic': 'e.dlq', 'queue.restricted.targets': '' };
+  await api.ok('POST /topics', { name: 'd', configs: forwards }, asAlice);
+  await api.ok('POST /queues', { name: 'e', configs: { 'queue.ttl.ms': '1' } }, asAlice);
+  await api.ok('POST /topics', { name: 'e.dlq', configs: JSON.parse(configs) });
+  const value = Buffer.from('x');
+  for (const routingKey of 'abde') expect(await alice('publish', { exchange: '', routingKey, value })).toBe('ok');
+  await alice('publish', { exchange: 'amq.fanout', routingKey: 'e.dlq', value });
+  await cluster.run(2000);
+  expect((await api.ok('GET /topics/e.dlq/records')).records).toHaveLength(expected);
+});

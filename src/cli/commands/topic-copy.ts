@@ -7,7 +7,7 @@ import type { BatchHeader, LogRecord } from '../../../storage/batch/index.ts';
 import { ClientError, TransactionalProducer } from '../../client/index.ts';
 import type { KnownTopic, TransactionalRecord } from '../../client/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
-import { ADMIN_CLIENT_ID, isForwardedBatch, spendDedupeId } from '../../message/index.ts';
+import { ADMIN_CLIENT_ID, isForwardedBatch, partitionKey, spendDedupeId } from '../../message/index.ts';
 import type { CliContext } from '../context.ts';
 import { show } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -81,8 +81,9 @@ function router(source: KnownTopic, target: KnownTopic, options: CopyOptions): C
   const count = target.partitions.length;
   const spread = options.spread ?? (count === source.partitions.length ? 'partition' : 'key');
   let turn = -1;
-  return (partition, { key }) => {
+  return (partition, record) => {
     if (spread === 'partition') return partition;
+    const key = partitionKey(record);
     if (spread === 'key' && key !== null) return partitionOfKey(key, count);
     turn = (turn + 1) % count;
     return turn;

@@ -118,6 +118,7 @@ export {
   queueConfigsAboveLevel,
   queueMode,
   SUBSCRIPTION_CONFIGS,
+  RESTRICTED_TARGETS,
 } from './queue-config.ts';
 export type { QueueMode } from './queue-config.ts';
 export {
@@ -127,7 +128,14 @@ export {
   subscriptionsOf,
 } from './subscriptions.ts';
 export type { SubscriptionStart, TopicSubscription } from './image.ts';
-export { queueNameOfTopic, queueOfStoredName, queueOfTopic, topicOfQueue, topicOfQueueName } from './queue-name.ts';
+export {
+  queueNameOfTopic,
+  queueOfStoredName,
+  queueOfTopic,
+  topicOfQueue,
+  topicOfQueueName,
+  vhostTopicPrefix,
+} from './queue-name.ts';
 export { QUEUE_NUMBERS, queueNumber } from './queue-number.ts';
 export { haveSameOrigin, successorId } from './topic-origin.ts';
 export { SHARE_LOCK_DURATION, shareConfig } from './share-config.ts';
@@ -140,3 +148,5 @@ export { isMirroredConfig, MIRROR_LIMITS, mirrorErrorOf, retainedUntil } from '.
 export type { Mirror, MirroredTopic, MirrorPhase, MirrorSettings } from './mirrors.ts';
 export { ID_MARGINS, skipSchemaIds } from './id-margins.ts';
 export { metadataClock } from './metadata-clock.ts';
+export { growthWarning } from './queue-order.ts';
+export { isPlainTopic, refuseRestrictedTarget } from './restricted-targets.ts';

@@ -9,12 +9,13 @@ import {
 import type { Filter, InvalidFilter } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { millisecondsOrNull } from '../../platform/units/index.ts';
-import { INT32_MAX, LONG_MAX } from './config-definition.ts';
+import { INT32_MAX, listOf, LONG_MAX } from './config-definition.ts';
 import type { ConfigDefinition, ConfigType } from './config-definition.ts';
 import type { Topic } from './image.ts';
 import { invalidTopicName } from './topic-name.ts';
 
 export const QUEUE_MODE = 'queue.mode';
+export const RESTRICTED_TARGETS = 'queue.restricted.targets';
 export type QueueMode = 'queue' | 'subscriptions';
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -34,6 +35,10 @@ export function durationsOf(text: string): readonly number[] | null {
 const choice = (...values: string[]): ConfigType => ({ kind: 'choice', values });
 const limit: ConfigType = { kind: 'integer', min: -1, max: LONG_MAX };
 const topicName: ConfigType = { kind: 'text', check: (name) => (name === '' ? null : invalidTopicName(name)) };
+const topicNames: ConfigType = {
+  kind: 'text',
+  check: (text) => listOf(text).flatMap((name) => (name === '*' ? [] : (invalidTopicName(name) ?? [])))[0] ?? null,
+};
 const schedule: ConfigType = {
   kind: 'text',
   check: (text) =>
@@ -201,6 +206,12 @@ export const QUEUE_CONFIGS: readonly ConfigDefinition[] = [
     'At a length limit, refuse new messages (reject) or dead-letter the next ready ones (drop-head).',
   ),
   config(
+    RESTRICTED_TARGETS,
+    topicNames,
+    '',
+    'Dead-letter and forwarding targets that get messages only if they are queues or streams; * means all. Set for a queue that is created with a RabbitMQ permission.',
+  ),
+  config(
     'queue.trace',
     { kind: 'boolean' },
     'false',
@@ -221,6 +232,8 @@ export function isTraced(topic: Pick<Topic, 'configs'> | undefined): boolean {
 
 /** Returns the reason if a topic's or a group's configs need a higher feature level. */
 export function queueConfigsAboveLevel(configs: ReadonlyMap<string, string>, level: number): string | null {
+  if (level < FeatureLevel.V4 && configs.has(RESTRICTED_TARGETS))
+    return `${RESTRICTED_TARGETS} needs feature level ${FeatureLevel.V4}: run \`flotilla cluster upgrade\``;
   if (level >= FeatureLevel.V3) return null;
   for (const [key, value] of configs) {
     const isNew =

@@ -30,6 +30,11 @@ export function topicOfQueue(crypto: Pick<CryptoPort, 'hash'>, vhost: string, na
   return `${topic.slice(0, KEPT_LENGTH)}-x${crypto.hash('sha256', Buffer.from(topic)).toString('hex', 0, 16)}`;
 }
 
+/** How the topics of a virtual host start. Empty for `/`. */
+export function vhostTopicPrefix(vhost: string): string {
+  return vhost === DEFAULT_VHOST ? '' : fullTopicOf(vhost, '').slice(0, KEPT_LENGTH);
+}
+
 function fullTopicOf(vhost: string, name: string): string {
   return vhost === DEFAULT_VHOST
     ? topicOfQueueName(name)

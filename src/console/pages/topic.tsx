@@ -77,11 +77,11 @@ export function DeleteTopic({ of, list }: { of: Named; list: string }): VNode {
 
 function AddPartitions({ topic }: { topic: Api<'TopicSummary'> }): VNode {
   const grow = async (fields: Fields): Promise<string> => {
-    await request(apiUrl(['topics', topic.topic, 'partitions']), {
+    const { warning } = await request<{ warning?: string }>(apiUrl(['topics', topic.topic, 'partitions']), {
       method: 'POST',
       body: { partitions: numberOf(fields('partitions')) },
     });
-    return `${labelOf(topic)} now has ${fields('partitions')} partitions`;
+    return `${labelOf(topic)} now has ${fields('partitions')} partitions${warning ? `. ${warning}` : ''}`;
   };
   return (
     <Action label="Add partitions" submit="Add" onSubmit={grow}>

@@ -7,6 +7,7 @@
  * | TAGS, __SHARDINGKEY                       | `flotilla-tag`, `flotilla-order-key`          |
  * | UNIQ_KEY, CORRELATION_ID, REPLY_TO_CLIENT | `message-id`, `correlation-id`, `reply-to`    |
  */
+import { partitionOfKey } from '../../kafka-wire/index.ts';
 import { isUtf8 } from 'node:buffer';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import {
@@ -165,4 +166,10 @@ export function fromRecord(record: RocketRecord & { readonly timestamp: number }
     reconsumeTimes: Number(meta[3] ?? 0) | 0,
     bornHost: meta[4] ?? '',
   };
+}
+
+/** A message group keeps to one partition, which keeps its order. Null without a group. */
+export function partitionOfGroup(message: RocketMessage | undefined, partitions: number): number | null {
+  const group = message?.properties.get(PROPERTY.shardingKey);
+  return group === undefined ? null : partitionOfKey(Buffer.from(group), partitions);
 }

@@ -5,9 +5,10 @@
  */
 import { present } from '../../../raft/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
-import { haveSameOrigin } from '../../cluster/metadata/index.ts';
+import { haveSameOrigin, refuseRestrictedTarget } from '../../cluster/metadata/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
+import { partitionKey } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type { PeekedMessage, Subscription } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
@@ -233,6 +234,8 @@ export class Forwarder implements LaneOwner {
     const topic = this.#topics.resolve(route);
     if (topic === 'pending') return this.#intake.postpone(offset);
     if ('refusal' in topic) return this.#bury([offset], topic.refusal);
+    const restricted = refuseRestrictedTarget(this.context.image(), this.#source().topic, topic.name);
+    if (restricted !== null) return this.#bury([offset], restricted);
     const target = this.#targetIn(topic, route.partition, message, parked);
     if (!this.#accepts(target, parked)) return this.giveBack([offset], target);
     this.#held.add(offset);
@@ -295,7 +298,7 @@ export class Forwarder implements LaneOwner {
     message: PeekedMessage,
     parked: Owed | null,
   ): PartitionRef {
-    const { key } = message.record;
+    const key = partitionKey(message.record);
     const earlier = parked?.lanes.find(({ topicId }) => topicId === id);
     if (earlier !== undefined) return earlier;
     if (index !== null && index < partitions.length) return { topicId: id, partition: index };

@@ -9,7 +9,7 @@ import { ROUTED_HOLDER } from '../service/node-queues.ts';
 import { AbandonedQueues } from './lifecycle/abandoned-queues.ts';
 import type { Owner, RoutedQueueInfo, Routing, RoutingService, RoutingUsage } from './api.ts';
 import { CallerRouting } from './caller-routing.ts';
-import { refuseConnection } from './session/client-limits.ts';
+import { refuseConnection, refuseStranger } from './session/client-limits.ts';
 import { ConnectionOwner } from './session/connection-owner.ts';
 import type { RoutingContext } from './context.ts';
 import { exchangeRouter } from './exchanges/exchange-router.ts';
@@ -148,7 +148,7 @@ export class NodeRouting implements RoutingService {
     const owner: ConnectionOwner = new ConnectionOwner(parts, vhost, this.#clients, () => {
       if (this.#owners.delete(owner) && this.#owners.size === 0) lease.keepAlive(false);
     });
-    const refusal = refuseConnection(routing, this.#clients, owner);
+    const refusal = refuseStranger(parts, vhost) ?? refuseConnection(routing, this.#clients, owner);
     if (refusal !== null) return refusal;
     if (this.#owners.set(owner, onEnd).size === 1) lease.keepAlive(true);
     return ok(owner);

@@ -2,7 +2,7 @@
 import { integerOf, setTopicConfig } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { partitionOfKey } from '../../kafka-wire/index.ts';
-import { debouncedId } from '../../message/index.ts';
+import { partitionKey } from '../../message/index.ts';
 import { MESSAGE_BYTES_MAX } from '../engine/partition/publish-check.ts';
 import type { MessageId, NewMessage } from './messages.ts';
 import { PartitionPublisher } from './partition-publisher.ts';
@@ -116,7 +116,7 @@ export class Publisher {
 
   #choosePartition({ partitions }: Topic, publishers: TopicPublishers, message: NewMessage): number {
     if (partitions.length === 1) return 0;
-    const key = message.key ?? debouncedId(message.headers);
+    const key = partitionKey(message);
     if (key !== null) return partitionOfKey(key, partitions.length);
     if (!publishers.isRotating) {
       const start = publishers.rotation + 1;

@@ -46,7 +46,7 @@ export function createRegistry(node: RegistryNode): SchemaService {
   const serve = async (caller: Caller, request: RegistryRequest): Promise<RegistryResponse> => {
     const { route: found, param, query } = findRoute(request);
     const name = `schema registry ${found.method} ${found.path}`;
-    const access = new RequestAccess(authorizer, caller, name);
+    const access = new RequestAccess(authorizer, caller, name).withoutVhostGrants();
     const subject = found.path.includes('/:subject') ? readSubject(param('subject')) : GLOBAL;
     if (found.requires === 'administrator') authorize(access, 'alter', GLOBAL);
     else if (found.requires !== 'filtered') authorize(access, found.requires, subject);

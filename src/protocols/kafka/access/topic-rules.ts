@@ -1,9 +1,11 @@
 /** What the topic APIs require. Permission is checked before existence, so a denial does not reveal whether a topic exists. */
 import { QUEUE_MODE } from '../../../cluster/metadata/index.ts';
+import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { errorCode, ZERO_UUID } from '../../../kafka-wire/index.ts';
+import { restrictTargets } from '../../../security/index.ts';
 import type { Action, RequestAccess } from '../../../security/index.ts';
 import { check, checkForwarding, checkTopicId, perItem, permittedBits, refusePartitions } from './rule.ts';
-import type { ConfigEntry, ResponseOf, Rules } from './rule.ts';
+import type { ConfigEntry, RequestOf, ResponseOf, Rules } from './rule.ts';
 
 type CreatedTopic = ResponseOf<'createTopics'>['topics'][number];
 
@@ -84,7 +86,10 @@ export const TOPIC_RULES = {
       check: ({ name, configs }) =>
         (access.allows('create', 'cluster') ? null : check(access, creationOf(configs), 'topic', name)) ??
         checkForwarding({ access, image }, 'topic', name, configs),
-      serve: async (topics) => (await next({ topics })).topics.map((topic) => withPermittedConfigs(access, topic)),
+      serve: async (allowed) => {
+        const { topics } = await next({ topics: allowed.map((topic) => withRestrictedTargets(access, image, topic)) });
+        return topics.map((topic) => withPermittedConfigs(access, topic));
+      },
       refuse: ({ name }, denial) => ({ name, ...denial }),
     }),
   }),
@@ -99,7 +104,7 @@ export const TOPIC_RULES = {
 
   deleteRecords: async (request, { access, next }) => ({
     topics: await perItem(request.topics, {
-      check: ({ name }) => check(access, 'delete', 'topic', name),
+      check: ({ name }) => check(access.withoutVhostGrants(), 'delete', 'topic', name),
       serve: async (topics) => (await next({ topics })).topics,
       refuse: ({ name, partitions }, denial) => ({
         name,
@@ -146,4 +151,13 @@ function withPermittedConfigs(access: RequestAccess, topic: CreatedTopic): Creat
     replicationFactor: -1,
     topicConfigErrorCode: errorCode('TOPIC_AUTHORIZATION_FAILED'),
   };
+}
+
+type NewTopic = RequestOf<'createTopics'>['topics'][number];
+
+function withRestrictedTargets(access: RequestAccess, image: MetadataImage, topic: NewTopic): NewTopic {
+  const configs = new Map(topic.configs.map(({ name, value }) => [name, value ?? '']));
+  const added = restrictTargets(access, image, { name: topic.name, configs });
+  const others = topic.configs.filter(({ name }) => !Object.hasOwn(added, name));
+  return { ...topic, configs: [...others, ...Object.entries(added).map(([name, value]) => ({ name, value }))] };
 }

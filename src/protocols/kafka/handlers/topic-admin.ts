@@ -12,7 +12,7 @@ import type {
   NewTopic,
   TopicRef,
 } from '../../../cluster/controller/index.ts';
-import { describeTopicConfigs, KAFKA_CONFIG_SOURCE } from '../../../cluster/metadata/index.ts';
+import { describeTopicConfigs, growthWarning, KAFKA_CONFIG_SOURCE } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage, NodeValues } from '../../../cluster/metadata/index.ts';
 import { API_TABLE, errorCode, ZERO_UUID } from '../../../kafka-wire/index.ts';
 import type { CreateTopicsRequest } from '../../../kafka-wire/index.ts';
@@ -223,6 +223,13 @@ export function createPartitionsHandler(options: TopicAdminOptions): ApiHandler 
       if (wrong !== null) return { name, errorCode: wrong.code, errorMessage: wrong.reason };
       const at = asked;
       asked += 1;
+      // Kafka's clients ignore the message of a success. Flotilla's tools show it.
+      if (outcome.kind === 'answer' && outcome.answer[at]?.kind === 'done')
+        return {
+          name,
+          errorCode: 0,
+          errorMessage: growthWarning(options.image(), options.image().topicsByName.get(name)),
+        };
       if (outcome.kind === 'answer') return { name, ...resultCode(outcome.answer[at]) };
       const { code, message } = noAnswer(outcome);
       return { name, errorCode: code, errorMessage: message };

@@ -4,9 +4,8 @@
  * The API has no producer groups. As in RocketMQ's proxy, the topic's name is the group of its half messages.
  */
 import type { Topic } from '../../../cluster/metadata/index.ts';
-import { murmur2 } from '../../../kafka-wire/index.ts';
 import { reportIgnored } from '../ignored.ts';
-import { fromRecord, memoryOf, PROPERTY } from '../message.ts';
+import { fromRecord, memoryOf, partitionOfGroup, PROPERTY } from '../message.ts';
 import type { RocketMessage } from '../message.ts';
 import { delayOf } from '../delay.ts';
 import { Code, commonStatus, isRefusal, refusal, refusalOf, SUCCESS, v2 } from './api.ts';
@@ -44,12 +43,6 @@ function outgoingOf(
   return { message, delayMs: delay.value, isHalf };
 }
 
-/** A message group keeps to one partition, which keeps its order. */
-function partitionOf({ partitions }: Topic, { properties }: RocketMessage): number | null {
-  const group = properties.get(PROPERTY.shardingKey);
-  return group === undefined ? null : (murmur2(Buffer.from(group)) & 0x7fff_ffff) % partitions.length;
-}
-
 async function store(
   client: Client,
   name: string,
@@ -57,7 +50,7 @@ async function store(
   { message, delayMs, isHalf }: Outgoing,
 ): Promise<Entry> {
   const messageId = message.properties.get(PROPERTY.id) ?? '';
-  const partition = partitionOf(topic, message);
+  const partition = partitionOfGroup(message, topic.partitions.length);
   if (isHalf) {
     const prepared = await client.prepare(name, topic, partition, message);
     if (prepared.kind === 'error') return { status: refusalOf(prepared), messageId };

@@ -65,7 +65,9 @@ export function routeDeadLetter(routes: Routes, dying: Dying, carried: Headers):
     textHeader(ROUTING_HEADERS.deaths, JSON.stringify(deaths)),
   ];
   const route = routes.resolve({ vhost: queue.vhost, exchange, routingKey, otherKeys, headers, delayed: false });
-  return { targets: route?.targets.filter(({ name }) => !closesCycle(deaths, name)) ?? NONE, headers, priority };
+  const isOpen = (target: Target): boolean =>
+    !closesCycle(deaths, target.name) && !(exchange === '' && routes.isRestricted(queue.topic, target));
+  return { targets: route?.targets.filter(isOpen) ?? NONE, headers, priority };
 }
 
 export function heldHeader(

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import type { RecordHeader } from '../../../../storage/batch/index.ts';
 import { homeInstance, isReachable } from '../../../cluster/controller/index.ts';
-import { PersistentMap } from '../../../cluster/metadata/index.ts';
+import { PersistentMap, refuseRestrictedTarget } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { exchangeKey, exchangeSettings, findExchange, queueSettings } from '../../../cluster/metadata/routing/index.ts';
 import type { Binding, Exchange } from '../../../cluster/metadata/routing/index.ts';
@@ -108,6 +108,11 @@ export class Routes {
     };
     if (isPlain && !readsHeaders) this.#remember(query, route);
     return route;
+  }
+
+  /** Whether the dead letters of `source` may not reach this target by its name. */
+  isRestricted(source: string, { topic, temporary }: Target): boolean {
+    return temporary === null && refuseRestrictedTarget(this.#context.image(), source, topic) !== null;
   }
 
   deadLetterTargets(topic: string): readonly string[] | null {

@@ -1,8 +1,10 @@
 /** The connection limits of virtual hosts and users, and the channel limits of users. Each node counts its own clients. */
+import { permissionKey } from '../../../cluster/metadata/index.ts';
 import { limitOf } from '../../../cluster/metadata/routing/index.ts';
 import type { RoutingTable } from '../../../cluster/metadata/routing/index.ts';
 import { userName } from '../../../security/index.ts';
 import type { Principal } from '../../../security/index.ts';
+import type { CallerParts } from '../parts.ts';
 import { routingError } from '../result.ts';
 import type { RoutingError } from '../result.ts';
 
@@ -19,6 +21,26 @@ function isReached(limit: number | null, clients: Iterable<Client>, weight: (cli
   let count = 0;
   for (const client of clients) count += weight(client);
   return count >= limit;
+}
+
+/**
+ * As in RabbitMQ, its users need a permission in a virtual host, even an empty one. Other logins need an ACL there only if it has
+ * a limit, which they could use up.
+ */
+export function refuseStranger(
+  { access, context, principal, protocol }: CallerParts,
+  vhost: string,
+): RoutingError | null {
+  const { routing, security } = context.image();
+  const user = userName(principal);
+  if (access.user === null || protocol === 'http' || security.permissions.has(permissionKey({ user, vhost })))
+    return null;
+  const isLimited = (['max-connections', 'max-queues'] as const).some(
+    (name) => limitOf(routing, 'vhost-limit', vhost, name) !== null,
+  );
+  return (isLimited || security.accounts.has(user)) && access.deniesVhost(vhost)
+    ? routingError('denied', `access to vhost '${vhost}' refused for user '${user}'`)
+    : null;
 }
 
 /** HTTP requests are neither counted nor refused, so that an operator can still manage a virtual host that is closed to clients. */

@@ -6,7 +6,8 @@ import { isStreamTopic, vhostMetadata } from '../../../cluster/metadata/routing/
 import type { Arguments, DeclaredQueue } from '../../../cluster/metadata/routing/index.ts';
 import { compileSqlFilter } from '../../../message/index.ts';
 import type { Filter } from '../../../message/index.ts';
-import { deniedForwarding } from '../../../security/index.ts';
+import { FeatureLevel } from '../../../platform/feature-level/index.ts';
+import { deniedForwarding, restrictTargets } from '../../../security/index.ts';
 import type { Action } from '../../../security/index.ts';
 import { ok } from '../../service/index.ts';
 import { denied, deniedCreation, deniedRedeclaration } from '../../service/denials.ts';
@@ -14,6 +15,7 @@ import type { DeleteQueueOptions, QueueCounts, QueueDeclaration, QueueStatus } f
 import { IN_USE, NOT_EMPTY } from '../lifecycle/deletion-check.ts';
 import type { Conditions } from '../lifecycle/deletion-check.ts';
 import { DIRECT_REPLY, exchangeResource, generatedName, queueResource, replyNode, topicOfQueue } from '../names.ts';
+import { refuseStranger } from './client-limits.ts';
 import type { OwnerParts } from '../parts.ts';
 import { routingError } from '../result.ts';
 import type { RoutingError, RoutingResult } from '../result.ts';
@@ -104,20 +106,37 @@ export function checkQueue(parts: OwnerParts, name: string): Promise<RoutingResu
     : statusOf(parts, name, findQueue(parts, name, 'describe'));
 }
 
-/** The broker dead-letters with its own authority, so whoever sets it up must be allowed to do the same by hand. */
-function deniedDeadLettering(parts: OwnerParts, entry: DeclaredQueue, mayRead: boolean): RoutingError | null {
-  const { access, context, vhost } = parts;
-  const configs = new Map(Object.entries({ 'queue.dead.letter': 'drop', ...entry.configs, 'queue.mode': 'queue' }));
-  const denial = deniedForwarding(access, context.image(), { type: 'topic', name: entry.topic, configs }, 'adapter');
-  if (denial !== null) return routingError('denied', denial);
+function forwardingConfigs({ configs }: DeclaredQueue): ReadonlyMap<string, string> {
+  return new Map(Object.entries({ 'queue.dead.letter': 'drop', ...configs, 'queue.mode': 'queue' }));
+}
+
+/**
+ * What dead-lettering to the queue's exchange needs write on; null without one. `*`: a RabbitMQ permission on the default exchange
+ * allows it, but in `/` a message's own key could also name a Kafka topic.
+ */
+function deadLetterResource({ access, context, vhost }: OwnerParts, entry: DeclaredQueue): string | null {
   const { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': key } = entry.arguments;
   if (typeof exchange !== 'string') return null;
-  const { crypto } = context.ports;
-  const target =
-    exchange === '' && typeof key === 'string'
-      ? queueResource(crypto, vhost, key)
-      : exchangeResource(crypto, vhost, exchange);
-  return denied(parts.access, 'write', target) ?? (mayRead ? null : denied(parts.access, 'read', entry.topic));
+  if (exchange === '' && typeof key === 'string') return queueResource(context.ports.crypto, vhost, key);
+  const resource = exchangeResource(context.ports.crypto, vhost, exchange);
+  const mayRestrict = exchange === '' && context.image().featureLevel >= FeatureLevel.V4;
+  return mayRestrict && access.isUnmatched('write', resource) && access.allowsByVhost('write', entry.topic)
+    ? '*'
+    : resource;
+}
+
+/** The broker dead-letters with its own authority, so whoever sets it up must be allowed to do the same by hand. */
+function deniedDeadLettering(parts: OwnerParts, entry: DeclaredQueue, mayRead: boolean): RoutingError | null {
+  const { access, context } = parts;
+  const configs = forwardingConfigs(entry);
+  const denial = deniedForwarding(access, context.image(), { type: 'topic', name: entry.topic, configs }, 'adapter');
+  if (denial !== null) return routingError('denied', denial);
+  const target = deadLetterResource(parts, entry);
+  if (target === null) return null;
+  return (
+    (target === '*' ? null : denied(parts.access, 'write', target)) ??
+    (mayRead ? null : denied(parts.access, 'read', entry.topic))
+  );
 }
 
 function refuseDeclaration(
@@ -138,7 +157,8 @@ function refuseDeclaration(
   if (given.startsWith('amq.')) return routingError('denied', `queue name '${name}' contains reserved prefix 'amq.*'`);
   const isPrivate = given === '' && exclusive === true;
   const denial =
-    (isPrivate ? null : deniedCreation(parts.access, topic)) ?? deniedDeadLettering(parts, entry, isPrivate);
+    (isPrivate ? refuseStranger(parts, parts.vhost) : deniedCreation(parts.access, topic)) ??
+    deniedDeadLettering(parts, entry, isPrivate);
   return denial ?? (exists ? denied(parts.access, 'describe', topic) : null);
 }
 
@@ -221,7 +241,7 @@ function declareDeferred(
 function entryOf(parts: OwnerParts, name: string, declaration: QueueDeclaration): DeclaredQueue {
   const { durable = true, autoDelete = false, configs = {} } = declaration;
   const given = withDefaultType(parts, name, declaration);
-  return {
+  const entry = {
     vhost: parts.vhost,
     name,
     topic: topicOf(parts, name),
@@ -231,6 +251,9 @@ function entryOf(parts: OwnerParts, name: string, declaration: QueueDeclaration)
     configs,
     home: null,
   };
+  const queue = { name: entry.topic, configs: forwardingConfigs(entry) };
+  const added = restrictTargets(parts.access, parts.context.image(), queue, deadLetterResource(parts, entry) ?? '');
+  return { ...entry, configs: { ...configs, ...added } };
 }
 
 export async function declareQueue(

@@ -3,7 +3,13 @@ import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { AdminClient } from '../../../../client/index.ts';
 import type { ResourceName } from '../../../../client/index.ts';
-import { aclKey, describeAcl, invalidAcl, topicReplicationFactor } from '../../../../cluster/metadata/index.ts';
+import {
+  aclKey,
+  describeAcl,
+  growthWarning,
+  invalidAcl,
+  topicReplicationFactor,
+} from '../../../../cluster/metadata/index.ts';
 import type { Acl } from '../../../../cluster/metadata/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
 import type { ResourceType } from '../../../../security/index.ts';
@@ -144,7 +150,9 @@ function topicStep(call: ApiCall, { name, partitions, replicationFactor, configs
     return { ...step, error: `it has ${count} partitions, not ${partitions}; the count can only increase` };
   const apply = async (): Promise<string | null> =>
     (await step.apply?.()) ?? failureOf(admin.createPartitions(name, partitions));
-  return { ...step, action: 'update', changes: [...step.changes, `partitions: ${count} -> ${partitions}`], apply };
+  const warning = growthWarning(call.node.image(), topic);
+  const growth = [`partitions: ${count} -> ${partitions}`, ...(warning === null ? [] : [`warning: ${warning}`])];
+  return { ...step, action: 'update', changes: [...step.changes, ...growth], apply };
 }
 
 function aclStep(call: ApiCall, acl: Acl): Step {

@@ -226,12 +226,13 @@ const grow = endpoint({
   summary: 'Increase the partition count',
   requires: onTopic('alter'),
   body: input({ partitions: schemas.PartitionCount }),
-  returns: Type.Object({ partitions: Count }),
+  returns: Type.Object({ partitions: Count, warning: Type.Optional(Type.String()) }),
   async handle(call) {
     const { name } = topicOf(call);
-    await new AdminClient(call.kafka()).createPartitions(name, call.body.partitions);
+    const result: { partitions: number; warning?: string } = { ...call.body };
+    await new AdminClient(call.kafka()).createPartitions(name, result.partitions, (text) => (result.warning = text));
     await untilTopic(call, name, (topic) => (topic?.partitions.length ?? Infinity) >= call.body.partitions);
-    return call.body;
+    return result;
   },
 });
 

@@ -86,15 +86,30 @@ function userOf(call: ManagementCall): string {
   throw notFound();
 }
 
+/** GET hides the hash, so a user that is put back names an algorithm and has no secret. RabbitMQ would have got the same hash again. */
+function isReadBack({ body }: ManagementCall): boolean {
+  return Boolean(body['hashing_algorithm']) && !body['password'] && !body['password_hash'];
+}
+
 async function setUser(call: ManagementCall): Promise<HttpAnswer> {
   const { body, node } = call;
   if (body['tags'] === undefined && body['administrator'] === undefined) throw badRequest('tags_not_present');
+  const limits = new Map<string, unknown>(Object.entries(limitsOfUser(call, call.param('user'))));
   for (const field of ['limits', 'permissions'])
-    if (isObject(body[field]) && Object.keys(body[field]).length > 0)
+    if (isObject(body[field]) && Object.entries(body[field]).some(([name, value]) => limits.get(name) !== value))
       throw unsupported(`${field} in the body of a user; set them through their own route`);
   const user = readUser(call, changeable(call, call.param('user')), body);
   if (typeof user === 'string') throw badRequest(user);
-  const existed = await changeAccount(call, await userChange(call, user, false));
+  const passwordHash = node.image().security.accounts.get(user.name)?.passwordHash ?? null;
+  const kept = {
+    kind: 'put-user',
+    user: user.name,
+    tags: user.tags,
+    passwordHash,
+    credentials: null,
+    ifMissing: false,
+  } as const;
+  const existed = await changeAccount(call, isReadBack(call) ? kept : await userChange(call, user, false));
   if (user.tags.length > 0)
     node.ignoredOptions.report({
       protocol: 'http',

@@ -6,7 +6,7 @@ import type { QueueError, Result } from '../../../../queue/service/index.ts';
 import { decompressBody } from '../../body-compression.ts';
 import type { BodyCompression } from '../../body-compression.ts';
 import { reportIgnored } from '../../ignored.ts';
-import { memoryOf, PROPERTY, toRecord } from '../../message.ts';
+import { memoryOf, partitionOfGroup, PROPERTY, toRecord } from '../../message.ts';
 import type { RocketMessage } from '../../message.ts';
 import { deadLetterTopicOf, groupOfTopic, invalidGroup, isRetryTopic, REGION, REPLY_TOPIC } from '../../names.ts';
 import { delayOf } from '../../delay.ts';
@@ -216,7 +216,8 @@ function sendTo(
   const queues = topic.partitions.length;
   if (send.queueId >= queues)
     return queueError('invalid', `queueId is ${send.queueId}, but the topic has ${queues} queues`);
-  const partition = send.queueId < 0 ? Math.abs(send.bornTimestamp) % queues : send.queueId;
+  const partition =
+    send.queueId < 0 ? (partitionOfGroup(messages[0], queues) ?? Math.abs(send.bornTimestamp) % queues) : send.queueId;
   if (send.isUnitMode) reportIgnored(broker.node, 'unitMode', `topic ${send.topic}`, 'there are no units');
   const now = broker.clock.wallNow();
   for (const message of messages) {
