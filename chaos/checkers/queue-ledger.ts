@@ -78,6 +78,7 @@ export class QueueLedger {
   /** Acquisitions that may have lost their consumer by a failure of the cluster: all up to a token, and some by offset and token. */
   #inheritedToken = 0;
   readonly #cutOff = new Set<string>();
+  readonly #sent = new Set<string>();
 
   constructor(name: string, policy: LedgerPolicy) {
     this.name = name;
@@ -90,6 +91,10 @@ export class QueueLedger {
 
   onCutOff(receipts: readonly Receipt[]): void {
     for (const { offset, token } of receipts) this.#cutOff.add(`${offset} ${token}`);
+  }
+
+  onSent(receipts: readonly Receipt[]): void {
+    for (const { offset, token } of receipts) this.#sent.add(`${offset} ${token}`);
   }
 
   publish(record: LogRecord, location: number): void {
@@ -232,6 +237,10 @@ export class QueueLedger {
     if (cause === 'commit' && !this.committed.has(message.offset)) violated('Q10', `nobody asked to commit ${name}`);
     if (cause === 'due' && message.state === 'delayed' && time < dueAt)
       violated('Q4', `${name} became ${state} ${dueAt - time} ms before it was due`);
+    // A new leader cannot know what its predecessor has sent.
+    const isUnsent = held && held.token > this.#inheritedToken && !this.#sent.has(`${message.offset} ${held.token}`);
+    if (isUnsent === true && (cause === 'attempts' || FAILURES.includes(cause)))
+      violated('Q6', `${name} used up an attempt (${cause}) on a delivery that never left the leader`);
     if (FAILURES.includes(cause)) this.#checkFailure(message, change, held);
     const isDeadLetter = this.#isDeadLetter(message, cause, time);
     if (isDeadLetter === false || (isDeadLetter === true && state !== DEAD_LETTER_STATES[this.#policy.deadLetter]))

@@ -4,6 +4,7 @@
  * An acquisition is sent once it is committed. A fetch does not wait long for that, because the same response carries the records of
  * other partitions. A late acquisition goes to the next fetch, and one that was never sent does not count as an attempt.
  */
+import { millis } from '../../../raft/index.ts';
 import { buildBatch, readBatchHeader } from '../../../storage/batch/index.ts';
 import { isSpentId } from '../../message/index.ts';
 import type { Clock } from '../../../storage/index.ts';
@@ -21,6 +22,8 @@ import type {
   ShareConsumer,
   ShareError,
 } from './share-consumer.ts';
+
+const UNFETCHED_MS_MAX = 30_000;
 
 export class SubscriptionConsumer implements ShareConsumer {
   readonly #subscription: Subscription;
@@ -81,9 +84,20 @@ export class SubscriptionConsumer implements ShareConsumer {
     if (deliveries !== 'late') return this.#send(deliveries ?? [], recordsMax);
     void taken.then((late) => {
       this.#unsent = late ?? [];
+      this.#returnUnlessFetched(this.#unsent);
       for (const listener of [...this.#listeners]) listener();
     });
     return NOTHING_ACQUIRED;
+  }
+
+  /** Before a lock expires, which would count as an attempt. */
+  #returnUnlessFetched(late: readonly Delivery[]): void {
+    const waitMs = late.reduce((least, { lockMs }) => Math.min(least, lockMs / 2), UNFETCHED_MS_MAX);
+    this.#clock.setTimer(millis(Math.floor(waitMs)), () => {
+      if (this.#unsent !== late || this.closed) return;
+      this.#unsent = null;
+      this.#giveBack(late);
+    });
   }
 
   /** The late acquisition without the locks that have ended since; null while it is being committed. */

@@ -11,9 +11,11 @@ export interface Lock {
   /** Null during the grace period. */
   readonly consumer: MachineConsumer | null;
   readonly durationMs: number;
-  readonly deadline: number;
+  deadline: number;
+  /** Its delivery has not left the leader, so it does not expire. See {@link Locks.start}. */
+  isUnsent?: boolean | undefined;
   /** Not known for the acquisition of an earlier leader. */
-  readonly acquiredAt?: number | undefined;
+  acquiredAt?: number | undefined;
   /** The deadline is the end of the grace period. */
   readonly isInGrace: boolean;
   /** It is from an earlier leader and was not renewed, so its duration is not known. */
@@ -71,6 +73,18 @@ export class Locks {
     this.#nextScan = Math.min(this.#nextScan, lock.deadline);
   }
 
+  /** These messages are being sent, and their lock runs from now. */
+  start(first: number, last: number, token: number, now: number): void {
+    for (let offset = first; offset <= last; offset += 1) {
+      const lock = this.#byOffset.get(offset);
+      if (lock?.token !== token || lock.isUnsent !== true) continue;
+      lock.isUnsent = false;
+      lock.acquiredAt = now;
+      lock.deadline = now + lock.durationMs;
+      this.#nextScan = Math.min(this.#nextScan, lock.deadline);
+    }
+  }
+
   delete(offset: number): void {
     this.#count(this.#byOffset.get(offset), -1);
     this.#byOffset.delete(offset);
@@ -101,7 +115,8 @@ export class Locks {
   expired(now: number): readonly Receipt[] {
     if (now < this.#nextScan) return [];
     let earliest = Infinity;
-    const expired = this.where(({ deadline }) => {
+    const expired = this.where(({ deadline, isUnsent }) => {
+      if (isUnsent === true) return false;
       if (deadline > now) earliest = Math.min(earliest, deadline);
       return deadline <= now;
     });

@@ -7,6 +7,8 @@ import type { Run } from './run.ts';
 import type { MachineClock, Transitions } from './transitions.ts';
 
 export interface MachineEnvironment extends MachineClock {
+  /** The host calls `onSent` for each grant. Otherwise a grant counts as sent at once. */
+  readonly reportsSends?: boolean;
   /** Needed for filters and selectors. Null: not in memory; the host loads the batch and calls the machine again. */
   headers?(location: number, offset: number): readonly RecordHeader[] | null;
 }

@@ -166,7 +166,10 @@ export class SubscriptionMachine extends SubscriptionView {
   /** Replaces an earlier consumer with the same holder, and takes over its locks. */
   attach(options: MachineConsumerOptions): MachineConsumer {
     const earlier = this.#consumers.get(hashOf(options.holder));
-    if (earlier !== undefined) this.#selection.restart(earlier);
+    if (earlier !== undefined) {
+      this.#selection.restart(earlier);
+      this.#returnUnsent(earlier);
+    }
     const consumer = this.#consumers.add(options);
     this.#reclaim(consumer, earlier);
     this.setCredit(consumer, options.credit ?? 0);
@@ -183,11 +186,20 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#consumers.remove(consumer);
     this.#selection.restart(consumer);
     this.#selection.groups?.unpinUnavailable();
+    this.#returnUnsent(consumer);
     if (held === 'release') this.#orphan(consumer, among(this.held(consumer), settling), this.policy.graceMs);
     const receipts = this.held(consumer);
     if (held === 'return') this.#transitions.settle(receipts, { kind: 'return' });
     else if (held === 'release') this.#abandon(consumer, receipts);
     else this.#orphan(consumer, receipts, held === 'keep' ? Infinity : this.policy.graceMs);
+  }
+
+  /** Starts the locks of these grants. Returns whether `tick` is needed earlier than before. */
+  onSent(grants: readonly Grant[]): boolean {
+    const { nextScan } = this.locks;
+    const now = this.#environment.now();
+    for (const { first, last, token } of grants) this.locks.start(first, last, token, now);
+    return this.locks.nextScan < nextScan;
   }
 
   /** Makes a consumer the holder of messages that were acquired for another one. Returns the receipts that are not valid. */
@@ -475,6 +487,12 @@ export class SubscriptionMachine extends SubscriptionView {
     this.#transitions.settle(unclaimed, { kind: 'return' });
   }
 
+  #returnUnsent(consumer: MachineConsumer): void {
+    if (consumer.heldCount === 0) return;
+    const unsent = this.locks.where((lock) => lock.consumer === consumer && lock.isUnsent === true);
+    this.#transitions.settle(unsent, { kind: 'return' });
+  }
+
   #abandon({ options, status }: MachineConsumer, receipts: readonly Receipt[]): void {
     const shared = receipts.length > 1 || status.holdsOthers ? 'interrupted' : 'lost';
     this.#transitions.abandon(receipts, options.isolation === 'none' ? 'failed' : shared, options.delaysLost);
@@ -580,6 +598,7 @@ export class SubscriptionMachine extends SubscriptionView {
       isInGrace: false,
       expiry,
       acquiredAt,
+      isUnsent: this.#environment.reportsSends,
     });
     this.permits?.spend(last - first + 1, token);
     consumer.tookSuspect = isSuspect;

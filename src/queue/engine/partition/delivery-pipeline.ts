@@ -18,6 +18,7 @@ export interface DeliveryHost {
   /** The batch that holds an unfinished message now. */
   locate(offset: number): Location | Promise<Location | null> | null;
   giveBack(receipts: readonly Receipt[]): void;
+  onSent(grants: readonly Grant[]): void;
 }
 
 function receiptsOf({ first, last, token }: Grant): Receipt[] {
@@ -56,6 +57,7 @@ export class DeliveryPipeline {
     const committed = this.#host.commit();
     const delivered = this.#last.then(async () => {
       const deliveries = (await committed) ? await this.#load(grants) : null;
+      this.#host.onSent(grants);
       if (this.room <= 0) this.#host.schedule();
       this.#bytes -= bytes;
       return deliveries;

@@ -104,6 +104,7 @@ export class LedSubscription implements Subscription {
       holds: (offset, token) => this.#machine.holds(offset, token),
       locate: (offset) => this.#locate(offset),
       giveBack: (receipts) => void this.#change((machine) => machine.settle(receipts, { kind: 'return' })),
+      onSent: (grants) => (this.#machine.onSent(grants) ? host.schedule() : undefined),
     });
     this.flow = new SubscriptionFlow({
       partition: host.partition,
@@ -448,6 +449,7 @@ export class LedSubscription implements Subscription {
       now: () => clock.now(),
       wallNow: () => clock.wallNow(),
       term,
+      reportsSends: true,
       incarnation: hashOf(`${partition.id.topicId} ${this.id}`) % 2 ** 31,
       headers: (location, offset) => this.#headers(location, offset),
     });
