@@ -15,6 +15,17 @@ function ownerOf(cluster): Deduplicator {
   return queueEngine.leader(partition).dedupe;
 }
 
+it.each([1, 3])('reports a duplicate although the queue is full, with %i partitions', (partitions) =>
+  withClient({}, async ({ client, run }) => {
+    const queue = await run(client.queue('q', { partitions, maxLength: 1, keepResults: '1h' }));
+    const send = (jobId) => run(queue.send(0, { jobId, key: 'k' }));
+    await run(queue.cancel(await send('ended')));
+    const { id } = await send('a');
+    expect(await send('a')).toMatchObject({ id, duplicate: true });
+    for (const jobId of ['new', 'ended']) await expect(send(jobId)).rejects.toThrow('the queue is full');
+  }),
+);
+
 it.each([1, 3])('holds an id until its job ends in any way, with %i partitions', (partitions) =>
   withClient({}, async ({ cluster, client, run, drain }) => {
     const queue = await run(client.queue('q', { partitions, keepResults: '1h' }));

@@ -1,7 +1,7 @@
 /** Sends messages that have a deduplication id, and asks for their verdicts: one request for those that were confirmed together. */
 import { API_TABLE, QUEUE_LIMITS } from '../../kafka-wire/index.ts';
 import type { Decoded } from '../../kafka-wire/index.ts';
-import { HEADER_LIMITS, HEADERS } from '../../message/index.ts';
+import { HEADER_LIMITS, HEADERS, headerText } from '../../message/index.ts';
 import type { RecordHeader } from '../../../storage/batch/index.ts';
 import { ClientError, refuseUnlessOk } from '../client-error.ts';
 import { Deadlines } from '../deadlines.ts';
@@ -10,7 +10,10 @@ import type { OutgoingRecord, Producer } from '../producer.ts';
 import { onQueueNode } from '../queue/queue-route.ts';
 import { invalid, text } from './arguments.ts';
 import type { DedupeOptions } from './dedupe-types.ts';
+import { findJob } from './job-ids.ts';
+import { getJob } from './job-results.ts';
 import { messageId } from './message.ts';
+import type { JobState } from './result-types.ts';
 import type { Sent } from './topic-types.ts';
 
 /** The broker waits this long for a verdict. */
@@ -18,6 +21,7 @@ const VERDICT_WAIT_MS = 5000;
 /** An id of this many characters is within the limit, whatever they are. */
 const SHORT_ID = Math.floor(HEADER_LIMITS.keyBytes / 3);
 const LONE_SURROGATE = /\p{Surrogate}/u;
+const HOLDS_ID: readonly JobState[] = ['ready', 'delayed', 'acquired', 'buried'];
 
 type Verdicts = Decoded<typeof API_TABLE.queueDuplicates.schema.response>;
 
@@ -83,9 +87,11 @@ export class DedupeSender {
   send(record: OutgoingRecord): Promise<Sent> {
     return new Promise((resolved, rejected) => {
       let isStored = false;
+      let refusal: ClientError | null = null;
       // Until it is stored, the producer has the same deadline and a better error.
       const pending = this.#deadlines.start(() => {
         if (isStored) reject(withoutVerdict(this.#kafka.timeoutError()));
+        else if (refusal !== null) reject(refusal);
         else this.#deadlines.end(pending);
       });
       const resolve = (result: Sent): void => {
@@ -97,7 +103,12 @@ export class DedupeSender {
         rejected(error);
       };
       this.#producer.push(record, (result) => {
-        if (result instanceof ClientError) return reject(withUpgradeHint(result));
+        if (result instanceof ClientError) {
+          const jobId = result.code === 'POLICY_VIOLATION' ? headerText(record.headers ?? [], HEADERS.jobId) : null;
+          if (jobId === null) return reject(withUpgradeHint(result));
+          refusal = result;
+          return this.#track(this.#duplicateOf(record.topic, jobId, result).then(resolve, reject));
+        }
         const { topic, partition, offset } = result;
         isStored = true;
         if (offset === null) resolve(forgotten(topic, partition));
@@ -120,11 +131,26 @@ export class DedupeSender {
     }
     const question: Question = { topic, partition, offset, end: offset + 1, messages: [] };
     this.#open = question;
-    const asking: Promise<void> = Promise.resolve()
-      .then(() => this.#ask(question))
-      .then(() => void this.#asking.delete(asking));
-    this.#asking.add(asking);
+    this.#track(Promise.resolve().then(() => this.#ask(question)));
     return question;
+  }
+
+  #track(work: Promise<void>): void {
+    const asking: Promise<void> = work.then(() => void this.#asking.delete(asking));
+    this.#asking.add(asking);
+  }
+
+  /** A full queue refuses a message before it looks at the id. That refusal stands unless a job is found that holds the id. */
+  async #duplicateOf(topic: string, jobId: string, refusal: ClientError): Promise<Sent> {
+    const kafka = (this.#fork ??= this.#kafka.fork());
+    try {
+      const place = await findJob(kafka, topic, jobId);
+      const job = place && (await getJob(kafka, { topic }, place));
+      if (place && job && HOLDS_ID.includes(job.state)) return sent(topic, place.partition, place.offset, true);
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+    }
+    throw refusal;
   }
 
   #ask(question: Question): Promise<void> {
