@@ -10,6 +10,8 @@ const HOLD_MS = 60_000;
 const RENEW_MS_MAX = 5000;
 /** An attempt can pause commits, so a failed one is not repeated at once. */
 const ATTEMPT_INTERVAL_MS = 500;
+/** A failover must not make a backup partial. */
+const LEADER_WAIT_MS = 5000;
 const BEGIN_TIMEOUT_MS = 30_000;
 /** A hold that is not ended expires. */
 const ABANDON_TIMEOUT_MS = 2000;
@@ -21,6 +23,10 @@ export interface BackupOptions {
   readonly holdMs?: number;
   /** The hold is renewed only while this is true. */
   readonly isAlive?: () => boolean;
+  /** These topics are left out, and need no leaders. */
+  readonly isExcluded?: ((topic: string) => boolean) | undefined;
+  /** Leaves out the partitions that stay unavailable. */
+  readonly allowPartial?: boolean | undefined;
 }
 
 /** Whether `read` failed because the topic was deleted after the cut. */
@@ -31,7 +37,7 @@ export function isTopicDeleted(error: unknown): boolean {
 /** Retries until every partition has a leader, for the client's call timeout. Needs the `alter` permission on the cluster. */
 export async function beginBackup(
   client: KafkaClient,
-  { holdMs = HOLD_MS, isAlive = () => true }: BackupOptions = {},
+  { holdMs = HOLD_MS, isAlive = () => true, isExcluded, allowPartial = false }: BackupOptions = {},
 ): Promise<BackupSession> {
   // Renewals must not wait behind reads.
   const control = client.fork();
@@ -43,11 +49,20 @@ export async function beginBackup(
       if (attempts > 0) await control.sleep(ATTEMPT_INTERVAL_MS);
       attempts += 1;
       await client.refresh([]);
-      const response = await call(control, API_TABLE.backupBegin.schema, { backupId, holdMs }, BEGIN_TIMEOUT_MS);
+      const mayOmit =
+        allowPartial && client.ports.clock.now() - began >= Math.min(LEADER_WAIT_MS, client.callTimeoutMs / 4);
+      const request = { backupId, holdMs, skipUnavailable: mayOmit || isExcluded !== undefined };
+      const response = await call(control, API_TABLE.backupBegin.schema, request, BEGIN_TIMEOUT_MS);
       if (response.cut === null) throw new ClientError('protocol', 'empty BackupBegin response');
-      return response.cut;
+      const needed = mayOmit ? undefined : response.cut.skipped.find(({ topic }) => isExcluded?.(topic) !== true);
+      if (needed === undefined) return response.cut;
+      throw refusal(
+        errorCode('LEADER_NOT_AVAILABLE'),
+        'back up the cluster',
+        `${needed.topic}-${needed.index} ${needed.reason}`,
+      );
     });
-    return new Session({ client, control, backupId, holdMs, isAlive, began }, cut);
+    return new Session({ client, control, backupId, holdMs, isAlive, began }, cut, isExcluded ?? (() => false));
   } catch (error) {
     await Promise.allSettled([
       control.any(API_TABLE.backupEnd.schema, { backupId, completed: -1 }, ABANDON_TIMEOUT_MS),
@@ -98,9 +113,14 @@ class Session implements BackupSession {
   /** By topic id. */
   readonly #needed = new Map<string, Set<number>>();
 
-  constructor(hold: Hold, { clusterId, time, metadata, metadataEnd, topics }: WireCut) {
+  constructor(
+    hold: Hold,
+    { clusterId, time, metadata, metadataEnd, topics, skipped, settings }: WireCut,
+    isExcluded: (topic: string) => boolean,
+  ) {
     const partitions: CutPartition[] = [];
     for (const { topicId, name, partitions: rows } of topics) {
+      if (isExcluded(name)) continue;
       for (const { leader, ...row } of rows) {
         const partition = { topicId, topic: name, ...row };
         partitions.push(partition);
@@ -108,7 +128,18 @@ class Session implements BackupSession {
       }
       this.#needed.set(topicId, new Set(rows.filter(({ logStart, end }) => logStart < end).map(({ index }) => index)));
     }
-    this.cut = { clusterId, time, metadata, partitions };
+    this.cut = {
+      clusterId,
+      time,
+      metadata,
+      partitions,
+      excludedTopics: topics
+        .map(({ name }) => name)
+        .filter(isExcluded)
+        .sort(),
+      omitted: skipped.filter(({ topic }) => !isExcluded(topic)),
+      settings: Object.fromEntries(settings.map(({ key, value }) => [key, value])),
+    };
     this.#hold = hold;
     this.#metadataEnd = metadataEnd;
     void this.#renewUntilEnd();
@@ -120,7 +151,7 @@ class Session implements BackupSession {
 
   async end(outcome: 'completed' | 'failed'): Promise<void> {
     const { control, backupId } = this.#hold;
-    const request = { backupId, completed: outcome === 'completed' ? this.cut.time : -1 };
+    const request = { backupId, completed: outcome === 'completed' && !this.cut.omitted?.length ? this.cut.time : -1 };
     const timeoutMs = outcome === 'completed' ? control.callTimeoutMs : ABANDON_TIMEOUT_MS;
     try {
       await control.retry(() => call(control, API_TABLE.backupEnd.schema, request), timeoutMs);

@@ -24,8 +24,13 @@ export interface Cut {
   readonly time: number;
   /** The metadata image, for `decodeImage`. It holds password hashes. */
   readonly metadata: Uint8Array;
-  /** Every partition of every topic in the image, internal ones included. */
+  /** Every partition of every topic in the image, internal ones included, except those below. */
   readonly partitions: readonly CutPartition[];
+  readonly excludedTopics?: readonly string[];
+  /** Partitions that were unavailable. A cut with any is partial. */
+  readonly omitted?: readonly { readonly topic: string; readonly index: number; readonly reason: string }[];
+  /** One node's settings that affect data or access. Empty if that node is too old to report them. */
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 export interface CutBatches {
@@ -45,6 +50,6 @@ export interface BackupSession {
   read(partition: CutPartition, from: number, bytesMax: number): Promise<CutBatches>;
   /** The partition is no longer needed, so the cluster may remove its records. Sent with the next renewal. */
   release(partition: CutPartition): void;
-  /** Ends the hold. `completed` also records the cut's time as that of the last successful backup. */
+  /** Ends the hold. `completed` also records the time of a cut that is not partial as that of the last successful backup. */
   end(outcome: 'completed' | 'failed'): Promise<void>;
 }

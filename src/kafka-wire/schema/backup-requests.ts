@@ -10,7 +10,7 @@ export const backupBegin = {
   key: 21_100,
   name: 'BackupBegin',
   ...FIRST,
-  request: { backupId: 'string', holdMs: 'int32' },
+  request: { backupId: 'string', holdMs: 'int32', skipUnavailable: 'bool 0+ tag 0 = false' },
   response: {
     ...STATUS,
     cut: struct('{}?', {
@@ -32,6 +32,10 @@ export const backupBegin = {
           sizeBytes: 'int64',
         }),
       }),
+      /** With `skipUnavailable`: the partitions that `topics` lacks. */
+      skipped: struct('[] 0+ tag 0', { topic: 'string', index: 'int32', reason: 'string' }),
+      /** The responding node's settings that affect data or access. */
+      settings: struct('[] 0+ tag 1', { key: 'string', value: 'string' }),
     }),
   },
 } as const satisfies ApiSchema;

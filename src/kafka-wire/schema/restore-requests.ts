@@ -25,6 +25,10 @@ export const restoreMetadata = {
     /** Both as they were before the request. */
     metadataEnd: 'int64 = -1',
     nextProducerId: 'int64 = -1',
+    /** With `validateOnly`: the settings that affect data or access. A `dynamic` one is set in the metadata, not in the node's file. */
+    settings: struct('[] 0+ tag 0', { key: 'string', value: 'string', dynamic: 'bool' }),
+    /** With `validateOnly`: the ids of the nodes' data directories. */
+    directories: struct('[] 0+ tag 1', { id: 'string' }),
   },
 } as const satisfies ApiSchema;
 

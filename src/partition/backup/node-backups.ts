@@ -56,7 +56,7 @@ export class NodeBackups {
   }
 
   /** Places or renews the hold, and makes one attempt at a cut. */
-  async begin(id: string, holdMs: number): Promise<ClusterCut | BackupFailure> {
+  async begin(id: string, holdMs: number, skipUnavailable = false): Promise<ClusterCut | BackupFailure> {
     const { ports, rpc, incarnation } = this.#options;
     const held = await this.#change(id, { kind: 'hold', holdMs });
     if (held.kind !== 'applied') return held;
@@ -65,7 +65,14 @@ export class NodeBackups {
       return read.kind === 'applied' ? read.image : null;
     };
     this.#attempts += 1;
-    return takeCut({ ports, rpc, held: held.image, token: `${incarnation} ${this.#attempts}`, readImage });
+    return takeCut({
+      ports,
+      rpc,
+      held: held.image,
+      token: `${incarnation} ${this.#attempts}`,
+      readImage,
+      skipUnavailable,
+    });
   }
 
   read(request: CutRead): Promise<CutReadResult> {

@@ -36,11 +36,16 @@ export interface TopicCut {
   readonly partitions: readonly PartitionCut[];
 }
 
-export interface ClusterCut {
+interface Assembled {
+  readonly topics: readonly TopicCut[];
+  /** The partitions that `topics` lacks. */
+  readonly skipped: readonly { readonly topic: string; readonly index: number; readonly reason: string }[];
+}
+
+export interface ClusterCut extends Assembled {
   readonly kind: 'cut';
   readonly time: number;
   readonly image: MetadataImage;
-  readonly topics: readonly TopicCut[];
 }
 
 /** A later attempt may succeed. */
@@ -58,6 +63,8 @@ export interface CutOptions {
   readonly token: string;
   /** Resolves to an image with everything that was committed before the call, or to null. */
   readonly readImage: (timeoutMs: number) => Promise<MetadataImage | null>;
+  /** Leaves out the partitions that no leader reports, instead of failing. */
+  readonly skipUnavailable?: boolean;
 }
 
 interface NodeReport {
@@ -71,12 +78,24 @@ type Reports = ReadonlyMap<NodeId, NodeReport>;
 const keyOf = ([topicId, index]: readonly [string, number, ...unknown[]]): string => `${topicId}:${index}`;
 const unavailable = (reason: string): NoCut => ({ kind: 'unavailable', reason });
 
-export async function takeCut({ ports, rpc, held, token, readImage }: CutOptions): Promise<ClusterCut | NoCut> {
+export async function takeCut({
+  ports,
+  rpc,
+  held,
+  token,
+  readImage,
+  skipUnavailable,
+}: CutOptions): Promise<ClusterCut | NoCut> {
+  const refusalOf = ({ skipped: [first] }: Assembled): NoCut | null =>
+    first === undefined || skipUnavailable === true
+      ? null
+      : unavailable(`${first.topic}-${first.index} ${first.reason}`);
   const live = [...held.brokers.values()].filter(({ fenced }) => !fenced).map(({ node }) => node);
   const prepared = indexed(await callAll(live, (node) => rpc.call(node, PREPARE, { metadataEnd: held.end })));
   const rehearsal = assemble(held, prepared);
-  if (typeof rehearsal === 'string') return unavailable(rehearsal);
-  const count = rehearsal.reduce((sum, { partitions }) => sum + partitions.length, 0);
+  const early = refusalOf(rehearsal);
+  if (early !== null) return early;
+  const count = rehearsal.topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
   const leaseMs = Math.min(LEASE_MS_MAX, Math.ceil(LEASE_MS + count * LEASE_MS_PER_PARTITION));
   const nodes = [...prepared.keys()];
 
@@ -91,10 +110,11 @@ export async function takeCut({ ports, rpc, held, token, readImage }: CutOptions
   if (image === null && paused.size === nodes.length) return unavailable('the controller did not respond in time');
   if (image === null || late !== undefined) return unavailable(`node ${late} did not respond within ${leaseMs} ms`);
   const reports = indexed(paused);
-  const topics = deposedQuorumLeader(image, reports, resumed) ?? assemble(image, reports);
-  if (typeof topics === 'string') return unavailable(topics);
+  const cut = assemble(image, reports, deposedQuorumLeaders(image, reports, resumed));
+  const refusal = refusalOf(cut);
+  if (refusal !== null) return refusal;
   ports.log.log('info', 'backup cut taken', { partitions: count, pausedMs });
-  return { kind: 'cut', time, image, topics };
+  return { kind: 'cut', time, image, ...cut };
 }
 
 /** The responses of the nodes that gave one. */
@@ -118,21 +138,23 @@ function indexed(reports: ReadonlyMap<NodeId, Report>): Reports {
   );
 }
 
-/** A string is the reason why a partition is missing. */
-function assemble(image: MetadataImage, reports: Reports): readonly TopicCut[] | string {
+function assemble(image: MetadataImage, reports: Reports, deposed?: ReadonlySet<string>): Assembled {
+  const skipped: Assembled['skipped'][number][] = [];
   const topics: TopicCut[] = [];
   for (const topic of image.topicsById.values()) {
     const partitions: PartitionCut[] = [];
     for (const record of topic.partitions) {
-      const cut = partitionCut(topic, record, reports);
-      if (typeof cut === 'string') return `${topic.name}-${record.index} ${cut}`;
-      partitions.push(cut);
+      const isDeposed = deposed?.has(keyOf([topic.id, record.index])) === true;
+      const cut = isDeposed ? 'has no majority behind its leader' : partitionCut(topic, record, reports);
+      if (typeof cut === 'string') skipped.push({ topic: topic.name, index: record.index, reason: cut });
+      else partitions.push(cut);
     }
     topics.push({ topicId: topic.id, name: topic.name, partitions });
   }
-  return topics;
+  return { topics, skipped };
 }
 
+/** A string is the reason why the partition is missing. */
 function partitionCut(topic: Topic, record: PartitionRecord, reports: Reports): PartitionCut | string {
   const { index, leader, leaderTerm, leaderIncarnation } = record;
   if (leader === null) return 'has no leader';
@@ -153,11 +175,12 @@ function partitionCut(topic: Topic, record: PartitionRecord, reports: Reports): 
 }
 
 /** The metadata learns of a quorum partition's elections late. No successor exists while a majority is still in the leader's term. */
-function deposedQuorumLeader(
+function deposedQuorumLeaders(
   image: MetadataImage,
   reports: Reports,
   resumed: ReadonlyMap<NodeId, Resumed>,
-): string | null {
+): ReadonlySet<string> {
+  const deposed = new Set<string>();
   const terms = new Map<string, number>();
   for (const [node, { quorumTerms }] of resumed)
     for (const row of quorumTerms) terms.set(`${node} ${keyOf(row)}`, row[2]);
@@ -166,8 +189,8 @@ function deposedQuorumLeader(
       const topic = voters.length === 0 ? undefined : image.topicsById.get(topicId);
       if (topic?.partitions[index]?.leader !== leader) continue;
       const agreeing = voters.filter((node) => terms.get(`${node} ${key}`) === term);
-      if (2 * agreeing.length <= voters.length) return `${topic.name}-${index} has no majority behind its leader`;
+      if (2 * agreeing.length <= voters.length) deposed.add(key);
     }
   }
-  return null;
+  return deposed;
 }

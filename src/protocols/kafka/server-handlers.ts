@@ -137,7 +137,7 @@ function copyHandlers(by: ServedBy, admin: TopicAdminOptions): readonly ApiHandl
     ...importHandlers(by.broker, admin),
     ...restoreHandlers(admin, by.coordinators.groups, by.security),
     ...mirrorHandlers(by.mirrors),
-    ...backupHandlers(by.backups),
+    ...backupHandlers(by.backups, admin.values),
   ];
 }
 

@@ -1,11 +1,13 @@
 /** BackupBegin, BackupRead, BackupRenew and BackupEnd: each request is one call to the node's backups. */
 import { kafkaErrorOf } from '../../../cluster/controller/index.ts';
 import { encodeImage } from '../../../cluster/metadata/index.ts';
+import type { NodeValues } from '../../../cluster/metadata/index.ts';
 import { API_TABLE, BACKUP_READ_BYTES_MAX, errorCode } from '../../../kafka-wire/index.ts';
 import type { Encodable, ErrorName } from '../../../kafka-wire/index.ts';
 import type { BackupFailure, CutReadResult, NodeBackups } from '../../../partition/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler, HandlerResult } from '../server/index.ts';
+import { comparedSettings } from './compared-settings.ts';
 
 interface Status {
   readonly errorCode: number;
@@ -40,17 +42,18 @@ function readResponse(result: CutReadResult): HandlerResult<Encodable<typeof API
   }
 }
 
-export function backupHandlers(backups: NodeBackups): readonly ApiHandler[] {
+export function backupHandlers(backups: NodeBackups, values: NodeValues): readonly ApiHandler[] {
   return [
-    apiHandler(API_TABLE.backupBegin, async ({ backupId, holdMs }) => {
-      const result = await backups.begin(backupId, holdMs);
+    apiHandler(API_TABLE.backupBegin, async ({ backupId, holdMs, skipUnavailable }) => {
+      const result = await backups.begin(backupId, holdMs, skipUnavailable);
       if (result.kind !== 'cut') return respond({ ...statusOf(result), cut: null });
-      const { time, image, topics } = result;
+      const { time, image, topics, skipped } = result;
+      const settings = comparedSettings(values);
       // Mirrors hold the credentials of other clusters, and are not restored.
       const metadata = encodeImage({ ...image, mirrors: new Map() });
       return respond({
         ...OK,
-        cut: { clusterId: image.clusterId ?? '', time, metadataEnd: image.end, metadata, topics },
+        cut: { clusterId: image.clusterId ?? '', time, metadataEnd: image.end, metadata, topics, skipped, settings },
       });
     }),
     apiHandler(API_TABLE.backupRead, async (request, { inTurn }) => {

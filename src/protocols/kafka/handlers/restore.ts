@@ -11,6 +11,7 @@ import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import type { Security } from '../../../security/index.ts';
 import { apiHandler, respond } from '../server/index.ts';
 import type { ApiHandler } from '../server/index.ts';
+import { comparedSettings } from './compared-settings.ts';
 import { itemError } from './security-admin.ts';
 import type { ItemStatus } from './security-admin.ts';
 import type { TopicAdminOptions } from './topic-admin.ts';
@@ -67,6 +68,15 @@ async function submit(admin: TopicAdminOptions, request: Request): Promise<Respo
     return { errorCode: code, errorMessage: message, skipped: [] };
   }
   const { answer } = outcome;
-  if (answer.kind === 'done') return { errorCode: 0, ...answer.value };
+  if (answer.kind === 'done')
+    return { errorCode: 0, ...answer.value, ...(request.validateOnly && describeCluster(admin)) };
   return { errorCode: kafkaErrorOf(answer.refusal), errorMessage: answer.refusal.message, skipped: [] };
+}
+
+function describeCluster({ image, values }: TopicAdminOptions): Pick<Response, 'settings' | 'directories'> {
+  const { clusterConfigs, brokers } = image();
+  return {
+    settings: comparedSettings(values, clusterConfigs),
+    directories: [...brokers.values()].map(({ directory }) => ({ id: directory })),
+  };
 }
