@@ -2,7 +2,7 @@
  * Messages that wait for a lane or for a route. They are parked in the queue index, so a backlog of any length costs one note.
  * Messages that are owed to the same lanes share a backlog, which is read only while one of those lanes has room.
  */
-import type { Subscription } from '../engine/index.ts';
+import type { Subscription, SubscriptionState } from '../engine/index.ts';
 import type { PartitionRef } from '../service/index.ts';
 import { intentKey } from './intent.ts';
 
@@ -25,6 +25,8 @@ interface Backlog {
 }
 
 const PREFIX = 'backlog/';
+/** Higher marks are positions of messages that are not parked. */
+const ID_END = 2 ** 32;
 const NOTE_BYTES_MAX = 1 << 20;
 
 export const NO_ROUTE: Owed = { lanes: [], copied: false, refused: false };
@@ -37,6 +39,18 @@ export function hasBacklog({ notes }: Subscription): boolean {
 function noteOf({ lanes, copied, refused }: Owed): string {
   const refs = lanes.map(({ topicId, partition }) => `${topicId}/${partition}`);
   return `${Number(copied)} ${Number(refused)} ${refs.sort().join(' ')}`.trimEnd();
+}
+
+/** For a log with gaps, whose notes may be lost or outdated: these have every parked message routed again. */
+export function* reroutingNotes(
+  state: SubscriptionState,
+): Generator<{ readonly key: string; readonly value: Uint8Array }> {
+  for (
+    let run = state.first('forwarding');
+    run !== null && run.mark < ID_END;
+    run = state.first('forwarding', run.mark + 1)
+  )
+    yield { key: `${PREFIX}${run.mark}`, value: Buffer.from(noteOf(NO_ROUTE)) };
 }
 
 function owedOf(note: string): Owed {

@@ -32,7 +32,7 @@ type Registration = 'done' | 'too-many' | null;
 
 const noteOf = ({ generation }: TopicSubscription): Uint8Array => Buffer.from(String(generation));
 
-function generationOf({ notes }: Subscription): number | null {
+export function generationOf({ notes }: Pick<Subscription, 'notes'>): number | null {
   const note = notes.get(GENERATION_NOTE);
   return note === undefined ? null : Number(Buffer.from(note).toString());
 }
