@@ -131,6 +131,8 @@ export interface Subscription {
   stats(): SubscriptionStats;
   /** Null if it is finished. May show state that is not committed yet. */
   info(offset: number): MessageInfo | null;
+  /** Its share of its batch; 0 if it is finished. */
+  storedBytes(offset: number): number;
   /** In the order in which they leave that state: by priority, due time, time of burial, or offset. */
   next(state: MessageState, count: number): readonly MessageInfo[];
   /** By offset, from `from`. Null lists all states. */

@@ -265,6 +265,9 @@ export class LedSubscription implements Subscription {
   info(offset: number): MessageInfo | null {
     return this.#run((machine) => machine.info(offset));
   }
+  storedBytes(offset: number): number {
+    return this.#run(({ state }) => state.at(offset)?.size ?? 0);
+  }
   next(state: MessageState, count: number): readonly MessageInfo[] {
     return this.#run((machine) => machine.next(state, count));
   }
