@@ -2,14 +2,14 @@
  * Asking the admin servers of nodes, some of which may be silent: stopped, frozen, or behind a firewall.
  *
  * ```
- *  getOrNull    that one, when it answers in a moment; at once null when it was silent lately
+ *  getOrNull    that one, when it answers in time; at once null when it was silent lately
  *  first        several that could all answer: the next when one is silent for a while
  * ```
  */
 import { hedge, HEDGE_MS, Silences } from '../client/index.ts';
 import type { Clock } from '../platform/ports/index.ts';
 import { millis } from '../../raft/index.ts';
-import { CliError } from './exit-code.ts';
+import { CliError, EXIT } from './exit-code.ts';
 
 export interface AdminRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
@@ -30,57 +30,81 @@ export function apiPath(segments: readonly string[], query: ApiQuery = {}): stri
   return `/api/v1/${segments.map(encodeURIComponent).join('/')}${given.length === 0 ? '' : `?${given.join('&')}`}`;
 }
 
-/** A node that lives answers within this even from another continent, and a command still ends within a second. */
-const ANSWER_MS = millis(700);
+/** For a node that the cluster counts on. It may be busy or far away, and calling it silent changes verdicts and exit codes. */
+const SERVING_WAIT_MS = 5000;
+/** For a fenced node, whose silence is no news. */
+const FENCED_WAIT_MS = 700;
+/** A connection attempt that fails later than this was not refused: the host is off, or drops packets. */
+const REFUSAL_MS = 2500;
+
+export interface AdminAnswer {
+  readonly address: string;
+  readonly answer: unknown;
+}
 
 export class AdminServers {
   readonly #get: AskAdmin;
   readonly #clock: Clock;
-  readonly #silences: Silences;
+  readonly #servingWaitMs: number;
+  /** Those that missed a short wait. */
+  readonly #slow: Silences;
+  /** Those that missed the long one. */
+  readonly #silent: Silences;
+  #fenced: ReadonlySet<string> = new Set();
 
-  constructor(get: AskAdmin, clock: Clock) {
+  constructor(get: AskAdmin, clock: Clock, timeoutMs: number) {
     this.#get = get;
     this.#clock = clock;
-    this.#silences = new Silences(clock);
+    this.#servingWaitMs = Math.min(SERVING_WAIT_MS, timeoutMs);
+    this.#slow = new Silences(clock);
+    this.#silent = new Silences(clock);
+  }
+
+  setBrokers(brokers: readonly { readonly admin: string; readonly fenced: boolean }[]): void {
+    this.#fenced = new Set(brokers.filter(({ fenced }) => fenced).map(({ admin }) => admin));
   }
 
   /** It was asked lately and did not answer; one that refused is not silent. */
   isSilent(address: string): boolean {
-    return this.#silences.has(address);
+    return (this.#fenced.has(address) ? this.#slow : this.#silent).has(address);
   }
 
-  /** Null when the node cannot be asked, or does not answer in a moment. */
+  /** Null when the node cannot be asked, or does not answer in time. */
   getOrNull(address: string, path: string): Promise<unknown> {
     if (this.isSilent(address)) return Promise.resolve(null);
+    const [isFenced, askedAt] = [this.#fenced.has(address), this.#clock.now()];
     return new Promise((resolve, reject) => {
-      const timer = this.#clock.setTimer(ANSWER_MS, () => {
-        this.#silences.note(address);
-        resolve(null);
-      });
+      let isWaiting = true;
+      const finish = (answer: unknown, isSilent: boolean): void => {
+        if (!isWaiting) return;
+        isWaiting = false;
+        timer.cancel();
+        if (isSilent) this.#slow.note(address);
+        if (isSilent && !isFenced) this.#silent.note(address);
+        resolve(answer);
+      };
+      const timer = this.#clock.setTimer(millis(isFenced ? FENCED_WAIT_MS : this.#servingWaitMs), () => finish(null, true));
       this.#ask(address, path).then(
-        (answer) => {
-          timer.cancel();
-          resolve(answer);
-        },
+        (answer) => finish(answer, false),
         (error: unknown) => {
           timer.cancel();
-          if (error instanceof CliError) resolve(null);
-          else reject(error);
+          if (!(error instanceof CliError)) return reject(error);
+          finish(null, error.exitCode === EXIT.unreachable && this.#clock.now() - askedAt > REFUSAL_MS);
         },
       );
     });
   }
 
   /** Rejects with the first failure when all fail; null: there was nobody to ask. */
-  async first(addresses: readonly string[], path: string): Promise<unknown> {
-    const order = this.#silences.last(addresses, (address) => address);
-    const hedged = await hedge(order, (address) => this.#ask(address, path), {
+  async first(addresses: readonly string[], path: string): Promise<AdminAnswer | null> {
+    const order = this.#slow.last(addresses, (address) => address);
+    const hedged = await hedge(order, async (address) => ({ address, answer: await this.#ask(address, path) }), {
       clock: this.#clock,
       patienceMs: HEDGE_MS,
       isFinal: (error) => !(error instanceof CliError),
     });
     if (hedged.kind === 'answered') {
-      for (const address of hedged.silent) this.#silences.note(address);
+      for (const address of hedged.silent) this.#slow.note(address);
       return hedged.answer;
     }
     const failure = hedged.failures.find((error) => error instanceof CliError);
@@ -90,7 +114,8 @@ export class AdminServers {
 
   async #ask(address: string, path: string): Promise<unknown> {
     const answer = await this.#get(address, path);
-    this.#silences.end(address);
+    this.#slow.end(address);
+    this.#silent.end(address);
     return answer;
   }
 }

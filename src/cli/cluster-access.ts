@@ -29,6 +29,11 @@ export interface SeenNode {
   readonly quarantine: QuorumView['quarantine'];
 }
 
+interface NodeStatus {
+  readonly address: string;
+  readonly status: ClusterStatusView;
+}
+
 export interface AccessOptions {
   readonly ports: ClientPorts;
   readonly sasl?: SaslLogin | undefined;
@@ -77,7 +82,7 @@ export class ClusterAccess {
     this.kafka = this.connect('flotilla-cli');
     this.admin = new AdminClient(this.kafka);
     this.groups = new GroupAdmin(this.kafka);
-    this.#servers = new AdminServers(options.ask, options.ports.clock);
+    this.#servers = new AdminServers(options.ask, options.ports.clock, options.timeoutMs);
   }
 
   /** A client that closes with this object. */
@@ -133,13 +138,13 @@ export class ClusterAccess {
     return this.#options.ask(address, path, { method: 'POST', confirm });
   }
 
-  /** Sends a request to the HTTP API of the first node that responds. */
+  /** Sends a request to the HTTP API of the first node that responds and is not impaired. */
   async api(method: AdminRequest['method'], path: string, json?: string): Promise<unknown> {
     this.#apiAddress ??= await this.#liveAdminAddress();
     return this.#options.ask(this.#apiAddress, path, { method, json });
   }
 
-  /** As {@link get}; null when the node cannot be asked or is silent, which is waited for less than a second, once. */
+  /** As {@link get}; null when the node cannot be asked or is silent, which is waited for once. */
   getOrNull(address: string, path: string): Promise<unknown> {
     return this.#servers.getOrNull(address, path);
   }
@@ -165,20 +170,40 @@ export class ClusterAccess {
   }
 
   async #anyStatus(): Promise<ClusterStatusView> {
-    const seen = (await this.#servers.first(await this.#adminAddresses(), '/v1/status')) as ClusterStatusView | null;
-    if (seen === null) throw noAdminAddress();
-    const controller = seen.brokers.find(({ node }) => node === seen.controller);
-    if (controller === undefined || controller.node === seen.node) return seen;
-    return ((await this.getOrNull(controller.admin, '/v1/status')) as ClusterStatusView | null) ?? seen;
+    const { status } = await this.#servingNode(await this.#adminAddresses());
+    const controller = status.brokers.find(({ node }) => node === status.controller);
+    if (controller === undefined || controller.node === status.node) return status;
+    return ((await this.getOrNull(controller.admin, '/v1/status')) as ClusterStatusView | null) ?? status;
   }
 
-  /** If none responds, the request itself reports why. */
+  /** The first node that responds. If it is cut off or sidelined, one of its peers that is not. */
+  async #servingNode(addresses: readonly string[]): Promise<NodeStatus> {
+    const first = await this.#servers.first(addresses, '/v1/status');
+    if (first === null) throw noAdminAddress();
+    const own = { address: first.address, status: first.answer as ClusterStatusView };
+    const { brokers, node: self, clusterId } = own.status;
+    this.#servers.setBrokers(brokers);
+    if (isServing(own.status)) return own;
+    const peers = brokers
+      .filter(({ node }) => node !== self)
+      .map(async ({ admin: address }): Promise<NodeStatus | undefined> => {
+        const status = (await this.getOrNull(address, '/v1/status')) as ClusterStatusView | null;
+        return status?.clusterId === clusterId && isServing(status) ? { address, status } : undefined;
+      });
+    const found = (await Promise.all(peers)).find((peer) => peer !== undefined) ?? own;
+    this.#servers.setBrokers(found.status.brokers);
+    return found;
+  }
+
   async #liveAdminAddress(): Promise<string> {
-    const [first, ...others] = await this.#adminAddresses();
-    if (first === undefined) throw noAdminAddress();
-    for (const address of others.length === 0 ? [] : [first, ...others])
-      if ((await this.getOrNull(address, '/v1/clock')) !== null) return address;
-    return first;
+    const addresses = await this.#adminAddresses();
+    try {
+      return (await this.#servingNode(addresses)).address;
+    } catch (error) {
+      // A user who may not read the status may still be allowed the request.
+      if (!(error instanceof CliError) || addresses[0] === undefined) throw error;
+      return addresses[0];
+    }
   }
 
   async #adminAddresses(): Promise<readonly string[]> {
@@ -202,6 +227,12 @@ export class ClusterAccess {
     if (address === null) throw new ClientError('protocol', `node ${node} did not report an admin address`);
     return address;
   }
+}
+
+/** Whether the node that gave this status has a controller, and is neither fenced nor demoted. */
+function isServing({ node, controller, brokers }: ClusterStatusView): boolean {
+  const self = brokers.find((broker) => broker.node === node);
+  return controller !== null && self?.fenced === false && self.demotion === undefined;
 }
 
 function noAdminAddress(): CliError {

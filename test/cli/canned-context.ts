@@ -8,6 +8,7 @@ import type { CliContext } from '../../src/cli/context.ts';
 import { CliError, EXIT } from '../../src/cli/exit-code.ts';
 import type { Format } from '../../src/cli/output.ts';
 import type { ClientPorts } from '../../src/client/index.ts';
+import { sleep } from '../../src/platform/ports/index.ts';
 
 export interface Canned {
   readonly context: CliContext;
@@ -24,6 +25,8 @@ export interface CannedOptions {
   readonly views: Readonly<Record<string, AdminView>>;
   /** Addresses that never answer. */
   readonly silent?: readonly string[];
+  /** Milliseconds before the response or failure, by address. */
+  readonly delays?: Readonly<Record<string, number>>;
   readonly api?: AskAdmin;
   readonly ports?: ClientPorts;
   readonly bootstrap?: readonly string[];
@@ -51,6 +54,8 @@ export function cannedContext(options: CannedOptions): Canned {
         );
       asked.push(address);
       if (options.silent?.includes(address) === true) return new Promise(() => undefined);
+      const delay = options.delays?.[address];
+      if (delay !== undefined) await sleep(ports.clock, delay);
       const view = options.views[address];
       if (view === undefined)
         return Promise.reject(new CliError(EXIT.unreachable, `cannot reach the admin server at ${address}`));

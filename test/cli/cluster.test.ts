@@ -14,6 +14,46 @@ function seen(reachable: readonly number[]) {
   return { ...cannedStatus, brokers };
 }
 
+describe('admin servers that are slow or cut off', () => {
+  const [one, second, third] = cannedStatus.brokers.map(({ admin }) => admin);
+  const brokers = cannedStatus.brokers.map((broker) => ({ ...broker, fenced: false }));
+  const viewOf = (node: number, change = {}) =>
+    cannedView({ status: () => ({ ...cannedStatus, node, brokers, verdict: 'healthy', reasons: [], ...change }) });
+  const views = { [one]: viewOf(1), [second]: viewOf(2), [third]: viewOf(3) };
+  const cutOff = { [third]: viewOf(3, { controller: null, verdict: 'unavailable' }), ...two };
+
+  async function run(options: object) {
+    const world = new World({ seed: 'slow admin' });
+    const ports = world.machine('client').ports();
+    const { context, output } = cannedContext({ format: 'json', ports, views, timeoutMs: 30_000, ...options });
+    const code = await world.complete(clusterStatus(context, {}));
+    return { code, tookMs: world.now(), ...JSON.parse(output()) };
+  }
+
+  it.each([{ [one]: 400 }, { [third]: 4000 }, { [one]: 2000, [second]: 2000, [third]: 2000 }])(
+    'the cluster is healthy with delays of %o',
+    async (delays) => expect(await run({ delays })).toMatchObject({ code: 0, node: 1, reasons: [] }),
+  );
+
+  it('a connection attempt that times out counts as no response', async () => {
+    const { reasons } = await run({ views: { [one]: viewOf(1), [second]: viewOf(2) }, delays: { [third]: 3000 } });
+    expect(reasons).toEqual([`node 3 is not responding at ${third}`]);
+  });
+
+  it('a fenced node is hardly waited for', async () => {
+    expect((await run({ views: two, silent: [third] })).tookMs).toBeLessThan(1000);
+  });
+
+  it('a node that is cut off does not speak for the cluster', async () => {
+    expect(await run({ views: cutOff, adminAddresses: [third] })).toMatchObject({ node: 1, verdict: 'degraded' });
+  });
+
+  it('a node that is cut off gets no API request', async () => {
+    const { context } = cannedContext({ format: 'json', views: cutOff, api: async (address) => address });
+    expect(await context.access.api('POST', '/api/v1/vhosts')).toBe(one);
+  });
+});
+
 describe('cluster status', () => {
   it('json is the controller’s status as it stands, and who answers', async () => {
     const { context, output } = cannedContext({ format: 'json', views: two });
@@ -33,7 +73,7 @@ describe('cluster status', () => {
     });
     const began = world.now();
     expect(await world.complete(clusterStatus(context, {}))).toBe(10);
-    expect(world.now() - began).toBeLessThan(1000);
+    expect(world.now() - began).toBeLessThan(context.timeoutMs + 50);
     expect(JSON.parse(output())).toMatchObject({
       verdict: 'degraded',
       reasons: ['node 3 is not responding at 127.0.0.1:9646'],
@@ -72,9 +112,9 @@ describe('cluster status', () => {
     });
     const began = world.now();
     expect(await world.complete(clusterStatus(context, {}))).toBe(10);
-    expect(world.now() - began).toBeLessThan(350);
+    expect(world.now() - began).toBeLessThan(context.timeoutMs + 350);
     expect(JSON.parse(output())).toMatchObject({ node: 2, brokers: [{ reachable: false }, { reachable: true }, {}] });
-    expect(asked.filter((address) => address === '127.0.0.1:9644')).toHaveLength(1);
+    expect(asked.filter((address) => address === '127.0.0.1:9644')).toHaveLength(2);
     const again = world.now();
     await world.complete(clusterStatus(context, {}));
     expect(world.now() - again).toBeLessThan(50);
