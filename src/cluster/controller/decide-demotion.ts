@@ -12,7 +12,7 @@ import { minInsyncReplicas } from '../metadata/index.ts';
 import type { MetadataImage, MetadataRecord, Partition, Topic } from '../metadata/index.ts';
 import type { InternalCommand, IsrProposal } from './command.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { isLive } from './election.ts';
+import { isLive, isSound } from './election.ts';
 import { peersOf } from './impairments.ts';
 import type { DemotionChange } from './impairments.ts';
 import { hasRestarted } from './log-comparison.ts';
@@ -63,16 +63,11 @@ function relief(
   const reachesAnother = (from: NodeId): boolean =>
     partition.replicas.some((to) => to !== from && isLive(image.brokers.get(to)) && !peersOf(links, from).includes(to));
   const complete = others.length > 0 ? others : partition.elr.filter((member) => !hasRestarted(partition, member));
-  const successor = complete.find((each) => isSound(image, each) && !full.includes(each) && reachesAnother(each));
+  const successor = complete.find((each) => isSound(image.brokers.get(each)) && !full.includes(each) && reachesAnother(each));
   if (successor === undefined) return null;
   // An ELR member is promoted as if the leader had failed.
   if (others.length === 0) return { isr: [successor], rules: { successor } };
   return { isr: maySpare ? others : partition.isr, rules: { successor } };
-}
-
-function isSound({ brokers }: MetadataImage, node: NodeId): boolean {
-  const broker = brokers.get(node);
-  return isLive(broker) && broker.demotion === undefined;
 }
 
 /** Whether some partition would lack a leader, or the replicas to commit, while this node is fenced. */
@@ -81,7 +76,7 @@ export function isNeeded(image: MetadataImage, node: NodeId): boolean {
     const { replicas, replication, isr, leader } = partition;
     if (leader === node || !replicas.includes(node)) return leader === node;
     if (replication === 'isr') return isr.includes(node) || isr.length < minInsyncReplicas(image, topic, partition);
-    return 2 * replicas.filter((other) => isSound(image, other)).length <= replicas.length;
+    return 2 * replicas.filter((other) => isSound(image.brokers.get(other))).length <= replicas.length;
   };
   return [...image.topicsById.values()].some((topic) => topic.partitions.some((partition) => needs(topic, partition)));
 }
@@ -91,5 +86,5 @@ export function dropsSoundFollowers(image: MetadataImage, partition: Partition, 
   const { leader, isr, replicas } = partition;
   if (image.featureLevel < FeatureLevel.V4 || isr.length < 2 || proposal.expelled.length > 0) return false;
   if (proposal.isr.some(({ node }) => node !== leader)) return false;
-  return replicas.filter((node) => node !== leader && isSound(image, node)).length >= 2;
+  return replicas.filter((node) => node !== leader && isSound(image.brokers.get(node))).length >= 2;
 }

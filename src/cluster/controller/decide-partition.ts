@@ -22,7 +22,7 @@ import { livingBroker } from './decide-broker.ts';
 import { dropsSoundFollowers } from './decide-demotion.ts';
 import { decideReports, reportedPartition } from './decide-reports.ts';
 import type { Decision, DecisionContext } from './decision.ts';
-import { isLive } from './election.ts';
+import { isLive, leaderCandidates } from './election.ts';
 import { partitionChange, topicFlush } from './partition-change.ts';
 import type { Facts } from './partition-change.ts';
 import { refusal } from './refusal.ts';
@@ -214,13 +214,13 @@ export function decideLeaveFullDisks(
   full: readonly NodeId[],
 ): Decision<null> {
   const facts: Facts = { image, flush: context.defaults.flush };
-  const hasSpace = (node: NodeId): boolean => !full.includes(node) && isLive(image.brokers.get(node));
+  const hasSpace = (node: NodeId): boolean => !full.includes(node);
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
     for (const partition of topic.partitions) {
       const { replication, leader, isr } = partition;
       if (records.length >= movesMax || replication !== 'isr' || leader === null || !full.includes(leader)) continue;
-      const successor = isr.find(hasSpace);
+      const successor = leaderCandidates(isr, image.brokers).find(hasSpace);
       if (successor === undefined) continue;
       const change = partitionChange(facts, topic, partition, { rules: { successor } });
       if (change !== null) records.push(change);

@@ -9,8 +9,9 @@
  *           never one whose log has failed; one whose disk is empty only when no other copy is live, however old
  * ```
  *
- * "First" is by order of assignment. Live: registered, unfenced and not leaving. A leaving leader keeps the partition
- * while nobody else may have it without loss. Only the last two steps may lose records, and they say so.
+ * "First" is by order of assignment, with demoted nodes last. Live: registered, unfenced and not leaving.
+ * A leaving leader keeps the partition while nobody else may have it without loss.
+ * Only the last two steps may lose records, and they say so.
  */
 import type { NodeId } from '../../../raft/index.ts';
 import type { Broker, MetadataImage, Partition } from '../metadata/index.ts';
@@ -46,10 +47,20 @@ export function isLive(broker: Broker | undefined): broker is Broker {
   return broker !== undefined && !broker.fenced && !broker.leaving;
 }
 
+export function isSound(broker: Broker | undefined): boolean {
+  return isLive(broker) && broker.demotion === undefined;
+}
+
+/** The live ones of `nodes`, with the demoted ones last. */
+export function leaderCandidates(nodes: readonly NodeId[], brokers: Brokers): readonly NodeId[] {
+  const rank = (node: NodeId): number => (isSound(brokers.get(node)) ? 0 : 1);
+  return nodes.filter((node) => isLive(brokers.get(node))).sort((left, right) => rank(left) - rank(right));
+}
+
 /** Null: nobody can lead under these rules. */
 export function electLeader(partition: Candidates, brokers: Brokers, rules: ElectionRules): Elected | null {
   const { replicas, isr, elr, leader } = partition;
-  const live = replicas.filter((node) => isLive(brokers.get(node)));
+  const live = leaderCandidates(replicas, brokers);
   const successor = live.find((node) => node === rules.successor && isr.includes(node));
   if (successor !== undefined) return { leader: successor, from: 'isr' };
   const stays = leader !== null && isr.includes(leader) && isSameLife(partition, brokers);

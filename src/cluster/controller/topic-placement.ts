@@ -5,7 +5,7 @@ import { present } from '../../../raft/index.ts';
 import type { NodeId, Random } from '../../../raft/index.ts';
 import type { Broker, MetadataImage, Partition, Replication, MetadataRecord } from '../metadata/index.ts';
 import { term } from '../../../raft/index.ts';
-import { isLive } from './election.ts';
+import { isLive, isSound, leaderCandidates } from './election.ts';
 import { placePartitions } from './placement.ts';
 import type { PlacementNode } from './placement.ts';
 import { refusal } from './refusal.ts';
@@ -54,6 +54,7 @@ export function place(
     own,
     existing.map((partition) => partition.replicas),
   );
+  const mayLead = brokers.some(isSound) ? isSound : isLive;
   const nodes = brokers.map((broker): PlacementNode => ({
     node: broker.node,
     machine: machineOf(image, broker.node),
@@ -62,7 +63,7 @@ export function place(
     topicLeads: own.get(broker.node)?.leads ?? 0,
     replicas: load.get(broker.node)?.replicas ?? 0,
     leads: load.get(broker.node)?.leads ?? 0,
-    standby: !isLive(broker),
+    standby: !mayLead(broker),
   }));
   return placePartitions(nodes, partitions, replicationFactor, random);
 }
@@ -110,7 +111,7 @@ function invalidReplicas(image: MetadataImage, replicas: readonly NodeId[], size
   return null;
 }
 
-/** The record of a new partition: led by its first serving replica, all serving replicas in sync. */
+/** The record of a new partition: led by its first candidate, all serving replicas in sync. */
 export function partitionCreated(
   image: MetadataImage,
   topicId: string,
@@ -124,7 +125,7 @@ export function partitionCreated(
     return { kind: 'partition-created', topicId, partition, replicas, isr: replicas, leadership, replication };
   }
   const isr = replicas.filter((node) => isLive(image.brokers.get(node)));
-  const leader = present(isr[0], 'a serving replica');
+  const leader = present(leaderCandidates(isr, image.brokers)[0], 'a serving replica');
   const leaderIncarnation = present(image.brokers.get(leader), `broker ${leader}`).incarnation;
   const leadership = { leader, leaderIncarnation, leaderTerm: term(termAbove + 1), unclean: false };
   return { kind: 'partition-created', topicId, partition, replicas, isr, leadership, replication };

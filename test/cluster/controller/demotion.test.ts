@@ -1,6 +1,7 @@
 /** Which node is demoted, and what it gives up. */
 import { describe, expect, it } from 'vitest';
 import { Impairments } from '../../../src/cluster/controller/impairments.ts';
+import { place } from '../../../src/cluster/controller/topic-placement.ts';
 import { decodeImage, encodeImage } from '../../../src/cluster/metadata/index.ts';
 import { Scene } from './scene.ts';
 
@@ -42,6 +43,35 @@ describe('a demoted node', () => {
     scene.topic('t', [1, 2]);
     demote(scene, 1, [[2, 1]]);
     expect(scene.partition('t').leader).toBe(1);
+  });
+
+  it('leads a new partition only if it is the only replica', () => {
+    const scene = cluster();
+    demote(scene, 1);
+    scene.topic('shared', [1, 2, 3]);
+    scene.topic('sole', [1]);
+    expect(['shared', 'sole'].map((name) => scene.partition(name).leader)).toEqual([2, 1]);
+  });
+
+  it('gets no new replica that another node can take', () => {
+    const scene = cluster();
+    demote(scene, 1);
+    const placed = (factor: number) => place(scene.image, new Map(), [], 6, factor, scene.context().random);
+    expect([placed(1), placed(2)].flat(2)).not.toContain(1);
+    scene.fence(2);
+    scene.fence(3);
+    expect(placed(1).flat()).toEqual([1, 1, 1, 1, 1, 1]);
+  });
+
+  it.each([
+    ['fails', (scene: Scene) => scene.fence(2)],
+    ['fills its disk', (scene: Scene) => scene.run({ kind: 'leave-full-disks', nodes: [2] })],
+  ])('is the last choice when the leader %s', (_name, harm) => {
+    const scene = cluster();
+    scene.topic('t', [2, 1, 3], { 'min.insync.replicas': '3' });
+    demote(scene, 1);
+    harm(scene);
+    expect(scene.partition('t').leader).toBe(3);
   });
 
   it('stays fenced until a partition needs it', () => {
