@@ -113,6 +113,8 @@ export class ClusterTimeline {
   }
 
   #apply(record: MetadataRecord, emit: Emit): void {
+    if (record.kind === 'broker-demoted' && record.demotion === undefined)
+      return emit({ kind: 'node', reason: 'demotion-ended', nodes: [record.node] });
     if (record.kind.startsWith('broker-') && 'node' in record)
       return emit({ kind: 'node', reason: record.kind.slice('broker-'.length), nodes: [record.node] });
     if (record.kind === 'topic-created') {

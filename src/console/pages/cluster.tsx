@@ -21,7 +21,9 @@ export const VERDICT_TONES = { healthy: 'ok', degraded: 'warn', unavailable: 'ba
 /** Records behind at which a link is drawn as slow; a few are always in flight. */
 const SLOW_LAG = 10_000;
 
-function stateOf({ live, fenced, leaving }: Node): readonly [string, Tone] {
+function stateOf({ live, fenced, leaving, demotion }: Node): readonly [string, Tone] {
+  // Behind a broken link, it may not respond to the node that serves this page.
+  if (demotion !== null) return [demotion.reason === 'disk-slow' ? 'demoted: slow disk' : 'demoted: broken link', 'bad'];
   if (live === null) return fenced ? ['down', 'bad'] : ['not responding', 'warn'];
   if (live.failure !== null) return ['cannot write', 'bad'];
   return fenced ? ['fenced', 'warn'] : leaving ? ['stopping', 'warn'] : ['up', 'ok'];
@@ -36,7 +38,8 @@ function lagOf({ nodes }: Cluster, node: number): number {
 function linkOf({ nodes }: Cluster, one: number, other: number): MapLink {
   const ends = nodes.filter(({ node }) => node === one || node === other);
   const peers = ends.flatMap(({ live }) => live?.peers.filter(({ node }) => node === one || node === other) ?? []);
-  if (peers.length < 2 || peers.some(({ connected }) => !connected)) return { state: 'broken', label: '' };
+  const isBlamed = ends.some(({ demotion }) => demotion?.peers.some((peer) => peer === one || peer === other));
+  if (isBlamed || peers.length < 2 || peers.some(({ connected }) => !connected)) return { state: 'broken', label: '' };
   const lag = peers.reduce((sum, peer) => sum + peer.lag, 0);
   const isBusy = ends.some(({ live }) => (live?.rates.recordsIn ?? 0) > 0);
   return {

@@ -22,6 +22,8 @@ const NODE_CHANGES: Readonly<Record<string, readonly [string, Tone]>> = {
   registered: ['started', 'plain'],
   unfenced: ['is serving', 'ok'],
   fenced: ['was fenced', 'bad'],
+  demoted: ['was demoted', 'bad'],
+  'demotion-ended': ['is no longer demoted', 'ok'],
   leaving: ['is shutting down', 'warn'],
   unregistered: ['was removed', 'plain'],
 };

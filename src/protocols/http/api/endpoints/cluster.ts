@@ -40,13 +40,14 @@ const cluster = endpoint({
     const status = view.status();
     const { clusterId, controller, metadataTerm, metadataEnd, verdict, reasons, topics, partitions } = status;
     const nodes = status.brokers.map(
-      ({ node: id, roles, fenced, leaving, kafka, admin, rack, machine = id, software, leaders, replicas }) => {
+      ({ node: id, roles, fenced, leaving, demotion, kafka, admin, rack, machine = id, software, leaders, replicas }) => {
         const live = reports.get(id) ?? null;
         return {
           node: id,
           roles,
           fenced,
           leaving,
+          demotion: demotion ?? null,
           kafka,
           admin,
           rack,

@@ -41,6 +41,9 @@ export const Cluster = Type.Object({
       roles: Type.Array(Type.String()),
       fenced: Type.Boolean(),
       leaving: Type.Boolean(),
+      demotion: nullable(
+ Type.Object({ reason: oneOf(['link-broken', 'disk-slow']), peers: Nodes }),
+ 'Why the node is demoted. `peers` are the other ends of its broken links.'),
       kafka: Type.String(),
       admin: Type.String(),
       rack: nullable(Type.String()),
