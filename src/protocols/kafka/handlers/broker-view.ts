@@ -7,6 +7,8 @@ import type { MetadataImage, Partition as PartitionRecord, Topic } from '../../.
 import type { Partition } from '../../../partition/index.ts';
 
 export interface BrokerView {
+  /** This node reaches no majority, or is sidelined. */
+  readonly isImpaired?: () => boolean;
   readonly self: NodeId;
   readonly clock: Clock;
   image(): MetadataImage;
