@@ -37,6 +37,7 @@ export const INVARIANTS: Readonly<Record<string, string>> = {
   D8: 'no write counts as durable before its sync succeeds',
   D9: 'a torn write is not treated as corruption, nor EMFILE as a disk failure',
   D10: 'a compacted log keeps the latest record of each key, and deleted keys do not reappear',
+  D11: 'one wrong clock does not move the time by which nodes stamp and expire',
   E1: 'each record of an idempotent producer is in the log once',
   E2: 'a fenced producer cannot write after its successor starts',
   E3: 'the records and offsets of a transaction become visible atomically, and only after it commits',

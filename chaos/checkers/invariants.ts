@@ -22,6 +22,7 @@ import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/history.ts';
 import { Ballots } from './ballots.ts';
 import { Bounds } from './bounds.ts';
+import { ClusterTimes } from './cluster-times.ts';
 import { CommittedLogs } from './committed-logs.ts';
 import { judgeCommit, judgeEligible, judgeProposal } from './copies.ts';
 import { CutRecords } from './cut-records.ts';
@@ -108,6 +109,7 @@ export class Invariants {
   readonly #images: ImageChecks;
   readonly #metadataLogs: MetadataLogChecks;
   readonly #disks: WholeDisks;
+  readonly #times: ClusterTimes;
   readonly #stops = new OrderlyStops();
   /** Called when a follower is not given all of these offsets: its leader has compacted away what it had there. */
   onHole: ((group: string, from: number, to: number) => void) | null = null;
@@ -124,6 +126,7 @@ export class Invariants {
     this.#cluster = cluster;
     this.durable = new DurableCopies(cluster);
     this.bounds = new Bounds(cluster);
+    this.#times = new ClusterTimes(cluster);
     this.#disks = new WholeDisks(cluster);
     const find = (group: string): FindReplica => this.#find(group);
     this.chains = new LogChains(find, () => cluster.numbers());
@@ -226,6 +229,7 @@ export class Invariants {
       this.queues.listen(node.queueEngine);
       this.#images.handovers.follow(node);
     }
+    this.#times.check(number, running);
     const metadata = node.metadata;
     const now = watched.clock.now();
     // What is committed in this event may have been applied in it.
