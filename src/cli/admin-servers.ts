@@ -83,7 +83,9 @@ export class AdminServers {
         if (isSilent && !isFenced) this.#silent.note(address);
         resolve(answer);
       };
-      const timer = this.#clock.setTimer(millis(isFenced ? FENCED_WAIT_MS : this.#servingWaitMs), () => finish(null, true));
+      const timer = this.#clock.setTimer(millis(isFenced ? FENCED_WAIT_MS : this.#servingWaitMs), () =>
+        finish(null, true),
+      );
       this.#ask(address, path).then(
         (answer) => finish(answer, false),
         (error: unknown) => {

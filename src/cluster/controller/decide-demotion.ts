@@ -63,7 +63,9 @@ function relief(
   const reachesAnother = (from: NodeId): boolean =>
     partition.replicas.some((to) => to !== from && isLive(image.brokers.get(to)) && !peersOf(links, from).includes(to));
   const complete = others.length > 0 ? others : partition.elr.filter((member) => !hasRestarted(partition, member));
-  const successor = complete.find((each) => isSound(image.brokers.get(each)) && !full.includes(each) && reachesAnother(each));
+  const successor = complete.find(
+    (each) => isSound(image.brokers.get(each)) && !full.includes(each) && reachesAnother(each),
+  );
   if (successor === undefined) return null;
   // An ELR member is promoted as if the leader had failed.
   if (others.length === 0) return { isr: [successor], rules: { successor } };

@@ -23,7 +23,8 @@ const SLOW_LAG = 10_000;
 
 function stateOf({ live, fenced, leaving, demotion }: Node): readonly [string, Tone] {
   // Behind a broken link, it may not respond to the node that serves this page.
-  if (demotion !== null) return [demotion.reason === 'disk-slow' ? 'demoted: slow disk' : 'demoted: broken link', 'bad'];
+  if (demotion !== null)
+    return [demotion.reason === 'disk-slow' ? 'demoted: slow disk' : 'demoted: broken link', 'bad'];
   if (live === null) return fenced ? ['down', 'bad'] : ['not responding', 'warn'];
   if (live.failure !== null) return ['cannot write', 'bad'];
   return fenced ? ['fenced', 'warn'] : leaving ? ['stopping', 'warn'] : ['up', 'ok'];

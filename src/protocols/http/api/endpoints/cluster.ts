@@ -40,7 +40,20 @@ const cluster = endpoint({
     const status = view.status();
     const { clusterId, controller, metadataTerm, metadataEnd, verdict, reasons, topics, partitions } = status;
     const nodes = status.brokers.map(
-      ({ node: id, roles, fenced, leaving, demotion, kafka, admin, rack, machine = id, software, leaders, replicas }) => {
+      ({
+        node: id,
+        roles,
+        fenced,
+        leaving,
+        demotion,
+        kafka,
+        admin,
+        rack,
+        machine = id,
+        software,
+        leaders,
+        replicas,
+      }) => {
         const live = reports.get(id) ?? null;
         return {
           node: id,

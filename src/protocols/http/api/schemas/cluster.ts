@@ -42,8 +42,9 @@ export const Cluster = Type.Object({
       fenced: Type.Boolean(),
       leaving: Type.Boolean(),
       demotion: nullable(
- Type.Object({ reason: oneOf(['link-broken', 'disk-slow']), peers: Nodes }),
- 'Why the node is demoted. `peers` are the other ends of its broken links.'),
+        Type.Object({ reason: oneOf(['link-broken', 'disk-slow']), peers: Nodes }),
+        'Why the node is demoted. `peers` are the other ends of its broken links.',
+      ),
       kafka: Type.String(),
       admin: Type.String(),
       rack: nullable(Type.String()),
