@@ -207,7 +207,18 @@ function checkLogShape(shape: Partial<LogShape>): void {
   checkNames('size', Object.keys(shape.sizes ?? {}), Object.keys(SMALL_LOG_SIZES));
   const { profile: _profile, faults: _faults, creepMs: _creepMs, sizes, ...numbers } = shape;
   for (const [name, value] of Object.entries({ ...numbers, ...sizes })) {
-    const least = ['stores', 'plainLogs', 'padding', 'upgrades', 'stallMs', 'tailBytes'].includes(name) ? 0 : 1;
+    const least = [
+      'stores',
+      'plainLogs',
+      'padding',
+      'upgrades',
+      'divergences',
+      'recoveries',
+      'stallMs',
+      'tailBytes',
+    ].includes(name)
+      ? 0
+      : 1;
     whole(
       name,
       JSON.stringify(value),

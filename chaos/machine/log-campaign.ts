@@ -5,6 +5,7 @@ import type { Sizes } from '../../src/log/contract.ts';
 import type { RunResult } from '../nemesis/index.ts';
 import type { NodeRecorder } from '../report/index.ts';
 import type { Decision } from '../schedule/index.ts';
+import { DivergedReplica } from './diverged-replica.ts';
 import { KeyValueWorkload } from './key-value-workload.ts';
 import type { KeyValueShape } from './key-value-workload.ts';
 import { LOG_FAULT_NAMES } from './log-faults.ts';
@@ -13,8 +14,9 @@ import { reachedMarkers } from './log-markers.ts';
 import { LogNodes } from './log-nodes.ts';
 import { recorderOf, runLogs } from './log-run.ts';
 import type { FaultPlan } from './log-run.ts';
+import { watchLogTime } from './log-time.ts';
 import { PlainWorkload } from './plain-workload.ts';
-import { checkRestore } from './restore-check.ts';
+import { checkRecovery, checkRestore } from './restore-check.ts';
 import { drawRollout } from './rollout.ts';
 import type { Call } from './workload.ts';
 
@@ -24,6 +26,10 @@ export interface LogShape extends FaultPlan, KeyValueShape {
   /** Named logs that run the key-value example. */
   readonly stores: number;
   readonly plainLogs: number;
+  /** 1: with three voters or more, a further log has a diverged replica. */
+  readonly divergences: number;
+  /** 1: the run ends with a power loss of all nodes, and `recoverLog`. */
+  readonly recoveries: number;
   /** Mean virtual milliseconds between two bursts of calls to one log. */
   readonly everyMs: number;
   readonly unhealthyAfterMs: number;
@@ -55,7 +61,7 @@ export const SMALL_LOG_SIZES: Sizes = {
 };
 /** Each run draws one of these, besides its share of all faults. */
 const SPECIFIC_FAULTS: readonly LogFaultName[] = LOG_FAULT_NAMES.filter((name) =>
-  /leader|transfer|voter|learner|damage|rollback|full-disk|replace/.test(name),
+  /leader|transfer|voter|learner|damage|rollback|full-disk|replace|wrong-clock/.test(name),
 );
 
 function oneOf<T>(random: Random, first: T, ...others: readonly T[]): T {
@@ -90,6 +96,8 @@ export function drawLogShape(random: Random, fixed: Partial<LogShape> = {}): Log
     stallMs: oneOf(random, 0, 0, 5, 600),
     unhealthyAfterMs: oneOf(random, 300, 5000),
     closeTimeoutMs: oneOf(random, 3, 5000, 5000),
+    divergences: oneOf(random, 0, 0, 0, 1),
+    recoveries: oneOf(random, 0, 0, 1),
     ...fixed,
   };
 }
@@ -102,11 +110,33 @@ export function smallerLogShapes({ sizes }: LogShape): readonly ((shape: LogShap
     () => ({ creepMs: 0 }),
     () => ({ upgrades: 0 }),
     () => ({ stallMs: 0 }),
+    () => ({ divergences: 0 }),
+    () => ({ recoveries: 0 }),
     ({ everyMs }) => ({ everyMs: 4 * everyMs }),
     ...Object.keys(sizes).map((name) => (shape: LogShape) => ({
       sizes: Object.fromEntries(Object.entries(shape.sizes).filter(([other]) => other !== name)),
     })),
   ];
+}
+
+function startBursts(
+  { world }: LogNodes,
+  shape: LogShape,
+  user: { readonly name: string; act(node: number, random: Random, abortMs: number | undefined): unknown },
+): void {
+  const end = world.now() + shape.milliseconds;
+  const random = world.random.fork(user.name);
+  const burst = (): void => {
+    if (world.now() >= end) return;
+    for (let left = oneOf(random, 1, 1, 1, 2, 5); left > 0; left -= 1)
+      user.act(
+        1 + random.below(shape.nodes),
+        random,
+        random.below(10) === 0 ? 300 * random.fraction() ** 4 : undefined,
+      );
+    world.after(-shape.everyMs * Math.log(1 - random.fraction()), burst);
+  };
+  world.after(0, burst);
 }
 
 export async function logCampaign({
@@ -135,30 +165,21 @@ export async function logCampaign({
     ...stores,
     ...Array.from({ length: shape.plainLogs }, (_, index) => new PlainWorkload(nodes, `plain${index + 1}`, padding)),
   ];
+  const diverged = shape.divergences > 0 && voters >= 3 ? new DivergedReplica(nodes, voters) : null;
   const begin = (): void => {
-    const end = world.now() + shape.milliseconds;
+    watchLogTime(nodes, stores, shape.milliseconds);
     const rollout =
       shape.upgrades > 0 ? drawRollout(world.random.fork('rollout'), shape.nodes, shape.milliseconds) : [];
     for (const step of rollout) world.after(step.at, () => void stores[0]?.roll(step));
-    for (const workload of workloads) {
-      const random = world.random.fork(workload.name);
-      const burst = (): void => {
-        if (world.now() >= end) return;
-        for (let left = oneOf(random, 1, 1, 1, 2, 5); left > 0; left -= 1)
-          void workload.act(
-            1 + random.below(shape.nodes),
-            random,
-            random.below(10) === 0 ? 300 * random.fraction() ** 4 : undefined,
-          );
-        world.after(-shape.everyMs * Math.log(1 - random.fraction()), burst);
-      };
-      world.after(0, burst);
-    }
+    for (const user of diverged === null ? workloads : [...workloads, diverged]) startBursts(nodes, shape, user);
   };
   const finish = async (): Promise<void> => {
+    await diverged?.check();
+    if (shape.recoveries > 0) await checkRecovery(nodes, workloads);
     for (const workload of workloads) await checkRestore(nodes, workload);
   };
-  const run = { nodes, workloads, shape, decisions, begin, finish };
+  const prepare = async (): Promise<void> => await diverged?.prepare();
+  const run = { nodes, workloads, shape, decisions, prepare, begin, finish, victim: diverged?.node };
   onRecorder?.(recorderOf(run));
   const result = await runLogs(run);
   const histories = workloads.flatMap((workload) => ('history' in workload ? [workload.history] : []));

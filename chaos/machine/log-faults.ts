@@ -19,9 +19,10 @@ type Context = NodeFaultContext & { readonly cluster: LogNodes; readonly budget:
 /** One node per run may lose data, as long as three voters remain that nobody has asked to remove. */
 export class LogBudget {
   readonly #voters: Set<number>;
-  #victim: number | null = null;
+  #victim: number | null;
 
-  constructor(voters: readonly number[]) {
+  constructor(voters: readonly number[], victim: number | null = null) {
+    this.#victim = victim;
     this.#voters = new Set(voters);
   }
 
@@ -71,7 +72,10 @@ function pauseLeader(context: Context): void {
 function ask({ cluster, random, budget, act }: Context, request: GroupRequest['request']): void {
   const node = pick(random, cluster.numbers());
   const via = pick(random, running(cluster));
-  const log = pick(random, cluster.users)?.name;
+  const log = pick(
+    random,
+    cluster.users.filter((user) => request === 'transfer' || user.hasFixedVoters !== true),
+  )?.name;
   if (node === null || via === null || log === undefined || (request === 'remove' && !budget.mayRemoveVoter(node)))
     return;
   act({ kind: 'request', request, log, node, via });

@@ -29,6 +29,7 @@ export interface Process {
 /** How each process opens one named log. */
 export interface LogUser {
   readonly name: string;
+  readonly hasFixedVoters?: boolean;
   options(process: Process): object;
   opened(process: Process, log: Handle): void;
 }
@@ -72,7 +73,9 @@ export function isTransient(error: unknown): error is LogError {
 export class LogNodes extends SimNodes {
   readonly users: LogUser[] = [];
   /** Requests that the group carried out, by kind. */
-  readonly granted = new Set<GroupRequest['request'] | 'upgrade' | 'restore'>();
+  readonly granted = new Set<
+    GroupRequest['request'] | 'upgrade' | 'restore' | 'second restore' | 'recovery' | 'divergence' | 'wrong clock'
+  >();
   highestTerm = 0;
   /** Voters that somebody has asked to remove. */
   readonly #removed = new Set<number>();
@@ -89,6 +92,11 @@ export class LogNodes extends SimNodes {
 
   get sizes(): Partial<Sizes> {
     return this.#options.sizes;
+  }
+
+  /** Every group has had three voters or more, whose clocks can outvote one. */
+  get keptThreeVoters(): boolean {
+    return this.#options.voters - this.#removed.size >= 3;
   }
 
   launch(node: number): void {

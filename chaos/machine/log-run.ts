@@ -33,6 +33,8 @@ export interface LogRun<Shape extends FaultPlan> {
   readonly shape: Shape;
   /** Replaces the faults that the seed would draw. */
   readonly decisions?: readonly Decision[] | undefined;
+  /** The one node that may lose data. Default: the first that a fault picks. */
+  readonly victim?: number | undefined;
   /** Schedules further faults beside the drawn ones. */
   readonly moreFaults?: (schedule: Schedule) => void;
   /** Runs once the groups are whole, before any fault. */
@@ -64,7 +66,7 @@ export async function runLogs<Shape extends FaultPlan>(run: LogRun<Shape>): Prom
     shape: { ...shape, storms: [{ from: 0, until: shape.milliseconds }] },
     faults: LOG_FAULTS,
     random: seededRandom(world.seed).fork('faults'),
-    budget: new LogBudget(nodes.numbers().slice(0, shape.voters)),
+    budget: new LogBudget(nodes.numbers().slice(0, shape.voters), run.victim),
     schedule,
   });
   let healedAt: number | null = null;
@@ -128,7 +130,7 @@ async function recover({ nodes, workloads }: LogRun<FaultPlan>): Promise<void> {
   }
 }
 
-async function until({ world }: LogNodes, invariant: string, obstacles: () => readonly string[]): Promise<void> {
+export async function until({ world }: LogNodes, invariant: string, obstacles: () => readonly string[]): Promise<void> {
   for (const deadline = world.now() + RECOVERY_MS; obstacles().length > 0; await world.runFor(POLL_MS))
     if (world.now() >= deadline)
       violated(invariant, `after ${RECOVERY_MS} ms without faults: ${obstacles().slice(0, 3).join('; ')}`);

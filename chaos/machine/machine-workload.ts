@@ -131,12 +131,13 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
     const { machine } = this.history.watch(id);
     const apply = (state: State, envelope: Envelope<Command>, context: ApplyContext): unknown =>
       envelope.id === 0 ? context.index : machine.apply(state, envelope, context);
-    const check = async (log: Log<State, Command>): Promise<void> => {
+    const check = async (log: Log<State, Command>): Promise<number> => {
       const index = (await log.submit({ id: 0 })) as number;
       if (index < this.history.applied.length) throw new Error(`it uses index ${index} again`);
       const found = await log.query((state) => this.history.lastIndexOf(state, log.machineStatus().version));
       if (found < floor)
         throw new Error(`it has the state of command ${found}, but command ${floor} was finished before the backup`);
+      return index;
     };
     return { options: { machine: { ...machine, apply } }, check: (log) => check(log as Log<State, Command>) };
   }
@@ -181,7 +182,7 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
     return 'command' in input ? `submit ${describe(input.command).slice(0, SHOWN)}` : EMPTY_COMMAND;
   }
 
-  protected newest(): number {
+  newest(): number {
     return this.#seen.index;
   }
 

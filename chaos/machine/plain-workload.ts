@@ -97,7 +97,7 @@ export class PlainWorkload extends Workload<LogCalls, Input> {
   }
 
   restoredNode(_id: number, floor: number): RestoredNode {
-    const check = async (log: LogCalls): Promise<void> => {
+    const check = async (log: LogCalls): Promise<number> => {
       const { start } = await log.bounds();
       if (start > this.#trimmed.requested) throw new Error(`it starts at offset ${start}`);
       const owed = new Set([...this.#entries.keys()].filter((offset) => offset >= start && offset <= floor));
@@ -105,11 +105,12 @@ export class PlainWorkload extends Workload<LogCalls, Input> {
       if (owed.size > 0) throw new Error(`it lacks the offsets ${[...owed].join()}`);
       const offset = await log.append(Buffer.alloc(0));
       if (offset <= this.#last) throw new Error(`it uses offset ${offset} again`);
+      return offset;
     };
     return { options: {}, check: (log) => check(log as LogCalls) };
   }
 
-  protected newest(): number {
+  newest(): number {
     return this.#last;
   }
 

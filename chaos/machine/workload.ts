@@ -21,8 +21,8 @@ export interface Call<Input> {
 
 export interface RestoredNode {
   readonly options: object;
-  /** Throws unless the log has what it should, and continues above all old indexes or offsets. */
-  readonly check: (log: unknown) => Promise<void>;
+  /** Throws unless the log has what it should, and continues above all old indexes or offsets. Resolves to a new one. */
+  readonly check: (log: unknown) => Promise<number>;
 }
 
 const READS_PER_WRITE_MAX = 6;
@@ -51,7 +51,7 @@ export abstract class Workload<Log = unknown, Input = unknown> implements LogUse
   abstract restoredNode(id: number, floor: number): RestoredNode;
 
   /** The highest index or offset that any call has returned. */
-  protected abstract newest(): number;
+  abstract newest(): number;
 
   protected abstract describe(input: Input): string;
 
