@@ -69,7 +69,14 @@ async function buildLog(target, options) {
     // Node prints the name of an uncaught error's class.
     footer: { js: "Object.defineProperty(module.exports.LogError, 'name', { value: 'LogError' });" },
   });
-  writeLoaders(target, 'log', "require('./log-bundle.js')", "LevelDB's native addon");
+  // The addon loads with the first directory. Inside a user's bundle it loads at once, where the loader can explain its failure.
+  const isInPlace = String.raw`/exports[\\/]log\.js$/.test(typeof __filename === 'string' && __filename)`;
+  writeLoaders(
+    target,
+    'log',
+    `(${isInPlace} || require('classic-level/binding.js'), require('./log-bundle.js'))`,
+    "LevelDB's native addon",
+  );
 }
 
 /** `flotilla/testing` and `flotilla chaos` share one copy of the broker. Each evaluates only the modules that it imports. */

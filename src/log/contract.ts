@@ -30,6 +30,8 @@ export interface LogOptions {
   readonly maxPendingCalls?: number;
   /** The same for the bytes of pending writes. Default: 64 MiB. */
   readonly maxPendingBytes?: number;
+  /** Connections of `connectLog` to this node. 0 refuses all. Default: 1,000. */
+  readonly maxClients?: number;
   /** Default: 200. */
   readonly heartbeatMs?: number;
   /** A follower campaigns after one to two times this much silence. Default: 600. */
@@ -52,6 +54,8 @@ export interface TlsOptions {
   readonly ca: string;
   /** A member's certificate must have one of these DNS names. A leading `*.` matches one label. Default: `flotilla-node`. */
   readonly names?: readonly string[];
+  /** The common names of the certificates that may connect as clients. `*` matches any. Default: none. */
+  readonly clients?: readonly string[];
 }
 
 export interface SecuredNetwork {

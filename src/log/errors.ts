@@ -21,11 +21,11 @@ export type LogErrorCode =
   /** A conditional append found another last entry. */
   | 'conflict'
   | 'trimmed'
-  /** This replica installed a snapshot in place of the entries that would have shown the outcome. */
+  /** This replica installed a snapshot in place of the entries that would have shown the outcome, or a client lost its server. */
   | 'outcome-unknown'
   /** The group refused a change of its members, its leader or its version. */
   | 'refused'
-  /** `apply` threw; see `cause`. */
+  /** `apply`, or a client's query, threw; see `cause`. */
   | 'rejected'
   /** The command was applied, but its result is not plain data or is too large. */
   | 'bad-result'
@@ -78,4 +78,17 @@ export function damagedError(what: string): LogError {
 export function storageError(error: unknown): unknown {
   const failure = failureOf(error);
   return failure === null ? error : failureError(failure);
+}
+
+/** Ends an endless iteration without an error when its handle is closed. */
+export async function* untilClosed<Item>(
+  owner: { readonly stopped: LogError | null },
+  items: AsyncIterable<Item>,
+): AsyncGenerator<Item, void> {
+  if (owner.stopped !== null) throw owner.stopped;
+  try {
+    yield* items;
+  } catch (error) {
+    if (!(error instanceof LogError && error.code === 'closed')) throw error;
+  }
 }

@@ -18,9 +18,10 @@ import { failureError, LogError, storageError } from './errors.ts';
 import { Fuse } from './fuse.ts';
 import { ReplicatedGroup } from './group.ts';
 import type { GroupHost } from './group.ts';
-import { DEFAULT_SIZES } from './options.ts';
+import { DEFAULT_SIZES, securedNetwork } from './options.ts';
 import { FORWARD, HELLO, MACHINE, READ_INDEX, RETRY } from './protocol.ts';
 import { groupIdOf, recoverGroup } from './recovery.ts';
+import { ServedConnection } from './remote/index.ts';
 
 const LOGS_MAX = 1000;
 /** With more than this waiting for the disk, no log takes further batches. */
@@ -32,12 +33,6 @@ interface Opened {
   readonly fuse: Fuse;
   readonly secured: SecuredNetwork;
   readonly halted: Promise<LogError>;
-}
-
-async function securedNetwork({ network, secure, log }: LogPorts, { tls }: Settings): Promise<SecuredNetwork> {
-  if (tls === null) return { network, close: () => undefined };
-  if (secure === undefined) throw new LogError('invalid-argument', 'tls is not available on a simulated network');
-  return await secure(tls, log);
 }
 
 export class LogHost implements Host, GroupHost {
@@ -119,7 +114,12 @@ export class LogHost implements Host, GroupHost {
         advertised: settings.voters.get(settings.id) ?? settings.listen,
         ports: {
           ...ports,
-          network: withStatusEndpoint(ports.network, ports.clock, statusPages(this)),
+          network: withStatusEndpoint(
+            ports.network,
+            ports.clock,
+            statusPages(this),
+            (connection, onAdmitted) => new ServedConnection(this, connection, onAdmitted),
+          ),
           log: this.#transportSink(),
         },
         timings: { silence, dataKeepAlive: silence, dataSilence: millis(4 * silence) },

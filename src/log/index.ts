@@ -5,7 +5,9 @@ import type { LogOptions } from './contract.ts';
 import type { MachineOptions } from './machine/index.ts';
 import { openLogOn } from './open-log.ts';
 import type { Log, StateMachine } from './open-log.ts';
-import { realPorts } from './real-ports.ts';
+import { realClientPorts, realPorts } from './real-ports.ts';
+import { connectLogOn } from './remote/index.ts';
+import type { ConnectOptions, RemoteLog } from './remote/index.ts';
 
 export type { AdminOptions, GroupAdmin, Leadership, LogStatus, MachineAdmin, MemberStatus } from './admin/index.ts';
 export type { BackupInfo, RecoverOptions, RestoredLog, RestoreOptions } from './backup/index.ts';
@@ -24,6 +26,7 @@ export type {
   SnapshotInfo,
 } from './machine/index.ts';
 export type { Log, StateMachine } from './open-log.ts';
+export type { ConnectOptions, RemoteLog } from './remote/index.ts';
 
 /** Opens this node's replica. Resolves once the directory and the port are open; calls wait for a leader. */
 export function openLog<State, Command, Result>(
@@ -32,6 +35,13 @@ export function openLog<State, Command, Result>(
 export function openLog(options: LogOptions): Promise<Log>;
 export function openLog(options: LogOptions): Promise<unknown> {
   return openLogOn(realPorts(), options);
+}
+
+/** Connects to a group without becoming a replica. Resolves once a server has responded; calls wait for a leader. */
+export function connectLog<Command = unknown, Result = unknown>(
+  options: ConnectOptions,
+): Promise<RemoteLog<Command, Result>> {
+  return connectLogOn(realClientPorts(), options);
 }
 
 /** Prepares a directory for `openLog` from backups, as a node of a new group. Resolves to one report for each log. */

@@ -71,49 +71,48 @@ function trimmedError({ ledger }: ReplicatedGroup, offset: number): LogError {
   return new LogError('trimmed', `offset ${offset} is trimmed: the log starts at ${ledger.trimmedBefore}`);
 }
 
-async function* entriesOf(
+export async function* pagesOf(
   group: ReplicatedGroup,
-  from: number | undefined,
+  from: number | null,
   end: number,
   signal: AbortSignal | undefined,
-): AsyncGenerator<Entry, void> {
+): AsyncGenerator<Entry[], void> {
   const { ledger } = group;
   // Until it has returned an entry, a reader without `from` moves along with the start.
-  let mayMove = from === undefined;
-  let next = from ?? 0;
-  for (;;) {
+  let mayMove = from === null;
+  for (let next = from ?? 0; ;) {
     if (mayMove) next = Math.max(next, ledger.trimmedBefore);
     if (next < ledger.trimmedBefore) throw trimmedError(group, next);
     if (next >= end) return;
-    for (const batch of (await group.read(next, { signal })) ?? []) {
-      if (next < ledger.trimmedBefore) break;
-      for (let index = next - batch.base; index < batch.entries.length && next < end; index += 1, next += 1) {
-        if (signal?.aborted === true) throw abortError(signal);
-        if (group.stopped !== null) throw group.stopped;
-        mayMove = false;
-        yield entryAt(batch, index, batch.entries[index] as Uint8Array);
-      }
-      if (next >= end) return;
-      next = batch.end;
+    const batches = await group.read(next, { signal });
+    if (batches === null || next < ledger.trimmedBefore) continue;
+    const page: Entry[] = [];
+    for (const { base, term, timestamp, entries, end: batchEnd } of batches) {
+      for (let offset = next; offset < Math.min(end, base + entries.length); offset += 1)
+        page.push({ offset, term, timestamp, data: entries[offset - base] as Uint8Array });
+      next = batchEnd;
     }
+    if (page.length === 0) continue;
+    mayMove = false;
+    yield page;
+    if (next >= end) return;
   }
 }
 
-export function logApi(group: ReplicatedGroup): LogCalls {
-  const { ledger } = group;
-  const lookups = new EntryLookups(group);
-
+/** Checks the arguments, and passes copies of the entries on. */
+export function appendCalls(
+  write: (entries: readonly Uint8Array[], options: AppendOptions) => Promise<number>,
+): Pick<LogCalls, 'append' | 'appendBatch'> {
   function propose(subject: string, entries: readonly unknown[], options: AppendOptions): Promise<number> {
     try {
       if (options !== NO_OPTIONS) checkNames(subject, options, APPEND_OPTIONS);
       if (options.after !== undefined && options.after !== null) checkInteger('after', options.after);
-      return group.propose(Array.from(entries, copyOf), options);
+      return write(Array.from(entries, copyOf), options);
     } catch (error) {
       return Promise.reject(error as Error);
     }
   }
 
-  reclaimTrimmed(group);
   return {
     append: (data, options = NO_OPTIONS) => propose('append', [data], options),
 
@@ -123,6 +122,24 @@ export function logApi(group: ReplicatedGroup): LogCalls {
       const base = await propose('appendBatch', entries, options);
       return Array.from({ length: count }, (_, index) => base + index);
     },
+  };
+}
+
+export function checkReadOptions(options: ReadOptions): ReadOptions & { readonly follow: boolean } {
+  checkNames('read', options, ['from', 'follow', 'signal']);
+  const { from, follow = true, signal } = options;
+  if (from !== undefined) checkInteger('from', from);
+  if (typeof follow !== 'boolean') throw invalid(`follow must be a boolean, not ${describeValue(follow)}`);
+  return { from, follow, signal };
+}
+
+export function logApi(group: ReplicatedGroup): LogCalls {
+  const { ledger } = group;
+  const lookups = new EntryLookups(group);
+
+  reclaimTrimmed(group);
+  return {
+    ...appendCalls((entries, options) => group.propose(entries, options)),
 
     async get(offset, options = NO_OPTIONS) {
       checkInteger('offset', offset);
@@ -135,13 +152,18 @@ export function logApi(group: ReplicatedGroup): LogCalls {
     },
 
     async *read(options: ReadOptions = NO_OPTIONS) {
-      checkNames('read', options, ['from', 'follow', 'signal']);
-      const { from, follow = true, signal } = options;
-      if (from !== undefined) checkInteger('from', from);
-      if (typeof follow !== 'boolean') throw invalid(`follow must be a boolean, not ${describeValue(follow)}`);
-      if (group.stopped !== null) throw group.stopped;
+      const { from = null, follow, signal } = checkReadOptions(options);
+      const checkRunning = (): void => {
+        if (group.stopped !== null) throw group.stopped;
+      };
+      checkRunning();
       try {
-        yield* entriesOf(group, from, follow ? Number.POSITIVE_INFINITY : await group.barrier({ signal }), signal);
+        for await (const page of pagesOf(group, from, follow ? Infinity : await group.barrier({ signal }), signal))
+          for (const entry of page) {
+            if (signal?.aborted === true) throw abortError(signal);
+            checkRunning();
+            yield entry;
+          }
       } catch (error) {
         if (!(follow && error instanceof LogError && error.code === 'closed')) throw error;
       }

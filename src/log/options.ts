@@ -3,7 +3,7 @@ import { nodeId } from '../../raft/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { formatAddress, NODE_CERTIFICATE_NAME } from '../platform/ports/index.ts';
 import type { Endpoint, TlsPolicy } from '../platform/ports/index.ts';
-import type { LogOptions, Settings, Sizes, TlsOptions } from './contract.ts';
+import type { LogOptions, LogPorts, SecuredNetwork, Settings, Sizes, TlsOptions } from './contract.ts';
 import { LogError } from './errors.ts';
 
 const MIB = 1 << 20;
@@ -19,6 +19,7 @@ const NUMBERS = {
   maxEntryBytes: [1, 16 * MIB, MIB],
   maxPendingCalls: [1, 10_000_000, 100_000],
   maxPendingBytes: [1, INT32_MAX, 64 * MIB],
+  maxClients: [0, 100_000, 1000],
   heartbeatMs: [10, 10_000, 200],
   electionTimeoutMs: [50, 60_000, 600],
   compareWaitMs: [0, INT32_MAX, 8000],
@@ -125,11 +126,27 @@ function pathOf(name: string, value: unknown): string {
 }
 
 /** The policy of a broker's peer port with `peer.tls=require`. */
-function tlsPolicyOf(options: TlsOptions): TlsPolicy {
-  checkNames('tls', options, ['certificate', 'key', 'keyPasswordFile', 'ca', 'names']);
-  const { certificate, key = certificate, keyPasswordFile, ca, names = [NODE_CERTIFICATE_NAME] } = options;
+export function tlsPolicyOf(options: TlsOptions, role: 'member' | 'client' = 'member'): TlsPolicy {
+  checkNames('tls', options, [
+    'certificate',
+    'key',
+    'keyPasswordFile',
+    'ca',
+    'names',
+    ...(role === 'member' ? ['clients'] : []),
+  ]);
+  const {
+    certificate,
+    key = certificate,
+    keyPasswordFile,
+    ca,
+    names = [NODE_CERTIFICATE_NAME],
+    clients = [],
+  } = options;
   if (!Array.isArray(names) || names.length === 0 || !names.every((name) => typeof name === 'string' && name !== ''))
     throw invalid('tls.names must be a list of DNS names');
+  if (!Array.isArray(clients) || !clients.every((name) => typeof name === 'string' && name !== ''))
+    throw invalid("tls.clients must be a list of common names, or ['*']");
   return {
     listener: 'peer',
     files: {
@@ -143,34 +160,48 @@ function tlsPolicyOf(options: TlsOptions): TlsPolicy {
     handshakeTimeoutMs: 10_000,
     reloadIntervalMs: 5000,
     peerNames: names,
+    clientNames: clients,
+    isClient: role === 'client',
   };
+}
+
+export async function securedNetwork(
+  { network, secure, log }: Pick<LogPorts, 'network' | 'secure' | 'log'>,
+  { tls }: Pick<Settings, 'tls'>,
+): Promise<SecuredNetwork> {
+  if (tls === null) return { network, close: () => undefined };
+  if (secure === undefined) throw new LogError('invalid-argument', 'tls is not available on a simulated network');
+  return await secure(tls, log);
+}
+
+export function checkLogName(name: unknown = 'default'): string {
+  if (typeof name !== 'string' || !NAME.test(name))
+    throw invalid(
+      `name must be 1 to 64 of a-z, 0-9, ".", "_" and "-", and begin with a letter or digit, not ${describeValue(name)}`,
+    );
+  return name;
+}
+
+export function numberOption(options: object, key: keyof typeof NUMBERS): number {
+  const [least, most, usual] = NUMBERS[key];
+  const given: unknown = Reflect.get(options, key);
+  return given === undefined ? usual : checkInteger(key, given, least, most);
 }
 
 /** @param otherNames options that the caller checks itself */
 export function checkOptions(options: LogOptions, mode: Settings['mode'], otherNames: readonly string[]): Settings {
   checkNames('openLog', options, [...OPTION_NAMES, ...otherNames]);
-  const {
-    directory,
-    name = 'default',
-    relocated = false,
-    logger,
-  }: Partial<Record<keyof LogOptions, unknown>> = options;
+  const { directory, relocated = false, logger }: Partial<Record<keyof LogOptions, unknown>> = options;
   const id = nodeId(checkInteger('id', options.id, 0, INT32_MAX));
   if (typeof directory !== 'string' || directory === '' || directory.includes('\0'))
     throw invalid(`directory must be a path, not ${describeValue(directory)}`);
-  if (typeof name !== 'string' || !NAME.test(name))
-    throw invalid(
-      `name must be 1 to 64 of a-z, 0-9, ".", "_" and "-", and begin with a letter or digit, not ${describeValue(name)}`,
-    );
+  const name = checkLogName(options.name);
   if (typeof relocated !== 'boolean') throw invalid(`relocated must be a boolean, not ${describeValue(relocated)}`);
   if (logger !== undefined && typeof logger !== 'function')
     throw invalid(`logger must be a function, not ${describeValue(logger)}`);
   const voters = parseVoters(options.voters);
   const numbers = Object.fromEntries(
-    Object.entries(NUMBERS).map(([key, [least, most, usual]]) => {
-      const given: unknown = Reflect.get(options, key);
-      return [key, given === undefined ? usual : checkInteger(key, given, least, most)];
-    }),
+    Object.keys(NUMBERS).map((key) => [key, numberOption(options, key as keyof typeof NUMBERS)]),
   ) as Record<keyof typeof NUMBERS, number>;
   if (numbers.electionTimeoutMs < 2 * numbers.heartbeatMs)
     throw invalid(
@@ -194,6 +225,6 @@ export function sharedOptions({ id, listen, tls }: Settings): Readonly<Record<st
   return {
     id,
     listen: formatAddress(listen),
-    tls: tls === null ? 'off' : JSON.stringify({ ...tls.files, names: tls.peerNames }),
+    tls: tls === null ? 'off' : JSON.stringify({ ...tls.files, names: tls.peerNames, clients: tls.clientNames }),
   };
 }

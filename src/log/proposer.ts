@@ -42,6 +42,21 @@ interface Flight extends Proposal {
 
 const entriesIn = (content: Content): number => ('kind' in content ? 1 : content.length);
 
+/** Throws if the entries of one call exceed a limit. */
+export function entriesBytes(entries: readonly Uint8Array[], maxEntryBytes: number): number {
+  let bytes = 0;
+  for (const { length } of entries) {
+    if (length > maxEntryBytes)
+      throw new LogError('too-large', `an entry of ${length} bytes exceeds maxEntryBytes (${maxEntryBytes})`);
+    bytes += length + ENTRY_OVERHEAD;
+  }
+  if (bytes <= CALL_BYTES_MAX) return bytes;
+  throw new LogError(
+    'too-large',
+    `a batch of ${bytes} bytes, counting ${ENTRY_OVERHEAD} per entry, exceeds ${CALL_BYTES_MAX}`,
+  );
+}
+
 export class Proposer {
   readonly #group: Group;
   readonly #appender: Appender;
@@ -84,17 +99,8 @@ export class Proposer {
   /** Throws if the write exceeds a limit. */
   propose(content: Content, { signal, after, immediate = false }: ProposeOptions): Promise<number> {
     const { maxEntryBytes, maxPendingBytes } = this.#group.settings;
-    let bytes = 'kind' in content ? JSON.stringify(content).length : 0;
-    for (const { length } of 'kind' in content ? [] : content) {
-      if (length > maxEntryBytes && !immediate)
-        throw new LogError('too-large', `an entry of ${length} bytes exceeds maxEntryBytes (${maxEntryBytes})`);
-      bytes += length + ENTRY_OVERHEAD;
-    }
-    if (bytes > CALL_BYTES_MAX)
-      throw new LogError(
-        'too-large',
-        `a batch of ${bytes} bytes, counting ${ENTRY_OVERHEAD} per entry, exceeds ${CALL_BYTES_MAX}`,
-      );
+    const bytes =
+      'kind' in content ? JSON.stringify(content).length : entriesBytes(content, immediate ? Infinity : maxEntryBytes);
     if (!immediate && this.#pendingBytes > 0 && this.#pendingBytes + bytes > maxPendingBytes)
       throw new LogError(
         'overloaded',

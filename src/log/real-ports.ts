@@ -1,5 +1,4 @@
 /** The ports of embedded logs on this machine. They log nothing, and change no setting of the process. */
-import { LevelKeyValueOpener } from '../../storage/level-key-value.ts';
 import { NodeDisk } from '../../storage/node-disk.ts';
 import type { LogSink, TlsPolicy } from '../platform/ports/index.ts';
 import {
@@ -13,6 +12,7 @@ import {
 } from '../platform/runtime/index.ts';
 import type { LogPorts, SecuredNetwork } from './contract.ts';
 import { LogError } from './errors.ts';
+import type { ClientPorts } from './remote/index.ts';
 
 const SILENT: LogSink = { log: () => undefined, child: () => SILENT };
 
@@ -30,22 +30,40 @@ async function secure(network: NodeNetwork, policy: TlsPolicy, log: LogSink): Pr
   return { network: tls.network(policy), close: () => tls.close() };
 }
 
+export function realClientPorts(): ClientPorts {
+  const network = new NodeNetwork(() => undefined);
+  return {
+    clock: new NodeClock(),
+    network,
+    secure: (policy, log) => secure(network, policy, log),
+    log: SILENT,
+    keepAlive() {
+      const timer = setInterval(() => undefined, 1 << 30);
+      return () => clearInterval(timer);
+    },
+  };
+}
+
+/** Loaded with the first directory, so that a client needs no native module. */
+const KEY_VALUES: LogPorts['keyValues'] = {
+  async openKeyValue(...args) {
+    const { LevelKeyValueOpener } = await import('../../storage/level-key-value.ts');
+    return await new LevelKeyValueOpener().openKeyValue(...args);
+  },
+};
+
 // oxlint-disable-next-line flotilla/no-module-state -- two logs share a directory only if they have the same disk port
 let shared: LogPorts | undefined;
 
 export function realPorts(): LogPorts {
   if (shared !== undefined) return shared;
-  const clock = new NodeClock();
-  const network = new NodeNetwork(() => undefined);
+  const common = realClientPorts();
   shared = {
-    clock,
+    ...common,
     random: nodeRandom(),
-    disk: new NodeDisk(clock),
-    keyValues: new LevelKeyValueOpener(),
-    network,
-    secure: (policy, log) => secure(network, policy, log),
+    disk: new NodeDisk(common.clock),
+    keyValues: KEY_VALUES,
     host: new NodeHost(() => undefined),
-    log: SILENT,
     // LevelDB's lock does not keep a process from opening one directory under two names.
     resolvePath: (path) => realPath(absolutePath(path)),
   };

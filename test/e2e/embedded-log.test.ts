@@ -124,3 +124,21 @@ it.each(readdirSync(LOG_FIXTURES))('opens the directories in %s with all their d
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.close()))));
   await expect(verifyLogSample(nodes)).resolves.toBeUndefined();
 });
+
+it('serves a client that has no native addons and starts first, and lets it exit after close', async () => {
+  const address = `127.0.0.1:${await freeBasePort(1)}`;
+  const source = `
+    import { connectLog } from 'flotilla/log';
+    const connecting = connectLog({ servers: ['${address}'] });
+    setTimeout(() => console.log('waiting'), 100).unref();
+    const client = await connecting;
+    await client.append(Buffer.from('remote'));
+    await client.close();`;
+  const running = run(process.execPath, ['--no-addons', '--input-type=module', '-e', source]);
+  onTestFinished(() => void running.child.kill('SIGKILL'));
+  await Promise.race([running, new Promise((resolve) => running.child.stdout?.once('data', resolve))]);
+  const log = await openLog({ id: 1, directory: scratch(), voters: [`1@${address}`] });
+  onTestFinished(() => log.close());
+  await running;
+  expect(await contents(log)).toEqual(['remote']);
+});

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { nodeRequest, openAuthority, writeCertificate } from '../../src/cli/certificates/security-directory.ts';
 import { logStatus } from '../../src/cli/commands/log-status.ts';
 import type { LogStatusOptions } from '../../src/cli/commands/log-status.ts';
-import { openLog } from '../../src/log/index.ts';
+import { connectLog, openLog } from '../../src/log/index.ts';
 import type { Log, LogOptions } from '../../src/log/index.ts';
 import { freePorts, nodeRandom } from '../../src/platform/runtime/index.ts';
 
@@ -36,7 +36,8 @@ beforeAll(async () => {
   await writeCertificate(file('client.pem'), authority, { commonName: 'client', hosts: ['client.example'], days: 1 });
   await writeCertificate(file('foreign.pem'), await openAuthority(file('other'), 'create'), nodeRequest([], 1));
   addresses = (await freePorts(4, '127.0.0.1', nodeRandom())).map((port) => `127.0.0.1:${port}`);
-  for (const id of [1, 2, 3]) await open(id, { tls });
+  await writeCertificate(file('unlisted.pem'), authority, { commonName: 'client2', hosts: [], days: 1 });
+  for (const id of [1, 2, 3]) await open(id, { tls: id === 3 ? tls : { ...tls, clients: ['client'] } });
   await Promise.all(logs.map((log) => log.append(Buffer.from('secret'))));
   await vi.waitFor(() => expect(logs.flatMap((log) => log.status().problems)).toEqual([]), 20_000);
 });
@@ -82,6 +83,32 @@ describe('with the tls option', () => {
     await expect(outsider.append(Buffer.from('x'))).rejects.toMatchObject({ code: 'timeout' });
     expect(outsider.status().logEnd).toBe(0);
     await outsider.close();
+  });
+
+  it("a listed client reads and writes, and only a member's certificate trims", async () => {
+    const servers = addresses.slice(0, 2);
+    const client = await connectLog({ servers, tls: { ...tls, certificate: file('client.pem') } });
+    const operator = await connectLog({ servers, tls });
+    const offset = await client.append(Buffer.from('remote'));
+    expect(await client.get(offset)).toMatchObject({ data: Buffer.from('remote') });
+    await expect(client.trim(offset)).rejects.toMatchObject({ code: 'refused', mayHaveCommitted: false });
+    await operator.trim(1);
+    expect(await client.bounds()).toEqual({ start: 1, last: offset });
+    await Promise.all([client.close(), operator.close()]);
+  });
+
+  it('other clients are refused, and a client refuses a server that is no member', async () => {
+    const refused = (id: number, options: object, timeoutMs = 500): Promise<void> =>
+      expect(connectLog({ servers: addresses.slice(id - 1, id), timeoutMs, ...options })).rejects.toThrow(
+        timeoutMs === 500 ? /TLS|no response yet/ : /^no server can be used.*not a node certificate/,
+      );
+    await Promise.all([
+      refused(1, {}),
+      refused(1, { tls: { ...tls, certificate: file('unlisted.pem') } }),
+      refused(1, { tls: { ...tls, certificate: file('foreign.pem') } }),
+      refused(3, { tls: { ...tls, certificate: file('client.pem') } }),
+      refused(1, { tls: { ...tls, names: ['other'] } }, 30_000),
+    ]);
   });
 
   it('a node with a member certificate joins', async () => {

@@ -99,7 +99,7 @@ export function rejection(promise: Promise<unknown>): Promise<LogError> {
 }
 
 /** Everything that is committed and not trimmed, as text. */
-export async function contents(log: Log): Promise<string[]> {
+export async function contents(log: Pick<Log, 'read'>): Promise<string[]> {
   const texts = [];
   for await (const { data } of log.read({ follow: false })) texts.push(text(data));
   return texts;

@@ -1,11 +1,13 @@
 /**
  * Answers `GET /status` and `GET /metrics` on the peer port, so that the CLI and Prometheus need no second port. It lies above
  * TLS, so the same certificates are required. No peer frame begins with `GET `: as a length, that exceeds the handshake limit.
+ * The same holds for the preface of a remote client, which is all that a client's certificate may send.
  */
 import { millis } from '../../../raft/index.ts';
 import { PROMETHEUS_TYPE } from '../../platform/metrics/index.ts';
 import type { Clock, Connection, ConnectionHandler, Network } from '../../platform/ports/index.ts';
 
+export const CLIENT_PREFACE = 'FLOG';
 const GET = 'GET ';
 const REQUEST_BYTES_MAX = 8192;
 const CONNECTIONS_MAX = 64;
@@ -16,6 +18,9 @@ export interface StatusPages {
   status(): unknown;
   metrics(): string;
 }
+
+/** Until `onAdmitted`, the connection has this endpoint's deadline and limit. */
+export type AcceptClient = (connection: Connection, onAdmitted: () => void) => ConnectionHandler;
 
 function response(status: string, type: string, body: string): Buffer {
   const headers = `content-type: ${type}\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close`;
@@ -39,7 +44,12 @@ function respond(request: string, pages: StatusPages): Buffer {
   );
 }
 
-export function withStatusEndpoint(network: Network, clock: Clock, pages: StatusPages): Network {
+export function withStatusEndpoint(
+  network: Network,
+  clock: Clock,
+  pages: StatusPages,
+  acceptClient: AcceptClient,
+): Network {
   return {
     connect: (...args) => network.connect(...args),
     async listen(host, port, acceptPeer) {
@@ -62,7 +72,7 @@ export function withStatusEndpoint(network: Network, clock: Clock, pages: Status
           release();
           return acceptPeer(connection);
         };
-        return dispatch(connection, pages, toPeer, release);
+        return dispatch(connection, pages, toPeer, () => acceptClient(connection, release), release);
       };
       const listener = await network.listen(host, port, accept);
       return {
@@ -81,6 +91,7 @@ function dispatch(
   connection: Connection,
   pages: StatusPages,
   toPeer: () => ConnectionHandler,
+  toClient: () => ConnectionHandler,
   onClose: () => void,
 ): ConnectionHandler {
   let peer: ConnectionHandler | null = null;
@@ -93,7 +104,12 @@ function dispatch(
       const bytes = Buffer.concat([received, chunk]);
       const text = bytes.toString('latin1', 0, REQUEST_BYTES_MAX + 1);
       received = null;
-      if (!GET.startsWith(text.slice(0, GET.length))) {
+      if (text.startsWith(CLIENT_PREFACE)) {
+        peer = toClient();
+        peer.onData(bytes.subarray(CLIENT_PREFACE.length));
+      } else if (CLIENT_PREFACE.startsWith(text)) received = bytes;
+      else if (connection.isClientOnly === true) connection.destroy();
+      else if (!GET.startsWith(text.slice(0, GET.length))) {
         peer = toPeer();
         peer.onData(bytes);
       } else if (text.length > REQUEST_BYTES_MAX || text.includes('\r\n\r\n')) {
@@ -102,6 +118,9 @@ function dispatch(
       } else received = bytes;
     },
     onDrain: () => peer?.onDrain(),
-    onClose: (reason, tlsFailure) => (peer === null ? onClose() : peer.onClose(reason, tlsFailure)),
+    onClose(reason, tlsFailure) {
+      onClose();
+      peer?.onClose(reason, tlsFailure);
+    },
   };
 }

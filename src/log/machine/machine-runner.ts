@@ -14,7 +14,16 @@ import { LogError } from '../errors.ts';
 import { Guard } from '../guard.ts';
 import type { MachineReport } from '../protocol.ts';
 import { HashComparison } from './hash-comparison.ts';
-import type { Divergence, Machine, MachineCalls, MachineHealth, MachineOptions, MachineStatus } from './machine.ts';
+import type {
+  Divergence,
+  Machine,
+  MachineCalls,
+  MachineHealth,
+  MachineOptions,
+  MachineStatus,
+  QueryOptions,
+} from './machine.ts';
+import { NamedQueries } from './named-queries.ts';
 import { checkMachineOptions } from './options.ts';
 import type { CheckedSettings } from './options.ts';
 import { messageOf, Outcomes } from './outcome.ts';
@@ -24,6 +33,7 @@ import { Queries } from './queries.ts';
 import { ReplayCheck } from './replay-check.ts';
 import { ReplicatedState } from './replicated-state.ts';
 import type { StateEnvironment } from './replicated-state.ts';
+import type { Session } from './sessions.ts';
 import { SnapshotReader } from './snapshot-stream.ts';
 import { Snapshotter } from './snapshotter.ts';
 import { checkState, restoreState, saveState, versionOf } from './state-codec.ts';
@@ -36,12 +46,17 @@ const LAST_COMMAND_WAIT = millis(1000);
 export class MachineRunner<State> {
   readonly calls: MachineCalls<State, unknown, unknown> = {
     submit: (command, call) => this.submitter.submit(command, call),
-    query: (read, call) => this.queries.query(read, call),
+    query: (read: string | ((state: State) => unknown), second?: unknown, call?: QueryOptions) =>
+      typeof read === 'string'
+        ? this.named.query(read, second, call)
+        : this.queries.query(read, second as QueryOptions | undefined),
+    watch: (name, argument, call) => this.named.watch(name, argument, call),
     snapshot: (call) => this.snapshotter.request(call),
     machineStatus: () => this.status(),
   };
   readonly submitter: Submitter;
   readonly queries: Queries<State>;
+  readonly named: NamedQueries<State>;
   readonly snapshotter: Snapshotter<State>;
   readonly #group: Group;
   readonly #machine: Machine<State, unknown, unknown>;
@@ -75,6 +90,7 @@ export class MachineRunner<State> {
     const outcomes = new Outcomes(group.settings.maxEntryBytes);
     this.submitter = new Submitter(group, this.#pending, outcomes, settings.sessionTimeoutMs);
     this.queries = new Queries(group, this.#pending);
+    this.named = new NamedQueries(group, machine, this.queries);
     const budget = WorkBudget.of(group.host.ports.clock);
     this.#environment = {
       machine,
@@ -109,6 +125,16 @@ export class MachineRunner<State> {
     if (group.stopped !== null) throw group.stopped;
   }
 
+  get settings(): CheckedSettings {
+    return this.#settings;
+  }
+
+  /** `unknown`: this replica has not applied the entry that opens it. */
+  session(id: number): Session | 'unknown' | 'expired' {
+    if (this.#replicated === null || id >= this.#replicated.applied) return 'unknown';
+    return this.#replicated.sessions.table.get(id) ?? 'expired';
+  }
+
   status(): MachineStatus {
     const { newest, error, blockedMs } = this.snapshotter;
     const { minVersion, maxVersion, health } = this.#updateReport();
@@ -134,6 +160,7 @@ export class MachineRunner<State> {
     const { clock } = this.#group.host.ports;
     this.#pending.rejectAll(error);
     this.submitter.stop();
+    this.named.stop(error);
     this.snapshotter.stop();
     if (error.code !== 'closed') guard.stop(error);
     this.#timer?.cancel();
@@ -293,6 +320,7 @@ export class MachineRunner<State> {
     this.#progress = { version, applied, commands, sessions: sessions.table.size };
     if (this.#machine.minVersion !== undefined) this.submitter.version = version;
     this.#updateReport();
+    this.named.onApplied(applied, version);
     this.queries.unlock(state, applied);
   }
 

@@ -21,6 +21,11 @@ export interface ApplyContext {
 
 export type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
+/** Declared as a method, so that a query may give its argument a type. */
+type NamedQuery<State> = {
+  read(state: State, argument: unknown, context: { readonly version: number }): unknown;
+}['read'];
+
 /** Commands and results are plain data. So is the state, unless `save` and `restore` are given. */
 export interface Machine<State, Command, Result> {
   /** The state before the first command. With `minVersion`, it is a state of that version. */
@@ -30,6 +35,8 @@ export interface Machine<State, Command, Result> {
    * Throwing rejects the command. An I/O error stops this replica instead.
    */
   apply(state: State, command: Command, context: ApplyContext): Result | Promise<Result>;
+  /** What `query` and `watch` run by name, also for remote clients. They must not change the state. */
+  readonly queries?: Readonly<Record<string, NamedQuery<State>>>;
   /** Recognises further errors of `apply` that are caused by this host and not by the command. */
   isFatal?(error: unknown): boolean;
   /** The newest version of the rules and the state's layout that this code has. Default 1. */
@@ -58,6 +65,8 @@ export interface MachineSettings {
   readonly snapshotEveryMs?: number;
   /** Log time after which the replicas forget a node that submits nothing. Default 3,600,000. */
   readonly sessionTimeoutMs?: number;
+  /** With this many sessions in the log, this node opens none for a remote client. Default 10,000. */
+  readonly maxSessions?: number;
   /** How long `close` waits for the running commands and its snapshot. Default 5,000. */
   readonly closeTimeoutMs?: number;
   /** A machine is unhealthy if it has not applied what was committed this long ago. Default 5,000. */
@@ -117,6 +126,10 @@ export interface MachineStatus {
 export interface MachineCalls<State, Command, Result> {
   /** Resolves to the result of `apply`. Commands of one node are applied exactly once, in the order of the calls. */
   submit(command: Command, options?: CallOptions): Promise<Result>;
+  /** Yields the current value of `machine.queries[name]`, then the latest one whenever it has changed, until `close`. */
+  watch<Value = unknown>(name: string, argument?: unknown, options?: CallOptions): AsyncGenerator<Value, void>;
+  /** Runs `machine.queries[name]`. */
+  query<Value = unknown>(name: string, argument?: unknown, options?: QueryOptions): Promise<Value>;
   /** Resolves to a copy of what `read` returns. It sees every command that completed before the call, and must not change the state. */
   query<Value>(read: (state: State) => Value | Promise<Value>, options?: QueryOptions): Promise<Value>;
   /** Makes every replica take a snapshot and compare its state hash. Resolves when this replica's snapshot is durable. */

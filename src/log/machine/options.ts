@@ -8,6 +8,7 @@ export const MACHINE_SETTINGS = [
   'snapshotEveryBytes',
   'snapshotEveryMs',
   'sessionTimeoutMs',
+  'maxSessions',
   'closeTimeoutMs',
   'unhealthyAfterMs',
   'acceptChangedOutcomes',
@@ -40,6 +41,7 @@ export function checkMachineOptions(options: MachineSettings & { readonly machin
     ),
     snapshotEveryMs: checkInteger('snapshotEveryMs', options.snapshotEveryMs ?? 60_000, 1, TIMER_MAX),
     sessionTimeoutMs: checkInteger('sessionTimeoutMs', options.sessionTimeoutMs ?? 3_600_000, 1000, TIMER_MAX),
+    maxSessions: checkInteger('maxSessions', options.maxSessions ?? 10_000, 1, 1_000_000),
     onDivergence,
   };
 }

@@ -26,6 +26,13 @@ class Query<State> extends UserCall {
 const OPTIONS = ['signal', 'stale'] as const;
 const RETRY_DELAY = millis(25);
 
+export function isStale(options: QueryOptions | undefined): boolean {
+  if (options !== undefined) checkNames('query', options, OPTIONS);
+  const { stale = false } = options ?? {};
+  if (typeof stale !== 'boolean') throw new LogError('invalid-argument', 'stale must be true or false');
+  return stale;
+}
+
 export class Queries<State> {
   readonly #group: Group;
   readonly #pending: UserCalls;
@@ -50,16 +57,25 @@ export class Queries<State> {
   query(read: (state: State) => unknown, options: QueryOptions | undefined): Promise<never> {
     return new Promise((resolve, reject) => {
       if (typeof read !== 'function')
-        throw new LogError('invalid-argument', 'query needs a function that reads the state');
-      if (options !== undefined) checkNames('query', options, OPTIONS);
-      const { stale = false } = options ?? {};
-      if (typeof stale !== 'boolean') throw new LogError('invalid-argument', 'stale must be true or false');
+        throw new LogError('invalid-argument', 'query needs a function that reads the state, or the name of a query');
+      const stale = isStale(options);
       const query = new Query<State>(resolve, reject, options, this.#drop);
       query.read = read;
       query.barrier = this.#recovered;
       this.#pending.add(query);
       if (stale) this.#runOrWait(query);
       else this.#confirmSoon(query);
+    });
+  }
+
+  /** Runs `read` between commands, once the entries below `offset` are applied. */
+  after<Value>(offset: number, read: () => Value, signal: AbortSignal): Promise<Value> {
+    return new Promise((resolve, reject) => {
+      const query = new Query<State>(resolve, reject, { signal }, this.#drop);
+      query.read = () => this.#pending.resolve(query, read());
+      query.barrier = offset;
+      this.#pending.add(query);
+      this.#runOrWait(query);
     });
   }
 

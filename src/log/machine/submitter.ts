@@ -11,9 +11,9 @@ import { LogError } from '../errors.ts';
 import { checkNames } from '../options.ts';
 import { COMMAND_HEADER_BYTES, encodeBatch, encodeControl } from './entries.ts';
 import type { BatchHeader } from './entries.ts';
-import { isFailure, messageOf } from './outcome.ts';
+import { InputEncoder } from './input.ts';
+import { isFailure } from './outcome.ts';
 import type { Outcome, Outcomes } from './outcome.ts';
-import { PlainWriter } from './plain-writer.ts';
 import type { SessionListener } from './replicated-state.ts';
 import type { Admission, Sessions } from './sessions.ts';
 import { UserCall } from './user-calls.ts';
@@ -43,7 +43,7 @@ export class Submitter implements SessionListener {
   readonly #pending: UserCalls;
   readonly #outcomes: Outcomes;
   readonly #timeoutMs: number;
-  readonly #writer = new PlainWriter(false);
+  readonly #encoder = new InputEncoder();
   /** Not yet in a batch. Calls that have ended stay until they are half of it. */
   #queue: Submission[] = [];
   #endedInQueue = 0;
@@ -69,7 +69,7 @@ export class Submitter implements SessionListener {
     return new Promise((resolve, reject) => {
       if (options !== undefined) checkNames('submit', options, OPTIONS);
       const call = new Submission(resolve, reject, options, this.#dequeue);
-      call.bytes = this.#encode(command);
+      call.bytes = this.#encoder.encode(command, 'command', this.#group.settings.maxEntryBytes);
       const { maxPendingBytes } = this.#group.settings;
       if (this.#bytes > 0 && this.#bytes + call.bytes.length > maxPendingBytes)
         throw new LogError(
@@ -142,18 +142,6 @@ export class Submitter implements SessionListener {
   #dropEnded(): void {
     if (this.#endedInQueue > 0) this.#queue = this.#queue.filter(({ settled }) => !settled);
     this.#endedInQueue = 0;
-  }
-
-  #encode(command: unknown): Buffer {
-    const { maxEntryBytes } = this.#group.settings;
-    let bytes: Buffer | null;
-    try {
-      bytes = this.#writer.encode(command, 'command', maxEntryBytes);
-    } catch (cause) {
-      throw new LogError('invalid-argument', messageOf(cause), { cause });
-    }
-    if (bytes !== null) return bytes;
-    throw new LogError('too-large', `the encoded command is larger than maxEntryBytes (${maxEntryBytes})`);
   }
 
   /** Without a leader the calls stay in the queue, where a timeout or an abort leaves no doubt. */

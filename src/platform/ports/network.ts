@@ -40,6 +40,8 @@ export interface Connection {
   readonly remote: string;
   /** Of the verified client certificate. */
   readonly certificateSubject?: CertificateSubject | null;
+  /** On a peer port: the certificate is a client's, and must not act as a peer. */
+  readonly isClientOnly?: boolean;
   /** Set if this is no socket, but a request that a node relays for a client that it has authenticated. */
   readonly relayedFor?: `User:${string}`;
   /** Bytes accepted by `write` and not yet handed to the operating system. */

@@ -31,6 +31,10 @@ export interface TlsPolicy {
   readonly dialsPlaintext?: boolean;
   /** In both directions, the other side's certificate must have one of these DNS names. Replaces host name verification. */
   readonly peerNames?: readonly string[];
+  /** Without a peer's name, a certificate is accepted as `isClientOnly` if it has one of these common names. `*` matches any. */
+  readonly clientNames?: readonly string[];
+  /** This side only dials, so its own certificate needs no peer's name. */
+  readonly isClient?: boolean;
 }
 
 /** Times are milliseconds since 1970. */

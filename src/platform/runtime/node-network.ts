@@ -65,6 +65,7 @@ interface SocketHandle {
 class NodeConnection implements Connection {
   readonly remote: string;
   readonly certificateSubject: CertificateSubject | null;
+  isClientOnly = false;
   readonly #socket: Socket;
   #closed = false;
   #local = false;
@@ -247,8 +248,9 @@ export class NodeNetwork implements Network {
     accept: (connection: Connection) => ConnectionHandler,
     security: SocketSecurity = {},
   ): Promise<Listener> {
-    const acceptor = acceptorOf(security, (socket, subject) => {
+    const acceptor = acceptorOf(security, (socket, subject, isClientOnly = false) => {
       const connection = new NodeConnection(socket, this.#count, subject);
+      connection.isClientOnly = isClientOnly;
       connection.attach(accept(connection));
     });
     return this.#bind(host, port, acceptor, this.#warn);

@@ -43,13 +43,13 @@ export class NodeTls implements Tls {
   }
 
   /** Reads the files of a policy, which must happen before it is used. Rejects with {@link TlsFileError}. */
-  async load({ files, reloadIntervalMs, peerNames }: TlsPolicy): Promise<void> {
+  async load({ files, reloadIntervalMs, peerNames, isClient }: TlsPolicy): Promise<void> {
     const key = JSON.stringify(files);
     const credentials =
       this.#credentials.get(key) ??
       new ReloadingCredentials(files, await readCredentials(files), reloadIntervalMs, this.#log);
     this.#credentials.set(key, credentials);
-    if (peerNames === undefined) return;
+    if (peerNames === undefined || isClient === true) return;
     const mismatch = peerNameMismatch(new X509Certificate(credentials.current.cert).subjectAltName, peerNames);
     if (mismatch !== null) throw new TlsFileError(`${files.certificate} is ${mismatch}`);
   }

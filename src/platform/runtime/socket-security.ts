@@ -2,7 +2,11 @@
 import type { Socket } from 'node:net';
 import type { CertificateSubject } from '../ports/index.ts';
 
-export type AcceptSocket = (socket: Socket, certificateSubject: CertificateSubject | null) => void;
+export type AcceptSocket = (
+  socket: Socket,
+  certificateSubject: CertificateSubject | null,
+  isClientOnly?: boolean,
+) => void;
 
 export interface SocketAcceptor {
   take(socket: Socket): void;

@@ -12,7 +12,7 @@ import type { LogSink, TlsPolicy } from '../ports/index.ts';
 import type { AcceptSocket, SocketAcceptor } from './socket-security.ts';
 import { describeTlsError } from './socket-security.ts';
 import type { Credentials, ReloadingCredentials } from './tls-credentials.ts';
-import { peerNameMismatch, subjectOf } from './tls-names.ts';
+import { hasCommonName, peerNameMismatch, subjectOf } from './tls-names.ts';
 
 const HANDSHAKES_MAX = 1024;
 const LOG_WINDOW_MS = 10_000;
@@ -128,22 +128,23 @@ export class TlsAcceptor implements SocketAcceptor {
 
   #onSecure(socket: TLSSocket): void {
     socket.on('error', () => socket.destroy());
-    const { peerNames } = this.#policy;
+    const { peerNames, clientNames = [] } = this.#policy;
     const certificate = socket.getPeerX509Certificate();
     if (certificate !== undefined && !socket.authorized) return this.#refuse(socket, certificateFailure(socket));
     const mismatch = peerNames === undefined ? null : peerNameMismatch(certificate?.subjectAltName, peerNames);
-    if (mismatch !== null) return this.#refuse(socket, mismatch);
+    if (mismatch !== null && (certificate === undefined || !hasCommonName(certificate, clientNames)))
+      return this.#refuse(socket, mismatch);
     this.#settle(connectionKey(socket));
-    this.#accept(socket, certificate === undefined ? null : subjectOf(certificate));
+    this.#accept(socket, certificate === undefined ? null : subjectOf(certificate), mismatch !== null);
   }
 
   #onFailure(error: NodeJS.ErrnoException, socket: TLSSocket & { readonly _parent?: Socket }): void {
     // A closed TLS socket has lost its address. The TCP socket below it, which has no public accessor, has it cached.
     const tcp = socket._parent ?? socket;
+    if (this.#refused.has(tcp)) return void socket.destroy();
     if (socket.authorizationError != null) this.#logRefusal(tcp, certificateFailure(socket));
     else if (error.code !== 'ECONNRESET') this.#logRefusal(tcp, describeTlsError(error));
-    else if (!this.#refused.has(tcp))
-      this.#logRefusal(tcp, 'the client closed during the handshake; it may not trust this certificate');
+    else this.#logRefusal(tcp, 'the client closed during the handshake; it may not trust this certificate');
     socket.destroy();
   }
 

@@ -19,3 +19,8 @@ export function peerNameMismatch(alternativeNames: string | undefined, allowed: 
   if (allowed.some((pattern) => patterns.includes(pattern.toLowerCase()))) return null;
   return `not a node certificate: it has none of the DNS names in peer.ssl.names (${allowed.join(', ')})`;
 }
+
+export function hasCommonName({ subject = '' }: Partial<X509Certificate>, allowed: readonly string[]): boolean {
+  const attributes = subject.split('\n').map((attribute) => attribute.replaceAll(/\\(\W)/g, '$1'));
+  return allowed.some((name) => name === '*' || attributes.includes(`CN=${name}`));
+}

@@ -8,3 +8,4 @@ export { Rpc } from './rpc.ts';
 export type { RpcClient, Sender } from './rpc.ts';
 export type * from './stream.ts';
 export type { Streams } from './streams.ts';
+export { decodeValue, encodeValue } from './value-codec.ts';

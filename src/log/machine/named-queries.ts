@@ -1,0 +1,154 @@
+/**
+ * Runs and watches the queries of `machine.queries`. A watch runs its query again only when its consumer asks for the next value
+ * and the state has moved, so a slow consumer skips values and nothing is buffered for it.
+ */
+import { millis } from '../../../raft/index.ts';
+import type { CallOptions, Group } from '../contract.ts';
+import { LogError, untilClosed } from '../errors.ts';
+import { checkNames, describeValue, invalid } from '../options.ts';
+import { abortError, PendingCalls } from '../pending-calls.ts';
+import type { Call } from '../pending-calls.ts';
+import { InputEncoder } from './input.ts';
+import type { Machine, QueryOptions } from './machine.ts';
+import { messageOf } from './outcome.ts';
+import { decodePlain } from './plain-data.ts';
+import type { Queries } from './queries.ts';
+import { isThenable } from './replicated-state.ts';
+
+const NAME_LENGTH_MAX = 256;
+const WATCHES_MAX = 10_000;
+/** Watches take turns, so that many of them delay each other and not the commands. */
+const WAKES_PER_TURN = 100;
+const TURN = millis(5);
+
+interface Waiter extends Call<void> {
+  /** The applied offset at its last run. */
+  readonly seen: number;
+}
+
+export function checkQueryName(name: unknown): string {
+  if (typeof name === 'string' && name.length <= NAME_LENGTH_MAX) return name;
+  throw invalid(
+    `expected the name of one of machine.queries, of up to ${NAME_LENGTH_MAX} characters, not ${describeValue(name)}`,
+  );
+}
+
+export class NamedQueries<State> {
+  readonly #group: Group;
+  readonly #machine: Machine<State, unknown, unknown>;
+  readonly #queries: Queries<State>;
+  readonly #encoder = new InputEncoder();
+  readonly #waiters: PendingCalls<Waiter>;
+  #applied = 0;
+  #version = 0;
+  #watches = 0;
+  #isTurnTaken = false;
+
+  constructor(group: Group, machine: Machine<State, unknown, unknown>, queries: Queries<State>) {
+    this.#group = group;
+    this.#machine = machine;
+    this.#queries = queries;
+    this.#waiters = new PendingCalls({ clock: group.host.ports.clock, timeout: null });
+  }
+
+  /** Called before queries can see the new state. */
+  onApplied(applied: number, version: number): void {
+    this.#applied = applied;
+    this.#version = version;
+    if (this.#waiters.size > 0) this.#wake();
+  }
+
+  stop(error: LogError): void {
+    this.#waiters.rejectAll(error);
+  }
+
+  async query(name: string, argument: unknown, options: QueryOptions | undefined): Promise<never> {
+    return decodePlain(await this.encoded(name, argument, options)) as never;
+  }
+
+  async *watch(name: string, argument: unknown, options: CallOptions = {}): AsyncGenerator<never, void> {
+    checkNames('watch', options, ['signal']);
+    for await (const bytes of untilClosed(this.#group, this.changes(name, argument, options.signal)))
+      yield decodePlain(bytes) as never;
+  }
+
+  encoded(name: string, argument: unknown, options: QueryOptions | undefined): Promise<Buffer> {
+    return this.#queries.query(this.#readerOf(name, argument), options);
+  }
+
+  /** The first value is linearizable, so a watch that moves to this replica never goes back in time. */
+  async *changes(name: string, argument: unknown, signal: AbortSignal | undefined): AsyncGenerator<Buffer, void> {
+    const reader = this.#readerOf(name, argument);
+    if (this.#watches >= WATCHES_MAX) throw new LogError('overloaded', `this node already has ${WATCHES_MAX} watches`);
+    let seen = 0;
+    const read = (state: State): unknown => {
+      seen = this.#applied;
+      return reader(state);
+    };
+    this.#watches += 1;
+    try {
+      let last: Buffer = await this.#queries.query(read, { signal });
+      yield last;
+      for (;;) {
+        const before = seen;
+        await this.#changed(seen, signal);
+        const value = (await this.#queries.query(read, { signal, stale: true }).then(undefined, (error: Error) => {
+          // A watch outlasts a long restore and a burst of calls.
+          const isBusy = error instanceof LogError && (error.code === 'timeout' || error.code === 'overloaded');
+          return isBusy && seen === before ? null : Promise.reject(error);
+        })) as Buffer | null;
+        if (value !== null && !value.equals(last)) yield (last = value);
+      }
+    } finally {
+      this.#watches -= 1;
+    }
+  }
+
+  #changed(seen: number, signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (this.#group.stopped !== null) throw this.#group.stopped;
+      if (signal?.aborted === true) throw abortError(signal);
+      this.#waiters.add({ resolve, reject, signal, deadline: 0, seen });
+      if (seen < this.#applied) this.#wake();
+    });
+  }
+
+  #wake(): void {
+    if (this.#isTurnTaken) return;
+    let count = 0;
+    for (const waiter of this.#waiters) {
+      if (waiter.seen >= this.#applied) continue;
+      this.#waiters.resolve(waiter, undefined);
+      if ((count += 1) === WAKES_PER_TURN) break;
+    }
+    if (count === 0) return;
+    this.#isTurnTaken = true;
+    this.#group.host.ports.clock.setTimer(TURN, () => {
+      this.#isTurnTaken = false;
+      this.#wake();
+    });
+  }
+
+  /** `machine.queries` is checked here and not at the start, because a released machine may use that name for a helper. */
+  #readerOf(name: string, argument: unknown): (state: State) => Buffer | PromiseLike<Buffer> {
+    const queries = this.#machine.queries ?? {};
+    const query = Object.hasOwn(queries, checkQueryName(name)) ? queries[name] : undefined;
+    if (typeof query !== 'function') {
+      const known = Object.keys(queries).filter((each) => typeof queries[each] === 'function');
+      throw invalid(`unknown query ${describeValue(name)}: machine.queries has ${known.join(', ') || 'none'}`);
+    }
+    const { maxEntryBytes } = this.#group.settings;
+    const fixed = this.#encoder.encode(argument, 'argument', maxEntryBytes);
+    const encode = (value: unknown): Buffer => {
+      try {
+        return this.#encoder.encode(value, 'result', maxEntryBytes);
+      } catch (cause) {
+        throw new LogError('bad-result', `query ${describeValue(name)}: ${messageOf(cause)}`, { cause });
+      }
+    };
+    return (state) => {
+      const value = query.call(queries, state, decodePlain(fixed), { version: this.#version });
+      return isThenable(value) ? value.then(encode) : encode(value);
+    };
+  }
+}
