@@ -126,7 +126,8 @@ describe('a git URL', { timeout: 600_000 }, () => {
   });
 
   it('installs with pnpm', async () => {
-    await expectWorking(await installWithPnpm('git-pnpm', url, '--allow-build=flotilla'));
+    const commit = await run(repository, 'git', 'rev-parse', 'HEAD');
+    await expectWorking(await installWithPnpm('git-pnpm', url, `--allow-build=flotilla@${url}#${commit}`));
   });
 });
 
