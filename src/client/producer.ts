@@ -167,7 +167,7 @@ export class Producer {
     const deadline = now + this.#options.deliveryTimeoutMs;
     let queue: PartitionQueue | null = null;
     const pending = this.#deadlines.start(() => settled(this.#search.lastError(topic) ?? this.#timedOut(queue)), now);
-    if (this.#search.isOver(topic)) queue = this.#place(record, size, deadline, settled);
+    if (this.#search.isOver(topic, record.partition ?? 0)) queue = this.#place(record, size, deadline, settled);
     else {
       const place = (): void => void (queue = this.#place(record, size, deadline, settled));
       this.#search.wait(topic, { deadline, place, failed: settled });

@@ -29,9 +29,9 @@ export class TopicSearch {
     this.#create = create;
   }
 
-  /** The topic is known, and nobody waits for it any more. */
-  isOver(topic: string): boolean {
-    return !this.#lines.has(topic) && this.#client.metadata.topics.has(topic);
+  /** The topic and that partition are known, and nobody waits for it any more. */
+  isOver(topic: string, partition: number): boolean {
+    return !this.#lines.has(topic) && partition < (this.#client.metadata.topics.get(topic)?.partitions.length ?? 0);
   }
 
   /** Why a topic that is being looked for was not found so far. */
@@ -46,6 +46,12 @@ export class TopicSearch {
     else line.push(waiting);
   }
 
+  /** A known topic is searched for when a record names a partition that may have been added since. */
+  async #find(topic: string): Promise<void> {
+    if (this.#client.metadata.topics.has(topic)) await this.#client.refresh([topic]);
+    await this.#client.topic(topic, { create: this.#create });
+  }
+
   async #search(topic: string, line: WaitingForTopic[]): Promise<void> {
     const { clock } = this.#client.ports;
     this.#lines.set(topic, line);
@@ -55,10 +61,7 @@ export class TopicSearch {
     };
     for (let [first] = line; first !== undefined; [first] = line) {
       try {
-        await this.#client.retry(
-          () => this.#client.topic(topic, { create: this.#create }).catch(note),
-          first.deadline - clock.now(),
-        );
+        await this.#client.retry(() => this.#find(topic).catch(note), first.deadline - clock.now());
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
         const mayPass = error.retriable && !this.#client.closed;

@@ -6,6 +6,7 @@ import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { openClient } from '../../src/client/api/client.ts';
+import { AdminClient } from '../../src/client/index.ts';
 
 const TIMEOUT = 2000;
 
@@ -25,6 +26,15 @@ async function start(nodes: 1 | 3 = 1, callTimeoutMs = TIMEOUT) {
   const stored = async () => (await run(queue.peek({ max: 100 }))).map((message) => message.text());
   return { cluster, run, client, queue, timed, stored };
 }
+
+it('produces to a partition that was added after its last metadata, and refuses one that does not exist', async () => {
+  const { cluster, run, client } = await start();
+  await run(client.createTopic('t', { partitions: 1 }));
+  await run(client.produce('t', 'a'));
+  await run(new AdminClient(cluster.client()).createPartitions('t', 2));
+  expect(await run(client.produce('t', 'b', { partition: 1 }))).toMatchObject({ partition: 1, offset: 0 });
+  await expect(run(client.produce('t', 'c', { partition: 2 }))).rejects.toThrow('which has 2');
+});
 
 const OUTAGES = { dead: ['kill', 'start'], silent: ['pause', 'resume'] };
 

@@ -354,7 +354,7 @@ export class FanoutHandle implements Fanout {
     const { kafka } = this.#context;
     const source = { topic: this.name, group: text('group', group) };
     const from = oneOf('from', options.from ?? 'earliest', ['earliest', 'latest']);
-    await declareSubscription(kafka, source, from, policyConfigs(options));
+    await kafka.within(declareSubscription(kafka, source, from, policyConfigs(options)));
     return new SubscriptionHandle(this.#context, this.name, group);
   }
 }
