@@ -4172,6 +4172,9 @@ export namespace flotilla {
             /** MirrorHeader tls. */
             tls?: (flotilla.metadata.MirrorTls.$Properties|null);
 
+            /** MirrorHeader secret. */
+            secret: string;
+
             /**
              * Encodes the specified MirrorHeader message. Does not implicitly {@link flotilla.metadata.MirrorHeader.verify|verify} messages.
              * @param message MirrorHeader message or plain object to encode
@@ -4229,6 +4232,9 @@ export namespace flotilla {
                 /** MirrorHeader tls */
                 tls?: (flotilla.metadata.MirrorTls.$Properties|null);
 
+                /** MirrorHeader secret */
+                secret?: (string|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -4274,6 +4280,18 @@ export namespace flotilla {
             /** MirroredTopic safeUntil. */
             safeUntil: number;
 
+            /** MirroredTopic isFirstCopy. */
+            isFirstCopy: boolean;
+
+            /** MirroredTopic skipped. */
+            skipped: number[];
+
+            /** MirroredTopic stableEnds. */
+            stableEnds: number[];
+
+            /** MirroredTopic ends. */
+            ends: number[];
+
             /**
              * Encodes the specified MirroredTopic message. Does not implicitly {@link flotilla.metadata.MirroredTopic.verify|verify} messages.
              * @param message MirroredTopic message or plain object to encode
@@ -4315,6 +4333,18 @@ export namespace flotilla {
 
                 /** MirroredTopic safeUntil */
                 safeUntil?: (number|null);
+
+                /** MirroredTopic isFirstCopy */
+                isFirstCopy?: (boolean|null);
+
+                /** MirroredTopic skipped */
+                skipped?: (number[]|null);
+
+                /** MirroredTopic stableEnds */
+                stableEnds?: (number[]|null);
+
+                /** MirroredTopic ends */
+                ends?: (number[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -6033,6 +6033,7 @@ export const flotilla = $root.flotilla = (() => {
             MirrorHeader.prototype.replicationFactor = 0;
             MirrorHeader.prototype.sasl = null;
             MirrorHeader.prototype.tls = null;
+            MirrorHeader.prototype.secret = "";
             MirrorHeader.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -6064,6 +6065,8 @@ export const flotilla = $root.flotilla = (() => {
                     $root.flotilla.metadata.MirrorSasl.encode(message.sasl, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
                 if (message.tls != null && $Object.hasOwnProperty.call(message, "tls"))
                     $root.flotilla.metadata.MirrorTls.encode(message.tls, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+                if (message.secret != null && $Object.hasOwnProperty.call(message, "secret") && message.secret !== "")
+                    writer.uint32(/* id 12, wireType 2 =*/98).string(message.secret);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6187,6 +6190,15 @@ export const flotilla = $root.flotilla = (() => {
                             message.tls = $root.flotilla.metadata.MirrorTls.decode(reader, reader.size(), $undefined, _depth + 1, message.tls);
                             continue;
                         }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.secret = value;
+                            else
+                                delete message.secret;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -6210,6 +6222,9 @@ export const flotilla = $root.flotilla = (() => {
         metadata.MirroredTopic = (function() {
             const MirroredTopic = function (properties) {
                 this.starts = [];
+                this.skipped = [];
+                this.stableEnds = [];
+                this.ends = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -6221,6 +6236,10 @@ export const flotilla = $root.flotilla = (() => {
             MirroredTopic.prototype.problem = "";
             MirroredTopic.prototype.failure = "";
             MirroredTopic.prototype.safeUntil = 0;
+            MirroredTopic.prototype.isFirstCopy = false;
+            MirroredTopic.prototype.skipped = $util.emptyArray;
+            MirroredTopic.prototype.stableEnds = $util.emptyArray;
+            MirroredTopic.prototype.ends = $util.emptyArray;
             MirroredTopic.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -6240,6 +6259,14 @@ export const flotilla = $root.flotilla = (() => {
                     writer.uint32(/* id 5, wireType 2 =*/42).string(message.failure);
                 if (message.safeUntil != null && $Object.hasOwnProperty.call(message, "safeUntil") && !$Object.is(message.safeUntil, 0))
                     writer.uint32(/* id 6, wireType 1 =*/49).double(message.safeUntil);
+                if (message.isFirstCopy != null && $Object.hasOwnProperty.call(message, "isFirstCopy") && message.isFirstCopy !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.isFirstCopy);
+                if (message.skipped != null && message.skipped.length)
+                    writer.uint32(/* id 8, wireType 2 =*/66).doubles(message.skipped);
+                if (message.stableEnds != null && message.stableEnds.length)
+                    writer.uint32(/* id 9, wireType 2 =*/74).doubles(message.stableEnds);
+                if (message.ends != null && message.ends.length)
+                    writer.uint32(/* id 10, wireType 2 =*/82).doubles(message.ends);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6329,6 +6356,57 @@ export const flotilla = $root.flotilla = (() => {
                                 message.safeUntil = value;
                             else
                                 delete message.safeUntil;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isFirstCopy = value;
+                            else
+                                delete message.isFirstCopy;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType === 2) {
+                                if (!(message.skipped && message.skipped.length))
+                                    message.skipped = [];
+                                reader.doubles(message.skipped);
+                                continue;
+                            }
+                            if (wireType !== 1)
+                                break;
+                            if (!(message.skipped && message.skipped.length))
+                                message.skipped = [];
+                            message.skipped.push(reader.double());
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType === 2) {
+                                if (!(message.stableEnds && message.stableEnds.length))
+                                    message.stableEnds = [];
+                                reader.doubles(message.stableEnds);
+                                continue;
+                            }
+                            if (wireType !== 1)
+                                break;
+                            if (!(message.stableEnds && message.stableEnds.length))
+                                message.stableEnds = [];
+                            message.stableEnds.push(reader.double());
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType === 2) {
+                                if (!(message.ends && message.ends.length))
+                                    message.ends = [];
+                                reader.doubles(message.ends);
+                                continue;
+                            }
+                            if (wireType !== 1)
+                                break;
+                            if (!(message.ends && message.ends.length))
+                                message.ends = [];
+                            message.ends.push(reader.double());
                             continue;
                         }
                     }
