@@ -5,6 +5,7 @@
  *  start ─▶ calm ─▶ faults ─▶ drain: consumers finish every queue, with no help from restarts or leader changes ─▶ audit
  * ```
  */
+import { present } from '../../raft/index.ts';
 import type { Decision } from '../schedule/index.ts';
 import { Violation } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
@@ -15,6 +16,7 @@ import type { TrackedQueue } from './ledger/index.ts';
 import type { ScenarioContext } from './scenario.ts';
 import { scenarioOf } from './shape.ts';
 import type { AdapterShape } from './shape.ts';
+import { checkStoredOnce } from './stored-once.ts';
 import { User } from './user.ts';
 
 /** How long a healthy cluster may go without progress: a publish that is held for 30 s, then a failover's grace period. */
@@ -42,6 +44,7 @@ export class AdapterWorkload {
     this.#shape = shape;
     this.ledger = new Ledger(() => cluster.world.now());
     this.health = new Health(cluster, decisions, patience);
+    present(stage.invariants.queueStates, 'the checker of queues').onMessages = checkStoredOnce(this.ledger);
   }
 
   async start(): Promise<void> {

@@ -17,6 +17,8 @@ export interface AdapterShape {
   readonly fullDisk: boolean;
   /** All nodes lose power after the faults, under any flush policy. */
   readonly blackout: boolean;
+  /** After the faults, once the queues have reclaimed disk, every node restarts without its queue index. */
+  readonly rebuild: boolean;
 }
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = { ...AMQP_SCENARIOS, ...OTHER_SCENARIOS, ...JOB_SCENARIOS };
@@ -39,19 +41,21 @@ function drawSome(random: Random, scenarios: object, count: number, isUpgraded: 
 export function drawAdapters(random: Random, isUpgraded = false, onlyJobs = false): AdapterShape {
   const pick = <T>(label: string, first: T, ...others: readonly T[]): T =>
     [first, ...others][random.fork(label).below(others.length + 1)] ?? first;
-  const ending = pick('ending', 'plain', 'plain', 'plain', 'plain', 'full disk', 'blackout');
+  const ending = pick('ending', 'plain', 'plain', 'rebuild', 'rebuild', 'full disk', 'blackout');
   return {
     scenarios: onlyJobs
       ? drawSome(random, JOB_SCENARIOS, 3, isUpgraded)
       : [
           ...drawSome(random, AMQP_SCENARIOS, 3, isUpgraded),
-          ...drawSome(random, { ...OTHER_SCENARIOS, ...JOB_SCENARIOS }, 2, isUpgraded),
+          ...drawSome(random, OTHER_SCENARIOS, 2, isUpgraded),
+          ...drawSome(random, JOB_SCENARIOS, 1, isUpgraded),
         ],
     lockMs: pick('lock', 1_800_000, 24 * 86_400_000),
     bytes: pick('bytes', 0, 300, 900),
     calmMs: pick('calm', 500, 1000, 2000),
     fullDisk: ending === 'full disk',
     blackout: ending === 'blackout',
+    rebuild: ending === 'rebuild',
   };
 }
 
@@ -60,13 +64,19 @@ export function lessAdapterWork({
   scenarios,
   fullDisk,
   blackout,
+  rebuild,
 }: AdapterShape): readonly ((shape: AdapterShape) => AdapterShape)[] {
   const without = (name: string) => (shape: AdapterShape) => ({
     ...shape,
     scenarios: shape.scenarios.filter((each) => each !== name),
   });
-  const plainEnding = (shape: AdapterShape): AdapterShape => ({ ...shape, fullDisk: false, blackout: false });
-  return [...scenarios.map(without), ...(fullDisk || blackout ? [plainEnding] : [])];
+  const plainEnding = (shape: AdapterShape): AdapterShape => ({
+    ...shape,
+    fullDisk: false,
+    blackout: false,
+    rebuild: false,
+  });
+  return [...scenarios.map(without), ...(fullDisk || blackout || rebuild ? [plainEnding] : [])];
 }
 
 /** The node settings that its scenarios need. */

@@ -29,3 +29,4 @@ export { judgeLogs, lostFrom, readBack } from './read-back.ts';
 export { readWholeLog } from './replica-log.ts';
 export type { LoggedBatch, WholeLog } from './replica-log.ts';
 export { sameReplicas } from './whole-logs.ts';
+export { QueueStates } from './queue-states.ts';

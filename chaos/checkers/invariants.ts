@@ -34,6 +34,7 @@ import { LogChains } from './log-chains.ts';
 import { MetadataLogChecks } from './metadata-log-checks.ts';
 import { OrderlyStops } from './orderly-stops.ts';
 import { QueueLogs } from './queue-logs.ts';
+import type { QueueStates } from './queue-states.ts';
 import { Restarts } from './restarts.ts';
 import { StableOffsets } from './stable-offsets.ts';
 import { judgeVoterDomains } from './failure-domains.ts';
@@ -104,6 +105,8 @@ export class Invariants {
   /** How far transactions are decided. */
   readonly stable = new StableOffsets();
   readonly queues = new QueueLogs();
+  /** Set it before the first queue exists. */
+  queueStates: QueueStates | null = null;
   /** What processes hold. */
   readonly bounds: Bounds;
   readonly #images: ImageChecks;
@@ -136,7 +139,10 @@ export class Invariants {
       committed: this.#committed,
       durable: this.durable,
       lossOf: (replica) => this.#restarts.lossOf(replica),
-      onDeclaredLoss: (name, record) => this.onDeclaredLoss?.(name, record),
+      onDeclaredLoss: (name, record) => {
+        this.queueStates?.forget(`${record.topicId}:${record.index}`);
+        this.onDeclaredLoss?.(name, record);
+      },
     });
     this.#ballots = new Ballots(
       find,
@@ -202,6 +208,7 @@ export class Invariants {
     watched.image = image;
     const hosted = node.hosting.all();
     for (const partition of new Set([...watched.hosted, ...hosted])) {
+      this.queueStates?.follow(partition, node, this.#committed);
       this.#checkRole(number, this.#seenOfTwin(partition.id, partition.replica), partition.replica);
       this.queues.check(partition, this.#committed);
     }
@@ -250,8 +257,10 @@ export class Invariants {
       watched.hosted = hosted;
       watched.replicas = hosted.map(({ replica }) => replica);
       watched.seen = hosted.map(({ id, replica, failed }) => this.#seenOf(id, replica, failed !== null));
+      for (const partition of hosted) this.queueStates?.follow(partition, node, this.#committed);
     }
     for (let index = 0; index < hosted.length; index += 1) this.#checkPartition(number, watched, index, now);
+    for (const partition of hosted) this.queueStates?.checkState(partition, node);
     // Removed with its topic, or to be made anew.
     if (before !== hosted)
       for (const partition of before) if (!hosted.includes(partition)) this.#restarts.forget(partition.replica);
@@ -273,6 +282,7 @@ export class Invariants {
     this.#checkSteps(number, its, replica, now);
     this.stable.check(number, its.name, partition);
     this.queues.check(partition, this.#committed);
+    this.queueStates?.checkLog(partition, this.#committed);
   }
 
   #seenOf(id: PartitionId | null, replica: Replica, failed: boolean): Seen {
@@ -314,6 +324,7 @@ export class Invariants {
         if (log.settings.compact && readBatchHeader(bytes).recordCount < position.end - position.base)
           this.onHole?.(group, position.base, position.end);
         this.queues.onAppend(id.topic, id.index, position, bytes);
+        this.queueStates?.onAppend(group, position, bytes);
         end = position.end;
       }
       persist(change, done);

@@ -156,6 +156,7 @@ export const MARKERS = {
   // Queues.
   'queue-reclaimed': 'a queue deleted segments of finished messages',
   'queue-copied': 'a queue copied unfinished messages to the end of its log',
+  'queue-rebuilt-after-reclaim': 'a replica built its queue index from a log that had lost its start',
   'queue-lock-expired': 'a consumer lost a message because its lock expired',
   'queue-limit-reached': 'a message reached its delivery limit',
   'queue-redriven': 'a dead letter was sent back to its queue',

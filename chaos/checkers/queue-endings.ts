@@ -41,8 +41,8 @@ export function unsettledReplica(
       const where = `${log.topic}-${log.partition} on node ${node}`;
       const index = cluster.node(node)?.node.queueEngine.inspect(partition);
       const subscription = index?.subscriptions.get(0);
-      if (index?.applied !== log.end || partition.logEnd !== log.end || subscription?.cursor !== null)
-        return ['Q4', `the index of ${where} is at ${index?.applied ?? 'no offset'} of ${log.end}`];
+      if (index?.applied !== log.batches.end || partition.logEnd !== log.batches.end || subscription?.cursor !== null)
+        return ['Q4', `the index of ${where} is at ${index?.applied ?? 'no offset'} of ${log.batches.end}`];
       const { sizeBytes, settings } = partition.replica.log;
       const { state, reports } = subscription;
       // A message's errors and progress are stored until it is finished.

@@ -18,6 +18,7 @@ import { readBatchHeader, readRecords, refuseCompressed } from '../../storage/ba
 import type { LogRecord } from '../../storage/batch/index.ts';
 import { violated } from '../workload/history.ts';
 import { recordId } from '../workload/record-content.ts';
+import { CommittedBatches } from './committed-batches.ts';
 import type { CommittedLogs } from './committed-logs.ts';
 import type { MarkerName } from './marker-table.ts';
 import { QueueLedger } from './queue-ledger.ts';
@@ -31,12 +32,9 @@ export interface FollowedLog {
   readonly ledger: QueueLedger | null;
   /** Record ids by offset. */
   readonly ids: Map<number, string>;
-  /** Appended and not replayed yet, by `term@base`. */
-  readonly batches: Map<string, Buffer>;
+  readonly batches: CommittedBatches;
   /** The highest log start of any replica. */
   start: number;
-  /** Everything below is replayed. */
-  end: number;
 }
 
 const MARKED_CAUSES: Readonly<Partial<Record<Cause, MarkerName>>> = {
@@ -76,7 +74,7 @@ export class QueueLogs {
     const known = this.#logs.get(name);
     if (known !== undefined) return known;
     const ledger = policy === null ? null : new QueueLedger(name, policy);
-    const log = { topic, partition, ledger, ids: new Map(), batches: new Map(), start: 0, end: 0 };
+    const log = { topic, partition, ledger, ids: new Map(), batches: new CommittedBatches(name), start: 0 };
     this.#logs.set(name, log);
     return log;
   }
@@ -85,9 +83,8 @@ export class QueueLogs {
     return present(this.log(topic, partition)?.ledger, `the ledger of ${topic}`);
   }
 
-  onAppend(topic: string, partition: number, { term, base }: BatchPosition, bytes: Uint8Array): void {
-    const log = this.log(topic, partition);
-    if (log !== null && base >= log.end) log.batches.set(`${term}@${base}`, Buffer.from(bytes));
+  onAppend(topic: string, partition: number, position: BatchPosition, bytes: Uint8Array): void {
+    this.log(topic, partition)?.batches.onAppend(position, bytes);
   }
 
   /** After a step of a replica. */
@@ -95,11 +92,7 @@ export class QueueLogs {
     const log = this.log(id.topic, id.index);
     const committed = log === null ? null : commits.of(replica.group);
     if (log === null || committed === null) return;
-    while (log.end < committed.end) {
-      const key = `${committed.terms.findLast(({ start }) => start <= log.end)?.term}@${log.end}`;
-      this.#replay(log, present(log.batches.get(key), `the committed batch ${key} of ${id.topic}-${id.index}`));
-      log.batches.delete(key);
-    }
+    for (const [base, batch] of log.batches.take(committed)) this.#replay(log, base, batch);
     if (failed !== null || replica.log.logStart <= log.start) return;
     log.start = replica.log.logStart;
     this.reached.add('queue-reclaimed');
@@ -121,10 +114,8 @@ export class QueueLogs {
     }
   }
 
-  #replay(log: FollowedLog, batch: Buffer): void {
-    const { control, lastOffsetDelta, maxTimestamp } = readBatchHeader(batch);
-    const base = log.end;
-    log.end += lastOffsetDelta + 1;
+  #replay(log: FollowedLog, base: number, batch: Buffer): void {
+    const { control, maxTimestamp } = readBatchHeader(batch);
     if (control)
       return log.ledger === null ? undefined : this.#replayControl(log.topic, log.ledger, batch, base, maxTimestamp);
     const read = readRecords(batch, refuseCompressed, Infinity);

@@ -2,7 +2,7 @@
  * `chaos check`: what CI runs of this suite.
  *
  * ```
- *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ seeds of this commit: default, then log
+ *  chaos/regressions/*.json (each passes) ─▶ canaries (each is caught) ─▶ seeds of this commit: default, then every other profile
  * ```
  * All three parts use the same workers. Exit codes as of `chaos run`.
  */
@@ -10,7 +10,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inWords } from '../checkers/index.ts';
 import { packageRoot } from '../mutants/index.ts';
+import { PROFILE_NAMES } from '../nemesis/index.ts';
 import { readReplay } from '../schedule/index.ts';
+import { OWN_PROFILES } from '../seed.ts';
 import type { AnyShape } from '../seed.ts';
 import { buildId } from './build-id.ts';
 import { parsed, readRunOptions, UsageError } from './options.ts';
@@ -19,7 +21,9 @@ import { Pool } from './pool.ts';
 import { canaryTrouble, EXIT, runIn } from './run.ts';
 import type { RunParts } from './run.ts';
 
-const SEEDS = 40;
+const SEEDS = 24;
+/** Of each other profile. Those of the embedded log are short. */
+const PROFILE_SEEDS = 2;
 const LOG_SEEDS = 8;
 
 export async function check(args: readonly string[], cores: number, parts: RunParts): Promise<number> {
@@ -43,9 +47,13 @@ export async function check(args: readonly string[], cores: number, parts: RunPa
     process.stdout.write(`canaries caught after ${spent.toFixed(0)} s; running ${seeds} seeds starting at ${from}\n`);
     const brokers = await runIn(pool, options, parts);
     if (brokers !== EXIT.nothing) return brokers;
-    const logSeeds = String(Math.min(LOG_SEEDS, Number(seeds)));
-    process.stdout.write(`running ${logSeeds} seeds of the log profile\n`);
-    return await runIn(pool, optionsWith('--profile', 'log', '--seeds', logSeeds), parts);
+    for (const profile of [...PROFILE_NAMES.filter((name) => name !== 'default'), ...Object.keys(OWN_PROFILES)]) {
+      const count = String(Math.min(profile === 'log' ? LOG_SEEDS : PROFILE_SEEDS, Number(seeds)));
+      process.stdout.write(`running ${count} seeds of the ${profile} profile\n`);
+      const result = await runIn(pool, optionsWith('--profile', profile, '--seeds', count), parts);
+      if (result !== EXIT.nothing) return result;
+    }
+    return EXIT.nothing;
   } finally {
     pool.close();
   }
@@ -68,12 +76,13 @@ async function replayAll(folder: string, pool: Pool): Promise<number> {
     const outcome = await pool.run({ seed, shape: { shape: shape as AnyShape }, decisions });
     if (outcome === null) return EXIT.interrupted;
     const { misfits, violation } = outcome;
-    if (misfits > 0)
-      process.stderr.write(`regression ${name}: ${misfits} of ${decisions.length} decisions no longer apply\n`);
-    if (violation === null) continue;
-    const failure = violation.replay;
+    if (violation === null && misfits === 0) continue;
     failed += 1;
-    process.stderr.write(`regression ${name}: ${inWords(failure.invariant)}\n  ${failure.text}\n`);
+    const problem =
+      violation === null
+        ? `${misfits} of ${decisions.length} decisions no longer apply: record it again, or replace it with a test`
+        : `${inWords(violation.replay.invariant)}\n  ${violation.replay.text}`;
+    process.stderr.write(`regression ${name}: ${problem}\n`);
     process.stderr.write(`replay: npx flotilla chaos replay chaos/regressions/${name} --html run.html\n`);
   }
   process.stdout.write(`regressions: ${names.length - failed} of ${names.length} pass\n`);

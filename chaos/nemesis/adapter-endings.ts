@@ -8,6 +8,7 @@ import { violated } from '../workload/index.ts';
 import type { Stage } from '../workload/index.ts';
 import { watchDeclared } from './beyond.ts';
 import { allWhole, pick } from './harm.ts';
+import { ledQueues, QUEUE_INDEX } from './queue-faults.ts';
 import type { CampaignShape } from './shape.ts';
 
 const BUSY_MS = 1500;
@@ -23,10 +24,11 @@ export async function endAdapters(
 ): Promise<DeclaredLoss | null> {
   const fillsDisk = shape.adapters?.fullDisk === true && shape.voters >= 3;
   const losesPower = shape.adapters?.blackout === true;
+  if (shape.adapters?.rebuild === true) await rebuildIndexes(stage, clients);
   if (fillsDisk || losesPower) await whole(stage);
   const declared = losesPower ? await blackout(stage, shape, clients, random) : null;
   if (fillsDisk) {
-    const node = leaderOfQueue(stage.cluster, random);
+    const node = pick(random, ledQueues(stage.cluster))?.leader ?? 1;
     const { disk } = stage.cluster.machine(node);
     // Below its reserve a node refuses writes. With no byte left it may also exit.
     const left = random.below(4) === 0 ? 0 : stage.cluster.config(node).limits.freeBytesMin / 2;
@@ -38,11 +40,19 @@ export async function endAdapters(
   return declared;
 }
 
-function leaderOfQueue(cluster: SimCluster, random: Random): number {
-  const leaders = cluster
-    .nodes()
-    .flatMap(({ node }) => node.queueEngine.subscriptions().map(() => node.options.config.node));
-  return pick(random, leaders) ?? 1;
+/** Afterwards the clients are served only from what the reclaimed logs still hold. */
+async function rebuildIndexes(stage: Stage, { health }: AdapterWorkload): Promise<void> {
+  const { cluster } = stage;
+  await whole(stage);
+  await untilReclaim(cluster);
+  health.notePowerLoss(null);
+  for (const node of cluster.numbers()) {
+    cluster.kill(node);
+    cluster.machine(node).damageStore(QUEUE_INDEX);
+  }
+  cluster.startDead();
+  await whole(stage);
+  await cluster.run(BUSY_MS / 3);
 }
 
 async function whole({ cluster, patience }: Stage): Promise<void> {
@@ -62,6 +72,12 @@ const logStarts = (cluster: SimCluster): number =>
     .filter((each) => (each.stats().oldest?.offset ?? Infinity) < each.partition.logStart)
     .reduce((sum, { partition }) => sum + partition.logStart, 0);
 
+async function untilReclaim(cluster: SimCluster): Promise<void> {
+  const deadline = cluster.world.now() + BUSY_MS;
+  for (const before = logStarts(cluster); logStarts(cluster) <= before && cluster.world.now() < deadline;)
+    await cluster.run(RECLAIM_MS);
+}
+
 /** The kernels write their caches back. Soon afterwards all nodes lose power, if possible just after a queue has reclaimed disk. */
 async function blackout(
   stage: Stage,
@@ -73,8 +89,7 @@ async function blackout(
   await cluster.run(BUSY_MS / 3);
   const syncedAt = cluster.world.now();
   for (const node of cluster.numbers()) cluster.machine(node).disk.writeBack();
-  for (const before = logStarts(cluster); logStarts(cluster) <= before && cluster.world.now() < syncedAt + BUSY_MS;)
-    await cluster.run(RECLAIM_MS);
+  await untilReclaim(cluster);
   await cluster.run(RECLAIM_MS * random.fraction());
   const declared = flush === 'always' ? null : watchDeclared(stage);
   health.notePowerLoss(flush === 'always' ? null : syncedAt);

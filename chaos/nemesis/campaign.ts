@@ -9,7 +9,7 @@
  */
 import { seededRandom } from '../../raft/index.ts';
 import { adapterSettings, AdapterWorkload } from '../adapters/index.ts';
-import { BOUNDS, describeCluster, lookAtEnd } from '../checkers/index.ts';
+import { BOUNDS, describeCluster, lookAtEnd, QueueStates } from '../checkers/index.ts';
 import type { Expectations, LoudOutcome, Recovery } from '../checkers/index.ts';
 import { Schedule } from '../schedule/index.ts';
 import type { Decision, Misfit } from '../schedule/index.ts';
@@ -160,7 +160,7 @@ function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
   const { nodes, voters, sizes, adapters, workload } = shape;
   const settings = [`flush=${shape.flush}`, ...shape.settings, ...(adapters ? adapterSettings(adapters) : [])];
   if (typeof shape.upgradeAt === 'number')
-    settings.push(`feature.level.initial=${adapters || workload.queues ? 2 : 1}`);
+    settings.push(`feature.level.initial=${shape.upgradeFrom ?? (adapters || workload.queues ? 2 : 1)}`);
   const { segmentBytes } = workload;
   const stage = new Stage({
     seed,
@@ -174,6 +174,7 @@ function stageOf(seed: string, shape: CampaignShape, record: boolean): Stage {
     ...(adapters && { serveHttp }),
   });
   stage.patience = shape.timeouts;
+  stage.invariants.queueStates = new QueueStates(stage.markers);
   return stage;
 }
 

@@ -15,6 +15,7 @@ import { LIFE_FAULTS } from './life-faults.ts';
 import { MACHINE_FAULTS } from './machine-faults.ts';
 import { NETWORK_FAULTS } from './network-faults.ts';
 import { PROCESS_FAULTS } from './process-faults.ts';
+import { QUEUE_FAULTS } from './queue-faults.ts';
 import { RECIPES } from './recipes.ts';
 import { VOTER_FAULTS } from './voter-faults.ts';
 import { ROLLBACK_FAULTS } from './rollback-faults.ts';
@@ -30,6 +31,7 @@ export const FAMILIES = {
   clock: CLOCK_FAULTS,
   voters: VOTER_FAULTS,
   machines: MACHINE_FAULTS,
+  queues: QUEUE_FAULTS,
 } as const;
 
 type Families = typeof FAMILIES;
@@ -49,6 +51,7 @@ export const FAULTS: Readonly<Record<FaultName, (context: FaultContext) => void>
   ...CLOCK_FAULTS,
   ...VOTER_FAULTS,
   ...MACHINE_FAULTS,
+  ...QUEUE_FAULTS,
 };
 
 export const FAULT_NAMES = Object.keys(FAULTS) as readonly FaultName[];

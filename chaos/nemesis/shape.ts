@@ -58,6 +58,8 @@ export interface CampaignShape {
    * Null or absent: it starts at the newest level.
    */
   readonly upgradeAt?: number | null;
+  /** Another feature level to start from. */
+  readonly upgradeFrom?: number;
 }
 
 /** What is not to be drawn. */
@@ -85,6 +87,12 @@ function drawFaults(random: Random, { faults, always }: (typeof PROFILES)[Profil
   const swarm = faults.filter(() => random.below(3) === 0);
   const one = faults[random.below(faults.length)] ?? 'kill';
   return [...new Set<FaultName>([one, ...always, ...swarm])];
+}
+
+/** A storm draws only a few of its faults. In half of the seeds with queues, about half of the draws are aimed at them. */
+function withQueueFaults(random: Random, swarm: readonly FaultName[]): readonly FaultName[] {
+  if (random.below(2) === 0) return swarm;
+  return [...swarm, ...swarm.map((_name, at) => (at % 4 === 3 ? 'lose-queue-index' : 'uncommitted-sends'))];
 }
 
 function drawNodes(random: Random): { readonly nodes: number; readonly voters: number } {
@@ -217,16 +225,19 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
   const mayUpgrade = shape.storms === undefined && workers === 1 && (!hasQueues || profile === 'upgrade') && !isChosen;
   const upgradeAt = mayUpgrade ? drawUpgrade(random.fork('upgrade'), profile, time) : null;
   const isUpgraded = typeof (shape.upgradeAt === undefined ? upgradeAt : shape.upgradeAt) === 'number';
+  const isFromLevel3 = isUpgraded && shape.upgradeAt === undefined && random.fork('upgrade from').below(2) === 0;
+  const swarm = drawFaults(random.fork('faults'), PROFILES[faultProfile]);
   return {
     profile,
     flush: oneOf(random.fork('flush'), 'always', 'always', 'always', 'always', 'always', 'always', 'os', 'interval'),
     timeouts,
     settings: [...drawSettings(random.fork('settings'), workload), ...timeoutSettings(timeouts)],
-    faults: options.faults ?? drawFaults(random.fork('faults'), PROFILES[faultProfile]),
+    faults: options.faults ?? (usesEngine ? withQueueFaults(random.fork('queue faults'), swarm) : swarm),
     pace: drawPace(random.fork('pace')),
     // A replay of a build that did not know it had none.
     creepMs: shape.storms === undefined && random.fork('clocks').below(2) === 0 ? 0.002 : 0,
     upgradeAt,
+    ...(isFromLevel3 && { upgradeFrom: 3 }),
     // Replay files and hints fix the storms. Those that name no sizes keep the defaults.
     sizes:
       shape.storms === undefined
@@ -240,7 +251,13 @@ export function drawShape(random: Random, options: ShapeOptions): CampaignShape 
     // These checks write to every topic, which a full queue refuses.
     leftOut: hasAdapters ? 'nobody' : (shape.leftOut ?? drawLeftOut(random.fork('left out'), voters)),
     workload,
-    adapters: hasAdapters ? { ...drawAdapters(random.fork('adapters'), isUpgraded, onlyJobs), ...fixedAdapters } : null,
+    adapters: hasAdapters
+      ? {
+          ...drawAdapters(random.fork('adapters'), isUpgraded, onlyJobs),
+          ...(shape.storms && { rebuild: false }),
+          ...fixedAdapters,
+        }
+      : null,
   };
 }
 

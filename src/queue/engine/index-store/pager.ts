@@ -85,6 +85,8 @@ function decodePage(bytes: Uint8Array): Page {
 export class Pager {
   /** A page is split when it has more numbers than this. */
   readonly pageCells: number;
+  /** Grows with every change of a page. */
+  changes = 0;
   readonly #read: (id: number) => Uint8Array | null;
   readonly #pages = new Map<number, Page>();
   #dirty = new Set<Page>();
@@ -96,6 +98,7 @@ export class Pager {
   #writtenVersion: number;
   #cachedMax = Infinity;
   #evictAt = Infinity;
+  #caches = true;
 
   /** Without arguments, the pages live only in memory. */
   constructor(
@@ -128,16 +131,27 @@ export class Pager {
   get(id: number, version: number): Page {
     const cached = this.#pages.get(id);
     if (cached !== undefined) {
-      cached.used = true;
+      cached.used ||= this.#caches;
       return cached;
     }
     const bytes = checked(this.#read(id));
     const page = bytes === null ? null : decodePage(bytes);
     if (page?.id !== id || page.version !== version)
       throw new IndexDamaged(`index page ${id} is ${page === null ? 'missing or corrupt' : 'outdated'}`);
+    if (!this.#caches) return page;
     if (this.#pages.size >= this.#evictAt) this.#evict();
     this.#pages.set(id, page);
     return page;
+  }
+
+  /** For checkers: what `read` reads leaves no trace in the cache. */
+  withoutCaching(read: () => void): void {
+    this.#caches = false;
+    try {
+      read();
+    } finally {
+      this.#caches = true;
+    }
   }
 
   create(leaf: boolean, width: number, cells: number[]): Page {
@@ -149,6 +163,7 @@ export class Pager {
 
   /** Call this for every page that is changed. */
   touch(page: Page): void {
+    this.changes += 1;
     if (page.version === this.#version) return;
     page.version = this.#version;
     this.#dirty.add(page);

@@ -61,6 +61,11 @@ export class Table {
     return this.#rootId === 0 ? null : this.#seekBefore(this.#rootPage(), a, b);
   }
 
+  /** All cells, in order. It reads the whole table, so it is only for checkers. */
+  cells(): readonly number[] {
+    return this.#rootId === 0 ? [] : this.#cells(this.#rootPage());
+  }
+
   /** Inserts the row, or replaces the one with its key. */
   put(row: Row): void {
     if (this.#rootId === 0) return this.#setRoot(this.#pager.create(true, this.#width, [...row]));
@@ -99,6 +104,11 @@ export class Table {
 
   #child({ cells }: Page, at: number): Page {
     return this.#pager.get(cells[at + 2] ?? 0, cells[at + 3] ?? 0);
+  }
+
+  #cells(page: Page): readonly number[] {
+    if (page.leaf) return page.cells;
+    return page.cells.flatMap((_cell, at) => (at % INNER_WIDTH === 0 ? this.#cells(this.#child(page, at)) : []));
   }
 
   #seek(page: Page, a: number, b: number): Row | null {

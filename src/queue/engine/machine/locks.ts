@@ -1,6 +1,7 @@
 /** Who holds which acquired message, and until when on the monotonic clock. Only the leader has this. */
 import type { Ending } from './attempts.ts';
 import type { MachineConsumer } from './consumers.ts';
+import type { SubscriptionState } from './subscription-state.ts';
 import type { Receipt } from './types.ts';
 
 /** Shared by the messages of one acquisition or renewal. */
@@ -122,6 +123,28 @@ export class Locks {
     });
     this.#nextScan = Math.max(earliest, now + SCAN_INTERVAL_MS);
     return expired;
+  }
+
+  /** For checkers. Null if exactly the acquired messages are locked, with their tokens, and the counters are right. */
+  inconsistency(state: SubscriptionState): string | null {
+    if (this.size !== state.count('acquired'))
+      return `${this.size} locks for ${state.count('acquired')} acquired messages`;
+    const held = new Map<MachineConsumer | null, number>([[null, 0]]);
+    for (const [offset, { token, consumer, deadline, isUnsent }] of this.#byOffset) {
+      const run = state.at(offset);
+      if (run?.state !== 'acquired' || run.mark !== token)
+        return `the lock of message ${offset} matches no acquisition`;
+      if (isUnsent !== true && deadline + SCAN_INTERVAL_MS < this.#nextScan)
+        return `the lock of message ${offset} expires before the next scan`;
+      held.set(consumer, (held.get(consumer) ?? 0) + 1);
+    }
+    for (const [consumer, count] of held) {
+      const counted = consumer?.heldCount ?? this.#orphans;
+      if (count !== counted)
+        return `${consumer?.options.holder ?? 'no consumer'} has ${count} locks, counted as ${counted}`;
+    }
+    const inGrace = this.where(({ isInGrace }) => isInGrace).length;
+    return inGrace === this.#inGrace ? null : `${inGrace} locks are in the grace period, counted as ${this.#inGrace}`;
   }
 
   #count(lock: Lock | undefined, amount: number): void {

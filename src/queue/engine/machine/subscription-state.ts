@@ -80,6 +80,13 @@ function countAttempt(run: Run, { state, cause, uncounted }: Change): void {
   else if (cause === 'returned' || uncounted !== undefined) run.attempts -= 1;
 }
 
+function problemOf({ first, last, key, state, owner, mark, attempts, requeues, interruptions }: Run): string | null {
+  if (key !== 0 && first !== last) return 'has a key and several messages';
+  if (requeues + interruptions + Number(state === 'acquired') > attempts) return 'has too few attempts';
+  if (state === 'acquired') return owner === 0 || mark === 0 ? 'has no holder or token' : null;
+  return state !== 'uncommitted' && owner !== 0 ? 'has a holder' : null;
+}
+
 export class SubscriptionState {
   totals: Totals;
   readonly history: History;
@@ -276,6 +283,32 @@ export class SubscriptionState {
       const cause = committed ? 'commit' : 'aborted';
       this.apply({ first, last, state, cause, mark: committed ? mark : 0, priority: null, holder: null });
     }
+  }
+
+  /** For checkers. Null if every run is valid, and the lines and counters are those of a state that is built from the runs. */
+  inconsistency(): string | null {
+    const built = SubscriptionState.inMemory();
+    for (const run of this.runs()) {
+      const problem = problemOf(run) ?? (this.history.at(run.first) && 'is also in the history');
+      if (problem !== null) return `the run ${JSON.stringify(run)} ${problem}`;
+      built.restore(run);
+    }
+    const [found, expected] = [this.#derived(), built.#derived()];
+    for (const [name, cells] of found) {
+      const wanted = expected.get(name) ?? [];
+      for (let at = Math.max(cells.length, wanted.length) - 1; at >= 0; at -= 1)
+        if ((cells[at] ?? 0) !== (wanted[at] ?? 0))
+          return `${name} is [${cells.join()}], but the runs give [${wanted.join()}]`;
+    }
+    return null;
+  }
+
+  #derived(): ReadonlyMap<string, readonly number[]> {
+    return new Map(LINES.map((line): [string, readonly number[]] => [line, this.#lines[line].cells()]))
+      .set('runs', this.#runs.cells())
+      .set('counts', this.#counts)
+      .set('bytes', this.#bytes)
+      .set('urgent', [this.#urgent]);
   }
 
   #tables(): readonly Table[] {

@@ -51,6 +51,11 @@ export abstract class SubscriptionView {
     this.#transitions.observer = observer;
   }
 
+  /** For checkers. */
+  inconsistency(): string | null {
+    return this.locks.inconsistency(this.state);
+  }
+
   stats(): SubscriptionStats {
     const { state } = this;
     const oldest = state.from(0);

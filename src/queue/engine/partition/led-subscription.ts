@@ -126,6 +126,11 @@ export class LedSubscription implements Subscription {
     this.#machine.awaitConsumers(Math.max(reattachMs, FIRST_ATTACH_MS), reattachMs);
   }
 
+  /** For checkers. */
+  inconsistency(): string | null {
+    return this.#machine.inconsistency();
+  }
+
   get partition(): Partition {
     return this.#host.partition;
   }
