@@ -182,7 +182,7 @@ export const dedupeJobs: Scenario = {
     const { name, random } = context;
     const mode = random.below(3) === 0 ? 'fanout' : 'queue';
     const partitions = 1 + random.below(3);
-    const own = mode === 'queue' ? { 'segment.ms': 500 } : { 'queue.mode': 'subscriptions' };
+    const own = mode === 'queue' ? {} : { 'queue.mode': 'subscriptions' };
     await createQueue(
       context,
       name,

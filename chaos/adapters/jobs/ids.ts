@@ -132,12 +132,7 @@ export const jobIds: Scenario = {
   async start(context) {
     const { name, random } = context;
     const partitions = 1 + random.below(3);
-    await createQueue(
-      context,
-      name,
-      { 'queue.results.ms': FOR_EVER_MS, 'queue.lock.ms': 2000, 'segment.ms': 500 },
-      partitions,
-    );
+    await createQueue(context, name, { 'queue.results.ms': FOR_EVER_MS, 'queue.lock.ms': 2000 }, partitions);
     const run = new Run(context);
     context.spawn('worker', (user) => run.work(user));
     context.task('grower', async (user) => {

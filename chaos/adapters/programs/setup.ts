@@ -24,6 +24,11 @@ export function createQueue(
   configs: Configs = {},
   partitions = 1,
 ): Promise<void> {
-  const defaults = { 'queue.mode': 'queue', 'queue.delivery.limit': -1, 'queue.retry.schedule': '20ms' };
+  const defaults = {
+    'queue.mode': 'queue',
+    'queue.delivery.limit': -1,
+    'queue.retry.schedule': '20ms',
+    'segment.ms': 500,
+  };
   return createTopic(context, name, { ...defaults, ...configs }, partitions);
 }
