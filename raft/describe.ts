@@ -155,6 +155,8 @@ export function describeInput(input: Input): string {
       return `transfer to ${input.to}`;
     case 'read':
       return `read ${input.id}`;
+    case 'expect-stall':
+      return `expect-stall ${input.node} until ${input.until}`;
     case 'pause-commits':
       return input.paused ? 'pause-commits' : 'resume-commits';
     case 'assign': {

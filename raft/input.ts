@@ -3,7 +3,7 @@
  * which things happened, and executes the effects in the order in which they are returned.
  */
 import type { LogPosition, Voter } from './batch-position.ts';
-import type { ByteCount, DirectoryId, Incarnation, NodeId, Offset, Term } from './ids.ts';
+import type { ByteCount, DirectoryId, Incarnation, Millis, NodeId, Offset, Term } from './ids.ts';
 import type { Message, SnapshotMeta } from './message.ts';
 
 /** A batch that the leader is to append; the core gives it its offsets and term. */
@@ -96,6 +96,8 @@ export type Input =
   | { readonly kind: 'read'; readonly id: number }
   /** While paused, this replica commits nothing as a leader, in any term. It still appends and replicates. */
   | { readonly kind: 'pause-commits'; readonly paused: boolean }
+  /** quorum: `node`, which may be this one, may be blocked until then. Timeouts of the leadership count from there. */
+  | { readonly kind: 'expect-stall'; readonly node: NodeId; readonly until: Millis }
   /** quorum: give up leadership or candidacy now (clean shutdown). */
   | { readonly kind: 'resign' }
   /** isr: what the applied metadata says. */

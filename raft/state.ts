@@ -173,6 +173,8 @@ export interface CoreState {
   highWatermark: Offset;
   /** See the input `pause-commits`. */
   commitsPaused: boolean;
+  /** See the input `expect-stall`. */
+  stalls: Map<NodeId, Millis> | null;
   role: RoleState;
   readonly peers: Map<NodeId, Peer>;
   readonly suspicions: Map<NodeId, Suspicion>;

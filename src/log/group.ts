@@ -456,8 +456,9 @@ export class ReplicatedGroup implements Group {
     position: ByteCount,
     bytesMax: ByteCount,
   ): ReturnType<typeof readSnapshotChunk> {
-    if (this.machineOf(this.settings.id)?.health === 'diverged')
-      throw new Error('the majority contradicts the state of this replica');
+    const health = this.machineOf(this.settings.id)?.health;
+    // The verdict `diverged` is in the snapshot, so it is unknown until that is restored.
+    if (health === 'diverged' || health === 'restoring') throw new Error(`the machine of this replica is ${health}`);
     this.#chunkSentAt = this.host.ports.clock.now();
     const chunk = await readSnapshotChunk(this.#files, meta, position, bytesMax);
     if (chunk === null || chunk.meta.voters.length > 0) return chunk;

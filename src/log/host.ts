@@ -22,6 +22,7 @@ import { DEFAULT_SIZES, securedNetwork } from './options.ts';
 import { FORWARD, HELLO, MACHINE, READ_INDEX, RETRY } from './protocol.ts';
 import { groupIdOf, recoverGroup } from './recovery.ts';
 import { ServedConnection } from './remote/index.ts';
+import { StallNotices } from './stall-notices.ts';
 
 const LOGS_MAX = 1000;
 /** With more than this waiting for the disk, no log takes further batches. */
@@ -47,6 +48,7 @@ export class LogHost implements Host, GroupHost {
   readonly turns: TurnQueue;
   readonly time: ClusterClock;
   readonly duplicateIds: DuplicateIds;
+  readonly stalls: StallNotices;
   readonly groups = new Map<string, ReplicatedGroup>();
   /** Resolves when the store has failed and its files are closed. Nothing that waits for the disk settles after that. */
   readonly halted: Promise<LogError>;
@@ -128,6 +130,7 @@ export class LogHost implements Host, GroupHost {
     );
     this.transport.onRoom(() => this.replicas.onRoom());
     this.rpc = new Rpc({ self, ports, transport: this.transport, mayFragment: () => true });
+    this.stalls = new StallNotices(this);
     this.#serve();
     this.time.start({
       rpc: this.rpc,
@@ -278,6 +281,7 @@ export class LogHost implements Host, GroupHost {
         for (const group of this.groups.values()) group.members.onDisconnected(node);
         this.rpc.onDisconnected(node);
       },
+      mayBeSilent: (node) => this.stalls.covers(node),
       onCall: (from, item) => this.rpc.onCall(from, item),
       onPost: (from, body) => this.rpc.streams.onPost(from.node, body),
       onSuspect: (node) => this.replicas.onSuspect(node),

@@ -79,6 +79,9 @@ export const MACHINE = defineMethod<{ readonly name: string }, MachineReport | n
   isRequest: hasFields({ name: isName }),
 });
 
+/** The sender may be blocked for so many milliseconds. It concerns all its logs, and replaces its previous notice. */
+export const STALL = defineMethod<number, null>('log.stall', { timeoutMs: 1000, isRequest: isWhole });
+
 export interface Proposal {
   /** Counts the proposals of one origin, from 0. */
   readonly sequence: number;

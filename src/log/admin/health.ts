@@ -1,6 +1,7 @@
 /** The health of the members' machines, as they report it. A member without a machine, or of a release that reports none, is healthy. */
 import type { NodeId } from '../../../raft/index.ts';
 import type { Group } from '../contract.ts';
+import { isSplit, OPT_IN_STEPS } from '../machine/index.ts';
 import type { MachineHealth } from '../machine/index.ts';
 import type { MachineReport } from '../protocol.ts';
 import { reachableNodes } from './members.ts';
@@ -32,13 +33,10 @@ function mixedVersions(id: NodeId, own: MachineReport, other: MachineReport): st
   return `mixed machine versions: node ${id} runs version ${other.version}, and this node version ${own.version}`;
 }
 
-/** Machines with a `minVersion` switch at the same offset, so a difference is only lag if they started at the same version. */
 export function splitProblem(group: Group, id: NodeId, other = group.machineOf(id)): string | null {
   const own = group.machineOf(group.settings.id);
-  if (own?.startVersion == null || other?.startVersion == null || other.minVersion === null) return null;
-  if (own.version === other.version || own.startVersion === other.startVersion) return null;
-  const next = 'run one version without minVersion on all nodes, call snapshot(), and then set minVersion to it';
-  return `${mixedVersions(id, own, other)}, because they started at different versions: ${next}`;
+  if (own == null || other?.minVersion == null || !isSplit(own, other)) return null;
+  return `${mixedVersions(id, own, other)}, because they started at different versions: ${OPT_IN_STEPS}`;
 }
 
 function versionProblem(group: Group, id: NodeId): string | null {

@@ -57,6 +57,12 @@ export class HashComparison {
     this.#count();
   }
 
+  /** The version of the snapshots that most voters took at this offset. */
+  majorityVersion(offset: number): number | null {
+    const versions = this.#voters().map((node) => this.#byOffset.get(offset)?.reports.get(node)?.version);
+    return versions.find((version) => 2 * versions.filter((each) => each === version).length > versions.length) ?? null;
+  }
+
   #newestFirst(): Hashes[] {
     return [...this.#byOffset].sort(([left], [right]) => right - left).map(([, hashes]) => hashes);
   }

@@ -13,3 +13,4 @@ export type { Session } from './sessions.ts';
 export { SnapshotReader } from './snapshot-stream.ts';
 export { restoreState, saveState, versionOf } from './state-codec.ts';
 export { UserCall } from './user-calls.ts';
+export { isSplit, OPT_IN_STEPS } from './version-gate.ts';

@@ -39,6 +39,7 @@ import { Snapshotter } from './snapshotter.ts';
 import { checkState, restoreState, saveState, versionOf } from './state-codec.ts';
 import { Submitter } from './submitter.ts';
 import { UserCalls } from './user-calls.ts';
+import { isVersionContested, outvotedError, versionAgreed } from './version-gate.ts';
 
 /** After `closeTimeoutMs` no command starts, and the running one has this long to return. */
 const LAST_COMMAND_WAIT = millis(1000);
@@ -100,7 +101,10 @@ export class MachineRunner<State> {
       budget,
       outcomes,
       listener: this.submitter,
-      onHash: (report) => this.#hashes.reported(report),
+      onHash: (report) => {
+        this.#hashes.reported(report);
+        this.#checkVersionAt(report.offset);
+      },
     };
     this.snapshotter = new Snapshotter(group, this.#environment, settings, this.#pending, this.#hashes);
   }
@@ -136,11 +140,9 @@ export class MachineRunner<State> {
   }
 
   status(): MachineStatus {
-    const { newest, error, blockedMs } = this.snapshotter;
+    const { newest, error } = this.snapshotter;
     const { minVersion, maxVersion, health } = this.#updateReport();
     const warnings = this.#changedOutcomes === null ? [] : [this.#changedOutcomes];
-    if (blockedMs > this.#group.settings.electionTimeoutMs)
-      warnings.push(`the last snapshot blocked the event loop for ${blockedMs} ms: keep large tables in a Map`);
     return {
       ...this.#progress,
       minVersion,
@@ -228,6 +230,13 @@ export class MachineRunner<State> {
     return report;
   }
 
+  /** Members of a release that reports no version still write it beside their hashes. They never go back from there. */
+  #checkVersionAt(offset: number): void {
+    const [own, majority] = [this.#replicated?.version ?? Infinity, this.#hashes.majorityVersion(offset)];
+    if (this.#machine.minVersion !== undefined && majority !== null && majority > own)
+      throw outvotedError(own, majority);
+  }
+
   #onChangedOutcomes(description: string): void {
     if (!this.#settings.acceptChangedOutcomes) {
       const next =
@@ -258,6 +267,7 @@ export class MachineRunner<State> {
   async #apply(batches: readonly CommittedBatch[]): Promise<void> {
     const replicated = this.#replicated;
     for (const batch of batches) {
+      if (isVersionContested(this.#group)) await versionAgreed(this.#group);
       const reading = this.queries.lock();
       if (reading !== null) await reading;
       if (replicated === null || this.#group.stopped !== null) return;

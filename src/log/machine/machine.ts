@@ -108,7 +108,7 @@ export interface MachineStatus {
   readonly minVersion: number | null;
   readonly maxVersion: number;
   readonly health: MachineHealth;
-  /** Changed outcomes that were accepted, and a snapshot that blocked the event loop. */
+  /** Changed outcomes that were accepted. */
   readonly warnings: readonly string[];
   /** The entries below this offset are applied. */
   readonly applied: number;

@@ -111,6 +111,7 @@ export class PlainWriter {
     if (!this.#strict) return (source as Readonly<Record<string, unknown>>)[key];
     const descriptor = Object.getOwnPropertyDescriptor(source, key);
     if (descriptor === undefined || !('value' in descriptor)) this.#refuse('a getter or setter');
+    if (descriptor.enumerable !== true) this.#refuse('a non-enumerable property');
     return descriptor.value;
   }
 
@@ -152,9 +153,11 @@ export class PlainWriter {
     if (number !== undefined) return this.#head(Tag.Reference, number);
     const type = typeOf(value);
     if (type === 'Object' || type === null) {
-      const keys = Object.keys(value);
-      this.#checkProperties(value, keys.length);
-      return this.#open(type === null ? Tag.NullObject : Tag.Object, value, keys.length, keys, null);
+      // Listing the keys of a large object takes long and cannot pause, so it is done once.
+      const keys = this.#strict ? Reflect.ownKeys(value) : Object.keys(value);
+      // Symbols come last.
+      if (typeof keys.at(-1) === 'symbol') this.#refuse('an object with a symbol key');
+      return this.#open(type === null ? Tag.NullObject : Tag.Object, value, keys.length, keys as string[], null);
     }
     if (type === 'Array') {
       const { length } = value as readonly unknown[];

@@ -14,6 +14,7 @@ import { PlainWriter } from './plain-writer.ts';
 import { isThenable } from './replicated-state.ts';
 import { UserCall } from './user-calls.ts';
 import type { UserCalls } from './user-calls.ts';
+import { isVersionContested } from './version-gate.ts';
 
 class Query<State> extends UserCall {
   read: (state: State) => unknown = () => undefined;
@@ -107,19 +108,18 @@ export class Queries<State> {
     const queries = this.#unconfirmed;
     if (queries.size === 0) return;
     this.#unconfirmed = new Set();
-    this.#group.barrier().then(
-      (barrier) => {
-        for (const query of queries) {
-          query.barrier = barrier;
-          this.#runOrWait(query);
-        }
-      },
-      // Each query ends by its own deadline, or when the group stops.
-      () => {
-        if (this.#group.stopped !== null) return;
-        this.#group.host.ports.clock.setTimer(RETRY_DELAY, () => queries.forEach((query) => this.#confirmSoon(query)));
-      },
-    );
+    // Each query ends by its own deadline, or when the group stops.
+    const retry = (): void => {
+      if (this.#group.stopped !== null) return;
+      this.#group.host.ports.clock.setTimer(RETRY_DELAY, () => queries.forEach((query) => this.#confirmSoon(query)));
+    };
+    this.#group.barrier().then((barrier) => {
+      if (isVersionContested(this.#group)) return retry();
+      for (const query of queries) {
+        query.barrier = barrier;
+        this.#runOrWait(query);
+      }
+    }, retry);
   }
 
   #runOrWait(query: Query<State>): void {

@@ -32,8 +32,6 @@ export class Snapshotter<State> {
   readonly schedule: SnapshotSchedule;
   newest: SnapshotInfo | null = null;
   error: LogError | null = null;
-  /** The longest step of the last snapshot's default encoding. V8 lists all keys of an object in one step. */
-  blockedMs = 0;
   /** Resolves when no snapshot is being written. Never rejects. */
   idle: Promise<void> = Promise.resolve();
   readonly #group: Group;
@@ -161,7 +159,15 @@ export class Snapshotter<State> {
   }
 
   /** Null: the group has received a newer snapshot and did not read this one. */
-  async #store(
+  #store(
+    replicated: ReplicatedState<State>,
+    header: SnapshotHeader,
+    release: () => void,
+  ): Promise<SnapshotInfo | null> {
+    return this.#group.host.stalls.during(() => this.#save(replicated, header, release));
+  }
+
+  async #save(
     { state, applied: offset }: ReplicatedState<State>,
     header: SnapshotHeader,
     release: () => void,
@@ -174,24 +180,13 @@ export class Snapshotter<State> {
       machine.capture === undefined ? state : checkState(await guard.wait(machine.capture(state)), 'capture');
     if (view !== state) release();
     const hash = machine.hash === undefined ? null : checkHash(await guard.wait(machine.hash(view)));
-    const saved = saveState(machine, view);
-    const chunks = machine.save === undefined ? this.#timed(saved as Iterable<Uint8Array>) : saved;
+    const chunks = saveState(machine, view);
     await this.#group.writeSnapshot(offset, writer.blocks(chunks, hash, budget), guard);
     if (writer.hash === '') return null;
     replay.snapshotStored();
     this.#savedCommands = header.commands;
     this.newest = { offset, bytes: writer.bytes, version: header.version, hash: writer.hash };
     return this.newest;
-  }
-
-  *#timed(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
-    let [longest, since] = [0, this.#clock.now()];
-    for (const chunk of chunks) {
-      longest = Math.max(longest, this.#clock.now() - since);
-      yield chunk;
-      since = this.#clock.now();
-    }
-    this.blockedMs = Math.round(longest);
   }
 
   async #write(replicated: ReplicatedState<State>, release: () => void): Promise<void> {

@@ -45,6 +45,8 @@ export interface PeerEvents {
    * same incarnation again backs off up to the session timeout (docs/internals/controller.md).
    */
   onSuspect(node: NodeId, incarnation: Incarnation): void;
+  /** True while the peer has announced that it may be blocked, so that its silence does not end the connection. */
+  mayBeSilent?(node: NodeId): boolean;
   onCall?(from: PeerIdentity, item: CallItem): void;
   /** `body` is the receiver's to keep. */
   onPost?(from: PeerIdentity, body: Uint8Array): void;

@@ -262,7 +262,8 @@ class Transport implements PeerTransport {
     const excused = now - this.#tickedAt > timings.keepAlive * 2;
     this.#tickedAt = now;
     this.together(() => {
-      for (const peer of [...this.#peers.values()]) peer.tick(now, excused);
+      for (const peer of [...this.#peers.values()])
+        peer.tick(now, excused || this.#events.mayBeSilent?.(peer.node) === true);
     });
     this.#tickLater();
   }

@@ -74,6 +74,7 @@ class FakeGroup {
   knownCommitted = 0;
   appliedFile = { record: null, write: () => undefined };
   reportMachine = () => undefined;
+  machineOf = () => undefined;
   logStart = 0;
   /** Receives no batches. */
   lagging = false;
@@ -89,7 +90,7 @@ class FakeGroup {
   constructor(cluster, id, settings, stored, random) {
     this.#cluster = cluster;
     this.stored = stored;
-    this.host = { ports: { clock: cluster.clock, random } };
+    this.host = { ports: { clock: cluster.clock, random }, stalls: { during: (work) => work() } };
     this.settings = {
       id,
       timeoutMs: 30_000,

@@ -67,11 +67,59 @@ describe('an unhealthy machine', () => {
     await nodes.run(nodes.logs[3].close());
     for (let round = 0; round < 3; round += 1) await compare(0);
     await nodes.run(nodes.logs[2].close());
-    await nodes.deploy(1, wrong);
+    await nodes.run(nodes.logs[1].close());
     await nodes.start(3, counter);
+    void openLogOn(nodes.ports(1), { ...nodes.options(1), machine: { ...wrong, version: 2, migrate: never } });
+    await expect(nodes.totals([3])).rejects.toMatchObject({ code: 'timeout' });
+    nodes.machine(1).kill();
+    await nodes.start(1, wrong);
     await expect(nodes.totals([3])).rejects.toMatchObject({ code: 'timeout' });
     await nodes.start(2, counter);
     expect(await nodes.totals([2, 3])).toEqual([1, 1]);
+  });
+});
+
+describe('a snapshot that blocks the event loop', () => {
+  /** Returns one second into a snapshot that blocks these nodes. */
+  async function blocking(ids) {
+    const nodes = new SimMachines('blocked');
+    const captureOn = (id) => (state) => {
+      if (!ids.includes(id)) return state;
+      // The followers first have to hear that the snapshot's entry is committed.
+      nodes.world.after(50, () => nodes.machine(id).pause());
+      return new Promise((resume) => nodes.ports(id).clock.setTimer(100, () => resume(state)));
+    };
+    for (const id of nodes.ids) await nodes.start(id, { ...counter, capture: captureOn(id) });
+    const others = await nodes.openAll({ name: 'other' });
+    for (const log of [nodes.logs[1], others[0]]) await nodes.run(log.transferLeadership(1));
+    await nodes.world.runFor(500);
+    const signals = [...Object.values(nodes.logs), ...others].map((log) => log.leadership().signal);
+    const snapshot = nodes.logs[2].snapshot();
+    await nodes.world.runFor(1000);
+    expect(nodes.ids.filter((id) => nodes.machine(id).paused)).toEqual(ids);
+    return { nodes, signals, snapshot };
+  }
+
+  it.each([[[1]], [[2, 3]], [[1, 2, 3]]])('of nodes %j ends no leadership in the directory', async (ids) => {
+    const { nodes, signals, snapshot } = await blocking(ids);
+    await nodes.world.runFor(4000);
+    for (const id of ids) nodes.machine(id).resume();
+    await nodes.run(snapshot);
+    await nodes.world.runFor(3000);
+    expect(signals.filter(({ aborted }) => aborted)).toEqual([]);
+    nodes.machine(1).pause();
+    await nodes.world.runFor(2500);
+    expect(nodes.logs[2].leadership().leader).toBeGreaterThan(1);
+  });
+
+  it.each([
+    ['kill', 1000],
+    ['pause', 12_000],
+  ])('lets the others replace a leader after a %s within %i ms', async (fault, ms) => {
+    const { nodes } = await blocking([1]);
+    nodes.machine(1)[fault]();
+    await nodes.world.runFor(ms);
+    expect(nodes.logs[2].leadership().leader).toBeGreaterThan(1);
   });
 });
 

@@ -95,6 +95,7 @@ describe('plain data', () => {
     [{ child: Object.create({ inherited: 1 }) }, 'state.child is an instance of a custom prototype'],
     [{ list: new Array(2) }, 'state.list[0] is a hole'],
     [Object.defineProperty({}, 'total', { get: () => 1, enumerable: true }), 'state.total is a getter'],
+    [Object.defineProperty({}, 'total', { value: 1 }), 'state.total is a non-enumerable property'],
     [{ inner: { [Symbol('key')]: 1 } }, 'state.inner is an object with a symbol key'],
     [{ list: Object.assign([1], { sum: 1 }) }, 'state.list is an object with'],
     [{ map: Object.assign(new Map(), { key: 1 }) }, 'state.map is an object with'],

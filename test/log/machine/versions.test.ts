@@ -145,14 +145,36 @@ describe('a group that began without minVersion', () => {
     await expect(nodes.deploy(3, versioned(2, 2))).rejects.toThrow('call snapshot()');
   });
 
-  it('reports replicas that opted in at different versions, and refuses to upgrade until that is repaired', async () => {
+  it('holds a replica that opts in at a disputed version, and stops it once a majority disagrees', async () => {
+    const nodes = await optedIn(second);
+    await nodes.run(nodes.logs[2].close());
+    const applied = [];
+    const log = await nodes.deploy(
+      3,
+      { ...versioned(2), apply: (_state, add) => applied.push(add) },
+      { timeoutMs: 12_000 },
+    );
+    await expect(nodes.totals([3])).rejects.toMatchObject({ code: 'timeout' });
+    expect(await nodes.submit(1, 1)).toBe(12);
+    expect(nodes.problems(3)).toContain('mixed machine versions');
+    await nodes.start(2, second);
+    expect((await nodes.run(log.closed)).message).toContain('would run version 1, but most voters run version 2');
+    await nodes.start(3, second);
+    expect([await nodes.totals(), applied]).toEqual([[12, 12, 12], []]);
+  });
+
+  it('stops a replica that opts in above the version of the others', async () => {
+    const nodes = await optedIn(counter);
+    const totals = nodes.deploy(3, versioned(2, 2), { directory: '/empty' }).then(() => nodes.totals([3]));
+    await expect(totals).rejects.toMatchObject({ code: 'unsupported-version' });
+  });
+
+  it('stops a replica whose snapshot is older than those of the others, by the log alone', async () => {
     const nodes = await savedMidRoll();
-    for (const id of nodes.ids) await nodes.deploy(id, versioned(2));
-    await nodes.world.runFor(2000);
-    for (const id of nodes.ids) {
-      expect(nodes.problems(id)).toContain('mixed machine versions');
-      await expect(nodes.run(nodes.logs[id].upgrade())).rejects.toThrow('mixed machine versions');
-    }
+    await nodes.world.runFor(500);
+    await nodes.submit(3, 0);
+    for (const id of nodes.ids) await nodes.run(nodes.logs[id].close());
+    await expect(nodes.start(3, versioned(2))).rejects.toThrow('most voters run version 2');
     for (const id of nodes.ids) await nodes.deploy(id, second);
     await nodes.run(nodes.logs[3].snapshot());
     for (const id of nodes.ids) await nodes.deploy(id, versioned(3, 2));
