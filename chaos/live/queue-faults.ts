@@ -23,7 +23,7 @@ import { INJECTED } from './request-faults.ts';
 import type { RequestFaults } from './request-faults.ts';
 import type { ClientProtocol, ClientRequest } from './request-rules.ts';
 
-type Node = Pick<NodeServices, 'queues' | 'routing' | 'image'>;
+type Node = Pick<NodeServices, 'queues' | 'operations' | 'routing' | 'image'>;
 type Outcome = { readonly kind: 'ok' } | { readonly kind: 'error'; readonly code: string };
 
 /** Does not count towards the delivery limit. */
@@ -113,7 +113,7 @@ class CallerFaults {
       const received = await receive(source, options);
       const deliveries = received.kind === 'ok' ? received.value : [];
       const expiring = deliveries.filter((each) => this.#expired.has(this.#receiptKey(each)));
-      await Promise.all(expiring.map((each) => untilUnlocked(queues, each)));
+      await Promise.all(expiring.map((each) => untilUnlocked(this.#node, each)));
       return received;
     };
     return queues;
@@ -219,9 +219,9 @@ class CallerFaults {
   }
 }
 
-async function untilUnlocked(queues: Queues, { source, partition, offset, attempts }: Delivery): Promise<void> {
+async function untilUnlocked({ operations }: Node, { source, partition, offset, attempts }: Delivery): Promise<void> {
   for (;;) {
-    const peeked = await queues.peek(source, { partition, offset });
+    const peeked = await operations.internal.run('peek', source, { partition, offset });
     const [message] = peeked.kind === 'ok' ? peeked.value : [];
     if (message === undefined || message.lockLeftMs === null || message.attempts !== attempts) return;
     await sleep(UNLOCK_POLL_MS);

@@ -109,7 +109,9 @@ class QueueFuzz {
     await cluster.wait(node.commands().submit({ kind: 'create-topics', topics, validateOnly: false }, millis(10_000)));
     await cluster.run(100);
     const { internal } = node.queues;
-    const subscribed = ['g', 'h'].map((group) => internal.subscribe({ topic: 'events', group }, 'earliest'));
+    const subscribed = ['g', 'h'].map((group) =>
+      node.operations.internal.run('subscribe', { topic: 'events', group }, { start: 'earliest' }),
+    );
     const sent = topics.flatMap(({ name: topic }) =>
       MESSAGE_HEADERS.map(([name, value], at) => {
         const headers = [{ key: name, value: Buffer.from(value) }];

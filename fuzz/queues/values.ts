@@ -111,6 +111,7 @@ export class Values {
       id: [id, id, nearby],
       cursor: [id, id, nearby],
       action: ACTIONS,
+      operation: ['findJob'],
       state: STATES,
       filter: ["a = 'b'", 'TRUE'],
       value: [...SETTINGS, ...TOPICS],
@@ -147,6 +148,7 @@ export class Values {
   #item({ name, type }: FieldPlan): unknown {
     const random = this.#random;
     if (name === 'configs') return this.config();
+    if (name === 'input' && !once(random, 4)) return Buffer.from(JSON.stringify({ jobId: this.text('jobId') }));
     if (name === 'headers') {
       const { key, value } = this.header();
       return { key, value: Buffer.from(value) };

@@ -21,9 +21,16 @@ import {
 import { backupBegin, backupEnd, backupRead, backupRenew } from './schema/backup-requests.ts';
 import { messageGet } from './schema/job-requests.ts';
 import { schemaRegistry } from './schema/schema-registry-request.ts';
-import { queueDuplicates, queueFindJob } from './schema/dedupe-requests.ts';
+import { queueDuplicates } from './schema/dedupe-requests.ts';
 import { mirrorControl, mirrorDescribe, mirrorSet } from './schema/mirror-requests.ts';
-import { queueControl, queueDescribe, queuePeek, queueReceive, queueSettle } from './schema/queue-requests.ts';
+import {
+  queueControl,
+  queueDescribe,
+  queueOperation,
+  queuePeek,
+  queueReceive,
+  queueSettle,
+} from './schema/queue-requests.ts';
 import { restoreGroup, restoreMetadata } from './schema/restore-requests.ts';
 import { scheduleDelete, scheduleList, scheduleSet } from './schema/schedule-requests.ts';
 import {
@@ -183,6 +190,7 @@ export const API_TABLE = {
   halfDecide: whole(halfDecide),
   halfCheckBacks: whole(halfCheckBacks),
   messageGet: whole(messageGet),
+  queueOperation: whole(queueOperation),
   scheduleSet: whole(scheduleSet),
   scheduleDelete: whole(scheduleDelete),
   scheduleList: whole(scheduleList),
@@ -190,7 +198,6 @@ export const API_TABLE = {
   queueReplay: whole(queueReplay),
   queueEraseHistory: whole(queueEraseHistory),
   queueDuplicates: whole(queueDuplicates),
-  queueFindJob: whole(queueFindJob),
   importCreate: whole(importCreate),
   importAppend: whole(importAppend),
   importFinish: whole(importFinish),

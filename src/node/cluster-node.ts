@@ -56,7 +56,10 @@ import { ProducerIds } from '../protocols/kafka/handlers/index.ts';
 import { kafkaProtocol } from '../protocols/kafka/index.ts';
 import type { KafkaServer } from '../protocols/kafka/server/index.ts';
 import { NodeQueueEngine } from '../queue/engine/index.ts';
-import { NodeMessages } from '../queue/message-service/index.ts';
+import { Forwarding } from '../queue/forwarding/index.ts';
+import { NodeOperations } from '../queue/operations/index.ts';
+import type { OperationContext } from '../queue/operations/index.ts';
+import { NodeHalfMessages } from '../queue/rocketmq/half/index.ts';
 import { NodeRouting } from '../queue/routing/index.ts';
 import { NodeQueues } from '../queue/service/index.ts';
 import { SharePartitions } from '../queue/share/index.ts';
@@ -102,7 +105,9 @@ export class ClusterNode implements NodeServices {
   readonly queueEngine: NodeQueueEngine;
   readonly queues: NodeQueues;
   readonly routing: NodeRouting;
-  readonly messages: NodeMessages;
+  readonly operations: NodeOperations;
+  readonly halfMessages: NodeHalfMessages;
+  readonly #forwarding: Forwarding;
   readonly schemas: NodeServices['schemas'];
   readonly mirrors = new LazyMirrors(this);
   readonly ignoredOptions: IgnoredOptions;
@@ -189,8 +194,18 @@ export class ClusterNode implements NodeServices {
     this.lifecycle = this.#makeLifecycle();
     this.security = this.#makeSecurity();
     this.queues = this.#makeQueues(producerIds);
+    const queueContext = this.#queueContext();
+    this.operations = new NodeOperations({
+      ...queueContext,
+      security: this.security,
+      fencedError: () => this.fencedError,
+    });
+    this.halfMessages = new NodeHalfMessages(
+      { ...queueContext, operations: this.operations.internal },
+      this.security.authorizer,
+    );
     this.routing = this.#makeRouting();
-    this.messages = this.#makeMessages();
+    this.#forwarding = new Forwarding({ ...queueContext, exchanges: this.routing.router });
     this.schemas = lazySchemas(this);
     this.clients = this.#makeClients();
     this.server = kafkaProtocol(this, producerIds);
@@ -304,6 +319,7 @@ export class ClusterNode implements NodeServices {
       engine: this.queueEngine,
       streams: this.rpc.streams,
       queues: this.queues,
+      operations: this.operations,
       commands: this.commands(),
       image: () => this.image(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
@@ -314,17 +330,17 @@ export class ClusterNode implements NodeServices {
     });
   }
 
-  #makeMessages(): NodeMessages {
-    return new NodeMessages({
-      exchanges: this.routing.router,
-      ports: this.options.ports,
+  #queueContext(): OperationContext {
+    const { clock, log, cron, disk, keyValues } = this.options.ports;
+    return {
+      ...{ clock, log, cron, disk, keyValues },
       dataDirectory: this.options.config.dataDirectory,
-      security: this.security,
       engine: this.queueEngine,
       queues: this.queues,
+      commands: this.commands(),
       image: () => this.image(),
       untilApplied: (applied, timeoutMs) => this.untilApplied(applied, timeoutMs),
-    });
+    };
   }
 
   #makeHosting(): Hosting {
@@ -351,7 +367,7 @@ export class ClusterNode implements NodeServices {
         },
         onViolation: (partition, reason) => this.failed.onViolation(partition, reason),
         onQueuePartition: (partition) => this.queueEngine.host(partition),
-        onPinned: (partition) => this.messages.onPinned(partition),
+        onPinned: (partition) => this.#forwarding.onPinned(partition),
         isHeld: (id) => this.backups.holds.covers(id),
         hasAbsentReplica: ({ topicId, index }) => hasAbsentReplica(this.image(), topicId, index),
         onQuorumLeader: (partition) => this.#requests.reportQuorumLeader(partition),
@@ -534,7 +550,8 @@ export class ClusterNode implements NodeServices {
     await this.transport.stop();
     this.replicas.close();
     await this.queueEngine.close();
-    await this.messages.close();
+    this.#forwarding.close();
+    await this.operations.close();
   }
 
   /** How handlers and the node itself ask the controller. */

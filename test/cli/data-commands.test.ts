@@ -235,7 +235,9 @@ it.each(['queue', 'none'])(
     );
     await run(copyTopic, 'dead', 'saved', {});
     await cluster.until(client.sleep(1000));
-    const copies = await valueOf(queues.internal.peek({ topic: 'saved' }, { state: 'ready', max: 5 }));
+    const copies = await valueOf(
+      cluster.simulation.node(1).node.operations.internal.run('peek', { topic: 'saved' }, { state: 'ready', max: 5 }),
+    );
     expect(copies.map((each) => readDeadLetter(each.headers)?.origin.topic)).toEqual(['jobs', undefined]);
   },
 );
@@ -248,7 +250,9 @@ it('copies messages that have deduplication ids into a queue', async () => {
   await valueOf(internal.publish('jobs', { value, headers: [{ key: 'flotilla-dedupe-id', value }] }));
   await run(copyTopic, 'jobs', 'saved', {});
   await cluster.until(client.sleep(1000));
-  const copies = await valueOf(internal.peek({ topic: 'saved' }, { state: 'ready', max: 5 }));
+  const copies = await valueOf(
+    cluster.simulation.node(1).node.operations.internal.run('peek', { topic: 'saved' }, { state: 'ready', max: 5 }),
+  );
   expect(copies.map(({ headers }) => headers.map(({ key }) => key))).toEqual([['original-dedupe-id']]);
 });
 

@@ -53,10 +53,10 @@ const WAYS = {
 };
 
 it.each(Object.keys(WAYS))('%s cannot set them, nor choose the target of a dead letter', async (way) => {
-  const { session, queues, routing } = rig.admin;
+  const { session, operations, routing } = rig.admin;
   await rig.ok(session.declareQueue({ name: way, arguments: { 'x-dead-letter-exchange': '' } }));
   await WAYS[way](way);
-  const [peeked] = await rig.ok(queues.peek({ topic: way }, { state: 'ready', max: 1 }));
+  const [peeked] = await rig.ok(operations.run('peek', { topic: way }, { state: 'ready', max: 1 }));
   const fetched = await rig.ok(session.get(way));
   for (const stored of [peeked, fetched.delivery])
     expect(keysOf(stored).filter((key) => way !== 'half' || !/^flotilla-(forward-id|origin-[top])/.test(key))).toEqual([

@@ -120,9 +120,9 @@ it('the subscriptions of a topic', async () => {
     topics: [{ name: 'news', numPartitions: 1, replicationFactor: 1, assignments: [], configs }],
   });
   const subscribed = async (user: string, count: number) => {
-    const { queues } = rig.connect(user);
+    const { operations } = rig.connect(user);
     const results = await times(count, (index) =>
-      queues.subscribe({ topic: 'news', group: `${user}${index}` }, 'latest'),
+      operations.run('subscribe', { topic: 'news', group: `${user}${index}` }, { start: 'latest' }),
     );
     return [results.filter(({ kind }) => kind === 'ok').length, codesOf(results)];
   };

@@ -11,7 +11,8 @@ const ALICE = { principal: 'User:alice', host: '127.0.0.1' };
 
 let cluster;
 const queues = () => cluster.node(1).node.queues;
-const messages = () => cluster.node(1).node.messages.as(ALICE, 'test');
+const messages = () => cluster.node(1).node.halfMessages.as(ALICE, 'test');
+const operations = () => cluster.node(1).node.operations.as(ALICE, 'test');
 const entries = (configs) => Object.entries(configs).map(([name, value]) => ({ name, value, configOperation: 0 }));
 
 async function create(name, configs) {
@@ -93,13 +94,17 @@ it('a forged origin is not redriven, and a half message needs both permissions',
     attempts: 1,
   });
   await cluster.wait(queues().as(ALICE, 'test').publish('own.dlq', { value: null, headers }));
-  expect(await cluster.wait(messages().redrive('own.dlq', { max: 1 }))).toMatchObject({ value: { redriven: 0 } });
+  expect(await cluster.wait(operations().run('redrive', { topic: 'own.dlq' }, { max: 1 }))).toMatchObject({
+    value: { redriven: 0 },
+  });
   await cluster.wait(
     queues().internal.declare('jobs', { configs: { 'queue.dead.letter.topic': 'own.dlq', 'queue.ttl.ms': '1' } }),
   );
   await cluster.wait(queues().internal.publish('jobs', { value: null }));
   await cluster.run(1000);
-  expect(await cluster.wait(messages().redrive('own.dlq', { max: 9 }))).toMatchObject({ code: 'denied' });
+  expect(await cluster.wait(operations().run('redrive', { topic: 'own.dlq' }, { max: 9 }))).toMatchObject({
+    code: 'denied',
+  });
   const group = acl('write', 'transactional-id', 'shop');
   const codes = [];
   for (const acls of [[WRITE], [group], [WRITE, group]]) {

@@ -1,5 +1,6 @@
 /** A refusal is the same whether or not a name exists that the caller may not describe. */
 import { beforeAll, expect, it } from 'vitest';
+import { OPERATIONS } from '../../src/queue/operations/index.ts';
 import { startQueueRig } from './queue-rig.ts';
 import type { QueueRig } from './queue-rig.ts';
 import { acl } from './sasl-cluster.ts';
@@ -47,21 +48,18 @@ it.each([
   ...named('session', 'checkQueue deleteQueue purge get checkExchange deleteExchange'),
   ...named('session', 'consume', EVENTS),
   ...named('session', 'checkPublish', 'key'),
-  ...named('queues', 'declare describe delete groups'),
+  ...named('queues', 'declare describe'),
   ...named('queues', 'publish', { value: null }),
   ...named('queues', 'read', 0, { from: 0, max: 1 }),
-  ...named('messages', 'redrive', { max: 1 }),
-  ...sourced('purge counts'),
-  ...sourced('cancel kick peek', ID),
-  ...sourced('pause', 1),
   ...sourced('receive', { max: 1, waitMs: 0 }),
   ...sourced('settle', { ...ID, token: 1 }, { kind: 'ack' }),
-  ...['history', 'replay'].map((method) => [method, (topic) => alice.messages[method]({ topic }, { max: 1 })]),
-  ['dry run of a replay', (topic) => alice.messages.replay({ topic }, { max: 1, dryRun: true })],
-  ['erase', (topic) => alice.messages.eraseHistory({ topic })],
-  ['erase for a group', (topic) => alice.messages.eraseHistory({ topic, group: 'g' })],
-  ['subscribe', (topic) => alice.queues.subscribe({ topic, group: 'g' }, 'latest')],
-  ['unsubscribe', (topic) => alice.queues.unsubscribe({ topic, group: 'g' })],
+  ...Object.keys(OPERATIONS).flatMap((name) =>
+    ['', 'g'].map((group) => [
+      `${name} ${group}`,
+      (topic) => alice.operations.run(name, { topic, group }, { ...ID, max: 1 }),
+    ]),
+  ),
+  ['dry run of a replay', (topic) => alice.operations.run('replay', { topic }, { max: 1, dryRun: true })],
   ['prepare', (topic) => alice.messages.prepare('g', topic, { value: null })],
   ['counts', (name) => alice.routing.counts('/', name)],
   ['declare a queue', (name) => alice.session.declareQueue({ name })],
@@ -111,10 +109,10 @@ it('each history call needs its own permissions', async () => {
     await rig.ok(rig.admin.queues.declare(topic, { configs: { 'queue.history': '1h' } }));
     await rig.cluster.setAcls(operations.split(' ').map((operation) => acl(operation, 'topic', topic)));
     const calls = {
-      history: () => alice.messages.history({ topic }, { max: 1 }),
-      dryRun: () => alice.messages.replay({ topic }, { max: 1, dryRun: true }),
-      replay: () => alice.messages.replay({ topic }, { max: 1, cursor: '0:0:9:9' }),
-      erase: () => alice.messages.eraseHistory({ topic }),
+      history: () => alice.operations.run('history', { topic }, { max: 1 }),
+      dryRun: () => alice.operations.run('replay', { topic }, { max: 1, dryRun: true }),
+      replay: () => alice.operations.run('replay', { topic }, { max: 1, cursor: '0:0:9:9' }),
+      erase: () => alice.operations.run('eraseHistory', { topic }, {}),
     };
     outcomes[operations] = [];
     for (const [name, call] of Object.entries(calls))

@@ -1,6 +1,6 @@
 /** Sends each queue operation through Kafka's port and through the HTTP API, to a queue on which it has an effect. */
 import { vi } from 'vitest';
-import { errorName } from '../../src/kafka-wire/index.ts';
+import { errorName, ZERO_UUID } from '../../src/kafka-wire/index.ts';
 import { serveApi } from '../simulation/http-api-rig.ts';
 import { acl, passwordOf, SaslCluster } from './sasl-cluster.ts';
 
@@ -34,9 +34,15 @@ export const REQUESTS = {
     kafka: ['queuePeek', { state: 'delayed', maxMessages: 9, maxBytes: 9999, ...DELAYED }],
     http: ['GET /messages?state=delayed'],
   },
+  delete: { groups: QUEUE },
+  pause: { groups: BOTH },
   browse: { groups: BOTH, http: ['GET /browse'] },
   jobs: { groups: BOTH, kafka: ['messageGet', { partition: 0, offsets: [0], waitMs: -1 }], http: [`GET /job?${AT}`] },
-  findJob: { groups: QUEUE, kafka: ['queueFindJob', { jobId: 'j' }], http: ['GET /job?jobId=j'] },
+  findJob: {
+    groups: QUEUE,
+    kafka: ['queueOperation', { operation: 'findJob', input: Buffer.from('{"jobId":"j"}') }],
+    http: ['GET /job?jobId=j'],
+  },
   duplicates: { groups: QUEUE, kafka: ['queueDuplicates', { ...DELAYED, count: 1 }] },
   redrive: {
     groups: QUEUE,
@@ -125,8 +131,12 @@ export async function startOperationRig() {
     async kafka({ kafka: [api, fields] }, user, source) {
       const ask = (more) => sockets[user].ask(api, { ...source, configs: [], ...fields, ...more });
       const first = await ask();
-      const { errorCode, errorMessage, ...body } = first.cursor ? await ask({ cursor: first.cursor }) : first;
-      return { status: errorName(errorCode), error: errorMessage, body };
+      const { errorCode, errorMessage, output, ...body } = first.cursor ? await ask({ cursor: first.cursor }) : first;
+      return {
+        status: errorName(errorCode),
+        error: errorMessage ?? body.topics?.[0]?.problem ?? null,
+        body: { ...body, ...(output && JSON.parse(Buffer.from(output))) },
+      };
     },
     async http({ http: [line, json], isGroupInQuery = true }, user, { topic, group }) {
       const query = group !== '' && isGroupInQuery ? `${line.includes('?') ? '&' : '?'}group=${group}` : '';
@@ -147,8 +157,14 @@ export async function startOperationRig() {
     cluster.takeAudit();
     const response = await senders[port](request, user, { topic, group });
     fence.mockRestore();
-    if (response.error === null && request.http?.[0].startsWith('GET') === false) unchanged.delete(isQueue);
-    return { ...response, topic, audit: cluster.log.filter(({ audit }) => audit !== undefined) };
+    const audit = cluster.log.filter((line) => line.audit !== undefined);
+    if (response.error === null && request.http?.[0].startsWith('GET') === false) {
+      const used = unchanged.get(isQueue);
+      const topics = [used, `${used}${isQueue ? '' : '.g'}.dlq`].map((each) => ({ name: each, topicId: ZERO_UUID }));
+      await cluster.asAdmin('deleteTopics', { topics, timeoutMs: 5000 });
+      unchanged.delete(isQueue);
+    }
+    return { ...response, topic, audit };
   }
   return { cluster, node, http, create, send };
 }

@@ -30,7 +30,8 @@ export async function startQueueRig() {
       session,
       consume,
       queues: node.queues.as(callerOf(user), 'test'),
-      messages: node.messages.as(callerOf(user), 'test'),
+      operations: node.operations.as(callerOf(user), 'test'),
+      messages: node.halfMessages.as(callerOf(user), 'test'),
       bind: (source: string, destination: string) =>
         session.bind({ source, destination, destinationType: 'queue', routingKey: '#' }),
       publish: (exchange: string, routingKey: string, more = {}) =>

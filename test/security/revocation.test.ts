@@ -39,7 +39,7 @@ it.each(['open', 'cancelled', 'get'])('a consumer (%s) gives back what it holds'
 
 it('a waiting receive fails', async () => {
   const alice = await prepare('waiting');
-  await rig.ok(alice.queues.purge({ topic: 'waiting' }));
+  await rig.ok(alice.operations.run('purge', { topic: 'waiting' }));
   const results = [];
   void alice.queues.receive({ topic: 'waiting' }, { max: 1, waitMs: 60_000 }).then((each) => results.push(each));
   await deny('waiting');

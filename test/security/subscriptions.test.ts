@@ -10,9 +10,9 @@ const ALTER = acl('alter-configs', 'group', '*');
 const BOX = acl('write', 'topic', 'box');
 
 let cluster;
-const queues = () => cluster.node(1).node.queues;
+const operations = () => cluster.node(1).node.operations;
 const subscribe = (topic, group, configs) =>
-  cluster.wait(queues().as(ALICE, 'test').subscribe({ topic, group }, 'latest', configs));
+  cluster.wait(operations().as(ALICE, 'test').run('subscribe', { topic, group }, { start: 'latest', configs }));
 const groupConfig = (resourceName, name, value) => ({
   resources: [{ resourceType: 32, resourceName, configs: [{ name, value, configOperation: 0 }] }],
 });
@@ -31,7 +31,9 @@ beforeAll(async () => {
     })),
   });
   await cluster.run(200);
-  await cluster.wait(queues().internal.subscribe({ topic: 'salaries', group: 'payroll' }, 'latest'));
+  await cluster.wait(
+    operations().internal.run('subscribe', { topic: 'salaries', group: 'payroll' }, { start: 'latest' }),
+  );
 });
 
 it('an export needs no permission on a group without configs, and names only those that it may describe', async () => {

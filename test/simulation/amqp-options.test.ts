@@ -41,7 +41,7 @@ it.each([
     });
     await cluster.run(2000);
     const held = await cluster.wait(
-      cluster.node(1).node.queues.internal.peek({ topic: 'q' }, { state: 'acquired', max: 1 }),
+      cluster.node(1).node.operations.internal.run('peek', { topic: 'q' }, { state: 'acquired', max: 1 }),
     );
     expect(Math.round((timeoutMs - held.value[0].lockLeftMs) / 1000)).toBe(2);
   }),

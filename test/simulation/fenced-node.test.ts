@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { startCluster } from '../../chaos/testing.ts';
 import { openClient, parseAddress, receiveMessages } from '../../src/client/index.ts';
+import { API_TABLE } from '../../src/kafka-wire/index.ts';
 import { serveApi } from './http-api-rig.ts';
 
 it('workers, transactional senders and HTTP consumers leave a fenced node', async () => {
@@ -32,6 +33,10 @@ it('workers, transactional senders and HTTP consumers leave a fenced node', asyn
     retriable: true,
     message: expect.stringMatching(/fenced/),
   });
+  const ask = (api, body) => cluster.until(kafka.on(full, API_TABLE[api].schema, body));
+  const purged = await ask('queueControl', { topic: 'jobs', group: '', action: 'purge', configs: [] });
+  expect(purged.errorMessage).toMatch(/fenced/);
+  expect(JSON.stringify(await ask('queueDescribe', { topic: null, withCounts: true }))).not.toMatch(/fenced/);
   const { send } = serveApi(simulation, { node: full });
   expect(await send('POST /queues/jobs/receive')).toMatchObject({
     status: 503,

@@ -85,7 +85,7 @@ it.each(LEVELS)('backlogs of several full queues survive crashes, and each copy 
     const random = cluster.world.random.fork('crashes');
     for (let round = 0; round < 3; round += 1) {
       await sendLater(story, connect(), 'shop', numbers(20, 20 * round));
-      await ok(rig.queues.purge({ topic: round % 2 === 0 ? 'a' : 'b' }));
+      await ok(rig.operations.run('purge', { topic: round % 2 === 0 ? 'a' : 'b' }));
       await cluster.run(90 + random.below(40));
       cluster.powerLoss(cluster.leader(round === 2 ? 'a' : '__delayed', 0), 'lose-all');
       await cluster.run(300);
@@ -93,7 +93,7 @@ it.each(LEVELS)('backlogs of several full queues survive crashes, and each copy 
       await cluster.untilReady();
     }
     for (let round = 0; round < 7; round += 1) {
-      for (const topic of ['a', 'b']) await ok(rig.queues.purge({ topic }));
+      for (const topic of ['a', 'b']) await ok(rig.operations.run('purge', { topic }));
       await cluster.run(250);
     }
     await rig.drained('__delayed');

@@ -36,7 +36,7 @@ it('a dead-letter queue takes whatever its sources took, and a redrive returns i
     );
     await rejectAll(context, 'small');
     expect(await sizes(rig, 'dead')).toEqual([9900, 49_900, 100_000]);
-    await ok(rig.messages().redrive('dead', { max: 9 }));
+    await ok(rig.operations.run('redrive', { topic: 'dead' }, { max: 9 }));
     await rig.drained('dead');
     expect(await rig.stats('dead')).toMatchObject({ counts: { buried: 0 }, finished: { forwarded: 3 } });
   }));

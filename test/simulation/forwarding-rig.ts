@@ -26,8 +26,12 @@ export class Rig {
     return this.node().queues.internal;
   }
 
+  get operations() {
+    return this.node().operations.internal;
+  }
+
   messages(number?: number) {
-    return this.node(number).messages.as({ principal: ANONYMOUS, host: '127.0.0.1' }, 'test');
+    return this.node(number).halfMessages.as({ principal: ANONYMOUS, host: '127.0.0.1' }, 'test');
   }
 
   async ok<Value>(call: Promise<Result<Value>>): Promise<Value> {
@@ -68,7 +72,7 @@ export class Rig {
   }
 
   async stats(topic: string) {
-    return present((await this.ok(this.queues.counts({ topic })))[0], 'partition 0');
+    return present((await this.ok(this.operations.run('counts', { topic })))[0], 'partition 0');
   }
 
   /** Waits until no message is delayed or on its way. */
@@ -76,7 +80,7 @@ export class Rig {
     let left = 1;
     for (let tries = 0; tries < 100 && left > 0; tries += 1) {
       await this.stage.cluster.run(200);
-      const stats = await this.ok(this.queues.counts({ topic }));
+      const stats = await this.ok(this.operations.run('counts', { topic }));
       left = stats.reduce((sum, { counts }) => sum + counts.delayed + counts.forwarding, 0);
     }
     expect(left).toBe(0);

@@ -134,10 +134,10 @@ describe('timers', () => {
         for (const value of numbers(3)) await rig.ok(rig.send('timers', value, { delay: 100 * Number(value) }));
         await stage.cluster.run(1000);
         expect((await rig.stats('timers')).counts.forwarding).toBe(2);
-        expect(await rig.ok(rig.queues.purge({ topic: 'out' }))).toBe(1);
+        expect(await rig.ok(rig.operations.run('purge', { topic: 'out' }))).toBe(1);
         await stage.cluster.run(1000);
         expect(await rig.values('out')).toEqual(['0', '1']);
-        await rig.ok(rig.queues.delete('out'));
+        await rig.ok(rig.operations.run('delete', { topic: 'out' }));
         await rig.drained('timers');
         expect((await rig.stats('timers')).counts.buried).toBe(1);
       },
@@ -173,7 +173,7 @@ describe('timers', () => {
       await alter('early', { 'queue.forward.topic': 'late' });
       await rig.drained('early');
       await rig.topic('late');
-      expect(await rig.ok(rig.queues.kick({ topic: 'early' }, { state: 'buried', max: 9 }))).toBe(1);
+      expect(await rig.ok(rig.operations.run('kick', { topic: 'early' }, { state: 'buried', max: 9 }))).toBe(1);
       await rig.drained('early');
       expect(await rig.values('late')).toEqual(['waits']);
 
@@ -220,7 +220,7 @@ it('routing headers that a client copied from a consumed message have no effect'
       await rig.topic('out', { configs: { 'queue.mode': 'subscriptions' } });
       await rig.queue('timers', TO_OUT);
       const mail = { topic: 'out', group: 'mail' };
-      await rig.ok(rig.queues.subscribe(mail, 'earliest'));
+      await rig.ok(rig.operations.run('subscribe', mail, { start: 'earliest' }));
       const headers = [textHeader(HEADERS.forwardPath, 'out'), textHeader(HEADERS.onlyGroup, 'billing')];
       for (const topic of ['out', 'timers'])
         await rig.ok(rig.queues.publish(topic, { value: Buffer.from(topic), headers }));
@@ -262,7 +262,8 @@ describe('dead letters', () => {
       expect(headerText(letters[0]?.headers ?? [], HEADERS.ttl)).toBeNull();
       await rig.ok(rig.send('jobs.dlq', 'no origin'));
 
-      const redrive = (options: object) => rig.ok(rig.messages().redrive('jobs.dlq', { max: 2, ...options }));
+      const redrive = (options: object) =>
+        rig.ok(rig.operations.run('redrive', { topic: 'jobs.dlq' }, { max: 2, ...options }));
       expect(await redrive({ filter: "TAGS = 't5'" })).toEqual({ redriven: 1, skipped: 0, cursor: null });
       expect(await redrive({ ids: [letters[4], letters[5]] })).toMatchObject({ redriven: 1 });
       let step = await redrive({});
@@ -290,11 +291,14 @@ describe('dead letters', () => {
         { topic: 'events', group: 'billing' },
         { topic: 'events', group: 'mail' },
       ];
-      for (const source of [billing, mail]) await rig.ok(rig.queues.subscribe(source, 'earliest'));
+      for (const source of [billing, mail])
+        await rig.ok(rig.operations.run('subscribe', source, { start: 'earliest' }));
       await rig.ok(rig.send('events', 'paid'));
       await failAll(rig, billing, 'reject');
       await rig.stage.cluster.run(1000);
-      expect(await rig.ok(rig.messages().redrive('events.billing.dlq', { max: 9 }))).toMatchObject({ redriven: 1 });
+      expect(await rig.ok(rig.operations.run('redrive', { topic: 'events.billing.dlq' }, { max: 9 }))).toMatchObject({
+        redriven: 1,
+      });
       await rig.drained('events.billing.dlq');
       expect([await failAll(rig, billing, 'retry'), await failAll(rig, mail, 'retry')]).toEqual([['paid'], ['paid']]);
     });

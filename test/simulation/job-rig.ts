@@ -15,7 +15,7 @@ export function withClient(options, plot) {
     };
     const finished = async (topic, cause) => {
       const [{ node }] = cluster.nodes();
-      const { value } = await run(node.queues.internal.counts({ topic }));
+      const { value } = await run(node.operations.internal.run('counts', { topic }));
       return value.reduce((sum, counts) => sum + counts.finished[cause], 0);
     };
     return plot({ stage, cluster, client, run, drain, finished });

@@ -24,7 +24,11 @@ it('the HTTP API refuses one in a name or config, and accepts pairs and backslas
 it('a metadata record stores a replacement character instead', () =>
   tell({}, async ({ cluster }) => {
     await serveApi(cluster).ok('POST /queues', NEWS);
-    await cluster.wait(cluster.node(1).node.queues.internal.subscribe({ topic: 'news', group: 'a\ud800' }, 'latest'));
+    await cluster.wait(
+      cluster
+        .node(1)
+        .node.operations.internal.run('subscribe', { topic: 'news', group: 'a\ud800' }, { start: 'latest' }),
+    );
     expect([...subscriptionsOf(cluster.image().topicsByName.get('news')).byGroup.keys()]).toEqual(['a\uFFFD']);
   }));
 

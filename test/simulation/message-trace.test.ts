@@ -22,15 +22,15 @@ it('a finished message is found by its keys and traced, also at the next leader'
     stage.cluster.kill(stage.cluster.leader('jobs', 0) ?? 1);
     await rig.stats('jobs');
     const find = async (key: string) =>
-      (await rig.ok(rig.messages().find('jobs', Buffer.from(key), 9))).map(({ message }) =>
-        text(message?.value ?? null),
+      (await rig.ok(rig.operations.run('find', { topic: 'jobs' }, { key: Buffer.from(key), max: 9 }))).map(
+        ({ message }) => text(message?.value ?? null),
       );
     expect([await find('user-7'), await find('cart-2'), await find('user')]).toEqual([
       ['second', 'first'],
       ['first'],
       [],
     ]);
-    const events = await rig.ok(rig.messages().trace('jobs', id));
+    const events = await rig.ok(rig.operations.run('trace', { topic: 'jobs' }, id));
     expect(events.map(({ cause }) => cause)).toEqual([
       'published',
       'delivered',
@@ -39,7 +39,7 @@ it('a finished message is found by its keys and traced, also at the next leader'
       'delivered',
       'acked',
     ]);
-    expect(await stage.wait(rig.messages().trace('untraced', id))).toMatchObject({
+    expect(await stage.wait(rig.operations.run('trace', { topic: 'untraced' }, id))).toMatchObject({
       message: expect.stringContaining('queue.trace=true'),
     });
   });

@@ -149,7 +149,7 @@ it.each(['queue', 'subscriptions'])('survives a well-formed request with a bad v
     const target = { topicId: node.image().topicsByName.get('jobs').id, partition: 0 };
     const source = { topic: 'jobs', ...(mode !== 'queue' && { group: 'g' }) };
     const { internal } = node.queues;
-    if (mode !== 'queue') await cluster.wait(internal.subscribe(source, 'earliest'));
+    if (mode !== 'queue') await cluster.wait(node.operations.internal.run('subscribe', source, { start: 'earliest' }));
     for (const [name, ...sample] of SAMPLES.filter(([, { group }]) => (group === 'g') === (mode !== 'queue'))) {
       for (let index = 0; index < [...spoiled(sample)].length; index += 1) {
         if (name === 'settle' || name === 'consume') {

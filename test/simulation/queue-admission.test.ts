@@ -114,13 +114,15 @@ it('a delayed message that retention overtakes is dead-lettered', () =>
     const rig = new Rig(stage);
     const source = { topic: 'topic', group: 'g' };
     await rig.queue('topic', { 'queue.mode': 'subscriptions', 'retention.ms': '3000' });
-    await rig.ok(rig.queues.subscribe(source, 'earliest'));
+    await rig.ok(rig.operations.run('subscribe', source, { start: 'earliest' }));
     for (const value of ['retried', 'unread']) await rig.ok(rig.send('topic', value));
     const [delivery] = await rig.ok(rig.queues.receive(source, { max: 1, waitMs: 1000 }));
     await rig.ok(rig.queues.settle(source, delivery, { kind: 'release', delayMs: 60_000 }));
     await stage.cluster.run(8000);
     expect(await rig.values('topic.g.dlq')).toEqual(['retried']);
-    expect(await rig.ok(rig.queues.counts(source))).toMatchObject([{ finished: { forwarded: 1, retention: 1 } }]);
+    expect(await rig.ok(rig.operations.run('counts', source))).toMatchObject([
+      { finished: { forwarded: 1, retention: 1 } },
+    ]);
   }));
 
 it('a message is measured uncompressed', () => {

@@ -265,11 +265,11 @@ it('deleting a virtual host or a subscription waits for its dead letters', () =>
     const configs = { 'queue.dead.letter': 'topic', 'queue.dead.letter.topic': 'dead' };
     const source = { topic: 'events', group: 'g' };
     await rig.queue('events', { ...configs, 'queue.mode': 'subscriptions' });
-    await ok(rig.queues.subscribe(source, 'earliest'));
+    await ok(rig.operations.run('subscribe', source, { start: 'earliest' }));
     await ok(rig.send('events', 'subscription'));
     const [delivery] = await ok(rig.queues.receive(source, { max: 1, waitMs: 1000 }));
     await ok(rig.queues.settle(source, delivery, REJECT));
-    await ok(rig.queues.unsubscribe(source));
+    await ok(rig.operations.run('unsubscribe', source));
 
     await ok(routing().createVhost('v'));
     const client = connect(1, { vhost: 'v' });

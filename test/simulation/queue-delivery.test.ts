@@ -46,7 +46,8 @@ function story(declaration, plot, options = {}) {
       });
       return { consumer, got };
     };
-    const inState = async (state) => (await value(on(third).peek(JOBS, { state, max: 100 }))).map(numberOf);
+    const inState = async (state) =>
+      (await value(cluster.node(third).node.operations.internal.run('peek', JOBS, { state, max: 100 }))).map(numberOf);
     return plot({ cluster, on, value, send, consume, inState, leader, edge, third });
   });
 }
@@ -114,23 +115,28 @@ it('does not count a delivery that was lost with its leader', () =>
   }));
 
 it.each([
-  ['queue', JOBS, (queues) => queues.delete('jobs'), (queues) => queues.declare('jobs')],
+  [
+    'queue',
+    JOBS,
+    ({ operations }) => operations.internal.run('delete', { topic: 'jobs' }),
+    ({ queues }) => queues.internal.declare('jobs'),
+  ],
   [
     'subscriptions',
     { topic: 'jobs', group: 'g' },
-    (queues, source) => queues.unsubscribe(source),
-    (queues, source) => queues.subscribe(source, 'earliest'),
+    ({ operations }, source) => operations.internal.run('unsubscribe', source),
+    ({ operations }, source) => operations.internal.run('subscribe', source, { start: 'earliest' }),
   ],
 ])('refuses a receipt of an earlier incarnation (%s)', (mode, source, remove, create) =>
   story({ configs: { 'queue.mode': mode } }, async ({ cluster, on, value, send, edge }) => {
     const receive = async () => {
-      await value(create(on(edge), source));
+      await value(create(cluster.node(edge).node, source));
       await cluster.run(200);
       await send([0]);
       return (await value(on(edge).receive(source, { max: 1, waitMs: 1000 })))[0];
     };
     const old = await receive();
-    await value(remove(on(edge), source));
+    await value(remove(cluster.node(edge).node, source));
     const current = await receive();
     expect(current.offset).toBe(old.offset);
     expect(await cluster.wait(on(edge).settle(source, old, ACK))).toMatchObject({ code: 'stale' });
@@ -146,7 +152,9 @@ it('keeps a lock of a year across a failover', () =>
     await cluster.run(100);
     cluster.kill(leader);
     await cluster.run(10_000);
-    const held = await value(on(edge).peek(JOBS, { state: 'acquired', max: 9 }));
+    const held = await value(
+      cluster.node(edge).node.operations.internal.run('peek', JOBS, { state: 'acquired', max: 9 }),
+    );
     expect(held.map(({ lockLeftMs }) => Math.round(lockLeftMs / YEAR_MS))).toEqual([1, 2]);
   }));
 

@@ -84,7 +84,7 @@ it.each(numbers(SEEDS, 1))('publishes once and in order, and delivers everything
       ids.filter(({ partition }) => partition === 0).toSorted((left, right) => left.offset - right.offset),
     );
     await cluster.until(() => acked.size === ids.length, 20_000, 'all acks');
-    const counts = await value(on(edge).counts(JOBS));
+    const counts = await value(cluster.node(edge).node.operations.internal.run('counts', JOBS));
     expect(counts.reduce((sum, { events }) => sum + events.published, 0)).toBe(ids.length);
     expect(doubled).toEqual([]);
     for (const delivery of got) expect(delivery).toMatchObject(ids[Number(text(delivery))]);
@@ -133,7 +133,7 @@ it('partitions share the prefetch, and a deleted queue ends its consumers', () =
     await value(consumer.settle(got[0], ACK));
     await cluster.run(100);
     expect(got.slice(3).map(text)).toEqual(['urgent']);
-    await value(on(3).delete('jobs'));
+    await value(cluster.node(3).node.operations.internal.run('delete', { topic: 'jobs' }));
     await cluster.run(100);
     expect(ended).toMatchObject([{ code: 'not-found' }]);
   }));
@@ -152,14 +152,10 @@ it('a refused message does not fail its batch, and every call is authorized', ()
 
     const queues = cluster.node(edge).node.queues.as({ principal: 'User:nobody', host: '10.0.0.1' }, 'test');
     const id = { partition: 0, offset: 0, token: 1 };
-    const group = { topic: 'jobs', group: 'g' };
     const calls = [
-      ...['declare', 'describe', 'delete', 'groups'].map((method) => queues[method]('jobs')),
-      ...['purge', 'counts', 'cancel', 'kick', 'peek', 'settle'].map((method) => queues[method](JOBS, id, ACK)),
+      ...['declare', 'describe'].map((method) => queues[method]('jobs')),
+      queues.settle(JOBS, id, ACK),
       queues.declare('other'),
-      queues.subscribe(group, 'earliest'),
-      queues.unsubscribe(group),
-      queues.pause(JOBS, 1),
       queues.publish('jobs', { value: null }),
       queues.read('jobs', 0, { from: 0, max: 1 }),
       queues.receive(JOBS, { max: 1, waitMs: 0 }),
@@ -252,7 +248,7 @@ it('returns a message once if its lock expires while a receive waits for another
     expect(other).not.toBe(leader);
     // The first publish needs the controller.
     await cluster.wait(send(leader, ['first'], { partition: 0 }));
-    await value(on(leader).purge(JOBS));
+    await value(cluster.node(leader).node.operations.internal.run('purge', JOBS));
     const receiving = on(leader).receive(JOBS, { max: 2, waitMs: 1000, lockMs: 100 });
     await cluster.run(100);
     cluster.machine(other).pause();

@@ -138,7 +138,7 @@ it('restores queues with their delays, dead letters, ids, schedules, subscriptio
     await run(queue.schedule('yearly', '@yearly', 'tick'));
     const events = await run(client.fanout('events'));
     await run(events.subscribe('gone'));
-    await rig.ok(rig.queues.unsubscribe({ topic: 'events', group: 'gone' }));
+    await rig.ok(rig.operations.run('unsubscribe', { topic: 'events', group: 'gone' }));
     const audit = await run(events.subscribe('audit', { tags: ['kept'] }));
     await run(events.send('seen', { tag: 'kept' }));
     await drain(audit);

@@ -45,7 +45,7 @@ it.each([2, 3])("a filter skips only its own group's messages, at feature level 
     for (const tag of ['a', 'b']) await client.send(tag, { tag });
     expect(shown(await client.receive(tags('b')))).toEqual(['b#1']);
     expect(shown(await client.receive({ group: { name: 'other' } }))).toEqual(['a#1', 'b#1']);
-    const counts = await cluster.wait(node.queues.internal.counts({ topic: 't', group: 'g' }));
+    const counts = await cluster.wait(node.operations.internal.run('counts', { topic: 't', group: 'g' }));
     expect(counts.value).toMatchObject([{ finished: { filtered: 1, acked: 0 } }]);
     const own = Object.fromEntries(subscriptionConfigs(cluster.image().topicsByName.get('t'), 'g'));
     const deadLetters = { 'queue.dead.letter.topic': 'q---25DLQ-25g' };
@@ -210,7 +210,7 @@ it.each([
       await cluster.run(11_000);
     }
     expect(handled).toEqual(['poison#1', 'poison#2', 'poison#3', 'a#3', 'b#3']);
-    const counts = await cluster.wait(node.queues.internal.counts({ topic: 't', group: 'g' }));
+    const counts = await cluster.wait(node.operations.internal.run('counts', { topic: 't', group: 'g' }));
     expect(counts.value).toMatchObject([{ finished: { acked: 2, forwarded: 1 } }]);
   }),
 );

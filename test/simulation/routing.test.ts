@@ -261,7 +261,7 @@ it('deleting a topic through another protocol removes its bindings and ends its 
     await client.queue('q');
     await client.bind('amq.direct', 'q');
     const { ended } = await client.consume('q');
-    await ok(rig.queues.delete('q'));
+    await ok(rig.operations.run('delete', { topic: 'q' }));
     await cluster.run(50);
     expect([ended, table().bytes]).toEqual([['not-found'], 0]);
   }));

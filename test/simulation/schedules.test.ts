@@ -260,7 +260,7 @@ it('needs write to change, and read to see the message', async () => {
   };
   await run(node.commands().submit({ kind: 'create-acls', acls: [grant('w', 'write'), grant('r', 'read')] }, 5000));
   await simulation.run(100);
-  const as = (user) => node.messages.schedules.as({ principal: `User:${user}`, host: '10.0.0.1' }, 'test');
+  const as = (user) => node.operations.as({ principal: `User:${user}`, host: '10.0.0.1' }, 'test');
   const schedule = {
     name: 's',
     cron: '@daily',
@@ -270,11 +270,17 @@ it('needs write to change, and read to see the message', async () => {
     value: Buffer.from('v'),
     headers: [],
   };
-  expect(await run(as('w').set('q', schedule))).toMatchObject({ kind: 'ok' });
-  for (const call of [as('r').set('q', schedule), as('r').delete('q', 's'), as('x').list('q')])
+  expect(await run(as('w').run('setSchedule', { topic: 'q' }, schedule))).toMatchObject({ kind: 'ok' });
+  for (const call of [
+    as('r').run('setSchedule', { topic: 'q' }, schedule),
+    as('r').run('deleteSchedule', { topic: 'q' }, { name: 's' }),
+    as('x').run('listSchedules', { topic: 'q' }),
+  ])
     expect(await run(call)).toMatchObject({ code: 'denied' });
-  expect((await run(as('w').list('q'))).value).toMatchObject([{ name: 's', message: null }]);
-  expect(Buffer.from((await run(as('r').list('q'))).value[0].message.value).toString()).toBe('v');
+  expect((await run(as('w').run('listSchedules', { topic: 'q' }))).value).toMatchObject([{ name: 's', message: null }]);
+  expect(Buffer.from((await run(as('r').run('listSchedules', { topic: 'q' }))).value[0].message.value).toString()).toBe(
+    'v',
+  );
 });
 
 it('is managed through the HTTP API and the CLI', async () => {

@@ -131,8 +131,12 @@ it.each([0, 2])('finishes a subscribe whose node dies %s ms after the metadata c
   const { cluster, fanout, run, registered, described } = await start({ nodes: 3 });
   const topic = await fanout('t', { partitions: 3 });
   const node = cluster.leader('t', 1);
-  const { internal } = cluster.simulation.node(node).node.queues;
-  void internal.subscribe({ topic: 't', group: 'g' }, 'earliest', { 'queue.filter.tags': 'a' });
+  const { internal } = cluster.simulation.node(node).node.operations;
+  void internal.run(
+    'subscribe',
+    { topic: 't', group: 'g' },
+    { start: 'earliest', configs: { 'queue.filter.tags': 'a' } },
+  );
   await cluster.until(() => registered('t').length > 0);
   await cluster.pass(delayMs);
   cluster.kill(node);
@@ -146,7 +150,9 @@ it("starts at 'latest' on a restarted leader that does not know its high waterma
   await run(Promise.all(KEYS.map((key) => topic.send(key, { key }))));
   const controller = cluster.controller();
   cluster.pause((controller % 3) + 1);
-  void cluster.simulation.node(controller).node.queues.internal.subscribe({ topic: 't', group: 'g' }, 'latest');
+  void cluster.simulation
+    .node(controller)
+    .node.operations.internal.run('subscribe', { topic: 't', group: 'g' }, { start: 'latest' });
   await cluster.until(() => registered('t').length > 0);
   for (const node of [1, 2, 3]) cluster.powerLoss(node);
   await cluster.simulation.startAll();
@@ -161,11 +167,11 @@ it('replaces the old state of a partition that missed an unsubscribe and a new s
   await run(Promise.all(KEYS.map((key) => topic.send(key, { key }))));
   const down = [1, 2, 3].find((node) => node !== cluster.controller());
   await cluster.stop(down);
-  const { internal } = cluster.simulation.node(cluster.controller()).node.queues;
+  const { internal } = cluster.simulation.node(cluster.controller()).node.operations;
   const source = { topic: 't', group: 'g' };
-  expect(await run(internal.unsubscribe(source))).toMatchObject({ code: 'unavailable' });
+  expect(await run(internal.run('unsubscribe', source))).toMatchObject({ code: 'unavailable' });
   expect(registered('t')).toEqual([]);
-  expect(await run(internal.subscribe(source, 'latest'))).toMatchObject({ code: 'unavailable' });
+  expect(await run(internal.run('subscribe', source, { start: 'latest' }))).toMatchObject({ code: 'unavailable' });
   await cluster.start(down);
   await cluster.pass(1000);
   expect(await described('t')).toMatchObject([{ group: 'g', ready: 0 }]);

@@ -144,7 +144,7 @@ it('a dead letter whose reply queue is gone is kept if it is at-least-once, and 
       await ok(client.session.deleteQueue(gone));
       void fetched.settle(fetched.delivery, REJECT);
       await cluster.run(200);
-      const [{ counts }] = await ok(rig.node(2).queues.internal.counts({ topic: 'source' }));
+      const [{ counts }] = await ok(rig.node(2).operations.internal.run('counts', { topic: 'source' }));
       await ok(client.session.deleteQueue('source'));
       return counts.forwarding;
     };

@@ -102,7 +102,7 @@ export class GroupAdmin {
     await this.#offsets.flush(group);
     let result = await this.#delete(group, group);
     for (const { name: topic } of this.#subscribed(group))
-      if (result.kind === 'ok') result = await this.#node.queues.internal.unsubscribe({ topic, group });
+      if (result.kind === 'ok') result = await this.#node.operations.internal.run('unsubscribe', { topic, group });
     return result;
   }
 

@@ -1,6 +1,7 @@
 /** Calls to the coordinator of a group: the leader of its partition of `__consumer_offsets`, as for Kafka's groups. */
 import type { MetadataImage } from '../../cluster/metadata/index.ts';
 import type { Ports } from '../../platform/ports/index.ts';
+import type { NodeOperations } from '../../queue/operations/index.ts';
 import { queueError } from '../../queue/service/index.ts';
 import type { LeaderHandler, QueueService, Result } from '../../queue/service/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
@@ -12,6 +13,7 @@ export interface GroupNode {
   readonly options: { readonly ports: Pick<Ports, 'clock' | 'log'>; readonly incarnation: string };
   readonly coordinators: { readonly groups: GroupCoordinator };
   readonly queues: QueueService;
+  readonly operations: NodeOperations;
   image(): MetadataImage;
   untilApplied(applied: (image: MetadataImage) => boolean, timeoutMs: number): Promise<boolean>;
 }

@@ -8,8 +8,7 @@ import { millis } from '../../../raft/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { sleep } from '../../platform/ports/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
-import { LEADER_CHANGED } from '../../queue/forwarding/index.ts';
-import { ok } from '../../queue/service/index.ts';
+import { LEADERSHIP_LOST, ok } from '../../queue/service/index.ts';
 import type { Result } from '../../queue/service/index.ts';
 
 /** As in RocketMQ. Clients renew every 20 s, and stop consuming after 30 s without a renewal. */
@@ -157,7 +156,7 @@ export class GroupDirectory {
       await sleep(this.#clock, Math.ceil(recoveredAt - this.#clock.now()), group.waiting);
     group.update(this.#clock.now());
     if (request.version === version()) await sleep(this.#clock, HOLD_MS, group.waiting);
-    if (partition.leading !== leading) return LEADER_CHANGED;
+    if (partition.leading !== leading) return LEADERSHIP_LOST;
     const { kind, clientId = '', queues = [] } = request.locking ?? {};
     if (kind === 'unlock') group.unlock(queues, clientId);
     const granted = kind === 'lock' ? queues.filter((queue) => group.lock(queue, clientId, this.#clock.now())) : [];

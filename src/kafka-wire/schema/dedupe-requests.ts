@@ -1,4 +1,4 @@
-/** Flotilla's own requests for the verdicts of deduplication, and for job ids. The notation is explained in `field.ts`. */
+/** Flotilla's own request for the verdicts of deduplication. The notation is explained in `field.ts`. */
 import { struct } from './field.ts';
 import type { ApiSchema } from './field.ts';
 import { FIRST, POSITION, STATUS } from './queue-requests.ts';
@@ -15,13 +15,4 @@ export const queueDuplicates = {
     knownFrom: 'int64 = 0',
     duplicates: struct('[]', { offset: 'int64', firstPartition: 'int32', firstOffset: 'int64' }),
   },
-} as const satisfies ApiSchema;
-
-/** The position of the last job that took an id; -1 if none is known. */
-export const queueFindJob = {
-  key: 21_041,
-  name: 'QueueFindJob',
-  ...FIRST,
-  request: { topic: 'string', jobId: 'string' },
-  response: { ...STATUS, partition: 'int32 = -1', offset: 'int64 = -1' },
 } as const satisfies ApiSchema;

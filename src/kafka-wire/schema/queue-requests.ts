@@ -174,4 +174,13 @@ export const queueControl = {
   response: { ...STATUS, count: 'int64 = 0' },
 } as const satisfies ApiSchema;
 
+/** Runs a queue operation by name. `input` is a JSON object and `output` any JSON, both in UTF-8. */
+export const queueOperation = {
+  key: 21_012,
+  name: 'QueueOperation',
+  ...FIRST,
+  request: { ...SOURCE, operation: 'string', input: 'bytes' },
+  response: { ...STATUS, output: 'bytes? = null' },
+} as const satisfies ApiSchema;
+
 export type QueueReceiveResponse = Decoded<typeof queueReceive.response>;

@@ -4,9 +4,10 @@ import { queueMode, readOnlyReason, subscriptionConfigs } from '../../cluster/me
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
 import { QUEUE_GROUP } from '../../queue/engine/index.ts';
+import type { Operations } from '../../queue/operations/index.ts';
 import type { RoutingService } from '../../queue/routing/index.ts';
 import { ok, queueError } from '../../queue/service/index.ts';
-import type { Counts, Queues, Result } from '../../queue/service/index.ts';
+import type { Counts, Result } from '../../queue/service/index.ts';
 import { configuredTarget } from './dead-letter-sources.ts';
 
 export { queueNames } from '../queue-names.ts';
@@ -23,7 +24,7 @@ export interface QueueView {
   readonly clock: Clock;
   readonly image: () => MetadataImage;
   readonly routing: Pick<RoutingService, 'deadLetterTargets'>;
-  readonly queues: Queues;
+  readonly operations: Operations;
   readonly mayDescribe: (topic: string) => boolean;
 }
 
@@ -79,11 +80,12 @@ function stateOf(view: QueueView, topic: Topic, group: string, partitions: reado
 }
 
 async function readStates(view: QueueView, topic: Topic, max: number): Promise<Result<readonly SubscriptionState[]>> {
-  const groups = queueMode(topic) === 'queue' ? ok([QUEUE_GROUP]) : await view.queues.groups(topic.name);
+  const groups =
+    queueMode(topic) === 'queue' ? ok([QUEUE_GROUP]) : await view.operations.run('groups', { topic: topic.name });
   if (groups.kind === 'error') return groups;
   const states: SubscriptionState[] = [];
   const results = groups.value.slice(0, max).map(async (group) => {
-    return { group, counts: await view.queues.counts({ topic: topic.name, ...(group !== QUEUE_GROUP && { group }) }) };
+    return { group, counts: await view.operations.run('counts', { topic: topic.name, group }) };
   });
   for (const { group, counts } of await Promise.all(results)) {
     if (counts.kind === 'ok') states.push(stateOf(view, topic, group, counts.value));

@@ -44,7 +44,7 @@ export class BeanstalkConnection implements ServerSession<Command> {
     this.#server = server;
     this.#connection = connection;
     const queues = node.queues.as(login.caller, 'beanstalk');
-    this.#session = new Session(server, queues, connection);
+    this.#session = new Session(server, queues, node.operations.as(login.caller, 'beanstalk'), connection);
     this.#reader = new CommandReader(connection.input, server.jobBytesMax);
     this.#admission = new Admission(login, 'beanstalk', () => connection.advance(), queues);
     connection.meter = this.#admission;

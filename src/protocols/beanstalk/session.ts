@@ -1,5 +1,6 @@
 /** The state of one beanstalkd client, and what each command does. `BeanstalkConnection` decides when a command may start. */
 import { DEFAULT_PRIORITY, DURATION_MAX_MS, optionHeaders } from '../../message/index.ts';
+import type { Operations } from '../../queue/operations/index.ts';
 import { queueError, topicOfQueueName } from '../../queue/service/index.ts';
 import type { NewMessage, PeekedMessage, QueueError, Queues } from '../../queue/service/index.ts';
 import type { ClientConnection } from '../../server/index.ts';
@@ -27,6 +28,7 @@ export class Session {
   readonly reservations: Reservations;
   readonly #server: ServerState;
   readonly #queues: Queues;
+  readonly #operations: Operations;
   readonly #connection: ClientConnection;
   readonly #client: ClientState = {
     used: DEFAULT_TUBE,
@@ -40,10 +42,11 @@ export class Session {
   #lastPut: (Pick<CommandOf<'put'>, 'priority' | 'seconds' | 'ttr'> & Required<Pick<NewMessage, 'headers'>>) | null =
     null;
 
-  constructor(server: ServerState, queues: Queues, connection: ClientConnection) {
+  constructor(server: ServerState, queues: Queues, operations: Operations, connection: ClientConnection) {
     this.#server = server;
     this.#connection = connection;
     this.#queues = queues;
+    this.#operations = operations;
     this.reservations = new Reservations(server, queues, this.#client);
     server.clients.add(this.#client);
     server.totalConnections += 1;
@@ -89,9 +92,9 @@ export class Session {
     kick: ({ bound }) => this.#kick(bound),
     'kick-job': ({ id }) => this.#atJob(id, (place) => this.#kickJob(place)),
     'stats-job': ({ id }) => this.#withJob(id, (job, topic) => jobStats(id, topic, job, this.#server.clock.wallNow())),
-    'stats-tube': ({ tube }) => tubeStats(this.#server, this.#queues, tube),
-    stats: () => serverStats(this.#server, this.#queues),
-    'list-tubes': () => listTubes(this.#server, this.#queues),
+    'stats-tube': ({ tube }) => tubeStats(this.#server, this.#operations, tube),
+    stats: () => serverStats(this.#server, this.#queues, this.#operations),
+    'list-tubes': () => listTubes(this.#server, this.#queues, this.#operations),
     'list-tube-used': () => `USING ${this.#client.used}`,
     'list-tubes-watched': () => yamlList(this.#client.watched),
     'pause-tube': (command) => this.#pause(command),
@@ -106,7 +109,9 @@ export class Session {
   /** For the commands that bring back a tube which has disappeared. */
   #atTube(tube: string, work: () => Outcome): Outcome {
     if (!this.#server.pauses.has(tube) || this.#server.referencedTubes().has(tube)) return work();
-    return forgetPause(this.#server, this.#queues, tube).then((result) => (result.kind === 'error' ? result : work()));
+    return forgetPause(this.#server, this.#operations, tube).then((result) =>
+      result.kind === 'error' ? result : work(),
+    );
   }
 
   async #put(command: CommandOf<'put'>): Promise<Response> {
@@ -155,7 +160,7 @@ export class Session {
     const response = await this.reservations.settle(id, { kind: 'ack' }, 'DELETED');
     if (response !== NOT_FOUND) return response;
     return this.#atJob(id, async ({ source, ...place }) => {
-      const cancelled = await this.#queues.cancel(source, place);
+      const cancelled = await this.#operations.run('cancel', source, place);
       return cancelled.kind === 'ok' ? 'DELETED' : notFoundOr(cancelled);
     });
   }
@@ -180,7 +185,7 @@ export class Session {
 
   #withJob(id: number, respond: (job: PeekedMessage, topic: string) => Response): Outcome {
     return this.#atJob(id, async ({ source, ...place }) => {
-      const peeked = await this.#queues.peek(source, place);
+      const peeked = await this.#operations.run('peek', source, place);
       if (peeked.kind === 'error') return notFoundOr(peeked);
       return peeked.value[0] === undefined ? NOT_FOUND : respond(peeked.value[0], source.topic);
     });
@@ -188,7 +193,7 @@ export class Session {
 
   async #peekNext(state: 'ready' | 'delayed' | 'buried'): Promise<Response> {
     const topic = this.#usedTopic;
-    const peeked = await this.#queues.peek({ topic }, { state, max: 1 });
+    const peeked = await this.#operations.run('peek', { topic }, { state, max: 1 });
     if (peeked.kind === 'error') return notFoundOr(peeked);
     const [job] = peeked.value;
     if (job === undefined) return NOT_FOUND;
@@ -199,7 +204,7 @@ export class Session {
   /** Delayed jobs are kicked only if none is buried. */
   async #kick(max: number): Promise<Response> {
     for (const state of ['buried', 'delayed'] as const) {
-      const kicked = await this.#queues.kick({ topic: this.#usedTopic }, { state, max });
+      const kicked = await this.#operations.run('kick', { topic: this.#usedTopic }, { state, max });
       if (kicked.kind === 'error' && kicked.code !== 'not-found') return kicked;
       if (kicked.kind === 'ok' && kicked.value > 0) return `KICKED ${kicked.value}`;
     }
@@ -207,19 +212,19 @@ export class Session {
   }
 
   async #kickJob({ source, ...place }: JobPlace): Promise<Response> {
-    const kicked = await this.#queues.kick(source, place);
+    const kicked = await this.#operations.run('kick', source, place);
     if (kicked.kind === 'error') return notFoundOr(kicked);
     return kicked.value > 0 ? 'KICKED' : NOT_FOUND;
   }
 
   async #pause({ tube, seconds }: CommandOf<'pause-tube'>): Promise<Response> {
-    const counts = await countsOf(this.#queues, tube);
+    const counts = await countsOf(this.#operations, tube);
     if (counts.kind === 'error') return counts;
     if (!isInUse(counts.value) && !this.#server.referencedTubes().has(tube)) return NOT_FOUND;
     const source = sourceOf(tube);
     const declared = await declareTube(this.#server, this.#queues, source.topic);
     const durationMs = Math.min(seconds * 1000, DURATION_MAX_MS);
-    const paused = declared.kind === 'ok' ? await this.#queues.pause(source, durationMs) : declared;
+    const paused = declared.kind === 'ok' ? await this.#operations.run('pause', source, { durationMs }) : declared;
     if (paused.kind === 'error') return paused;
     const { pauses } = this.#server;
     pauses.set(tube, { count: (pauses.get(tube)?.count ?? 0) + 1, seconds });

@@ -1,5 +1,6 @@
 /** The `stats` and `list-tubes` commands. Job counts are those of the cluster; connection and command counts are this node's. */
 import { readOptions } from '../../message/index.ts';
+import type { Operations } from '../../queue/operations/index.ts';
 import { queueNameOfTopic } from '../../queue/service/index.ts';
 import type { Counts, PeekedMessage, Queues } from '../../queue/service/index.ts';
 import { VERSION } from '../../version.ts';
@@ -68,8 +69,8 @@ export function jobStats(id: number, topic: string, job: PeekedMessage, wallNow:
   });
 }
 
-export async function tubeStats(server: ServerState, queues: Queues, tube: string): Promise<Response> {
-  const result = await countsOf(queues, tube);
+export async function tubeStats(server: ServerState, operations: Operations, tube: string): Promise<Response> {
+  const result = await countsOf(operations, tube);
   if (result.kind === 'error') return result;
   if (!isInUse(result.value) && !server.referencedTubes().has(tube)) return NOT_FOUND;
   const counts = result.value;
@@ -89,13 +90,13 @@ export async function tubeStats(server: ServerState, queues: Queues, tube: strin
   });
 }
 
-export async function listTubes(server: ServerState, queues: Queues): Promise<Response> {
-  const all = await allTubes(server, queues);
+export async function listTubes(server: ServerState, queues: Queues, operations: Operations): Promise<Response> {
+  const all = await allTubes(server, queues, operations);
   return all.kind === 'error' ? all : yamlList(existingTubes(server, all.value));
 }
 
-export async function serverStats(server: ServerState, queues: Queues): Promise<Response> {
-  const all = await allTubes(server, queues);
+export async function serverStats(server: ServerState, queues: Queues, operations: Operations): Promise<Response> {
+  const all = await allTubes(server, queues, operations);
   if (all.kind === 'error') return all;
   const tubes = [...all.value.values()].flat();
   const { config, ports, incarnation } = server.node.options;

@@ -1,4 +1,5 @@
 /** Tubes as queues. A queue is created by the first `put` or `pause-tube`, and stays when the tube disappears from `list-tubes`. */
+import type { Operations } from '../../queue/operations/index.ts';
 import { OK, ok, queueError, queueNameOfTopic, topicOfQueueName } from '../../queue/service/index.ts';
 import type { Counts, QueueError, Queues, Result, Source } from '../../queue/service/index.ts';
 import { isTubeName } from './command-reader.ts';
@@ -28,8 +29,8 @@ export async function declareTube({ ids }: ServerState, queues: Queues, topic: s
 }
 
 /** One entry per partition; none if the queue does not exist. */
-export async function countsOf(queues: Queues, tube: string): Promise<Result<readonly Counts[]>> {
-  const result = await queues.counts(sourceOf(tube));
+export async function countsOf(operations: Operations, tube: string): Promise<Result<readonly Counts[]>> {
+  const result = await operations.run('counts', sourceOf(tube));
   return result.kind === 'error' && result.code === 'not-found' ? ok([]) : result;
 }
 
@@ -39,11 +40,11 @@ export function isInUse(partitions: readonly Counts[]): boolean {
 }
 
 /** A pause ends with its tube. Call it for a paused tube that no client of this node uses or watches. */
-export async function forgetPause({ pauses }: ServerState, queues: Queues, tube: string): Promise<Result> {
-  const counts = await countsOf(queues, tube);
+export async function forgetPause({ pauses }: ServerState, operations: Operations, tube: string): Promise<Result> {
+  const counts = await countsOf(operations, tube);
   if (counts.kind === 'error') return counts;
   if (isInUse(counts.value)) return OK;
-  const resumed = counts.value.length === 0 ? OK : await queues.pause(sourceOf(tube), 0);
+  const resumed = counts.value.length === 0 ? OK : await operations.run('pause', sourceOf(tube), { durationMs: 0 });
   if (resumed.kind === 'ok') pauses.delete(tube);
   return resumed;
 }
@@ -57,12 +58,16 @@ export function existingTubes(server: ServerState, all: ReadonlyMap<string, read
 }
 
 /** The queues that can be tubes. */
-export async function allTubes({ ids }: ServerState, queues: Queues): Promise<Result<Map<string, readonly Counts[]>>> {
+export async function allTubes(
+  { ids }: ServerState,
+  queues: Queues,
+  operations: Operations,
+): Promise<Result<Map<string, readonly Counts[]>>> {
   const names = queues
     .list()
     .flatMap(({ topic }) => (ids.numberOf(topic) === null ? [] : (queueNameOfTopic(topic) ?? [])));
   const results = await Promise.all(
-    names.filter(isTubeName).map(async (tube) => [tube, await countsOf(queues, tube)] as const),
+    names.filter(isTubeName).map(async (tube) => [tube, await countsOf(operations, tube)] as const),
   );
   const tubes = new Map<string, readonly Counts[]>();
   for (const [tube, result] of results) {

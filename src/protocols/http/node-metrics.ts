@@ -278,8 +278,8 @@ export function queueMetrics(node: ObservedNode): readonly MetricSample[] {
 }
 
 /** Beyond the series limit, queues with blocked schedules come first. */
-export function scheduleMetrics({ messages }: ObservedNode): readonly MetricSample[] {
-  const queues = messages.schedules.usage().toSorted((left, right) => right.blocked - left.blocked);
+export function scheduleMetrics({ operations }: ObservedNode): readonly MetricSample[] {
+  const queues = operations.schedules.usage().toSorted((left, right) => right.blocked - left.blocked);
   return queues
     .slice(0, SUBSCRIPTIONS_MAX)
     .flatMap(({ topic, schedules, blocked, runs }) => [

@@ -12,8 +12,9 @@ import type { NodeBackups } from '../../partition/index.ts';
 import type { MirrorService } from '../../mirror/index.ts';
 import type { LevelRange } from '../../platform/feature-level/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
+import type { NodeOperations } from '../../queue/operations/index.ts';
+import type { NodeHalfMessages } from '../../queue/rocketmq/half/index.ts';
 import type { SharePartitions } from '../../queue/share/index.ts';
-import type { MessageService } from '../../queue/message-service/index.ts';
 import type { RoutingService } from '../../queue/routing/index.ts';
 import type { QueueError, QueueService } from '../../queue/service/index.ts';
 import { currentHandlers } from './current-handler.ts';
@@ -83,7 +84,8 @@ export interface ServedBy {
   readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
   readonly isFenced: () => boolean;
-  readonly messages: MessageService;
+  readonly operations: NodeOperations;
+  readonly halfMessages: NodeHalfMessages;
   readonly schemas: SchemaService;
   readonly mirrors: MirrorService;
   readonly security: Security;
@@ -143,7 +145,7 @@ function copyHandlers(by: ServedBy, admin: TopicAdminOptions): readonly ApiHandl
 
 /** @param responseBytesLeft what an answer should keep to, as memory is now */
 export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: () => number): readonly ApiHandler[] {
-  const { broker, commands, config, queues, routing, fencedError, sessionMemory } = by;
+  const { broker, commands, config, queues, operations, halfMessages, routing, fencedError, sessionMemory } = by;
   const { groups, transactions, verifier } = by.coordinators;
   const markers = writeTxnMarkersHandler(broker, {
     onOffsetsMarker: (partition, marker) => groups.transactionEnded(partition.id.index, marker),
@@ -193,7 +195,16 @@ export function serverHandlers(by: ServedBy, log: LogSink, responseBytesLeft: ()
     ...clientQuotaHandlers(admin),
     schemaRegistryHandler(by.schemas),
     ...copyHandlers(by, admin),
-    ...queueHandlers({ ...broker, queues, routing, fencedError, responseBytesLeft, sessionMemory }, by.messages),
+    ...queueHandlers({
+      ...broker,
+      queues,
+      operations,
+      halfMessages,
+      routing,
+      fencedError,
+      responseBytesLeft,
+      sessionMemory,
+    }),
     ...groupHandlers(groups, transactions),
     ...shareHandlers(broker, groups, by.shares, fetchLimits, by.security),
     ...transactionHandlers(transactions, groups.topic, groups.options.patterns),

@@ -1,7 +1,8 @@
 /** An authenticated connection of either protocol: its permissions and quotas, and how it stores messages. */
 import { delayTopicOf } from '../../cluster/controller/index.ts';
 import type { Topic } from '../../cluster/metadata/index.ts';
-import type { Messages } from '../../queue/message-service/index.ts';
+import type { Operations } from '../../queue/operations/index.ts';
+import type { HalfMessages } from '../../queue/rocketmq/half/index.ts';
 import { contentBytes, queueError } from '../../queue/service/index.ts';
 import type { MessageId, QueueError, Queues, Result } from '../../queue/service/index.ts';
 import type { RequestAccess } from '../../security/index.ts';
@@ -22,7 +23,8 @@ export class RocketClient {
   readonly admission: Admission;
   readonly access: RequestAccess;
   readonly topics: Topics;
-  readonly messages: Messages;
+  readonly messages: HalfMessages;
+  readonly operations: Operations;
   readonly #queues: Queues;
 
   /**
@@ -44,7 +46,8 @@ export class RocketClient {
     this.connection = connection;
     this.topics = new Topics(server, login.caller, request);
     this.access = this.topics.access;
-    this.messages = node.messages.as(login.caller, request);
+    this.messages = node.halfMessages.as(login.caller, request);
+    this.operations = node.operations.as(login.caller, request);
     this.#queues = node.queues.as(login.caller, request);
     this.admission = connection.meter = new Admission(login, clientId, onReady, this.#queues);
   }

@@ -140,7 +140,9 @@ export class Topics {
     );
     const delays = delayTopicOf(this.#node.image(), topic);
     // A controller of an earlier release leaves the delay queue behind.
-    return deleted.kind === 'ok' && delays !== null ? this.#node.queues.internal.delete(delays.name) : deleted;
+    return deleted.kind === 'ok' && delays !== null
+      ? this.#node.operations.internal.run('delete', { topic: delays.name })
+      : deleted;
   }
 
   /** Sets group configs, and deletes those whose value is null. The caller has authorized that. */

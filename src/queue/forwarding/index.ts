@@ -5,8 +5,7 @@ import { Forwarder } from './forwarder.ts';
 import { PinRelease } from './pin-release.ts';
 import { ForwardTarget } from './target.ts';
 
-export { LEADER_CHANGED } from './access.ts';
-export { hasBacklog } from './backlogs.ts';
+export { hasBacklog, reroutingNotes } from './backlogs.ts';
 export type { ForwardingContext } from './context.ts';
 export type { ExchangeRouter } from './forward-plan.ts';
 

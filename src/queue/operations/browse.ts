@@ -3,17 +3,11 @@
  *
  * The leader filters, so only matches cross the network. A call examines a bounded number of messages and returns a cursor.
  */
-import { queueMode } from '../../cluster/metadata/index.ts';
-import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import { readDeadLetter } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import { hasFields } from '../../replication/rpc/index.ts';
-import type { RequestAccess } from '../../security/index.ts';
-import { LEADER_CHANGED, notWithin } from '../forwarding/access.ts';
-import type { ForwardingContext } from '../forwarding/index.ts';
-import { QUEUE_GROUP } from '../engine/index.ts';
 import type { Subscription } from '../engine/index.ts';
-import { ok, payloadBytes, peekOffsets, queueError, withSubscription } from '../service/index.ts';
+import { LEADERSHIP_LOST, notWithin, ok, payloadBytes, peekOffsets, withSubscription } from '../service/index.ts';
 import type {
   LeaderCall,
   MessageId,
@@ -23,6 +17,8 @@ import type {
   Result,
   Source,
 } from '../service/index.ts';
+import { READ } from './operation.ts';
+import type { Call, Operation, OperationContext } from './operation.ts';
 
 interface Match {
   /** Default: any. */
@@ -62,11 +58,6 @@ const SCAN_MESSAGES = 1000;
 /** The budget of one call. The scan that exceeds a byte limit is the last. */
 const LIMITS = { scans: 100, bytesRead: 64 << 20, bytesReturned: 4 << 20 };
 
-const NEEDS_LEVEL_3 = queueError(
-  'unsupported',
-  'browsing a queue needs feature level 3: run `flotilla cluster upgrade`',
-);
-
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 function matches({ key, value, headers }: PeekedMessage, { contains, deadLetters }: Match): boolean {
@@ -100,20 +91,6 @@ async function scan(subscription: Subscription, request: ScanRequest): Promise<S
   return { messages, next, bytesRead: read.reduce((sum, each) => sum + payloadBytes(each), 0) };
 }
 
-function readableTopic(image: MetadataImage, access: RequestAccess, name: string, group: string): Result<Topic> {
-  const hasGroup = group !== QUEUE_GROUP;
-  if (hasGroup && access.denies('read', 'group', group))
-    return queueError('denied', `not authorized to read group ${group}`);
-  if (access.denies('read', 'topic', name)) return queueError('denied', `not authorized to read topic ${name}`);
-  const topic = image.topicsByName.get(name);
-  if (topic === undefined) return queueError('not-found', `no queue or topic is named ${name}`);
-  if (queueMode(topic) === (hasGroup ? 'subscriptions' : 'queue')) return ok(topic);
-  return queueError(
-    'conflict',
-    `topic ${name} ${hasGroup ? 'has no subscriptions' : 'is not a queue: name a group if it has subscriptions'}`,
-  );
-}
-
 const isScanRequest = hasFields({
   group: (group) => typeof group === 'string',
   from: Number.isSafeInteger,
@@ -121,11 +98,9 @@ const isScanRequest = hasFields({
 });
 
 export class Browser {
-  readonly #context: ForwardingContext;
   readonly #scan: LeaderCall<ScanRequest, Scanned>;
 
-  constructor(context: ForwardingContext) {
-    this.#context = context;
+  constructor(context: OperationContext) {
     this.#scan = context.queues.leaders.define<ScanRequest, Scanned>(
       'browse',
       async (partition, request) => {
@@ -134,23 +109,15 @@ export class Browser {
         );
         if ('kind' in found) return found;
         const scanned = await scan(found, request);
-        return scanned === null ? LEADER_CHANGED : ok(scanned);
+        return scanned === null ? LEADERSHIP_LOST : ok(scanned);
       },
       isScanRequest,
     );
   }
 
-  async page(
-    access: RequestAccess,
-    { topic: name, group = QUEUE_GROUP }: Source,
-    options: BrowseOptions,
-  ): Promise<Result<BrowsedPage>> {
+  async page({ topic, group }: Call, options: BrowseOptions): Promise<Result<BrowsedPage>> {
     const { max, from = { partition: 0, offset: 0 }, ...match } = options;
-    const image = this.#context.image();
-    const topic = notWithin('max', max, 1, SCAN_MESSAGES) ?? readableTopic(image, access, name, group);
-    if (topic.kind === 'error') return topic;
-    if (image.featureLevel < FeatureLevel.V3) return NEEDS_LEVEL_3;
-    const { id: topicId, partitions } = topic.value;
+    const { id: topicId, partitions } = topic;
     const messages: PeekedMessage[] = [];
     let { partition, offset } = from;
     let [scans, bytesRead, bytesReturned] = [0, 0, 0];
@@ -171,3 +138,13 @@ export class Browser {
     return ok({ messages, next: null });
   }
 }
+
+export const browse: Operation<BrowseOptions, BrowsedPage, Browser> = {
+  permission: READ,
+  allowsInternal: true,
+  check: (_call, { max }) => notWithin('max', max, 1, SCAN_MESSAGES),
+  level: { min: FeatureLevel.V3, needs: 'browsing a queue needs' },
+  service: Browser,
+  run: (call, options, browser) => browser.page(call, options),
+  audit: null,
+};

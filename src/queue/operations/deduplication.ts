@@ -3,7 +3,6 @@ import { integerOf, queueMode, topicConfig } from '../../cluster/metadata/index.
 import { DEFAULT_DEDUPE_WINDOW_MS, HEADER_LIMITS } from '../../message/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import type { RequestAccess } from '../../security/index.ts';
 import { IDS_MAX } from '../engine/dedupe/index.ts';
 import type {
   Deduplicator,
@@ -14,10 +13,9 @@ import type {
   JobStage,
   KnownDuplicates,
 } from '../engine/dedupe/index.ts';
-import { LEADER_CHANGED, notWithin, permittedTopic } from '../forwarding/access.ts';
-import type { ForwardingContext } from '../forwarding/index.ts';
-import { ok, queueError } from '../service/index.ts';
+import { LEADERSHIP_LOST, notWithin, ok, queueError } from '../service/index.ts';
 import type { LeaderCall, MessageId, Result } from '../service/index.ts';
+import type { Operation, OperationContext } from './operation.ts';
 
 /** Consecutive offsets of one partition. */
 export interface SentRange {
@@ -29,11 +27,9 @@ export interface SentRange {
 const RANGE_MAX = 10_000;
 const VERDICT_WAIT_MS = 5000;
 const WARN_EVERY_MS = 60_000;
-const NEEDS_LEVEL_3 = queueError('unsupported', 'deduplication needs feature level 3: run `flotilla cluster upgrade`');
-const NEEDS_LEVEL_4 = queueError('unsupported', 'job ids need feature level 4: run `flotilla cluster upgrade`');
 
 export class Deduplication {
-  readonly #context: ForwardingContext;
+  readonly #context: OperationContext;
   readonly #claim: LeaderCall<IdRows, Duplicates>;
   readonly #replace: LeaderCall<readonly number[], true>;
   readonly #duplicates: LeaderCall<SentRange, KnownDuplicates>;
@@ -41,7 +37,7 @@ export class Deduplication {
   readonly #probe: LeaderCall<readonly JobPlace[], readonly JobStage[]>;
   #warnAt = -Infinity;
 
-  constructor(context: ForwardingContext) {
+  constructor(context: OperationContext) {
     this.#context = context;
     this.#claim = this.#define('dedupe-claim', (dedupe, rows) => dedupe.claim(rows));
     this.#replace = this.#define('dedupe-replace', (dedupe, offsets) => dedupe.replace(offsets));
@@ -54,33 +50,12 @@ export class Deduplication {
     context.engine.onLeader((leader) => leader.linkDedupe(this.#linkOf(leader.partition)));
   }
 
-  async duplicates(access: RequestAccess, name: string, range: SentRange): Promise<Result<KnownDuplicates>> {
-    const image = this.#context.image();
-    const topic = permittedTopic(image, access, 'write', name);
-    if (topic.kind === 'error') return topic;
-    if (queueMode(topic.value) === null) return queueError('conflict', `topic ${name} is not a queue`);
-    if (image.featureLevel < FeatureLevel.V3) return NEEDS_LEVEL_3;
-    const { partition, offset, count } = range;
-    if (partition >= topic.value.partitions.length)
-      return queueError('unavailable', `this node knows no partition ${partition} of topic ${name}`);
-    return (
-      notWithin('offset', offset, 0, Number.MAX_SAFE_INTEGER - RANGE_MAX) ??
-      notWithin('count', count, 1, RANGE_MAX) ??
-      this.#duplicates({ topicId: topic.value.id, partition }, range, VERDICT_WAIT_MS)
-    );
+  duplicates(topicId: string, range: SentRange): Promise<Result<KnownDuplicates>> {
+    return this.#duplicates({ topicId, partition: range.partition }, range, VERDICT_WAIT_MS);
   }
 
-  async findJob(access: RequestAccess, name: string, jobId: string): Promise<Result<MessageId | null>> {
-    const image = this.#context.image();
-    const topic = permittedTopic(image, access, 'read', name);
-    if (topic.kind === 'error') return topic;
-    if (queueMode(topic.value) !== 'queue')
-      return queueError('conflict', `topic ${name} is not a queue, so it has no job ids`);
-    if (image.featureLevel < FeatureLevel.V4) return NEEDS_LEVEL_4;
-    const topicId = topic.value.id;
-    const found =
-      notWithin('the byte length of a job id', Buffer.byteLength(jobId), 1, HEADER_LIMITS.keyBytes) ??
-      (await this.#findJob({ topicId, partition: 0 }, jobId));
+  async findJob(topicId: string, jobId: string): Promise<Result<MessageId | null>> {
+    const found = await this.#findJob({ topicId, partition: 0 }, jobId);
     if (found.kind === 'error') return found;
     return found.value.job === null ? ok(null) : this.#onceDecided(topicId, found.value.job);
   }
@@ -107,7 +82,7 @@ export class Deduplication {
     return queues.leaders.define(method, async (partition, request: Request) => {
       const leader = await engine.whenLeader(partition);
       const response = leader === null || leader.closed ? null : await serve(leader.startDedupe(), request, partition);
-      return response === null ? LEADER_CHANGED : ok(response);
+      return response === null ? LEADERSHIP_LOST : ok(response);
     });
   }
 
@@ -136,3 +111,37 @@ export class Deduplication {
     };
   }
 }
+
+/** Which of these messages were duplicates, once their verdicts are committed. */
+export const duplicates: Operation<SentRange, KnownDuplicates, Deduplication> = {
+  permission: { topic: 'write' },
+  check({ topic }, { partition, offset, count }) {
+    if (queueMode(topic) === null) return queueError('conflict', `topic ${topic.name} is not a queue`);
+    if (partition >= topic.partitions.length)
+      return queueError('unavailable', `this node knows no partition ${partition} of topic ${topic.name}`);
+    return (
+      notWithin('offset', offset, 0, Number.MAX_SAFE_INTEGER - RANGE_MAX) ?? notWithin('count', count, 1, RANGE_MAX)
+    );
+  },
+  level: { min: FeatureLevel.V3, needs: 'deduplication needs' },
+  service: Deduplication,
+  run: ({ topic }, range, service) => service.duplicates(topic.id, range),
+  audit: null,
+};
+
+/** The last job that took this id. It may be finished. */
+export const findJob: Operation<{ readonly jobId: string }, MessageId | null, Deduplication> = {
+  fields: { jobId: (value) => typeof value === 'string' },
+  permission: { topic: 'read' },
+  check({ topic }, { jobId }) {
+    if (queueMode(topic) !== 'queue')
+      return queueError('conflict', `topic ${topic.name} is not a queue, so it has no job ids`);
+    // UTF-8 has one replacement for all lone surrogates, so another job would be found.
+    if (/\p{Surrogate}/u.test(jobId)) return queueError('invalid', 'a job id must be well-formed text');
+    return notWithin('the byte length of a job id', Buffer.byteLength(jobId), 1, HEADER_LIMITS.keyBytes);
+  },
+  level: { min: FeatureLevel.V4, needs: 'job ids need' },
+  service: Deduplication,
+  run: ({ topic }, { jobId }, service) => service.findJob(topic.id, jobId),
+  audit: null,
+};

@@ -9,13 +9,11 @@ import { queueMode } from '../../cluster/metadata/index.ts';
 import { compileSqlFilter, errorGroupKey, readDeadLetter } from '../../message/index.ts';
 import type { ErrorText } from '../../message/index.ts';
 import { FeatureLevel } from '../../platform/feature-level/index.ts';
-import type { RequestAccess } from '../../security/index.ts';
 import { QUEUE_GROUP } from '../engine/index.ts';
 import type { Subscription } from '../engine/index.ts';
-import { ok, queueError } from '../service/index.ts';
-import type { LeaderCall as Call, MessageId, PartitionRef, QueueError, Result } from '../service/index.ts';
-import { LEADER_CHANGED, notWithin, permittedTopic } from '../forwarding/access.ts';
-import type { ForwardingContext } from '../forwarding/context.ts';
+import { clientTopic, denied, LEADERSHIP_LOST, notWithin, ok, queueError } from '../service/index.ts';
+import type { LeaderCall, MessageId, PartitionRef, QueueError, Result } from '../service/index.ts';
+import type { Call, Operation, OperationContext } from './operation.ts';
 
 export interface RedriveOptions {
   /** Most messages to move in this call, from 1 to 1,000. */
@@ -114,36 +112,30 @@ function invalidOptions({ max, ids = [], filter = '' }: RedriveOptions): QueueEr
 }
 
 export class Redrive {
-  readonly #context: ForwardingContext;
-  readonly #end: Call<null, number>;
-  readonly #list: Call<ListRequest, Page>;
-  readonly #mark: Call<readonly number[], number>;
+  readonly #context: OperationContext;
+  readonly #end: LeaderCall<null, number>;
+  readonly #list: LeaderCall<ListRequest, Page>;
+  readonly #mark: LeaderCall<readonly number[], number>;
 
-  constructor(context: ForwardingContext) {
+  constructor(context: OperationContext) {
     this.#context = context;
     const define = <Request, Response>(
       method: string,
       work: (subscription: Subscription, request: Request) => Promise<Response | null>,
-    ): Call<Request, Response> =>
+    ): LeaderCall<Request, Response> =>
       context.queues.leaders.define(method, async (partition, request: Request) => {
         const subscription = (await context.engine.whenLeader(partition))?.subscription(QUEUE_GROUP) ?? null;
         const response = subscription && (await work(subscription, request));
-        return response === null ? LEADER_CHANGED : ok(response);
+        return response === null ? LEADERSHIP_LOST : ok(response);
       });
     this.#end = define('redrive-end', ({ partition }) => Promise.resolve(partition.highWatermark));
     this.#list = define('redrive-list', list);
     this.#mark = define('redrive-mark', mark);
   }
 
-  async step(access: RequestAccess, queue: string, options: RedriveOptions): Promise<Result<RedriveProgress>> {
-    const topic = invalidOptions(options) ?? permittedTopic(this.#context.image(), access, 'read', queue);
-    if (topic.kind === 'error') return topic;
-    if (queueMode(topic.value) !== 'queue')
-      return queueError('conflict', `topic ${queue} is not a queue, so it cannot be redriven`);
+  async step({ topic, access }: Call, options: RedriveOptions): Promise<Result<RedriveProgress>> {
     const { error } = options;
-    if (error !== undefined && this.#context.image().featureLevel < FeatureLevel.V4)
-      return queueError('unsupported', 'a redrive by error needs feature level 4: run `flotilla cluster upgrade`');
-    const { id: topicId, partitions } = topic.value;
+    const { id: topicId, partitions } = topic;
     const wanted = [...new Set(options.ids?.map(({ partition }) => partition) ?? partitions.keys())];
     const ranges = options.cursor === undefined ? await this.#ranges(topicId, wanted) : decodeCursor(options.cursor);
     if (ranges.kind === 'error') return ranges;
@@ -181,14 +173,31 @@ export class Redrive {
     return ok(ranges);
   }
 
-  async #start(access: RequestAccess, queue: PartitionRef, candidates: Page['candidates']): Promise<Result<number>> {
+  async #start(access: Call['access'], queue: PartitionRef, candidates: Page['candidates']): Promise<Result<number>> {
     const offsets: number[] = [];
     for (const { offset, origin } of candidates) {
-      const topic = origin === null ? null : permittedTopic(this.#context.image(), access, 'write', origin);
-      if (topic?.kind === 'error' && topic.code === 'denied') return topic;
-      if (topic?.kind === 'ok') offsets.push(offset);
+      if (origin === null) continue;
+      const denial = denied(access, 'write', origin);
+      if (denial !== null) return denial;
+      if (clientTopic(this.#context.image(), origin).kind === 'ok') offsets.push(offset);
     }
     const held = offsets.length === 0 ? ok(0) : await this.#mark(queue, offsets);
     return held.kind === 'error' ? held : ok(offsets.length - held.value);
   }
 }
+
+/** One call examines at most 1,000 messages: repeat it with the returned cursor. It also needs WRITE on each origin. */
+export const redrive: Operation<RedriveOptions, RedriveProgress, Redrive> = {
+  permission: { topic: 'read', withoutVhostGrants: true },
+  check: ({ topic }, options) =>
+    invalidOptions(options) ??
+    (queueMode(topic) === 'queue'
+      ? null
+      : queueError('conflict', `topic ${topic.name} is not a queue, so it cannot be redriven`)),
+  level: { min: FeatureLevel.V4, needs: 'a redrive by error needs', when: ({ error }) => error !== undefined },
+  service: Redrive,
+  run: (call, options, service) => service.step(call, options),
+  audit: {
+    change: (_options, done) => (done?.redriven === 0 ? null : `redrive ${done?.redriven ?? 'the'} messages from`),
+  },
+};

@@ -8,6 +8,7 @@ import type { Ports } from '../../platform/ports/index.ts';
 import type { Streams } from '../../replication/rpc/index.ts';
 import type { Security } from '../../security/index.ts';
 import type { QueueEngine } from '../engine/index.ts';
+import type { NodeOperations } from '../operations/index.ts';
 import type { NodeQueues } from '../service/index.ts';
 
 export interface RoutingContext {
@@ -19,6 +20,7 @@ export interface RoutingContext {
   readonly engine: QueueEngine;
   readonly streams: Streams;
   readonly queues: NodeQueues;
+  readonly operations: NodeOperations;
   readonly commands: CommandPort;
   readonly image: () => MetadataImage;
   readonly untilApplied: (applied: (image: MetadataImage) => boolean, timeoutMs: number) => Promise<boolean>;

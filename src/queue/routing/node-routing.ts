@@ -90,13 +90,14 @@ export class NodeRouting implements RoutingService {
   }
 
   as(caller: Caller, request: string, protocol = request): Routing {
-    const { security, queues, onIgnored } = this.#parts.context;
+    const { security, queues, operations, onIgnored } = this.#parts.context;
     const parts: CallerParts = {
       principal: caller.principal,
       ...this.#parts,
       protocol,
       access: new RequestAccess(security.authorizer, caller, request),
       queues: queues.as(caller, request, ROUTED_HOLDER),
+      operations: operations.as(caller, request),
       audit: (change) => security.audit.change(caller, request, { change }),
       ignore: (options, type, vhost, name) => {
         for (const each of options) onIgnored({ ...each, protocol, resource: `${type} '${name}' in vhost '${vhost}'` });

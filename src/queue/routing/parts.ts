@@ -1,6 +1,7 @@
 /** The node-wide parts of routing, and the same together with one caller's permissions. */
 import type { IgnoredArgument } from '../../cluster/metadata/routing/index.ts';
 import type { Principal, RequestAccess } from '../../security/index.ts';
+import type { Operations } from '../operations/index.ts';
 import type { Queues } from '../service/index.ts';
 import type { RoutingContext } from './context.ts';
 import type { QueueKeepers } from './lifecycle/queue-keepers.ts';
@@ -28,6 +29,7 @@ export interface CallerParts extends NodeParts {
   readonly protocol: string;
   readonly access: RequestAccess;
   readonly queues: Queues;
+  readonly operations: Operations;
   readonly audit: (change: string) => void;
   /** Reports options without effect. `type` and `name` say what they were set on. */
   readonly ignore: (options: readonly IgnoredArgument[], type: string, vhost: string, name: string) => void;

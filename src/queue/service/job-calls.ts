@@ -1,21 +1,7 @@
 /** Looks up messages by id at their leader, whether they are finished or not. */
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
-import { FeatureLevel } from '../../platform/feature-level/index.ts';
 import type * as engine from '../engine/index.ts';
 import type { Jobs } from './jobs.ts';
 import { RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
-import { outOfRange } from './limits.ts';
-import { queueError } from './result.ts';
-import type { QueueError } from './result.ts';
-
-export function refuseQuery(image: MetadataImage, { offsets }: engine.JobQuery): QueueError | null {
-  if (image.featureLevel < FeatureLevel.V3)
-    return queueError(
-      'unsupported',
-      'looking up jobs and their results needs feature level 3: run `flotilla cluster upgrade`',
-    );
-  return offsets.map((offset) => outOfRange({ offset })).find((error) => error !== null) ?? null;
-}
 
 /** Null if leadership was lost. */
 export async function readJobs(subscription: engine.Subscription, query: engine.JobQuery): Promise<Jobs | null> {

@@ -3,6 +3,7 @@ import { queueError } from './result.ts';
 import type { QueueError } from './result.ts';
 
 const DURATION_MAX_MS = 3650 * 86_400_000;
+const GROUP_BYTES_MAX = 255;
 
 const RANGES = {
   bytesMax: [1, 2 ** 31 - 1],
@@ -28,4 +29,16 @@ export function outOfRange(fields: object): QueueError | null {
       return queueError('invalid', `${name} must be an integer from ${least} to ${most}`);
   }
   return null;
+}
+
+export function notWithin(field: string, value: number, min: number, max: number): QueueError | null {
+  const isValid = Number.isInteger(value) && value >= min && value <= max;
+  return isValid ? null : queueError('invalid', `${field} must be an integer from ${min} to ${max}, not ${value}`);
+}
+
+/** A share group may have a longer name. Its subscription can still be inspected and deleted. */
+export function overlongGroup(group: string): QueueError | null {
+  return Buffer.byteLength(group) > GROUP_BYTES_MAX
+    ? queueError('invalid', `group must have at most ${GROUP_BYTES_MAX} bytes`)
+    : null;
 }

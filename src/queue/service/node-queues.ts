@@ -12,6 +12,7 @@ import { CallerQueues } from './caller-queues.ts';
 import type { ServiceParts } from './caller-queues.ts';
 import { ForwardingWait } from './forwarding-wait.ts';
 import { defineSubscriptionCalls } from './leader-calls.ts';
+import type { SubscriptionCalls } from './leader-calls.ts';
 import { CONSUME, serveConsume } from './leader-consume.ts';
 import { relayPermits } from './leader-permits.ts';
 import { PUBLISH, servePublish } from './leader-publish.ts';
@@ -43,6 +44,8 @@ export class NodeQueues implements QueueService {
   readonly forwardingWait: ForwardingWait;
   /** For routing, which authorizes its messages and writes their envelopes itself. */
   readonly publisher: Publisher;
+  /** For the queue operations, which authorize their callers themselves. */
+  readonly calls: SubscriptionCalls;
   readonly #security: Security;
   readonly #parts: ServiceParts;
   #seen: MetadataImage | null = null;
@@ -58,6 +61,7 @@ export class NodeQueues implements QueueService {
     this.leaders = router;
     this.forwardingWait = new ForwardingWait(router, engine, ports.log);
     const calls = defineSubscriptionCalls(router, engine);
+    this.calls = calls;
     let holders = 0;
     this.publisher = new Publisher({ ...options, router, turn });
     this.#parts = {
@@ -76,7 +80,7 @@ export class NodeQueues implements QueueService {
   as(caller: Caller, request: string, holderPrefix = ''): Queues {
     const { authorizer, audit } = this.#security;
     const parts: ServiceParts = {
-      audit: (operation, topic) => audit.change(caller, request, { change: `${operation} queue ${topic}` }),
+      audit: (change) => audit.change(caller, request, { change }),
       ...this.#parts,
       newHolder: () => holderPrefix + this.#parts.newHolder(),
     };

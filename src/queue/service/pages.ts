@@ -11,9 +11,10 @@ import { openBatches } from '../../client/index.ts';
 import type { AbortedFrom } from '../../client/index.ts';
 import type { Partition } from '../../partition/index.ts';
 import type { Clock, Timer } from '../../platform/ports/index.ts';
-import { LEADER_CHANGED } from '../forwarding/index.ts';
-import { ok, payloadBytes, queueError } from './index.ts';
-import type { Result } from './index.ts';
+import { payloadBytes } from '../engine/message/index.ts';
+import { LEADERSHIP_LOST } from './leader-calls.ts';
+import { ok, queueError } from './result.ts';
+import type { Result } from './result.ts';
 
 const PAGE_BYTES = 256 << 10;
 const KEPT_BYTES_MAX = 32 << 20;
@@ -48,7 +49,7 @@ export interface StoredPage {
 export async function readStoredPage(partition: Partition, from: number): Promise<Result<StoredPage | null>> {
   const read = await partition.read(from, byteCount(PAGE_BYTES), true, VIEW);
   if (read.kind === 'offset-out-of-range') return ok(null);
-  if (read.kind !== 'read') return LEADER_CHANGED;
+  if (read.kind !== 'read') return LEADERSHIP_LOST;
   const { run, aborted } = read;
   const [batches, next] = [Buffer.concat(run?.buffers ?? []), run?.positions.at(-1)?.end ?? from];
   run?.release();

@@ -5,15 +5,10 @@
 import type { Partition } from '../../partition/index.ts';
 import type { RequestCheck } from '../../replication/rpc/index.ts';
 import type { Caller } from '../../security/index.ts';
-import type { JobQuery } from '../engine/index.ts';
-import type { Jobs } from './jobs.ts';
 import type {
-  Counts,
   Delivery,
   MessageId,
-  MessageState,
   NewMessage,
-  PeekedMessage,
   Receipt,
   RecordRange,
   Settlement,
@@ -59,25 +54,6 @@ export interface Queues {
   describe(topic: string): Result<QueueInfo>;
   /** The queues that the caller may describe, by name. */
   list(): readonly QueueInfo[];
-  /** Needs DELETE. */
-  delete(topic: string): Promise<Result>;
-  /**
-   * Creates a group's subscription if it is missing, and sets its own `queue.*` configs; null removes one. Needs READ, and to change
-   * configs ALTER_CONFIGS on the group and feature level 3. The topic has `queue.mode=subscriptions`.
-   */
-  subscribe(
-    source: Required<Source>,
-    start: StartPosition,
-    configs?: Readonly<Record<string, string | null>>,
-  ): Promise<Result>;
-  /** Needs DELETE on the group. */
-  unsubscribe(source: Required<Source>): Promise<Result>;
-  /** The subscribed groups that the caller may describe. */
-  groups(topic: string): Promise<Result<readonly string[]>>;
-  /** Discards the messages that no consumer holds, and returns their number. Needs DELETE. */
-  purge(source: Source): Promise<Result<number>>;
-  /** One entry per partition. Needs DESCRIBE. */
-  counts(source: Source): Promise<Result<readonly Counts[]>>;
 
   /**
    * Appends to a queue or a plain topic and resolves once committed. Messages for one partition are appended in the order of the
@@ -94,22 +70,6 @@ export interface Queues {
   receive(source: Source, options: ReceiveOptions): Promise<Result<readonly Delivery[]>>;
   /** Resolves once committed. Calls of one turn share a request and a commit. Acking a finished message succeeds. */
   settle(source: Source, receipt: Receipt, settlement: Settlement): Promise<Result>;
-  /** Discards a message that is in one of `states`, by default ready, delayed or buried. Otherwise: `not-found`. */
-  cancel(source: Source, id: MessageId, states?: readonly MessageState[]): Promise<Result>;
-  /** Makes one buried or delayed message ready, or up to `max` of a state. Returns their number. */
-  kick(
-    source: Source,
-    which: MessageId | { readonly state: 'buried' | 'delayed'; readonly max: number },
-  ): Promise<Result<number>>;
-  /** Delivers nothing for so long; 0 resumes. A leader change also resumes. */
-  pause(source: Source, durationMs: number): Promise<Result>;
-  /** One unfinished message, or the first `max` of a state in the order in which they leave it. Changes nothing. */
-  peek(
-    source: Source,
-    which: MessageId | { readonly state: MessageState; readonly max: number },
-  ): Promise<Result<readonly PeekedMessage[]>>;
-  /** The state, errors, progress and result of messages of one partition, finished or not. Needs feature level 3. */
-  jobs(source: Source, partition: number, query: JobQuery): Promise<Result<Jobs>>;
   /** Committed records of any topic, without control records. */
   read(topic: string, partition: number, range: ReadOptions): Promise<Result<RecordRange>>;
 }

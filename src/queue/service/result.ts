@@ -23,6 +23,8 @@ export interface QueueError {
   readonly message: string;
   /** With `full`: the queue's length limit refused the message, and no buffer. Older nodes do not send it. */
   readonly isLengthLimit?: true;
+  /** With `denied`: the permission of the operation that the caller lacks. */
+  readonly lacks?: { readonly operation: string; readonly type: 'topic' | 'group' };
 }
 
 export type Result<Value = null> = { readonly kind: 'ok'; readonly value: Value } | QueueError;
@@ -35,4 +37,8 @@ export const OK: Result = ok(null);
 
 export function queueError(code: QueueErrorCode, message: string): QueueError {
   return { kind: 'error', code, message };
+}
+
+export function mapResult<From, To>(result: Result<From>, change: (value: From) => To): Result<To> {
+  return result.kind === 'ok' ? ok(change(result.value)) : result;
 }

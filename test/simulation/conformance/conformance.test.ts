@@ -123,7 +123,7 @@ rule('what a client sent before it vanished is stored, also if it has to wait', 
   client.wire.destroy();
   await cluster.until(() => rig.entriesOf(client).length === 0, 30_000, 'its requests have started');
   await cluster.run(100);
-  expect(await cluster.wait(rig.queues.counts({ topic: rig.queue }))).toMatchObject({
+  expect(await cluster.wait(rig.operations.run('counts', { topic: rig.queue }))).toMatchObject({
     value: [{ counts: { ready: 10 } }],
   });
 });
@@ -296,7 +296,7 @@ rule('a client cannot write what the broker asserts', ['headers'], async (driver
   expect(await rig.wait(client.publish(rig.queue, 'x', { ...FORGED, own: 'kept' }))).toBe(true);
   const {
     value: [{ headers }],
-  } = await cluster.wait(rig.queues.peek({ topic: rig.queue }, { state: 'ready', max: 1 }));
+  } = await cluster.wait(rig.operations.run('peek', { topic: rig.queue }, { state: 'ready', max: 1 }));
   const stored = headers.map(({ key, value }) => `${key}=${Buffer.from(value)}`);
   expect(stored).toContain('own=kept');
   for (const [key, value] of Object.entries(FORGED)) expect(stored).not.toContain(`${key}=${value}`);

@@ -104,8 +104,12 @@ export class Rig {
     const { connections, requests, responses } = this.node.clients;
     const isEmpty = () => connections.list().length + requests.bytes + responses.queued === 0;
     await this.cluster.until(isEmpty, 10_000, 'connections and their memory are released');
-    await this.cluster.wait(this.queues.delete(this.queue));
+    await this.cluster.wait(this.operations.run('delete', { topic: this.queue }));
     expect(this.cluster.ends).toEqual([]);
+  }
+
+  get operations() {
+    return this.node.operations.internal;
   }
 
   /** The queue service, as `admin`. */

@@ -3,11 +3,15 @@ import { queueMode } from '../../../cluster/metadata/index.ts';
 import { queueNames } from '../../../operations/index.ts';
 import type { QueueNames } from '../../../operations/index.ts';
 import type { QueueView } from '../../../operations/queue-state/index.ts';
+import { OPERATIONS } from '../../../queue/operations/index.ts';
+import type { InputOf, OperationName, Operations, OutputOf } from '../../../queue/operations/index.ts';
 import type { RoutingErrorCode, RoutingResult } from '../../../queue/routing/index.ts';
 import { ok } from '../../../queue/service/index.ts';
 import type { Queues, Source } from '../../../queue/service/index.ts';
-import { acquireAll, QuotaAccount, userName } from '../../../security/index.ts';
+import { acquireAll, operationOf, QuotaAccount, userName } from '../../../security/index.ts';
 import type { Cost } from '../../../security/index.ts';
+import { onTopic } from '../route.ts';
+import type { Route } from '../route.ts';
 import { ApiError } from './api-error.ts';
 import { CLIENT_ID } from './caller-clients.ts';
 import type { ApiCall } from './endpoint.ts';
@@ -51,9 +55,11 @@ export function namesOf({ node }: ApiCall, topic: string): QueueNames & { readon
   return { topic, ...queueNames(topic, node.image().routing) };
 }
 
-export function viewOf({ node, allows }: ApiCall, queues: Queues): QueueView {
+export function viewOf(call: ApiCall): QueueView {
+  const { node, allows } = call;
+  const operations = node.operations.as(call.caller, requestName(call));
   const mayDescribe = (topic: string): boolean => allows('describe', 'topic', topic);
-  return { clock: node.options.ports.clock, image: () => node.image(), routing: node.routing, queues, mayDescribe };
+  return { clock: node.options.ports.clock, image: () => node.image(), routing: node.routing, operations, mayDescribe };
 }
 
 export type QuotaCall = Pick<ApiCall, 'node' | 'caller'>;
@@ -69,6 +75,27 @@ export function accountOf({ node, caller }: QuotaCall): QuotaAccount {
 export function queuesOf(call: ApiCall, ...costs: readonly Cost[]): Promise<Queues> {
   const queues = valueOf(call.node.fencedError ?? ok(call.node.queues.as(call.caller, requestName(call))));
   return untilAdmitted(call, [['request_rate', 1], ...costs]).then(() => queues);
+}
+
+/** Resolves when the caller's quotas admit a request. */
+export async function operationsOf(call: ApiCall, ...costs: readonly Cost[]): Promise<Operations> {
+  await untilAdmitted(call, [['request_rate', 1], ...costs]);
+  return call.node.operations.as(call.caller, requestName(call));
+}
+
+/** Runs one operation on the queue or subscription that the path and the query name. */
+export async function operate<Name extends OperationName>(
+  call: ApiCall<object>,
+  name: Name,
+  ...input: InputOf<Name>
+): Promise<OutputOf<Name>> {
+  return valueOf(await (await operationsOf(call)).run(name, sourceOf(call), ...input));
+}
+
+/** The part of an operation's permission that every request needs, so that a stranger's body is not even read. */
+export function forOperation(name: OperationName): Route['requires'] {
+  const { topic, topicWithGroup } = OPERATIONS[name].permission;
+  return topicWithGroup === undefined && topic === operationOf(topic) ? onTopic(operationOf(topic)) : 'filtered';
 }
 
 export function untilAdmitted(call: QuotaCall, costs: readonly Cost[]): Promise<void> {

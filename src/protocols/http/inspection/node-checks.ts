@@ -257,8 +257,8 @@ function backups(node: ObservedNode): readonly Result[] {
   ];
 }
 
-function schedules({ messages }: ObservedNode): readonly Result[] {
-  const problems = messages.schedules.ambiguousZones();
+function schedules({ operations }: ObservedNode): readonly Result[] {
+  const problems = operations.schedules.ambiguousZones();
   return problems.length === 0 ? [] : [warning(listed(problems), 'set each schedule again with an IANA time zone')];
 }
 

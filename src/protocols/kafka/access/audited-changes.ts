@@ -34,8 +34,6 @@ export const AUDITED_CHANGES: {
       ? responses.map((topic) => [`${topic.topicName} of group ${groupId}`, topic.errorCode])
       : [[`group ${groupId}`, errorCode]],
   writeTxnMarkers: (_request, { markers }) => markers.flatMap(({ topics }) => partitionChanges(topics)),
-  queueControl: ({ action, topic, group }, { errorCode }) =>
-    /^(unsubscribe|kick-\w{1,7})$/.test(action) ? [[`${action} ${topic} ${group}`.trimEnd(), errorCode]] : [],
   backupBegin: ({ backupId }, { errorCode }) => [[`backup ${backupId.slice(0, 64)}`, errorCode]],
   backupEnd: ({ backupId }, { errorCode }) => [[`backup ${backupId.slice(0, 64)}`, errorCode]],
   importCreate: ({ restoreId }, { errorCode, topics }) =>

@@ -45,10 +45,13 @@ export function check(
   type: keyof typeof DENIAL_ERRORS,
   name?: string,
 ): Denial | null {
-  if (!access.denies(action, type, name)) return null;
+  return access.denies(action, type, name) ? lacking(operationOf(action), type) : null;
+}
+
+export function lacking(operation: string, type: keyof typeof DENIAL_ERRORS): Denial {
   return {
     errorCode: errorCode(DENIAL_ERRORS[type]),
-    errorMessage: `Authorization failed: this needs the ${operationOf(action)} permission on the ${type}`,
+    errorMessage: `Authorization failed: this needs the ${operation} permission on the ${type}`,
   };
 }
 

@@ -73,8 +73,11 @@ async function setDeadLetterTopic(
     const configured = await topics.configureGroup(group, [{ key: DEAD_LETTER_TOPIC, value: name }]);
     return configured.kind === 'ok' ? null : refusalOf(configured, { invalid: Code.ILLEGAL_CONSUMER_GROUP });
   }
-  const subscribed = await node.queues.internal.subscribe(source, startOf(node.image(), source), {
-    [DEAD_LETTER_TOPIC]: name,
+  const subscribed = await node.operations.internal.run('subscribe', source, {
+    start: startOf(node.image(), source),
+    configs: {
+      [DEAD_LETTER_TOPIC]: name,
+    },
   });
   if (subscribed.kind === 'error') return refusalOf(subscribed);
   node.security.audit.change(connection.login.caller, REQUEST_NAME, {

@@ -2,7 +2,7 @@
 import { millis } from '../../../../raft/index.ts';
 import type { GroupClient } from '../../../coordinators/pull-groups/index.ts';
 import type { Producer } from '../../../queue/rocketmq/check-backs/index.ts';
-import type { CheckBack } from '../../../queue/message-service/index.ts';
+import type { CheckBack } from '../../../queue/rocketmq/half/index.ts';
 import type { Reader } from '../../../server/index.ts';
 import type { ClientConnection } from '../../../server/index.ts';
 import { RocketClient } from '../client.ts';

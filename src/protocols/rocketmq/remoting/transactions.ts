@@ -3,7 +3,7 @@
  *
  * Clients identify a half message by two numbers: its offset in the producer group's queue, and its packed location there.
  */
-import type { CheckBack } from '../../../queue/message-service/index.ts';
+import type { CheckBack } from '../../../queue/rocketmq/half/index.ts';
 import { fromRecord, PROPERTY } from '../message.ts';
 import { BROKER_NAME, nameOf } from '../names.ts';
 import { REQUEST } from './codes.ts';

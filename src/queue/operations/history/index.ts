@@ -1,17 +1,16 @@
 /** Lists, replays and erases the history of a queue or subscription, over all its partitions. See docs/internals/history.md. */
-import { queueMode } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import { HISTORY_CAUSES } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import type { Operation, RequestAccess } from '../../../security/index.ts';
-import { notWithin, permittedTopic } from '../../forwarding/access.ts';
-import type { ForwardingContext } from '../../forwarding/index.ts';
 import { QUEUE_GROUP, subscriptionPolicy } from '../../engine/index.ts';
 import type { HistoryFilter, HistoryPosition } from '../../engine/index.ts';
-import { OK, ok, queueError } from '../../service/index.ts';
-import type { MessageId, QueueError, Result, Source } from '../../service/index.ts';
+import { mapResult, notWithin, OK, ok, queueError } from '../../service/index.ts';
+import type { MessageId, QueueError, Result } from '../../service/index.ts';
 import { payloadBytes } from '../../engine/message/index.ts';
 import { RESPONSE_BYTES_MAX } from '../../service/leader-read.ts';
+import { READ } from '../operation.ts';
+import type { Call, Operation, OperationContext } from '../operation.ts';
+import { onPartitions } from '../partitions.ts';
 import { defineHistoryCalls } from './leader-calls.ts';
 import type { HistoryCalls, HistoryMessage } from './leader-calls.ts';
 
@@ -61,10 +60,7 @@ type Place = HistoryPosition & { readonly partition: number };
 const PAGE_MESSAGES = 1000;
 const TIME_MAX = 10 ** 15 - 1;
 const BAD_CURSOR = queueError('invalid', 'cursor must be the one that the previous call returned');
-const NEEDS_LEVEL_3 = queueError(
-  'unsupported',
-  "a queue's history needs feature level 3: run `flotilla cluster upgrade`",
-);
+const LEVEL = { min: FeatureLevel.V3, needs: "a queue's history needs" };
 
 /** Lists of numbers. */
 const encodeCursor = (rows: readonly (readonly number[])[]): string | null =>
@@ -96,13 +92,6 @@ function filterOf(
   );
 }
 
-function valuesOf<Value>(results: readonly Result<Value>[]): Result<readonly Value[]> {
-  return (
-    results.find((result) => result.kind === 'error') ??
-    ok(results.flatMap((result) => (result.kind === 'ok' ? [result.value] : [])))
-  );
-}
-
 function invalidIds({ name, partitions }: Topic, ids: readonly MessageId[] | undefined): QueueError | null {
   const invalid = ids?.map(
     ({ partition, offset }) =>
@@ -117,37 +106,27 @@ function invalidIds({ name, partitions }: Topic, ids: readonly MessageId[] | und
 }
 
 export class HistoryService {
-  readonly #context: ForwardingContext;
   readonly #calls: HistoryCalls;
 
-  constructor(context: ForwardingContext) {
-    this.#context = context;
+  constructor(context: OperationContext) {
     this.#calls = defineHistoryCalls(context);
   }
 
-  async list(access: RequestAccess, source: Source, options: HistoryOptions): Promise<Result<HistoryListing>> {
-    const { group = QUEUE_GROUP } = source;
-    const topic = this.#withHistory(this.#permitted(access, source, ['read'], 'read'), group);
-    if (topic.kind === 'error') return topic;
+  async list({ topic, group }: Call, options: HistoryOptions): Promise<Result<HistoryListing>> {
     const filter = filterOf(options, false);
     if (filter.kind === 'error') return filter;
     const cursor = options.cursor === undefined ? [[TIME_MAX + 1, 0, 0]] : decodeCursor(options.cursor, 3);
     if (cursor?.length !== 1) return BAD_CURSOR;
     const [time = 0, offset = 0, last = 0] = cursor[0] ?? [];
-    const { id: topicId, partitions } = topic.value;
     const request = {
       ...filter.value,
       group,
       max: options.max,
-      bytesMax: Math.ceil(RESPONSE_BYTES_MAX / partitions.length),
+      bytesMax: Math.ceil(RESPONSE_BYTES_MAX / topic.partitions.length),
     };
-    const calls = partitions.map(({ index }) =>
-      this.#calls.list(
-        { topicId, partition: index },
-        { ...request, before: { time, offset: offset + Number(index < last) } },
-      ),
+    const pages = await onPartitions({ topic }, (to) =>
+      this.#calls.list(to, { ...request, before: { time, offset: offset + Number(to.partition < last) } }),
     );
-    const pages = valuesOf(await Promise.all(calls));
     if (pages.kind === 'error') return pages;
     // Beyond the place at which a partition has stopped, the order is not known yet.
     const [horizon] = pages.value
@@ -167,29 +146,23 @@ export class HistoryService {
     });
   }
 
-  async replay(access: RequestAccess, source: Source, options: ReplayOptions): Promise<Result<ReplayProgress>> {
-    const { group = QUEUE_GROUP } = source;
+  async replay({ context, topic, group }: Call, options: ReplayOptions): Promise<Result<ReplayProgress>> {
     const { ids, max, again = false, dryRun = false } = options;
-    const topic = this.#withHistory(
-      this.#permitted(access, source, dryRun ? ['read'] : ['read', 'write'], 'read'),
-      group,
-    );
-    if (topic.kind === 'error') return topic;
-    const filter = invalidIds(topic.value, ids) ?? filterOf(options, true);
+    const filter = invalidIds(topic, ids) ?? filterOf(options, true);
     if (filter.kind === 'error') return filter;
-    const { historyMs = 0 } = subscriptionPolicy(this.#context.image(), topic.value, group);
+    const { historyMs = 0 } = subscriptionPolicy(context.image(), topic, group);
     if (options.cursor === undefined) {
-      const ranges = await this.#ranges(topic.value, group);
+      const ranges = await this.#ranges(topic, group);
       return ranges.kind === 'error'
         ? ranges
         : ok({ replayed: 0, skipped: 0, cursor: encodeCursor(ranges.value), historyMs });
     }
     const [[partition = -1, start = 0, end = 0, newest = 0] = [], ...rest] = decodeCursor(options.cursor, 4) ?? [];
-    if (topic.value.partitions[partition] === undefined) return BAD_CURSOR;
+    if (topic.partitions[partition] === undefined) return BAD_CURSOR;
     const offsets =
       ids?.flatMap((id) => (id.partition === partition ? [id.offset] : [])).sort((left, right) => left - right) ?? null;
     const range = { ...filter.value, to: Math.min(filter.value.to, newest), start, end, offsets, max, dryRun };
-    const step = await this.#calls.replay({ topicId: topic.value.id, partition }, { ...range, group, again });
+    const step = await this.#calls.replay({ topicId: topic.id, partition }, { ...range, group, again });
     if (step.kind === 'error') return step;
     const { replayed, skipped, next } = step.value;
     return ok({
@@ -200,22 +173,12 @@ export class HistoryService {
     });
   }
 
-  /** Needs the permissions of a purge. `validateOnly` checks them and the feature level. */
-  async erase(access: RequestAccess, source: Source, validateOnly: boolean): Promise<Result> {
-    const { group = QUEUE_GROUP } = source;
-    const topic = this.#permitted(access, source, [group === QUEUE_GROUP ? 'delete' : 'read'], 'delete');
-    if (topic.kind === 'error') return topic;
-    if (validateOnly) return OK;
-    const calls = topic.value.partitions.map(({ topicId, index }) =>
-      this.#calls.erase({ topicId, partition: index }, { group }),
-    );
-    return (await Promise.all(calls)).find((result) => result.kind === 'error') ?? OK;
+  async erase({ topic, group }: Call): Promise<Result> {
+    return mapResult(await onPartitions({ topic }, (to) => this.#calls.erase(to, { group })), () => null);
   }
 
-  async #ranges({ id: topicId, partitions }: Topic, group: string): Promise<Result<readonly Range[]>> {
-    const bounds = valuesOf(
-      await Promise.all(partitions.map(({ index }) => this.#calls.bounds({ topicId, partition: index }, { group }))),
-    );
+  async #ranges(topic: Topic, group: string): Promise<Result<readonly Range[]>> {
+    const bounds = await onPartitions({ topic }, (to) => this.#calls.bounds(to, { group }));
     if (bounds.kind === 'error') return bounds;
     return ok(
       bounds.value.flatMap(({ end, newest }, partition): Range[] =>
@@ -223,34 +186,47 @@ export class HistoryService {
       ),
     );
   }
-
-  #permitted(access: RequestAccess, source: Source, onTopic: readonly Operation[], onGroup: Operation): Result<Topic> {
-    const { topic: name, group = QUEUE_GROUP } = source;
-    const image = this.#context.image();
-    const missing = onTopic.find((operation) => access.denies(operation, 'topic', name));
-    if (missing !== undefined) return queueError('denied', `not authorized to ${missing} topic ${name}`);
-    if (group !== QUEUE_GROUP && access.denies(onGroup, 'group', group))
-      return queueError('denied', `not authorized to ${onGroup} group ${group}`);
-    const topic = permittedTopic(image, access, onTopic[0] ?? 'read', name);
-    if (topic.kind === 'error') return topic;
-    const mode = queueMode(topic.value);
-    if (mode === null) return queueError('conflict', `topic ${name} is not a queue, so it has no history`);
-    if ((mode === 'queue') !== (group === QUEUE_GROUP))
-      return queueError(
-        'conflict',
-        `topic ${name} ${mode === 'queue' ? 'is a queue, which has no groups' : 'has subscriptions: name a group'}`,
-      );
-    return image.featureLevel < FeatureLevel.V3 ? NEEDS_LEVEL_3 : topic;
-  }
-
-  /** An empty answer would look as if nothing had been finished. */
-  #withHistory(topic: Result<Topic>, group: string): Result<Topic> {
-    if (topic.kind === 'error' || (subscriptionPolicy(this.#context.image(), topic.value, group).historyMs ?? 0) > 0)
-      return topic;
-    const name = group === QUEUE_GROUP ? topic.value.name : `${topic.value.name} (group ${group})`;
-    return queueError(
-      'conflict',
-      `${name} keeps no history: set queue.history, such as queue.history=2h, to keep messages from now on`,
-    );
-  }
 }
+
+/** An empty answer would look as if nothing had been finished. Below the feature level, the upgrade is the better advice. */
+function withoutHistory({ context, topic, group }: Call): QueueError | null {
+  const image = context.image();
+  if (image.featureLevel < LEVEL.min || (subscriptionPolicy(image, topic, group).historyMs ?? 0) > 0) return null;
+  const name = group === QUEUE_GROUP ? topic.name : `${topic.name} (group ${group})`;
+  return queueError(
+    'conflict',
+    `${name} keeps no history: set queue.history, such as queue.history=2h, to keep messages from now on`,
+  );
+}
+
+/** Finished and purged messages, newest first. Repeat it with the returned cursor. */
+export const history: Operation<HistoryOptions, HistoryListing, HistoryService> = {
+  permission: { ...READ, withoutVhostGrants: true },
+  check: withoutHistory,
+  level: LEVEL,
+  service: HistoryService,
+  run: (call, options, service) => service.list(call, options),
+  audit: null,
+};
+
+/** Moves messages from the history back into the queue, each exactly once. Repeat it with the returned cursor. */
+export const replay: Operation<ReplayOptions, ReplayProgress, HistoryService> = {
+  permission: { ...READ, also: ({ dryRun }) => (dryRun === true ? null : 'write'), withoutVhostGrants: true },
+  check: withoutHistory,
+  level: LEVEL,
+  service: HistoryService,
+  run: (call, options, service) => service.replay(call, options),
+  audit: {
+    change: ({ dryRun }, done) =>
+      dryRun === true || done?.replayed === 0 ? null : `replay ${done?.replayed ?? 'the'} messages to`,
+  },
+};
+
+/** Makes the finished messages unreadable. */
+export const eraseHistory: Operation<{ readonly validateOnly?: boolean }, null, HistoryService> = {
+  permission: { topic: 'delete', topicWithGroup: 'read', group: 'delete', withoutVhostGrants: true },
+  level: LEVEL,
+  service: HistoryService,
+  run: async (call, { validateOnly }, service) => (validateOnly === true ? OK : service.erase(call)),
+  audit: { change: ({ validateOnly }) => (validateOnly === true ? null : 'erase the history of') },
+};

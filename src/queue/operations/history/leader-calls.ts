@@ -3,8 +3,6 @@ import type { Partition } from '../../../partition/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { hasFields } from '../../../replication/rpc/index.ts';
 import type { RequestCheck } from '../../../replication/rpc/index.ts';
-import { LEADER_CHANGED } from '../../forwarding/index.ts';
-import type { ForwardingContext } from '../../forwarding/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type {
   FinishedMessage,
@@ -15,8 +13,9 @@ import type {
 } from '../../engine/index.ts';
 import { errorOfRefusal } from '../../service/leader-publish.ts';
 import { storedMessage } from '../../service/leader-read.ts';
-import { OK, ok, queueError } from '../../service/index.ts';
+import { LEADERSHIP_LOST, OK, ok, queueError } from '../../service/index.ts';
 import type { LeaderCall as Call, Result, StoredMessage } from '../../service/index.ts';
+import type { OperationContext } from '../operation.ts';
 import { replayCopier } from './replay-copy.ts';
 
 /** An older leader leaves out the optional fields. */
@@ -70,7 +69,7 @@ const REQUESTS = {
   'history-erase': hasFields(IN_GROUP),
 };
 
-export function defineHistoryCalls({ queues, engine, clock, image }: ForwardingContext): HistoryCalls {
+export function defineHistoryCalls({ queues, engine, clock, image }: OperationContext): HistoryCalls {
   /** `serve` resolves to null if the subscription is no longer served. */
   const define = <Request extends InGroup, Response>(
     method: keyof typeof REQUESTS,
@@ -80,10 +79,10 @@ export function defineHistoryCalls({ queues, engine, clock, image }: ForwardingC
       method,
       async (partition, request: Request) => {
         const leader = await engine.whenLeader(partition);
-        if (leader === null) return LEADER_CHANGED;
+        if (leader === null) return LEADERSHIP_LOST;
         if (request.group !== QUEUE_GROUP && !leader.groups().includes(request.group))
           return queueError('not-found', `group ${request.group} has no subscription to topic ${partition.id.topic}`);
-        return (await serve(leader.history, request, partition)) ?? LEADER_CHANGED;
+        return (await serve(leader.history, request, partition)) ?? LEADERSHIP_LOST;
       },
       REQUESTS[method],
     );

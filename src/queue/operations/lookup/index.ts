@@ -1,17 +1,15 @@
 /** Finds messages by key and reports their traces, from the trace store of each partition's leader. */
+import { QUEUE_TRACE_DIRECTORY } from '../../../../storage/index.ts';
 import { isTraced, queueMode } from '../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../cluster/metadata/index.ts';
-import type { RequestAccess } from '../../../security/index.ts';
-import { notWithin, permittedTopic } from '../../forwarding/access.ts';
-import type { ForwardingContext } from '../../forwarding/index.ts';
-import { ok, queueError } from '../../service/index.ts';
-import type { MessageId, PartitionRef, Result, StoredMessage } from '../../service/index.ts';
+import { QUEUE_GROUP } from '../../engine/index.ts';
+import { notWithin, ok, queueError } from '../../service/index.ts';
+import type { MessageId, PartitionRef, QueueError, Result, StoredMessage } from '../../service/index.ts';
+import type { Call, Operation, OperationContext } from '../operation.ts';
+import { onPartitions } from '../partitions.ts';
 import { TraceRecorder } from './trace-recorder.ts';
 import type { KeyMatch, TraceEvent } from './trace-recorder.ts';
-import type { TraceStore } from './trace-store.ts';
-
-export type { TraceEvent } from './trace-recorder.ts';
-export { TraceStore } from './trace-store.ts';
+import { TraceStore } from './trace-store.ts';
 
 export interface FoundMessage extends MessageId {
   readonly timestamp: number;
@@ -21,8 +19,9 @@ export interface FoundMessage extends MessageId {
 
 const FOUND_MAX = 1000;
 const RESPONSE_BYTES_MAX = 8 << 20;
+const TRACE_BYTES_MAX = 256 << 20;
 
-interface FindRequest {
+export interface FindRequest {
   readonly key: Uint8Array;
   readonly max: number;
 }
@@ -32,14 +31,17 @@ function fromStore<Value>(value: Value | null): Result<Value> {
 }
 
 export class Lookup {
-  readonly #context: ForwardingContext;
+  readonly #context: OperationContext;
+  readonly #store: TraceStore;
   readonly #find: (target: PartitionRef, request: FindRequest) => Promise<Result<readonly KeyMatch[]>>;
   readonly #trace: (target: PartitionRef, offset: number) => Promise<Result<readonly TraceEvent[]>>;
 
-  constructor(context: ForwardingContext, store: TraceStore) {
+  constructor(context: OperationContext) {
     this.#context = context;
-    const { engine, image, queues } = context;
-    const recorder = new TraceRecorder(store);
+    const { engine, image, queues, clock, log, disk, keyValues } = context;
+    const path = `${context.dataDirectory}/${QUEUE_TRACE_DIRECTORY}`;
+    this.#store = new TraceStore({ clock, log, disk, keyValues, path, bytesMax: TRACE_BYTES_MAX });
+    const recorder = new TraceRecorder(this.#store);
     engine.observe(({ id }) => isTraced(image().topicsById.get(id.topicId)), recorder);
     this.#find = queues.leaders.define('find', async (partition, { key, max }: FindRequest) =>
       fromStore(await recorder.find(partition, key, max)),
@@ -49,27 +51,15 @@ export class Lookup {
     );
   }
 
-  async find(
-    access: RequestAccess,
-    name: string,
-    key: Uint8Array,
-    max: number,
-  ): Promise<Result<readonly FoundMessage[]>> {
-    const topic = notWithin('max', max, 1, FOUND_MAX) ?? this.#traced(access, name);
-    if (topic.kind === 'error') return topic;
-    const results = await Promise.all(
-      topic.value.partitions.map(({ topicId, index }) => this.#find({ topicId, partition: index }, { key, max })),
-    );
-    const failed = results.find((result) => result.kind === 'error');
-    if (failed !== undefined) return failed;
-    const matches = results.flatMap((result, partition) =>
-      result.kind === 'ok' ? result.value.map((match) => ({ partition, ...match })) : [],
-    );
+  async find({ topic }: Call, { key, max }: FindRequest): Promise<Result<readonly FoundMessage[]>> {
+    const results = await onPartitions({ topic }, (to) => this.#find(to, { key, max }));
+    if (results.kind === 'error') return results;
+    const matches = results.value.flatMap((each, partition) => each.map((match) => ({ partition, ...match })));
     matches.sort((left, right) => right.timestamp - left.timestamp || right.offset - left.offset);
     const found: FoundMessage[] = [];
     let bytes = 0;
     for (const match of matches.slice(0, max)) {
-      const message = bytes < RESPONSE_BYTES_MAX ? await this.#load(topic.value, match) : ok(null);
+      const message = bytes < RESPONSE_BYTES_MAX ? await this.#load(topic, match) : ok(null);
       if (message.kind === 'error') return message;
       bytes += message.value === null ? 0 : sizeOf(message.value);
       found.push({ ...match, message: message.value });
@@ -77,36 +67,29 @@ export class Lookup {
     return ok(found);
   }
 
-  async trace(
-    access: RequestAccess,
-    name: string,
-    { partition, offset }: MessageId,
-  ): Promise<Result<readonly TraceEvent[]>> {
-    const topic = notWithin('offset', offset, 0, Number.MAX_SAFE_INTEGER) ?? this.#traced(access, name);
-    const events = topic.kind === 'error' ? topic : await this.#trace({ topicId: topic.value.id, partition }, offset);
+  async trace({ topic, access }: Call, { partition, offset }: MessageId): Promise<Result<readonly TraceEvent[]>> {
+    const events = await this.#trace({ topicId: topic.id, partition }, offset);
     if (events.kind === 'error') return events;
-    return ok(events.value.filter(({ group }) => group === null || access.allows('describe', 'group', group)));
+    return ok(
+      events.value.filter(({ group }) => group === null || access?.allows('describe', 'group', group) !== false),
+    );
   }
 
-  #traced(access: RequestAccess, name: string): Result<Topic> {
-    const topic = permittedTopic(this.#context.image(), access, 'read', name);
-    if (topic.kind === 'error' || isTraced(topic.value)) return topic;
-    const fix =
-      queueMode(topic.value) === null
-        ? 'that needs a topic with queue.mode and queue.trace=true'
-        : 'set queue.trace=true';
-    return queueError('conflict', `topic ${name} records no keys or traces: ${fix}`);
+  close(): Promise<void> {
+    return this.#store.close();
   }
 
   /** From the log, or else from the queue, which keeps unfinished messages below the log start. */
   async #load(topic: Topic, { partition, offset }: MessageId): Promise<Result<StoredMessage | null>> {
-    const { internal } = this.#context.queues;
+    const { internal, calls } = this.#context.queues;
     const read = await internal.read(topic.name, partition, { from: offset, max: 1 });
     if (read.kind === 'error') return read;
     const [record] = read.value.records;
     if (record?.offset === offset) return ok(record);
     const peeked =
-      queueMode(topic) === 'queue' ? await internal.peek({ topic: topic.name }, { partition, offset }) : ok([]);
+      queueMode(topic) === 'queue'
+        ? await calls.peek({ topicId: topic.id, partition }, { group: QUEUE_GROUP, offset })
+        : ok([]);
     return peeked.kind === 'error' ? peeked : ok(peeked.value[0] ?? null);
   }
 }
@@ -117,3 +100,28 @@ function sizeOf({ key, value, headers }: StoredMessage): number {
     (key?.length ?? 0) + (value?.length ?? 0),
   );
 }
+
+function untraced(topic: Topic): QueueError | null {
+  if (isTraced(topic)) return null;
+  const fix =
+    queueMode(topic) === null ? 'that needs a topic with queue.mode and queue.trace=true' : 'set queue.trace=true';
+  return queueError('conflict', `topic ${topic.name} records no keys or traces: ${fix}`);
+}
+
+/** The messages with this record key or lookup key, newest first. */
+export const find: Operation<FindRequest, readonly FoundMessage[], Lookup> = {
+  permission: { topic: 'read', withoutVhostGrants: true },
+  check: ({ topic }, { max }) => notWithin('max', max, 1, FOUND_MAX) ?? untraced(topic),
+  service: Lookup,
+  run: (call, request, lookup) => lookup.find(call, request),
+  audit: null,
+};
+
+/** What happened to a message, oldest first, in the groups that the caller may describe. */
+export const trace: Operation<MessageId, readonly TraceEvent[], Lookup> = {
+  permission: { topic: 'read', withoutVhostGrants: true },
+  check: ({ topic }, { offset }) => notWithin('offset', offset, 0, Number.MAX_SAFE_INTEGER) ?? untraced(topic),
+  service: Lookup,
+  run: (call, id, lookup) => lookup.trace(call, id),
+  audit: null,
+};

@@ -12,29 +12,14 @@ import {
 } from '../../../message/index.ts';
 import type { ScheduleDefinition, ScheduleMessage, ScheduleStatus } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
-import type { CronPort } from '../../../platform/ports/index.ts';
-import { RequestAccess } from '../../../security/index.ts';
-import type { Caller, Operation, Security } from '../../../security/index.ts';
-import { LEADER_CHANGED, permittedTopic } from '../../forwarding/access.ts';
-import type { ForwardingContext } from '../../forwarding/index.ts';
 import type { QueueLeader } from '../../engine/index.ts';
-import { ok, queueError } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { LeaderCall, PartitionRef, QueueError, Result } from '../../service/index.ts';
+import type { Call, Operation, OperationContext } from '../operation.ts';
 import { Scheduler } from './scheduler.ts';
-
-const NEEDS_LEVEL_3 = queueError('unsupported', 'schedules need feature level 3: run `flotilla cluster upgrade`');
 
 /** `missed` comes from the wire. */
 export type ScheduleRequest = Omit<ScheduleDefinition, 'missed'> & { readonly missed: string };
-
-export interface Schedules {
-  /** Creates or replaces a schedule. Needs WRITE, because the broker will send on the caller's behalf. */
-  set(topic: string, schedule: ScheduleRequest): Promise<Result<ScheduleStatus>>;
-  /** Resolves to whether it existed. Needs WRITE. */
-  delete(topic: string, name: string): Promise<Result<boolean>>;
-  /** By name. Needs DESCRIBE, and READ for the messages. */
-  list(topic: string): Promise<Result<readonly ScheduleStatus[]>>;
-}
 
 export interface ScheduleUsage {
   readonly topic: string;
@@ -64,16 +49,14 @@ function refuseMessage({ value, headers }: ScheduleMessage, now: number): QueueE
 }
 
 export class NodeSchedules {
-  readonly #context: ForwardingContext & { readonly cron: CronPort };
-  readonly #security: Security;
+  readonly #context: OperationContext;
   readonly #schedulers = new Map<QueueLeader, Scheduler>();
   readonly #set: LeaderCall<ScheduleDefinition, ScheduleStatus>;
   readonly #delete: LeaderCall<string, boolean>;
   readonly #list: LeaderCall<boolean, readonly ScheduleStatus[]>;
 
-  constructor(context: ForwardingContext, cron: CronPort, security: Security) {
-    this.#context = { ...context, cron };
-    this.#security = security;
+  constructor(context: OperationContext) {
+    this.#context = context;
     const isUnused = (leader: QueueLeader): boolean => leader.notes.size === 0 && !this.#schedulers.has(leader);
     this.#set = this.#define('schedule-set', (leader, definition) => this.#of(leader).set(definition));
     this.#delete = this.#define('schedule-delete', (leader, name) => this.#of(leader).delete(name));
@@ -83,39 +66,18 @@ export class NodeSchedules {
     context.engine.onLeader((leader) => void (isUnused(leader) || this.#of(leader)));
   }
 
-  /** Every call is authorized for `caller`, and changes and denials are audited under `request`. */
-  as(caller: Caller, request: string): Schedules {
-    const access = new RequestAccess(this.#security.authorizer, caller, request);
-    const audit = (change: string): void => this.#security.audit.change(caller, request, { change });
-    return {
-      set: async (name, schedule) => {
-        const topic = this.#queue(access, 'write', name);
-        if (topic.kind === 'error') return topic;
-        const definition = this.#checked(topic.value, schedule);
-        const result = definition.kind === 'ok' ? await this.#set(home(topic.value), definition.value) : definition;
-        if (result.kind === 'ok') audit(`set schedule ${schedule.name} of queue ${name}`);
-        return result;
-      },
-      delete: async (name, schedule) => {
-        const topic = this.#queue(access, 'write', name);
-        if (topic.kind === 'error') return topic;
-        const result =
-          invalid(invalidScheduleName(schedule)) ??
-          (this.#isEnabled() ? await this.#delete(home(topic.value), schedule) : ok(false));
-        if (result.kind === 'ok' && result.value) audit(`delete schedule ${schedule} of queue ${name}`);
-        return result;
-      },
-      list: async (name) => {
-        const topic = this.#queue(access, 'describe', name);
-        if (topic.kind === 'error') return topic;
-        return this.#isEnabled() ? this.#list(home(topic.value), access.allows('read', 'topic', name)) : ok([]);
-      },
-    };
+  async set(topic: Topic, schedule: ScheduleRequest): Promise<Result<ScheduleStatus>> {
+    const definition = this.#checked(topic, schedule);
+    return definition.kind === 'ok' ? this.#set(home(topic), definition.value) : definition;
   }
 
-  /** With their messages, for a caller that authorizes the result. */
-  async listUnchecked(topic: Topic, timeoutMs: number): Promise<Result<readonly ScheduleStatus[]>> {
-    return this.#isEnabled() ? this.#list(home(topic), true, timeoutMs) : ok([]);
+  async delete(topic: Topic, name: string): Promise<Result<boolean>> {
+    return this.#isEnabled() ? this.#delete(home(topic), name) : ok(false);
+  }
+
+  /** It authorizes nothing. */
+  async list(topic: Topic, withMessages: boolean, timeoutMs?: number): Promise<Result<readonly ScheduleStatus[]>> {
+    return this.#isEnabled() ? this.#list(home(topic), withMessages, timeoutMs) : ok([]);
   }
 
   ambiguousZones(): readonly string[] {
@@ -140,7 +102,7 @@ export class NodeSchedules {
     const { queues, engine } = this.#context;
     return queues.leaders.define(method, async (partition, request: Request) => {
       const leader = await engine.whenLeader(partition);
-      return leader === null || leader.closed ? LEADER_CHANGED : serve(leader, request);
+      return leader === null || leader.closed ? LEADERSHIP_LOST : serve(leader, request);
     });
   }
 
@@ -151,23 +113,15 @@ export class NodeSchedules {
     return scheduler;
   }
 
-  #queue(access: RequestAccess, operation: Operation, name: string): Result<Topic> {
-    const topic = permittedTopic(this.#context.image(), access, operation, name);
-    return topic.kind === 'ok' && queueMode(topic.value) === null
-      ? queueError('conflict', `topic ${name} is not a queue and has no subscriptions, so it cannot have schedules`)
-      : topic;
-  }
-
   /** As in a publish, headers that only the broker may write are dropped. */
   #checked(topic: Topic, request: ScheduleRequest): Result<ScheduleDefinition> {
-    if (!this.#isEnabled()) return NEEDS_LEVEL_3;
     const { name, cron, timeZone, everyMs, value } = request;
     const missed = MISSED_POLICIES.find((policy) => policy === request.missed);
     if (missed === undefined) return queueError('invalid', `missed: expected one of ${MISSED_POLICIES.join(', ')}`);
     const message = { key: null, value, headers: request.headers.filter((header) => !isAsserted(header)) };
     const { clock, engine } = this.#context;
     const refusal =
-      invalid(invalidScheduleName(name) ?? invalidTiming(request)) ??
+      invalid(invalidTiming(request)) ??
       refuseMessage(message, clock.wallNow()) ??
       engine.forwardCheck.refuseMessage(topic.name, message) ??
       engine.forwardCheck.refuseOptions(topic, message, clock.wallNow());
@@ -175,3 +129,40 @@ export class NodeSchedules {
     return ok({ name, cron, timeZone, everyMs, missed, value, headers: message.headers });
   }
 }
+
+function plainTopic({ topic }: Call): QueueError | null {
+  if (queueMode(topic) !== null) return null;
+  return queueError(
+    'conflict',
+    `topic ${topic.name} is not a queue and has no subscriptions, so it cannot have schedules`,
+  );
+}
+
+/** By name. Their messages need READ. */
+export const listSchedules: Operation<undefined, readonly ScheduleStatus[], NodeSchedules> = {
+  permission: { topic: 'describe', withoutVhostGrants: true },
+  check: plainTopic,
+  service: NodeSchedules,
+  run: ({ topic, access }, _input, schedules) =>
+    schedules.list(topic, access?.allows('read', 'topic', topic.name) !== false),
+  audit: null,
+};
+
+/** Creates or replaces a schedule. It needs WRITE, because the broker will send on the caller's behalf. */
+export const setSchedule: Operation<ScheduleRequest, ScheduleStatus, NodeSchedules> = {
+  permission: { topic: 'write', withoutVhostGrants: true },
+  check: (call, { name }) => plainTopic(call) ?? invalid(invalidScheduleName(name)),
+  level: { min: FeatureLevel.V3, needs: 'schedules need' },
+  service: NodeSchedules,
+  run: ({ topic }, schedule, schedules) => schedules.set(topic, schedule),
+  audit: { change: ({ name }) => `set schedule ${name} of` },
+};
+
+/** Returns whether it existed. */
+export const deleteSchedule: Operation<{ readonly name: string }, boolean, NodeSchedules> = {
+  permission: { topic: 'write', withoutVhostGrants: true },
+  check: (call, { name }) => plainTopic(call) ?? invalid(invalidScheduleName(name)),
+  service: NodeSchedules,
+  run: ({ topic }, { name }, schedules) => schedules.delete(topic, name),
+  audit: { change: ({ name }, existed) => (existed === false ? null : `delete schedule ${name} of`) },
+};

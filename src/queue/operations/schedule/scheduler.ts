@@ -12,10 +12,9 @@ import type { ScheduleDefinition, ScheduleStatus, ScheduleTiming } from '../../.
 import type { ProduceOutcome } from '../../../partition/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Ports, Timetable } from '../../../platform/ports/index.ts';
-import { LEADER_CHANGED } from '../../forwarding/index.ts';
 import { bytesMaxOf, LAST_RUN_NOTE, lastRunOf, SCHEDULE_NOTE } from '../../engine/index.ts';
 import type { QueueLeader } from '../../engine/index.ts';
-import { ok, queueError } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { QueueError, Result } from '../../service/index.ts';
 import { intervalTimetable, nextRun } from './next-run.ts';
 import type { NextRun } from './next-run.ts';
@@ -97,7 +96,7 @@ export class Scheduler {
 
   async list(withMessages: boolean): Promise<Result<readonly ScheduleStatus[]>> {
     await this.#loaded;
-    if (this.leader.closed) return LEADER_CHANGED;
+    if (this.leader.closed) return LEADERSHIP_LOST;
     const entries = [...this.#entries.values()].sort((left, right) =>
       left.schedule.name < right.schedule.name ? -1 : 1,
     );
@@ -125,7 +124,7 @@ export class Scheduler {
       const refusal = this.#refuseSize(schedule, note);
       if (refusal !== null) return refusal;
       this.leader.putNote(SCHEDULE_NOTE + name, note);
-      if (!(await this.leader.commit())) return LEADER_CHANGED;
+      if (!(await this.leader.commit())) return LEADERSHIP_LOST;
       return ok(statusOf(this.#add(schedule, timetable), true));
     });
   }
@@ -135,7 +134,7 @@ export class Scheduler {
     return this.#inTurn(async () => {
       this.leader.putNote(SCHEDULE_NOTE + name, null);
       this.leader.putNote(LAST_RUN_NOTE + name, null);
-      return (await this.leader.commit()) ? ok(this.#entries.delete(name)) : LEADER_CHANGED;
+      return (await this.leader.commit()) ? ok(this.#entries.delete(name)) : LEADERSHIP_LOST;
     });
   }
 

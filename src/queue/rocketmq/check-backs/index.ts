@@ -6,7 +6,7 @@
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
 import type { RequestAccess } from '../../../security/index.ts';
-import type { CheckBack, Messages } from '../../message-service/index.ts';
+import type { CheckBack, HalfMessages } from '../half/index.ts';
 
 /** A check-back that is taken after its producer has gone is repeated only 30 s later, so the poll is short. */
 const POLL = { max: 64, waitMs: 2000 };
@@ -14,7 +14,7 @@ const RETRY_MS = 1000;
 
 export interface Producer {
   readonly access: RequestAccess;
-  readonly messages: Messages;
+  readonly messages: HalfMessages;
   /** Kept by {@link CheckBacks}. */
   readonly producerGroups: Set<string>;
   onCheckBack(group: string, check: CheckBack): void;

@@ -6,6 +6,7 @@ import { DELAY_TOPIC_PREFIX, delayTopicOf } from '../../../cluster/controller/in
 import { HOLDING_BYTES_MAX } from '../../../cluster/metadata/index.ts';
 import type { MetadataImage } from '../../../cluster/metadata/index.ts';
 import { HEADERS, textHeader } from '../../../message/index.ts';
+import type { NodeOperations } from '../../operations/index.ts';
 import { queueError } from '../../service/index.ts';
 import type { MessageId, Queues, QueueService, Result, StoredMessage } from '../../service/index.ts';
 
@@ -13,6 +14,7 @@ const NOT_WAITING = queueError('not-found', 'the message is not waiting: it is d
 
 interface DelayNode {
   readonly queues: QueueService;
+  readonly operations: NodeOperations;
   image(): MetadataImage;
 }
 
@@ -41,7 +43,9 @@ export class DelayQueues {
       this.#declaring.delete(queue);
       if (declared.kind === 'error') return declared;
       if (!this.#node.image().topicsByName.has(topic)) {
-        const deleted = declared.value.created ? await internal.delete(queue) : null;
+        const deleted = declared.value.created
+          ? await this.#node.operations.internal.run('delete', { topic: queue })
+          : null;
         return deleted?.kind === 'error' ? deleted : queueError('not-found', `topic ${topic} was deleted`);
       }
     }
@@ -58,10 +62,10 @@ export class DelayQueues {
   async recall(topic: string, id: MessageId, isOwn: (message: StoredMessage) => boolean): Promise<Result> {
     if (delayTopicOf(this.#node.image(), topic) === null) return NOT_WAITING;
     const source = { topic: DELAY_TOPIC_PREFIX + topic };
-    const { internal } = this.#node.queues;
-    const peeked = await internal.peek(source, id);
+    const { internal } = this.#node.operations;
+    const peeked = await internal.run('peek', source, id);
     if (peeked.kind === 'ok' && !peeked.value.some(isOwn)) return NOT_WAITING;
-    const result = peeked.kind === 'ok' ? await internal.cancel(source, id, ['delayed']) : peeked;
+    const result = peeked.kind === 'ok' ? await internal.run('cancel', source, { ...id, states: ['delayed'] }) : peeked;
     return result.kind === 'error' && result.code === 'not-found' ? NOT_WAITING : result;
   }
 }

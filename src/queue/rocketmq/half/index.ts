@@ -18,11 +18,21 @@ import type { Topic } from '../../../cluster/metadata/index.ts';
 import { DURATION_MAX_MS, invalidHeaders, optionHeaders, unportableHeader } from '../../../message/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
-import type { Authorizer, RequestAccess } from '../../../security/index.ts';
-import { LEADER_CHANGED, notWithin, permittedTopic } from '../../forwarding/access.ts';
-import type { ForwardingContext } from '../../forwarding/index.ts';
+import { RequestAccess } from '../../../security/index.ts';
+import type { Authorizer, Caller } from '../../../security/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
-import { failuresOf, ok, queueError, queueNameOfTopic, topicOfQueueName } from '../../service/index.ts';
+import type { OperationContext, Operations } from '../../operations/index.ts';
+import {
+  clientTopic,
+  denied,
+  failuresOf,
+  LEADERSHIP_LOST,
+  notWithin,
+  ok,
+  queueError,
+  queueNameOfTopic,
+  topicOfQueueName,
+} from '../../service/index.ts';
 import type { NewMessage, PartitionRef, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { decide } from './decisions.ts';
 import type { Decision } from './decisions.ts';
@@ -98,28 +108,52 @@ function invalidMessage(target: Topic, message: NewMessage, options: PrepareOpti
   );
 }
 
-export class HalfMessages {
-  readonly #context: ForwardingContext;
+interface HalfContext extends Pick<OperationContext, 'clock' | 'engine' | 'image' | 'queues' | 'untilApplied'> {
+  readonly operations: Operations;
+}
+
+/** All three need WRITE on the producer group as a transactional id. */
+export interface HalfMessages {
+  /** Stores a message that reaches `topic` only if it is committed, and returns its id. Needs WRITE on the topic. */
+  prepare(group: string, topic: string, message: NewMessage, options?: PrepareOptions): Promise<Result<string>>;
+  /** The first decision wins, and is returned. Null: it was made too long ago to be known, or the id was never issued. */
+  decide(group: string, id: string, decision: Decision): Promise<Result<Decision | null>>;
+  /** Waits for undecided messages of the group. Respond with `decide`, or not at all if the outcome is still unknown. */
+  checkBacks(group: string, options: CheckOptions): Promise<Result<readonly CheckBack[]>>;
+}
+
+export class NodeHalfMessages {
+  readonly #context: HalfContext;
   readonly #authorizer: Authorizer;
-  readonly #decide: (target: PartitionRef, request: DecideRequest) => Promise<Result<Decision | null>>;
+  readonly #decideAtLeader: (target: PartitionRef, request: DecideRequest) => Promise<Result<Decision | null>>;
   readonly #creating = new Map<string, Promise<Result<unknown>>>();
 
-  constructor(context: ForwardingContext, authorizer: Authorizer) {
+  constructor(context: HalfContext, authorizer: Authorizer) {
     this.#authorizer = authorizer;
     this.#context = context;
-    this.#decide = context.queues.leaders.define(
+    this.#decideAtLeader = context.queues.leaders.define(
       'half-decide',
       async (partition, { offset, decision, wasAbsent }: DecideRequest) => {
         const subscription = (await context.engine.whenLeader(partition))?.subscription(QUEUE_GROUP) ?? null;
-        if (subscription === null) return LEADER_CHANGED;
+        if (subscription === null) return LEADERSHIP_LOST;
         if (wasAbsent === true && (subscription.info(offset)?.state ?? 'forwarding') !== 'forwarding') return ok(null);
         const winner = decide(subscription, offset, decision);
-        return (await subscription.commit()) ? ok(winner) : LEADER_CHANGED;
+        return (await subscription.commit()) ? ok(winner) : LEADERSHIP_LOST;
       },
     );
   }
 
-  async prepare(
+  /** Denials are audited under `request`. */
+  as(caller: Caller, request: string): HalfMessages {
+    const access = new RequestAccess(this.#authorizer, caller, request);
+    return {
+      prepare: (group, topic, message, options = {}) => this.#prepare(access, group, topic, message, options),
+      decide: (group, id, decision) => this.#decide(access, group, id, decision),
+      checkBacks: (group, options) => this.#checkBacks(access, group, options),
+    };
+  }
+
+  async #prepare(
     access: RequestAccess,
     group: string,
     topic: string,
@@ -129,7 +163,7 @@ export class HalfMessages {
     const { image, clock, queues, engine } = this.#context;
     const name = halfTopicOf(access, group);
     if (name.kind === 'error') return name;
-    const target = permittedTopic(image(), access, 'write', topic);
+    const target = denied(access, 'write', topic) ?? clientTopic(image(), topic);
     if (target.kind === 'error') return target;
     const invalid = invalidMessage(target.value, message, options, clock.wallNow());
     if (invalid !== null) return invalid;
@@ -150,7 +184,12 @@ export class HalfMessages {
     return stored.kind === 'error' ? stored : ok(`${half.value.id}:${stored.value.offset}`);
   }
 
-  async decide(access: RequestAccess, group: string, id: string, decision: Decision): Promise<Result<Decision | null>> {
+  async #decide(
+    access: RequestAccess,
+    group: string,
+    id: string,
+    decision: Decision,
+  ): Promise<Result<Decision | null>> {
     const name = halfTopicOf(access, group);
     if (name.kind === 'error') return name;
     const [, topicId = '', offset] = /^([^:]{1,64}):(\d{1,15})$/.exec(id) ?? [];
@@ -162,8 +201,9 @@ export class HalfMessages {
       { topicId, partition: 0 },
       { offset: Number(offset), decision },
     ];
-    if (!this.#authorizer.enabled) return this.#decide(target, request);
-    const peeked = await this.#context.queues.internal.peek(
+    if (!this.#authorizer.enabled) return this.#decideAtLeader(target, request);
+    const peeked = await this.#context.operations.run(
+      'peek',
       { topic: name.value },
       { partition: 0, offset: request.offset },
     );
@@ -171,10 +211,14 @@ export class HalfMessages {
     const message = unwrapHalf(peeked.value[0]?.headers ?? []);
     if (message !== null && access.denies('write', 'topic', message.topic))
       return queueError('denied', `not authorized to write the topic of half message ${id}`);
-    return this.#decide(target, { ...request, wasAbsent: peeked.value.length === 0 });
+    return this.#decideAtLeader(target, { ...request, wasAbsent: peeked.value.length === 0 });
   }
 
-  async checkBacks(access: RequestAccess, group: string, options: CheckOptions): Promise<Result<readonly CheckBack[]>> {
+  async #checkBacks(
+    access: RequestAccess,
+    group: string,
+    options: CheckOptions,
+  ): Promise<Result<readonly CheckBack[]>> {
     const name = halfTopicOf(access, group);
     if (name.kind === 'error') return name;
     const half = this.#existing(name.value);

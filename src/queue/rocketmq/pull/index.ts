@@ -6,9 +6,8 @@ import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADER_CHANGED } from '../../forwarding/index.ts';
 import { storedMessage } from '../../service/leader-read.ts';
-import { ok, payloadBytes, queueError } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok, payloadBytes, queueError } from '../../service/index.ts';
 import type { LeaderCall, LeaderCalls, LeaderHandler, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
@@ -64,7 +63,7 @@ export interface LogCalls<Pull = PullRequest> {
 
 function extentOf(partition: Partition): Result<Extent> {
   const end = partition.latest('committed');
-  if (typeof end !== 'number') return LEADER_CHANGED;
+  if (typeof end !== 'number') return LEADERSHIP_LOST;
   return ok({ start: partition.logStart, end, bytes: partition.replica.log.sizeBytes });
 }
 

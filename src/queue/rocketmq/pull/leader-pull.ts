@@ -3,8 +3,7 @@ import { byteCount, millis } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADER_CHANGED } from '../../forwarding/index.ts';
-import { ok } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok } from '../../service/index.ts';
 import type { Result } from '../../service/index.ts';
 import { PageRemainders, readPage, VIEW } from '../../service/pages.ts';
 import type { Page } from '../../service/pages.ts';
@@ -43,7 +42,7 @@ export interface Pulled {
 async function probe(partition: Partition, from: number): Promise<Result<Page | null>> {
   const read = await partition.read(from, byteCount(0), false, VIEW);
   if (read.kind === 'offset-out-of-range') return ok(null);
-  return read.kind === 'read' ? ok({ records: [], next: Math.max(from, read.end), bytes: 0 }) : LEADER_CHANGED;
+  return read.kind === 'read' ? ok({ records: [], next: Math.max(from, read.end), bytes: 0 }) : LEADERSHIP_LOST;
 }
 
 export class LeaderPull {
@@ -64,7 +63,7 @@ export class LeaderPull {
     let from = request.offset;
     let hasSkipped = false;
     for (let pages = 0; pages < PAGES_MAX;) {
-      if (this.#isStopped || typeof partition.latest('committed') !== 'number') return LEADER_CHANGED;
+      if (this.#isStopped || typeof partition.latest('committed') !== 'number') return LEADERSHIP_LOST;
       const { moves } = partition;
       const kept = request.max === 0 ? null : this.#remainders.take(partition, from);
       const read = kept === null ? await (request.max === 0 ? probe : readPage)(partition, from) : ok(kept);

@@ -8,8 +8,7 @@ import { byteCount, offset as toOffset } from '../../../../raft/index.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADER_CHANGED } from '../../forwarding/index.ts';
-import { ok } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok } from '../../service/index.ts';
 import type { Result } from '../../service/index.ts';
 import type { Pulled } from './leader-pull.ts';
 import { VIEW } from '../../service/pages.ts';
@@ -48,7 +47,7 @@ const keyOf = ({ id }: Partition, group: string): string => `${id.topicId}/${id.
 async function timestampAt(partition: Partition, offset: number): Promise<Result<number | null>> {
   const read = offset < 0 ? null : await partition.read(offset, byteCount(1), true, VIEW);
   if (read === null || read.kind === 'offset-out-of-range') return ok(null);
-  if (read.kind !== 'read') return LEADER_CHANGED;
+  if (read.kind !== 'read') return LEADERSHIP_LOST;
   if (read.run === null) return ok(null);
   const { maxTimestamp } = readBatchHeader(Buffer.concat(read.run.buffers, BATCH_HEADER_SIZE));
   read.run.release();
@@ -84,7 +83,7 @@ export class LeaderStatistics {
 
   async progress(partition: Partition, { group, offset }: ProgressRequest): Promise<Result<Progress>> {
     const end = partition.latest('committed');
-    if (typeof end !== 'number') return LEADER_CHANGED;
+    if (typeof end !== 'number') return LEADERSHIP_LOST;
     const timestamp = await timestampAt(partition, (offset ?? end) - 1);
     if (timestamp.kind === 'error') return timestamp;
     const reader = group === null ? undefined : this.#readers.get(keyOf(partition, group));
@@ -101,7 +100,7 @@ export class LeaderStatistics {
   /** Counts offsets, so control records too. */
   async stored(partition: Partition): Promise<Result<RecentTraffic>> {
     const end = partition.latest('committed');
-    if (typeof end !== 'number') return LEADER_CHANGED;
+    if (typeof end !== 'number') return LEADERSHIP_LOST;
     const now = Math.floor(this.#clock.wallNow());
     const over = async (windowMs: number): Promise<Traffic> => {
       const first = await partition.replica.log.findTimestamp(Math.max(0, now - windowMs), toOffset(end));

@@ -333,6 +333,6 @@ export async function purgeQueue(parts: OwnerParts, name: string): Promise<Routi
   if (found.kind === 'error') return found;
   if (found.kind === 'temporary') return ok(found.owned.queue.purge());
   if (found.kind === 'stream') return notForStreams(parts, name, 'queue.purge');
-  const purged = await parts.queues.purge({ topic: found.topic.name });
+  const purged = await parts.operations.run('purge', { topic: found.topic.name });
   return purged.kind === 'ok' ? purged : explain(parts, name, purged);
 }

@@ -2,11 +2,10 @@
 import { Type } from '@sinclair/typebox';
 import { HISTORY_CAUSES } from '../../../../message/index.ts';
 import { timeOrNull } from '../../../../operations/index.ts';
-import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { QUEUE_STATUS, queuesOf, sourceOf, valueOf } from '../queue-calls.ts';
+import { forOperation, operate, operationsOf, QUEUE_STATUS, sourceOf, valueOf } from '../queue-calls.ts';
 import {
   Done,
   FinishedMessages,
@@ -18,7 +17,7 @@ import {
   Replayed,
   SubscriptionGroup,
 } from '../schemas/index.ts';
-import { messagesOf, shown } from './messages.ts';
+import { shown } from './messages.ts';
 
 const IN_GROUP = input({ group: SubscriptionGroup });
 /** A replay responds with a cursor after this long. */
@@ -36,7 +35,7 @@ const list = endpoint({
   method: 'GET',
   path: '/queues/:topic/history',
   summary: 'Show finished and purged messages, newest first, with queue.history',
-  requires: onTopic('read'),
+  requires: forOperation('history'),
   query: input({
     group: SubscriptionGroup,
     from: FinishTime,
@@ -49,8 +48,8 @@ const list = endpoint({
   async handle(call) {
     const { from, to, cause, limit: max, cursor } = call.query;
     const range = { from: timeOf(call, 'from', from), to: timeOf(call, 'to', to), causes: cause && [cause] };
-    await queuesOf(call, ['consumer_byte_rate', 0]);
-    const page = valueOf(await (await messagesOf(call)).history(sourceOf(call), { ...range, max, cursor }));
+    const operations = await operationsOf(call, ['consumer_byte_rate', 0]);
+    const page = valueOf(await operations.run('history', sourceOf(call), { ...range, max, cursor }));
     const { messages } = shown(call, page.messages, (each) => ({
       cause: each.cause,
       attempts: each.attempts,
@@ -66,9 +65,8 @@ const replay = endpoint({
   method: 'POST',
   path: '/queues/:topic/replay',
   summary: 'Send finished and purged messages again, with queue.history',
-  requires: onTopic('read'),
+  requires: forOperation('replay'),
   needs: 'read and write on the topic',
-  audited: true,
   query: IN_GROUP,
   body: Replay,
   returns: Replayed,
@@ -76,12 +74,12 @@ const replay = endpoint({
     const { from, to, ...rest } = call.body;
     if (from === undefined && rest.ids === undefined) throw new ApiError(400, 'from or ids is required');
     const options = { ...rest, from: timeOf(call, 'from', from), to: timeOf(call, 'to', to), max: 1000 };
-    const messages = await messagesOf(call);
+    const operations = await operationsOf(call);
     const { clock } = call.node.options.ports;
     const deadline = clock.now() + REPLAY_MS;
     const totals = { replayed: 0, skipped: 0, cursor: rest.cursor ?? null };
     do {
-      const step = await messages.replay(sourceOf(call), { ...options, cursor: totals.cursor ?? undefined });
+      const step = await operations.run('replay', sourceOf(call), { ...options, cursor: totals.cursor ?? undefined });
       if (step.kind === 'error') throw new ApiError(QUEUE_STATUS[step.code], step.message, totals);
       totals.replayed += step.value.replayed;
       totals.skipped += step.value.skipped;
@@ -95,13 +93,12 @@ const erase = endpoint({
   method: 'DELETE',
   path: '/queues/:topic/history',
   summary: 'Make the finished and purged messages unreadable',
-  requires: onTopic('describe'),
+  requires: forOperation('eraseHistory'),
   needs: 'delete on the topic of a queue; for a subscription, read on the topic and delete on the group',
-  audited: true,
   query: IN_GROUP,
   returns: Done,
   async handle(call) {
-    valueOf(await (await messagesOf(call)).eraseHistory(sourceOf(call)));
+    await operate(call, 'eraseHistory', {});
     return { ok: true } as const;
   },
 });

@@ -4,27 +4,46 @@ import { decodeReport } from '../../../../message/index.ts';
 import { FAILURE_SAMPLE, FAILURE_STATES, groupFailures, reportJson } from '../../../../operations/index.ts';
 import type { SampledMessage } from '../../../../operations/index.ts';
 import { deadLetterQueuesOf } from '../../../../operations/queue-state/index.ts';
+import type { Operations } from '../../../../queue/operations/index.ts';
 import { ok, payloadBytes } from '../../../../queue/service/index.ts';
-import type { Queues, Result, Source } from '../../../../queue/service/index.ts';
-import { onTopic } from '../../route.ts';
+import type { MessageId as Position, Result, Source } from '../../../../queue/service/index.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { accountOf, queuesOf, sourceOf, valueOf, viewOf } from '../queue-calls.ts';
+import { accountOf, forOperation, operationsOf, sourceOf, valueOf, viewOf } from '../queue-calls.ts';
 import { Failures, input, Job, MessageId, SubscriptionGroup } from '../schemas/index.ts';
 import { milliseconds } from './messages.ts';
 
 const WAIT_MS_MAX = 30_000;
 const DEAD_LETTER_QUEUES_MAX = 5;
 
+async function positionOf(
+  operations: Operations,
+  source: Source,
+  { partition, offset, jobId }: Partial<Position> & { readonly jobId?: string },
+): Promise<Position> {
+  if (jobId === undefined) {
+    if (partition !== undefined && offset !== undefined) return { partition, offset };
+    throw new ApiError(400, `${partition === undefined ? 'partition' : 'offset'} is required without jobId`);
+  }
+  if (partition !== undefined || offset !== undefined)
+    throw new ApiError(400, 'give either jobId, or partition and offset');
+  const found = valueOf(await operations.run('findJob', source, { jobId }));
+  if (found === null) throw new ApiError(404, 'no job has this id: a finished one is kept only for queue.results.ms');
+  return found;
+}
+
 const job = endpoint({
   method: 'GET',
   path: '/queues/:topic/job',
   summary: 'The state, errors, progress and result of a message, finished or not',
-  requires: onTopic('read'),
+  requires: forOperation('jobs'),
   waits: true,
   query: input({
-    ...MessageId.properties,
+    ...Type.Partial(MessageId).properties,
+    jobId: Type.Optional(
+      Type.String({ description: 'Instead of partition and offset: the last job that took this id.' }),
+    ),
     group: SubscriptionGroup,
     wait: Type.String({
       default: '0s',
@@ -33,12 +52,14 @@ const job = endpoint({
   }),
   returns: Job,
   async handle(call) {
-    const { partition, offset, wait } = call.query;
+    const { wait } = call.query;
     const waitMs = milliseconds('wait', wait);
     if (waitMs > WAIT_MS_MAX) throw new ApiError(400, `wait: ${wait} is longer than 30s`);
-    const [queues, source, offsets] = [await queuesOf(call), sourceOf(call), [offset]];
-    if (waitMs > 0) valueOf(await queues.jobs(source, partition, { offsets, waitMs }));
-    const [found] = valueOf(await queues.jobs(source, partition, { offsets, waitMs: null })).jobs;
+    const [operations, source] = [await operationsOf(call), sourceOf(call)];
+    const { partition, offset } = await positionOf(operations, source, call.query);
+    const offsets = [offset];
+    if (waitMs > 0) valueOf(await operations.run('jobs', source, { partition, offsets, waitMs }));
+    const [found] = valueOf(await operations.run('jobs', source, { partition, offsets, waitMs: null })).jobs;
     if (found === undefined || found.cause === null)
       throw new ApiError(404, `no such message: a finished one is kept only for queue.results.ms`);
     const { state, cause, attempts, dueAt, finishedAt, errors } = found;
@@ -54,16 +75,16 @@ const job = endpoint({
 
 async function sample(
   call: ApiCall,
-  queues: Queues,
+  operations: Operations,
   source: Source,
 ): Promise<Result<{ messages: SampledMessage[]; isAll: boolean }>> {
-  const counts = await queues.counts(source);
+  const counts = await operations.run('counts', source);
   if (counts.kind === 'error') return counts;
   const [messages, { topic }] = [[] as SampledMessage[], source];
   let isAll = true;
   for (const state of FAILURE_STATES) {
     const count = counts.value.reduce((sum, each) => sum + each.counts[state], 0);
-    const peeked = count === 0 ? ok([]) : await queues.peek(source, { state, max: FAILURE_SAMPLE });
+    const peeked = count === 0 ? ok([]) : await operations.run('peek', source, { state, max: FAILURE_SAMPLE });
     if (peeked.kind === 'error') return peeked;
     accountOf(call).charge(
       'consumer_byte_rate',
@@ -79,20 +100,20 @@ const failures = endpoint({
   method: 'GET',
   path: '/queues/:topic/failures',
   summary: 'Group the messages that are being retried, buried or dead-lettered by their last error',
-  requires: onTopic('read'),
+  requires: forOperation('peek'),
   needs: 'read on the topic, and on its dead-letter queues to include those',
   query: input({ group: SubscriptionGroup }),
   returns: Failures,
   async handle(call) {
-    const [queues, source] = [await queuesOf(call, ['consumer_byte_rate', 0]), sourceOf(call)];
-    let { messages, isAll: complete } = valueOf(await sample(call, queues, source));
+    const [operations, source] = [await operationsOf(call, ['consumer_byte_rate', 0]), sourceOf(call)];
+    let { messages, isAll: complete } = valueOf(await sample(call, operations, source));
     // One that the caller may not describe is never named, but makes the result incomplete.
-    const view = { ...viewOf(call, queues), mayDescribe: () => true };
+    const view = { ...viewOf(call), mayDescribe: () => true };
     const targets = deadLetterQueuesOf(view, source.topic, source.group ?? '').filter((each) => each !== source.topic);
     for (const [at, topic] of targets.entries()) {
       const letters =
         at < DEAD_LETTER_QUEUES_MAX && call.allows('read', 'topic', topic)
-          ? await sample(call, queues, { topic })
+          ? await sample(call, operations, { topic })
           : null;
       complete &&= letters?.kind === 'ok' && letters.value.isAll;
       if (letters?.kind === 'ok') messages = messages.concat(letters.value.messages);

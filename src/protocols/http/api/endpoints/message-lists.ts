@@ -6,13 +6,22 @@ import { queueMode } from '../../../../cluster/metadata/index.ts';
 import { deadLetterNotes, queueLabel } from '../../../../operations/index.ts';
 import { deadLetterQueuesOf, isDeadLetterQueue, subscriptionStates } from '../../../../operations/queue-state/index.ts';
 import type { QueueView, SubscriptionState } from '../../../../operations/queue-state/index.ts';
-import type { BrowseOptions } from '../../../../queue/message-service/index.ts';
+import type { BrowseOptions, Operations } from '../../../../queue/operations/index.ts';
 import type { MessageId, Source } from '../../../../queue/service/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { namesOf, queuesOf, requestName, requireQueue, sourceOf, valueOf, viewOf } from '../queue-calls.ts';
+import {
+  forOperation,
+  namesOf,
+  operationsOf,
+  queuesOf,
+  requireQueue,
+  sourceOf,
+  valueOf,
+  viewOf,
+} from '../queue-calls.ts';
 import { Browsed, DeadLetters, input, oneOf, Page, PEEK_STATES, SubscriptionGroup } from '../schemas/index.ts';
 import { shownPeeked } from './messages.ts';
 import { topicOf } from './topics.ts';
@@ -41,9 +50,15 @@ function positionOf(cursor: string | undefined, topics: readonly string[]): Posi
   return { topic, partition: Number(partition), offset: Number(offset) };
 }
 
-async function pageOf(call: ApiCall<{ readonly contains: string }>, source: Source, options: BrowseOptions) {
-  const messages = call.node.messages.as(call.caller, requestName(call));
-  const page = valueOf(await messages.browse(source, { ...options, contains: Buffer.from(call.query.contains) }));
+async function pageOf(
+  call: ApiCall<{ readonly contains: string }>,
+  operations: Operations,
+  source: Source,
+  options: BrowseOptions,
+) {
+  const page = valueOf(
+    await operations.run('browse', source, { ...options, contains: Buffer.from(call.query.contains) }),
+  );
   return {
     ...shownPeeked(call, page.messages, source.topic),
     next: page.next && cursorOf({ topic: source.topic, ...page.next }),
@@ -54,14 +69,14 @@ const browse = endpoint({
   method: 'GET',
   path: '/queues/:topic/browse',
   summary: 'Page through or search the unfinished messages, by partition and offset',
-  requires: onTopic('read'),
+  requires: forOperation('browse'),
   query: input({ ...LIST, state: Type.Optional(oneOf(PEEK_STATES, { description: 'Default: all.' })) }),
   returns: Browsed,
   async handle(call) {
     const [source, { state, cursor, limit }] = [sourceOf(call), call.query];
     const from = positionOf(cursor, [source.topic]);
-    await queuesOf(call, ['consumer_byte_rate', 0]);
-    return pageOf(call, source, { state, from, max: limit });
+    const operations = await operationsOf(call, ['consumer_byte_rate', 0]);
+    return pageOf(call, operations, source, { state, from, max: limit });
   },
 });
 
@@ -104,8 +119,8 @@ const deadLetters = endpoint({
   returns: DeadLetters,
   async handle(call) {
     const [origin, { cursor, limit }] = [sourceOf(call), call.query];
-    const view = viewOf(call, await queuesOf(call, ['consumer_byte_rate', 0]));
-    requireQueue(call, view.queues);
+    requireQueue(call, await queuesOf(call, ['consumer_byte_rate', 0]));
+    const view = viewOf(call);
     const { targets, notes } = await subscriptionsOf(call, view);
     const queues = placesOf(call, view, origin.topic, targets);
     const listed = queues.filter((place) => whyUnlisted(call, place) === null).map(({ topic }) => topic);
@@ -121,7 +136,7 @@ const deadLetters = endpoint({
         from: at === 0 ? from : undefined,
         deadLetters: topic === origin.topic ? own : origin,
       };
-      const { messages, next } = await pageOf(call, { topic }, options);
+      const { messages, next } = await pageOf(call, view.operations, { topic }, options);
       if (messages.length === 0 && next === null) continue;
       const following = rest[at + 1];
       return {

@@ -6,7 +6,6 @@ import { optionHeaders, readDeadLetter } from '../../../../message/index.ts';
 import { originFilter, recordFromJson, recordJson } from '../../../../operations/index.ts';
 import { deadLetterQueuesOf, isDeadLetterQueue } from '../../../../operations/queue-state/index.ts';
 import { millisecondsOrNull } from '../../../../platform/units/index.ts';
-import type { Messages } from '../../../../queue/message-service/index.ts';
 import type { PeekedMessage, Receipt, Settlement, StoredMessage } from '../../../../queue/service/index.ts';
 import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
@@ -14,7 +13,10 @@ import { endpoint } from '../endpoint.ts';
 import type { ApiCall, DeepReadonly } from '../endpoint.ts';
 import {
   accountOf,
+  forOperation,
   namesOf,
+  operate,
+  operationsOf,
   QUEUE_STATUS,
   queuesOf,
   requestName,
@@ -104,11 +106,6 @@ export function shownPeeked(
     };
   };
   return shown(call, messages, more, topic);
-}
-
-export async function messagesOf(call: ApiCall): Promise<Messages> {
-  await queuesOf(call);
-  return call.node.messages.as(call.caller, requestName(call));
 }
 
 const publish = endpoint({
@@ -223,7 +220,7 @@ const peek = endpoint({
   method: 'GET',
   path: '/queues/:topic/messages',
   summary: 'Show the messages in a state, in the order in which they will leave it',
-  requires: onTopic('read'),
+  requires: forOperation('peek'),
   query: input({
     group: SubscriptionGroup,
     state: oneOf(schemas.PEEK_STATES, { default: 'ready' }),
@@ -231,8 +228,10 @@ const peek = endpoint({
   }),
   returns: schemas.Peeked,
   async handle(call) {
-    const queues = await queuesOf(call, ['consumer_byte_rate', 0]);
-    const messages = valueOf(await queues.peek(sourceOf(call), { state: call.query.state, max: call.query.limit }));
+    const operations = await operationsOf(call, ['consumer_byte_rate', 0]);
+    const messages = valueOf(
+      await operations.run('peek', sourceOf(call), { state: call.query.state, max: call.query.limit }),
+    );
     return shownPeeked(call, messages);
   },
 });
@@ -241,20 +240,18 @@ const kick = endpoint({
   method: 'POST',
   path: '/queues/:topic/kick',
   summary: 'Make a delayed or buried message ready',
-  requires: onTopic('read'),
-  audited: true,
+  requires: forOperation('kick'),
   query: IN_GROUP,
   body: MessageId,
   returns: Type.Object({ kicked: Count }),
-  handle: async (call) => ({ kicked: valueOf(await (await queuesOf(call)).kick(sourceOf(call), call.body)) }),
+  handle: async (call) => ({ kicked: await operate(call, 'kick', call.body) }),
 });
 
 const cancel = endpoint({
   method: 'POST',
   path: '/queues/:topic/cancel',
   summary: 'Discard an unfinished message',
-  requires: onTopic('read'),
-  audited: true,
+  requires: forOperation('cancel'),
   query: IN_GROUP,
   body: input({
     ...MessageId.properties,
@@ -263,7 +260,7 @@ const cancel = endpoint({
   returns: Done,
   async handle(call) {
     const states = call.body.running === true ? schemas.PEEK_STATES : undefined;
-    valueOf(await (await queuesOf(call)).cancel(sourceOf(call), call.body, states));
+    await operate(call, 'cancel', { ...call.body, states });
     return { ok: true } as const;
   },
 });
@@ -272,17 +269,16 @@ const redrive = endpoint({
   method: 'POST',
   path: '/queues/:topic/redrive',
   summary: 'Move dead letters back to where they came from',
-  requires: onTopic('read'),
+  requires: forOperation('redrive'),
   needs: 'read on the topic, and write on each origin',
-  audited: true,
   body: schemas.Redrive,
   returns: schemas.Redriven,
   async handle(call) {
     const [topic, { origin, group, ...options }] = [call.param('topic'), call.body];
     if (origin === undefined && group !== undefined) throw new ApiError(400, 'group applies only together with origin');
     const filter = origin === undefined ? options.filter : originFilter(origin, group, options.filter);
-    const progress = valueOf(await (await messagesOf(call)).redrive(topic, { max: 1000, ...options, filter }));
-    const view = viewOf(call, call.node.queues.as(call.caller, requestName(call)));
+    const progress = await operate(call, 'redrive', { max: 1000, ...options, filter });
+    const view = viewOf(call);
     const others = progress.redriven > 0 || isDeadLetterQueue(view, topic) ? [] : deadLetterQueuesOf(view, topic, '');
     if (others.length === 0) return progress;
     return {
@@ -296,13 +292,11 @@ const find = endpoint({
   method: 'GET',
   path: '/queues/:topic/find',
   summary: 'Find messages by key, with queue.trace=true',
-  requires: onTopic('read'),
+  requires: forOperation('find'),
   query: input({ key: Type.String(), limit: Page.limit }),
   returns: schemas.Found,
   async handle(call) {
-    const found = valueOf(
-      await (await messagesOf(call)).find(call.param('topic'), Buffer.from(call.query.key), call.query.limit),
-    );
+    const found = await operate(call, 'find', { key: Buffer.from(call.query.key), max: call.query.limit });
     return { messages: found.map(({ partition, offset, timestamp }) => ({ partition, offset, timestamp })) };
   },
 });
@@ -311,10 +305,10 @@ const trace = endpoint({
   method: 'GET',
   path: '/queues/:topic/trace',
   summary: 'What happened to a message, with queue.trace=true',
-  requires: onTopic('read'),
+  requires: forOperation('trace'),
   query: MessageId,
   returns: schemas.Trace,
-  handle: async (call) => ({ events: valueOf(await (await messagesOf(call)).trace(call.param('topic'), call.query)) }),
+  handle: async (call) => ({ events: await operate(call, 'trace', call.query) }),
 });
 
 export const MESSAGE_ENDPOINTS = [publish, receive, settle, peek, kick, cancel, redrive, find, trace];

@@ -12,11 +12,19 @@ import {
 } from '../../../../operations/queue-state/index.ts';
 import type { DeadLetterCounter, QueueView, SubscriptionState } from '../../../../operations/queue-state/index.ts';
 import { CLUSTER_RESOURCE } from '../../../../security/index.ts';
-import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint, pageOf } from '../endpoint.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { namesOf, queuesOf, requireQueue, sourceOf, valueOf, viewOf } from '../queue-calls.ts';
+import {
+  forOperation,
+  namesOf,
+  operate,
+  operationsOf,
+  queuesOf,
+  requireQueue,
+  valueOf,
+  viewOf,
+} from '../queue-calls.ts';
 import {
   Count,
   Done,
@@ -124,7 +132,8 @@ const list = endpoint({
   }),
   returns: Queues,
   async handle(call) {
-    const view = viewOf(call, await queuesOf(call));
+    await queuesOf(call);
+    const view = viewOf(call);
     const [{ topicsByName, routing }, { vhost, sort }] = [view.image(), call.query];
     if (vhost !== undefined && !routing.vhosts.has(vhost) && call.allows('describe', 'cluster', CLUSTER_RESOURCE))
       throw new ApiError(404, `vhost ${vhost} not found`);
@@ -154,12 +163,12 @@ const describe = endpoint({
   method: 'GET',
   path: '/queues/:topic',
   summary: 'Counts of a queue or of each subscription, and where the messages went',
-  requires: onTopic('describe'),
+  requires: forOperation('counts'),
   returns: Queue,
   async handle(call) {
     const queues = await queuesOf(call);
     requireQueue(call, queues);
-    return describeQueue(call, viewOf(call, queues), topicOf(call));
+    return describeQueue(call, viewOf(call), topicOf(call));
   },
 });
 
@@ -179,9 +188,8 @@ const subscribe = endpoint({
   method: 'POST',
   path: '/queues/:topic/subscriptions',
   summary: "Create a group's subscription, or change its queue.* configs",
-  requires: onTopic('read'),
+  requires: forOperation('subscribe'),
   needs: 'read on the topic and the group; to change configs, alter-configs on the group',
-  audited: true,
   body: Subscribe,
   returns: Done,
   async handle(call) {
@@ -189,7 +197,11 @@ const subscribe = endpoint({
     const changes = Object.fromEntries(
       Object.entries(configs).map(([key, text]) => [key, text === null ? null : configValue(key, text)]),
     );
-    valueOf(await (await queuesOf(call)).subscribe({ topic: call.param('topic'), group }, from, changes));
+    valueOf(
+      await (
+        await operationsOf(call)
+      ).run('subscribe', { topic: call.param('topic'), group }, { start: from, configs: changes }),
+    );
     return { ok: true } as const;
   },
 });
@@ -198,13 +210,12 @@ const unsubscribe = endpoint({
   method: 'DELETE',
   path: '/queues/:topic/subscriptions',
   summary: 'Delete a subscription with its unfinished messages and its configs',
-  requires: onTopic('describe'),
+  requires: forOperation('unsubscribe'),
   needs: 'describe on the topic, and delete on the group',
-  audited: true,
   query: input({ group: Name }),
   returns: Done,
   async handle(call) {
-    valueOf(await (await queuesOf(call)).unsubscribe({ topic: call.param('topic'), group: call.query.group }));
+    await operate(call, 'unsubscribe');
     return { ok: true } as const;
   },
 });
@@ -213,11 +224,11 @@ const purge = endpoint({
   method: 'POST',
   path: '/queues/:topic/purge',
   summary: 'Discard the messages that no consumer holds',
-  requires: onTopic('delete'),
-  audited: true,
+  requires: forOperation('purge'),
+  needs: 'delete on the topic of a queue; for a subscription, read on the topic and delete on the group',
   query: input({ group: SubscriptionGroup }),
   returns: Type.Object({ purged: Count }),
-  handle: async (call) => ({ purged: valueOf(await (await queuesOf(call)).purge(sourceOf(call))) }),
+  handle: async (call) => ({ purged: await operate(call, 'purge') }),
 });
 
 export const QUEUE_ENDPOINTS = [list, create, describe, subscribe, unsubscribe, purge];

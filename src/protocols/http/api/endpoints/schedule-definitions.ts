@@ -5,12 +5,15 @@ import type { Topic } from '../../../../cluster/metadata/index.ts';
 import type { ScheduleDefinition, ScheduleStatus } from '../../../../message/index.ts';
 import { scheduleJson } from '../../../../operations/index.ts';
 import { FeatureLevel } from '../../../../platform/feature-level/index.ts';
+import { ok } from '../../../../queue/service/index.ts';
+import { RequestAccess } from '../../../../security/index.ts';
 import type { ApiCall } from '../endpoint.ts';
+import { operationsOf, valueOf } from '../queue-calls.ts';
 import type { Definitions, ScheduleEntry } from '../schemas/index.ts';
 import { mapFew } from './groups.ts';
 import { demand, skipped } from './import-step.ts';
 import type { Step } from './import-step.ts';
-import { scheduleOf, schedulesOf } from './schedules.ts';
+import { scheduleOf } from './schedules.ts';
 
 type Entry = Static<typeof ScheduleEntry>;
 type Sections = Pick<Static<typeof Definitions>, 'schedules' | 'omittedSchedules'>;
@@ -38,12 +41,14 @@ async function readSchedules({ node, caller }: ApiCall, topic: Topic, silent: Se
   const leader = topic.partitions[0]?.leader ?? null;
   if (leader === null) return 'its partition 0 has no leader';
   if (silent.has(leader)) return `its leader, node ${leader}, did not answer for another queue`;
-  const listed = await node.messages.schedules.listUnchecked(topic, LIST_TIMEOUT_MS);
+  const listed = await node.operations.schedules.list(topic, true, LIST_TIMEOUT_MS);
   if (listed.kind === 'error' && listed.code === 'unavailable') silent.add(leader);
   if (listed.kind === 'error') return listed.code === 'not-found' ? [] : listed.message;
   if (
     listed.value.length > 0 &&
-    !node.security.authorizer.authorize(caller, 'read', 'topic', topic.name, 'definitions')
+    new RequestAccess(node.security.authorizer, caller, 'definitions')
+      .withoutVhostGrants()
+      .denies('read', 'topic', topic.name)
   )
     return `${caller.principal} needs read on the topic`;
   return listed.value.map((status) => entryOf(topic.name, status));
@@ -76,10 +81,13 @@ function changesOf(current: ScheduleStatus, wanted: ScheduleDefinition): string[
 
 export async function scheduleSteps(call: ApiCall, entries: readonly Entry[] = []): Promise<Step[]> {
   if (entries.length === 0) return [];
-  const schedules = await schedulesOf(call);
+  // A fenced node must not plan as if there were no schedules.
+  const operations = valueOf(call.node.fencedError ?? ok(await operationsOf(call)));
   const topics = [...new Set(entries.map(({ topic }) => topic))];
   for (const topic of topics) demand(call, 'write', 'topic', topic);
-  const lists = new Map(await mapFew(topics, async (topic) => [topic, await schedules.list(topic)] as const));
+  const lists = new Map(
+    await mapFew(topics, async (topic) => [topic, await operations.run('listSchedules', { topic })] as const),
+  );
   return entries.map(({ topic, ...entry }): Step => {
     const wanted = scheduleOf(entry);
     const listed = lists.get(topic);
@@ -90,7 +98,7 @@ export async function scheduleSteps(call: ApiCall, entries: readonly Entry[] = [
     const apply = async (): Promise<string | null> => {
       const isQueue = (found: Topic | undefined): boolean => found !== undefined && queueMode(found) !== null;
       await call.node.untilApplied(({ topicsByName }) => isQueue(topicsByName.get(topic)), NEW_TOPIC_WAIT_MS);
-      const result = await schedules.set(topic, wanted);
+      const result = await operations.run('setSchedule', { topic }, wanted);
       return result.kind === 'ok' ? null : result.message;
     };
     return { ...step, action: current === undefined ? 'create' : 'update', apply };

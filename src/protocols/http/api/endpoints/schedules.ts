@@ -3,19 +3,11 @@ import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import type { ScheduleDefinition } from '../../../../message/index.ts';
 import { recordFromJson, scheduleJson } from '../../../../operations/index.ts';
-import type { Schedules } from '../../../../queue/operations/schedule/index.ts';
-import { onTopic } from '../../route.ts';
 import { ApiError } from '../api-error.ts';
 import { endpoint } from '../endpoint.ts';
-import type { ApiCall } from '../endpoint.ts';
-import { queuesOf, requestName, valueOf } from '../queue-calls.ts';
+import { forOperation, operate } from '../queue-calls.ts';
 import { Done, input, NewSchedule, Schedule, Schedules as ScheduleList } from '../schemas/index.ts';
 import { milliseconds } from './messages.ts';
-
-export async function schedulesOf(call: ApiCall): Promise<Schedules> {
-  await queuesOf(call);
-  return call.node.messages.schedules.as(call.caller, requestName(call));
-}
 
 export function scheduleOf(json: Static<typeof NewSchedule>): ScheduleDefinition {
   const { name, cron = null, every, timeZone = null, missed = 'latest', ...message } = json;
@@ -28,11 +20,11 @@ const list = endpoint({
   method: 'GET',
   path: '/queues/:topic/schedules',
   summary: 'List the schedules of a queue, by name',
-  requires: onTopic('describe'),
+  requires: forOperation('listSchedules'),
   needs: 'describe on the topic, and read to see the messages',
   returns: ScheduleList,
   handle: async (call) => ({
-    schedules: valueOf(await (await schedulesOf(call)).list(call.param('topic'))).map(scheduleJson),
+    schedules: (await operate(call, 'listSchedules')).map(scheduleJson),
   }),
 });
 
@@ -40,12 +32,12 @@ const set = endpoint({
   method: 'POST',
   path: '/queues/:topic/schedules',
   summary: 'Create or replace a schedule',
-  requires: onTopic('write'),
+  requires: forOperation('setSchedule'),
   body: NewSchedule,
   returns: Schedule,
   async handle(call) {
     const schedule = scheduleOf(call.body);
-    return scheduleJson(valueOf(await (await schedulesOf(call)).set(call.param('topic'), schedule)));
+    return scheduleJson(await operate(call, 'setSchedule', schedule));
   },
 });
 
@@ -53,12 +45,12 @@ const remove = endpoint({
   method: 'DELETE',
   path: '/queues/:topic/schedules',
   summary: 'Delete a schedule; its enqueued runs stay',
-  requires: onTopic('write'),
+  requires: forOperation('deleteSchedule'),
   query: input({ name: Type.String() }),
   returns: Done,
   async handle(call) {
     const [topic, { name }] = [call.param('topic'), call.query];
-    if (valueOf(await (await schedulesOf(call)).delete(topic, name))) return { ok: true } as const;
+    if (await operate(call, 'deleteSchedule', { name })) return { ok: true } as const;
     throw new ApiError(404, `${topic} has no schedule named ${name}`);
   },
 });

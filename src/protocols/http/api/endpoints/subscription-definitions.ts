@@ -3,7 +3,7 @@ import type { Static } from '@sinclair/typebox';
 import { subscriptionsOf } from '../../../../cluster/metadata/index.ts';
 import type { Topic } from '../../../../cluster/metadata/index.ts';
 import type { ApiCall } from '../endpoint.ts';
-import { queuesOf } from '../queue-calls.ts';
+import { operationsOf } from '../queue-calls.ts';
 import type { SubscriptionEntry } from '../schemas/index.ts';
 import { demand } from './import-step.ts';
 import type { Step } from './import-step.ts';
@@ -44,7 +44,9 @@ export function subscriptionStep(call: ApiCall, { topic, group, from = 'earliest
   if (current !== undefined && changes.length === 0) return { ...step, action: 'unchanged' };
   const apply = async (): Promise<string | null> => {
     await call.node.untilApplied(({ topicsByName }) => topicsByName.has(topic), NEW_TOPIC_WAIT_MS);
-    const result = await (await queuesOf(call)).subscribe({ topic, group }, from, wanted);
+    const result = await (
+      await operationsOf(call)
+    ).run('subscribe', { topic, group }, { start: from, configs: wanted });
     return result.kind === 'ok' ? null : result.message;
   };
   return { ...step, action: current === undefined ? 'create' : 'update', apply };

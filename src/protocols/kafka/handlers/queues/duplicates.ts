@@ -1,17 +1,16 @@
 /** QueueDuplicates: tells a producer which of its messages were duplicates. */
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
-import type { MessageService } from '../../../../queue/message-service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { NO_ERROR, statusOf } from './queue-responses.ts';
 import type { QueueBroker } from './queue-responses.ts';
 
-export function duplicatesHandler(broker: QueueBroker, service: MessageService): ApiHandler {
+export function duplicatesHandler(broker: QueueBroker): ApiHandler {
   return apiHandler(
     API_TABLE.queueDuplicates,
     async ({ topic, partition, offset, count }, { caller }) => {
       const range = { partition, offset, count };
-      const result = broker.fencedError() ?? (await service.as(caller, 'QueueDuplicates').duplicates(topic, range));
+      const result = await broker.operations.as(caller, 'QueueDuplicates').run('duplicates', { topic }, range);
       return respond(
         result.kind === 'ok'
           ? { ...NO_ERROR, ...result.value }

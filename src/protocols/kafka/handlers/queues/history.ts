@@ -1,7 +1,7 @@
-/** QueueHistory, QueueReplay and QueueEraseHistory: each is one call to the node's message service. */
+/** QueueHistory, QueueReplay and QueueEraseHistory: each is one queue operation. */
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../../kafka-wire/index.ts';
-import type { HistoryOptions, MessageService } from '../../../../queue/message-service/index.ts';
+import type { HistoryOptions } from '../../../../queue/operations/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { NO_ERROR, sourceOf, statusOf } from './queue-responses.ts';
@@ -23,10 +23,12 @@ function optionsOf({
   };
 }
 
-export function historyHandlers(broker: QueueBroker, service: MessageService): readonly ApiHandler[] {
+export function historyHandlers(broker: QueueBroker): readonly ApiHandler[] {
   return [
     apiHandler(API_TABLE.queueHistory, async (request, { caller }) => {
-      const result = await service.as(caller, 'QueueHistory').history(sourceOf(request), optionsOf(request));
+      const result = await broker.operations
+        .as(caller, 'QueueHistory')
+        .run('history', sourceOf(request), optionsOf(request));
       return respond(
         result.kind === 'ok'
           ? { ...NO_ERROR, ...result.value }
@@ -40,13 +42,13 @@ export function historyHandlers(broker: QueueBroker, service: MessageService): r
         again: request.again,
         dryRun: request.dryRun,
       };
-      const result = await service.as(caller, 'QueueReplay').replay(sourceOf(request), options);
+      const result = await broker.operations.as(caller, 'QueueReplay').run('replay', sourceOf(request), options);
       return respond(result.kind === 'ok' ? { ...NO_ERROR, ...result.value } : statusOf(broker, request.topic, result));
     }),
     apiHandler(API_TABLE.queueEraseHistory, async (request, { caller }) => {
-      const result = await service
+      const result = await broker.operations
         .as(caller, 'QueueEraseHistory')
-        .eraseHistory(sourceOf(request), request.validateOnly);
+        .run('eraseHistory', sourceOf(request), { validateOnly: request.validateOnly });
       return respond(result.kind === 'ok' ? NO_ERROR : statusOf(broker, request.topic, result));
     }),
   ];

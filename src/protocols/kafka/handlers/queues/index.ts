@@ -1,5 +1,4 @@
-/** Handlers for Flotilla's own queue requests: a thin layer on the node's queue service. */
-import type { MessageService } from '../../../../queue/message-service/index.ts';
+/** Handlers for Flotilla's own queue requests: they convert fields for the node's queue service and operations. */
 import type { ApiHandler } from '../../server/index.ts';
 import { controlHandler } from './control.ts';
 import { historyHandlers } from './history.ts';
@@ -7,20 +6,22 @@ import { duplicatesHandler } from './duplicates.ts';
 import { inspectHandlers } from './inspect.ts';
 import { messageGetHandler } from './job-reports.ts';
 import { halfMessageHandlers, lookupHandlers } from './message-handlers.ts';
+import { operationHandler } from './operation.ts';
 import type { QueueBroker } from './queue-responses.ts';
 import { receiveAndSettleHandlers } from './receive-and-settle.ts';
 import { scheduleHandlers } from './schedule-handlers.ts';
 
-export function queueHandlers(broker: QueueBroker, messages: MessageService): readonly ApiHandler[] {
+export function queueHandlers(broker: QueueBroker): readonly ApiHandler[] {
   return [
     ...receiveAndSettleHandlers(broker),
     ...inspectHandlers(broker),
     messageGetHandler(broker),
     controlHandler(broker),
-    duplicatesHandler(broker, messages),
-    ...lookupHandlers(broker, messages),
-    ...historyHandlers(broker, messages),
-    ...halfMessageHandlers(broker, messages),
-    ...scheduleHandlers(broker, messages),
+    operationHandler(broker),
+    duplicatesHandler(broker),
+    ...lookupHandlers(broker),
+    ...historyHandlers(broker),
+    ...halfMessageHandlers(broker),
+    ...scheduleHandlers(broker),
   ];
 }

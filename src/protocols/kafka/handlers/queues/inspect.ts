@@ -6,8 +6,9 @@ import type { Decoded, Encodable } from '../../../../kafka-wire/index.ts';
 import { queueNames, subscriptionStates } from '../../../../operations/queue-state/index.ts';
 import type { SubscriptionState } from '../../../../operations/queue-state/index.ts';
 import { MESSAGE_STATES } from '../../../../queue/engine/index.ts';
+import type { Operations } from '../../../../queue/operations/index.ts';
 import { ok, queueError } from '../../../../queue/service/index.ts';
-import type { PeekedMessage, Queues, Result } from '../../../../queue/service/index.ts';
+import type { PeekedMessage, Result } from '../../../../queue/service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { countThatFits, NO_ERROR, outOfRange, sourceOf, statusOf } from './queue-responses.ts';
@@ -59,7 +60,9 @@ function describeHandler(broker: QueueBroker): ApiHandler {
     const isListed = (topic: Topic): boolean => queueMode(topic) !== null && mayDescribe(topic.name);
     const wanted = one === null ? [...topicsByName.values()].filter(isListed) : [one];
     wanted.sort((left, right) => (left.name < right.name ? -1 : 1));
-    const view = { ...broker, queues: broker.queues.as(caller, 'QueueDescribe'), mayDescribe };
+    // Clients repeat a request for one queue at another node, but a request for the list at the same node.
+    const operations = broker.operations.as(caller, 'QueueDescribe', { evenIfFenced: name === null });
+    const view = { ...broker, operations, mayDescribe };
     const topics = await Promise.all(
       wanted.map(async (topic) =>
         described(
@@ -73,17 +76,20 @@ function describeHandler(broker: QueueBroker): ApiHandler {
   });
 }
 
-async function peek(queues: Queues, request: PeekRequest): Promise<Result<readonly PeekedMessage[]>> {
+async function peek(operations: Operations, request: PeekRequest): Promise<Result<readonly PeekedMessage[]>> {
   const { partition, offset, maxMessages: max } = request;
-  if (request.state === '') return queues.peek(sourceOf(request), { partition, offset });
+  if (request.state === '') return operations.run('peek', sourceOf(request), { partition, offset });
   const state = MESSAGE_STATES.find((each) => each === request.state);
   if (state === undefined) return queueError('invalid', `state must be one of ${MESSAGE_STATES.join(', ')}`);
-  return outOfRange('maxMessages', max, 1, QUEUE_LIMITS.messages) ?? queues.peek(sourceOf(request), { state, max });
+  return (
+    outOfRange('maxMessages', max, 1, QUEUE_LIMITS.messages) ??
+    operations.run('peek', sourceOf(request), { state, max })
+  );
 }
 
 function peekHandler(broker: QueueBroker): ApiHandler {
   return apiHandler(API_TABLE.queuePeek, async (request, { caller }) => {
-    const peeked = await peek(broker.queues.as(caller, 'QueuePeek'), request);
+    const peeked = await peek(broker.operations.as(caller, 'QueuePeek'), request);
     if (peeked.kind === 'error') return respond({ ...statusOf(broker, request.topic, peeked), messages: [] });
     const now = broker.clock.wallNow();
     const messages = peeked.value.slice(0, countThatFits(broker, peeked.value, request.maxBytes)).map((message) => ({

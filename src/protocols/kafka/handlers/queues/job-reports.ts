@@ -45,15 +45,18 @@ export function checkedReport(
 }
 
 export function messageGetHandler(broker: QueueBroker): ApiHandler {
-  return apiHandler(API_TABLE.messageGet, async (request, { caller }) => {
+  return apiHandler(API_TABLE.messageGet, async (request, { caller, access }) => {
     const { topic, partition, offsets } = request;
     const waitMs = request.waitMs < 0 ? null : request.waitMs;
     const topicId = broker.image().topicsByName.get(topic)?.id ?? ZERO_UUID;
     const jobs =
       outOfRange('waitMs', request.waitMs, -1, QUEUE_LIMITS.waitMs) ??
       outOfRange('the number of offsets', offsets.length, 1, waitMs === null ? 1 : MESSAGE_BATCH_MAX) ??
-      (await broker.queues.as(caller, 'MessageGet').jobs(sourceOf(request), partition, { offsets, waitMs }));
-    if (jobs.kind === 'error') return respond({ ...statusOf(broker, topic, jobs), topicId, messages: [] });
+      (await broker.operations.as(caller, 'MessageGet').run('jobs', sourceOf(request), { partition, offsets, waitMs }));
+    if (jobs.kind === 'error') {
+      const isHidden = access?.allows('read', 'topic', topic) === false;
+      return respond({ ...statusOf(broker, topic, jobs), topicId: isHidden ? ZERO_UUID : topicId, messages: [] });
+    }
     const messages = jobs.value.jobs.map(({ message, errors, dueAt, finishedAt, ...job }) => ({
       ...(message ?? NO_CONTENT),
       ...job,

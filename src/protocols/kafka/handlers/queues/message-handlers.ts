@@ -1,6 +1,5 @@
-/** Redrive, lookup, trace and half messages: each request is one call to the node's message service. */
+/** Redrive, lookup, trace and half messages. */
 import { API_TABLE, MESSAGE_BATCH_MAX, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
-import type { MessageService } from '../../../../queue/message-service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { NO_ERROR, outOfRange, statusOf } from './queue-responses.ts';
@@ -9,17 +8,17 @@ import type { QueueBroker } from './queue-responses.ts';
 const NO_CONTENT = { key: null, value: null, headers: [] };
 const PIPELINED = { pipelined: true };
 
-export function lookupHandlers(broker: QueueBroker, service: MessageService): readonly ApiHandler[] {
+export function lookupHandlers(broker: QueueBroker): readonly ApiHandler[] {
   return [
     apiHandler(API_TABLE.queueRedrive, async ({ topic, maxMessages: max, only, filter, cursor }, { caller }) => {
       const options = { max, ids: only ?? undefined, filter: filter ?? undefined, cursor: cursor ?? undefined };
-      const result = await service.as(caller, 'QueueRedrive').redrive(topic, options);
+      const result = await broker.operations.as(caller, 'QueueRedrive').run('redrive', { topic }, options);
       return respond(result.kind === 'ok' ? { ...NO_ERROR, ...result.value } : statusOf(broker, topic, result));
     }),
     apiHandler(API_TABLE.messageFind, async ({ topic, key, maxMessages }, { caller }) => {
       const result =
         outOfRange('maxMessages', maxMessages, 1, MESSAGE_BATCH_MAX) ??
-        (await service.as(caller, 'MessageFind').find(topic, key, maxMessages));
+        (await broker.operations.as(caller, 'MessageFind').run('find', { topic }, { key, max: maxMessages }));
       if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), messages: [] });
       const messages = result.value.map(({ message, ...found }) => ({
         ...(message ?? NO_CONTENT),
@@ -28,16 +27,8 @@ export function lookupHandlers(broker: QueueBroker, service: MessageService): re
       }));
       return respond({ ...NO_ERROR, messages });
     }),
-    apiHandler(
-      API_TABLE.queueFindJob,
-      async ({ topic, jobId }, { caller }) => {
-        const result = broker.fencedError() ?? (await service.as(caller, 'QueueFindJob').findJob(topic, jobId));
-        return respond(result.kind === 'ok' ? { ...NO_ERROR, ...result.value } : statusOf(broker, topic, result));
-      },
-      PIPELINED,
-    ),
     apiHandler(API_TABLE.messageTrace, async ({ topic, partition, offset }, { caller }) => {
-      const result = await service.as(caller, 'MessageTrace').trace(topic, { partition, offset });
+      const result = await broker.operations.as(caller, 'MessageTrace').run('trace', { topic }, { partition, offset });
       if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), events: [] });
       const events = result.value.map((event) => ({
         ...event,
@@ -49,7 +40,7 @@ export function lookupHandlers(broker: QueueBroker, service: MessageService): re
   ];
 }
 
-export function halfMessageHandlers(broker: QueueBroker, service: MessageService): readonly ApiHandler[] {
+export function halfMessageHandlers(broker: QueueBroker): readonly ApiHandler[] {
   return [
     apiHandler(
       API_TABLE.halfPrepare,
@@ -57,7 +48,7 @@ export function halfMessageHandlers(broker: QueueBroker, service: MessageService
         const options = { ...(checkAfterMs !== -1 && { checkAfterMs }), ...(checkEveryMs !== -1 && { checkEveryMs }) };
         const result =
           broker.fencedError() ??
-          (await service.as(caller, 'HalfPrepare').prepare(transactionalId, topic, message, options));
+          (await broker.halfMessages.as(caller, 'HalfPrepare').prepare(transactionalId, topic, message, options));
         return respond(result.kind === 'ok' ? { ...NO_ERROR, id: result.value } : statusOf(broker, topic, result));
       },
       PIPELINED,
@@ -67,7 +58,9 @@ export function halfMessageHandlers(broker: QueueBroker, service: MessageService
       async ({ transactionalId, id, commit }, { caller }) => {
         const result =
           broker.fencedError() ??
-          (await service.as(caller, 'HalfDecide').decide(transactionalId, id, commit ? 'commit' : 'rollback'));
+          (await broker.halfMessages
+            .as(caller, 'HalfDecide')
+            .decide(transactionalId, id, commit ? 'commit' : 'rollback'));
         return respond(result.kind === 'ok' ? { ...NO_ERROR, decision: result.value } : statusOf(broker, null, result));
       },
       PIPELINED,
@@ -77,7 +70,7 @@ export function halfMessageHandlers(broker: QueueBroker, service: MessageService
         outOfRange('maxMessages', max, 1, MESSAGE_BATCH_MAX) ??
         outOfRange('waitMs', waitMs, 0, QUEUE_LIMITS.waitMs) ??
         broker.fencedError() ??
-        (await service.as(caller, 'HalfCheckBacks').checkBacks(transactionalId, { max, waitMs }));
+        (await broker.halfMessages.as(caller, 'HalfCheckBacks').checkBacks(transactionalId, { max, waitMs }));
       return respond(
         result.kind === 'ok'
           ? { ...NO_ERROR, messages: result.value }

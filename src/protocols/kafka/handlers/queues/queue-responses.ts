@@ -1,6 +1,8 @@
 /** What the queue handlers share: the subscription that a request names, errors as Kafka codes, and response size. */
 import { errorCode, messageBytes, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import type { ErrorName } from '../../../../kafka-wire/index.ts';
+import type { NodeOperations } from '../../../../queue/operations/index.ts';
+import type { NodeHalfMessages } from '../../../../queue/rocketmq/half/index.ts';
 import type { RoutingService } from '../../../../queue/routing/index.ts';
 import { queueError } from '../../../../queue/service/index.ts';
 import type {
@@ -12,10 +14,13 @@ import type {
   StoredMessage,
 } from '../../../../queue/service/index.ts';
 import type { ClientServer } from '../../../../server/index.ts';
+import { lacking } from '../../access/rule.ts';
 import type { BrokerView } from '../broker-view.ts';
 
 export interface QueueBroker extends Pick<BrokerView, 'clock' | 'image'> {
   readonly queues: QueueService;
+  readonly operations: NodeOperations;
+  readonly halfMessages: NodeHalfMessages;
   readonly routing: RoutingService;
   readonly fencedError: () => QueueError | null;
   readonly sessionMemory: ClientServer['sessions'];
@@ -49,7 +54,8 @@ export function sourceOf({ topic, group }: { readonly topic: string; readonly gr
 }
 
 /** An unknown topic is a retriable error, because this node may not have heard of it yet. */
-export function statusOf(broker: QueueBroker, topic: string | null, { code, message }: QueueError): Status {
+export function statusOf(broker: QueueBroker, topic: string | null, { code, message, lacks }: QueueError): Status {
+  if (lacks !== undefined) return lacking(lacks.operation, lacks.type);
   const isUnknown = code === 'not-found' && topic !== null && !broker.image().topicsByName.has(topic);
   return { errorCode: errorCode(isUnknown ? 'UNKNOWN_TOPIC_OR_PARTITION' : ERRORS[code]), errorMessage: message };
 }

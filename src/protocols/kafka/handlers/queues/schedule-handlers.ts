@@ -1,8 +1,7 @@
-/** ScheduleSet, ScheduleDelete and ScheduleList: each request is one call to the node's schedules. */
+/** ScheduleSet, ScheduleDelete and ScheduleList: each request is one queue operation. */
 import { API_TABLE } from '../../../../kafka-wire/index.ts';
 import type { Decoded } from '../../../../kafka-wire/index.ts';
 import type { ScheduleStatus } from '../../../../message/index.ts';
-import type { MessageService } from '../../../../queue/message-service/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
 import { NO_ERROR, statusOf } from './queue-responses.ts';
@@ -21,20 +20,20 @@ function onWire({ everyMs, nextRunAt, lastRunAt, message, ...rest }: ScheduleSta
   };
 }
 
-export function scheduleHandlers(broker: QueueBroker, { schedules }: MessageService): readonly ApiHandler[] {
+export function scheduleHandlers(broker: QueueBroker): readonly ApiHandler[] {
   return [
     apiHandler(API_TABLE.scheduleSet, async ({ topic, everyMs, ...rest }, { caller }) => {
       const schedule = { ...rest, everyMs: everyMs === -1 ? null : everyMs };
-      const result = broker.fencedError() ?? (await schedules.as(caller, 'ScheduleSet').set(topic, schedule));
+      const result = await broker.operations.as(caller, 'ScheduleSet').run('setSchedule', { topic }, schedule);
       if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), schedules: [] });
       return respond({ ...NO_ERROR, schedules: [onWire(result.value)] });
     }),
     apiHandler(API_TABLE.scheduleDelete, async ({ topic, name }, { caller }) => {
-      const result = broker.fencedError() ?? (await schedules.as(caller, 'ScheduleDelete').delete(topic, name));
+      const result = await broker.operations.as(caller, 'ScheduleDelete').run('deleteSchedule', { topic }, { name });
       return respond(result.kind === 'ok' ? { ...NO_ERROR, existed: result.value } : statusOf(broker, topic, result));
     }),
     apiHandler(API_TABLE.scheduleList, async ({ topic }, { caller }) => {
-      const result = broker.fencedError() ?? (await schedules.as(caller, 'ScheduleList').list(topic));
+      const result = await broker.operations.as(caller, 'ScheduleList').run('listSchedules', { topic });
       if (result.kind === 'error') return respond({ ...statusOf(broker, topic, result), schedules: [] });
       return respond({ ...NO_ERROR, schedules: result.value.map(onWire) });
     }),

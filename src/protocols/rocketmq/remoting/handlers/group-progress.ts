@@ -54,7 +54,7 @@ function pullProgress({ logs }: Broker, group: string, described: GroupDescripti
 /** Leased messages finish in any order, so the offsets are chosen to make their differences right. */
 async function leaseProgress({ node, logs }: Broker, group: string, topic: Topic) {
   const source: Source = queueMode(topic) === 'queue' ? { topic: topic.name } : { topic: topic.name, group };
-  const counts = await node.queues.internal.counts(source);
+  const counts = await node.operations.internal.run('counts', source);
   if (counts.kind === 'error') return counts;
   if (counts.value.length !== topic.partitions.length)
     return queueError('unavailable', `group ${group} has not subscribed to all partitions of ${topic.name} yet`);

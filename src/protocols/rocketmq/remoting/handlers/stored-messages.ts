@@ -76,7 +76,11 @@ async function findByKey(
   search: KeySearch,
 ): Promise<Result<StoredMessage[]>> {
   if (isTraced(topic) && !search.isId) {
-    const found = await client.messages.find(topic.name, Buffer.from(search.key), 1000);
+    const found = await client.operations.run(
+      'find',
+      { topic: topic.name },
+      { key: Buffer.from(search.key), max: 1000 },
+    );
     if (found.kind === 'error') return found;
     const inRange = found.value.filter(({ timestamp }) => timestamp >= search.begin && timestamp <= search.end);
     return ok(inRange.flatMap(({ message }) => message ?? []));

@@ -1,0 +1,27 @@
+/** Sends the generic request for a queue operation, with retries. Rejects with `ClientError`. */
+import { API_TABLE } from '../../kafka-wire/index.ts';
+import { ClientError, refuseUnlessOk } from '../client-error.ts';
+import type { KafkaClient } from '../kafka-client.ts';
+import { sourceName } from './queue-requests.ts';
+import type { QueueSource } from './queue-requests.ts';
+import { onQueueNode } from './queue-route.ts';
+
+export function queueOperation<Output>(
+  kafka: KafkaClient,
+  operation: string,
+  source: QueueSource,
+  input: object,
+): Promise<Output> {
+  const [{ schema }, { topic, group = '' }] = [API_TABLE.queueOperation, source];
+  const request = { topic, group, operation, input: Buffer.from(JSON.stringify(input)) };
+  return onQueueNode(kafka, topic, async (node) => {
+    if ((await kafka.link(node)).version(schema) === null)
+      throw new ClientError('refused', `node ${node} is too old for ${operation}: upgrade the cluster`, {
+        code: 'UNSUPPORTED_VERSION',
+      });
+    const { errorCode, errorMessage, output } = await kafka.on(node, schema, request);
+    refuseUnlessOk(errorCode, `${operation} on ${sourceName(source)}`, errorMessage);
+    if (output === null) throw new ClientError('protocol', 'empty QueueOperation response');
+    return JSON.parse(Buffer.from(output).toString()) as Output;
+  });
+}

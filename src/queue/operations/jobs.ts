@@ -1,0 +1,23 @@
+/** The state, errors, progress and result of messages of one partition, finished or not. */
+import { FeatureLevel } from '../../platform/feature-level/index.ts';
+import type { JobQuery } from '../engine/index.ts';
+import { outOfRange, REQUEST_TIMEOUT_MS } from '../service/index.ts';
+import type { Jobs } from '../service/index.ts';
+import { READ } from './operation.ts';
+import type { Operation } from './operation.ts';
+import { partitionOf } from './partitions.ts';
+
+export const jobs: Operation<JobQuery & { readonly partition: number }, Jobs> = {
+  permission: READ,
+  allowsInternal: true,
+  check: (_call, { offsets }) =>
+    offsets.map((offset) => outOfRange({ offset })).find((error) => error !== null) ?? null,
+  level: { min: FeatureLevel.V3, needs: 'looking up jobs and their results needs' },
+  run: (call, { partition, ...query }) =>
+    call.context.queues.calls.jobs(
+      partitionOf(call, partition),
+      { group: call.group, ...query },
+      REQUEST_TIMEOUT_MS + (query.waitMs ?? 0),
+    ),
+  audit: null,
+};

@@ -1,0 +1,50 @@
+/** Every queue operation, by name. The names of those with `fields` are part of the wire protocol. */
+import { browse } from './browse.ts';
+import { cancel } from './cancel.ts';
+import { counts } from './counts.ts';
+import { duplicates, findJob } from './deduplication.ts';
+import { deletion } from './delete.ts';
+import { eraseHistory, history, replay } from './history/index.ts';
+import { jobs } from './jobs.ts';
+import { kick } from './kick.ts';
+import { find, trace } from './lookup/index.ts';
+import { pause } from './pause.ts';
+import { peek } from './peek.ts';
+import { purge } from './purge.ts';
+import { redrive } from './redrive.ts';
+import { deleteSchedule, listSchedules, setSchedule } from './schedule/index.ts';
+import { groups, subscribe, unsubscribe } from './subscriptions.ts';
+
+export const OPERATIONS = {
+  counts,
+  groups,
+  subscribe,
+  unsubscribe,
+  delete: deletion,
+  purge,
+  kick,
+  cancel,
+  pause,
+  peek,
+  browse,
+  jobs,
+  listSchedules,
+  setSchedule,
+  deleteSchedule,
+  redrive,
+  history,
+  replay,
+  eraseHistory,
+  duplicates,
+  findJob,
+  find,
+  trace,
+} as const;
+
+export type OperationName = keyof typeof OPERATIONS;
+type Run<Name extends OperationName> = (typeof OPERATIONS)[Name]['run'];
+/** As an argument list, which is empty for an operation without input. */
+export type InputOf<Name extends OperationName> = Parameters<Run<Name>>[1] extends undefined
+  ? []
+  : [input: Parameters<Run<Name>>[1]];
+export type OutputOf<Name extends OperationName> = Extract<Awaited<ReturnType<Run<Name>>>, { kind: 'ok' }>['value'];
