@@ -118,6 +118,27 @@ describe('one node', () => {
       expect((await api.send(`GET /queues?${query}`)).status, query).toBe(400);
   });
 
+  it.each([
+    ['limited', { 'queue.rate.limit': '3', 'queue.rate.period.ms': '3600000' }, 3],
+    ['narrow', { 'queue.concurrency': '1' }, 1],
+    ['paused', { 'queue.paused': 'true' }, 0],
+  ])('a look at a %s queue shows all messages and uses up no limit', async (name, configs, deliverable) => {
+    const { ok } = serveApi(api.cluster);
+    await ok('POST /queues', { name, configs });
+    for (const payload of 'abcd') await api.publish(name, payload);
+    expect(await api.get(name, 'ack_requeue_true', { count: 0 })).toEqual([]);
+    expect(await api.get(name, 'ack_requeue_true')).toMatchObject(
+      ['a', 'b', 'c', 'd'].map((payload, at) => ({
+        payload,
+        routing_key: name,
+        redelivered: false,
+        message_count: 3 - at,
+      })),
+    );
+    expect((await ok(`POST /queues/${name}/receive?max=9&wait=1s`)).messages).toHaveLength(deliverable);
+    await ok(`DELETE /topics/${name}`);
+  });
+
   it('returns properties as they were published, and settles as the ackmode says', async () => {
     const { ok, publish, get } = api;
     const dead = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' };

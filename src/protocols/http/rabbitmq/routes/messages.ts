@@ -1,14 +1,16 @@
 /** The routes that publish one message and get a few, with the rules and permissions of AMQP's `basic.publish` and `basic.get`. */
 import { Buffer, isUtf8 } from 'node:buffer';
+import { queueMode } from '../../../../cluster/metadata/index.ts';
 import { MANAGEMENT } from '../../../../config/index.ts';
 import type { HttpAnswer } from '../../../../platform/ports/index.ts';
+import { QUEUE_GROUP, subscriptionPolicy } from '../../../../queue/engine/index.ts';
 import { DIRECT_REPLY, memoryOf, readEnvelope } from '../../../../queue/routing/index.ts';
 import type { Fetched, QueueTraits, RoutingResult, Session } from '../../../../queue/routing/index.ts';
 import { ok } from '../../../../queue/service/index.ts';
-import type { Settlement } from '../../../../queue/service/index.ts';
+import type { Settlement, Source } from '../../../../queue/service/index.ts';
 import { ANONYMOUS, userName } from '../../../../security/index.ts';
 import type { AmqpMessages } from '../../../index.ts';
-import { untilAdmitted } from '../../api/queue-calls.ts';
+import { requestName, untilAdmitted } from '../../api/queue-calls.ts';
 import { badRequest, notFound } from '../errors.ts';
 import { integerField, tableField, textField } from '../fields.ts';
 import { reply } from '../replies.ts';
@@ -101,7 +103,12 @@ function getRequestOf(call: ManagementCall): GetRequest {
   return { queue: call.param('queue'), count: Math.min(count, GET_COUNT_MAX), settlement, isBase64, truncate };
 }
 
-function messageRow(amqp: AmqpMessages, wanted: GetRequest, traits: QueueTraits, fetched: Fetched): object {
+function messageRow(
+  amqp: AmqpMessages,
+  wanted: GetRequest,
+  traits: QueueTraits,
+  fetched: Omit<Fetched, 'settle'>,
+): object {
   const { delivery, remaining } = fetched;
   const { exchange, routingKey, deaths } = readEnvelope(delivery.headers, wanted.queue);
   const payload = Buffer.from(delivery.value?.subarray(0, wanted.truncate) ?? []);
@@ -144,11 +151,53 @@ async function take(call: ManagementCall, wanted: GetRequest, session: Session):
   return ok(rows);
 }
 
+/** Under flow control, a delivery uses up a permit or waits for one. */
+function isFlowControlled({ node }: ManagementCall, name: string): boolean {
+  const topic = node.image().topicsByName.get(name);
+  if (topic === undefined || queueMode(topic) !== 'queue') return false;
+  const { limits, isPaused } = subscriptionPolicy(node.image(), topic, QUEUE_GROUP);
+  return limits !== undefined || isPaused === true;
+}
+
+/** Shows the ready messages without delivering them, so they do not become `redelivered` as they do in RabbitMQ. */
+async function peek(
+  call: ManagementCall,
+  wanted: GetRequest,
+  session: Session,
+  source: Source,
+): Promise<RoutingResult<object[]>> {
+  const operations = call.node.operations.as(call.caller, requestName(call));
+  const peeked = await operations.run('peek', source, { state: 'ready', max: wanted.count });
+  if (peeked.kind === 'error') return peeked;
+  const counts = await operations.run('counts', source);
+  if (counts.kind === 'error') return counts;
+  const ready = counts.value.reduce((sum, each) => sum + each.counts.ready, 0);
+  // A peek does not tell failed deliveries from others.
+  const [amqp, traits] = [
+    await call.loadAmqpMessages(),
+    { ...session.traitsOf(wanted.queue), showsDeliveryCount: false },
+  ];
+  const rows: object[] = [];
+  let bytes = 0;
+  for (const message of peeked.value) {
+    if (bytes >= GET_BYTES_MAX) break;
+    bytes += memoryOf(message);
+    const delivery = { ...message, source, token: 0, attempts: message.attempts + 1 };
+    rows.push(messageRow(amqp, wanted, traits, { delivery, remaining: Math.max(0, ready - rows.length - 1) }));
+  }
+  await untilAdmitted(call, [['consumer_byte_rate', bytes]]);
+  return ok(rows);
+}
+
 async function get(call: ManagementCall): Promise<HttpAnswer> {
   const vhost = vhostOf(call);
-  if (queueOf(call, vhost) === undefined) throw notFound('queue_not_found');
+  const topic = queueOf(call, vhost)?.topic;
+  if (topic === undefined) throw notFound('queue_not_found');
   const wanted = getRequestOf(call);
-  const rows = await withSession(call, vhost, (session) => take(call, wanted, session));
+  const peeks = wanted.settlement === LOOK && topic !== null && isFlowControlled(call, topic);
+  const rows = await withSession(call, vhost, (session) =>
+    peeks ? peek(call, wanted, session, { topic }) : take(call, wanted, session),
+  );
   if (call.request.connection !== undefined) call.request.connection.delivered += rows.length;
   return reply(rows);
 }
