@@ -8,6 +8,8 @@ import { ForwardTarget } from './target.ts';
 export { hasBacklog, reroutingNotes } from './backlogs.ts';
 export type { ForwardingContext } from './context.ts';
 export type { ExchangeRouter } from './forward-plan.ts';
+export { PER_HOP } from './forward-plan.ts';
+export { unwrapHalf, wrapHalf } from './half-record.ts';
 
 export class Forwarding {
   readonly #pins: PinRelease;

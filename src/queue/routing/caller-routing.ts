@@ -14,8 +14,7 @@ import {
 } from '../../cluster/metadata/routing/index.ts';
 import type { Binding, Parameter, ParameterId, Policy, RoutingChange } from '../../cluster/metadata/routing/index.ts';
 import { mapInTurns } from '../../platform/ports/index.ts';
-import { queueNameOfTopic } from '../service/index.ts';
-import { denied } from '../service/denials.ts';
+import { denied, queueNameOfTopic } from '../service/index.ts';
 import type * as api from './api.ts';
 import { applyAudited } from './session/exchange-operations.ts';
 import { exchangeResource, topicOfQueue } from './names.ts';

@@ -8,7 +8,7 @@ import { queueMode } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Topic } from '../../cluster/metadata/index.ts';
 import type { LogSink } from '../../platform/ports/index.ts';
 import type { QueueEngine, QueueLeader } from '../engine/index.ts';
-import { FORWARDING_WAIT_MS } from '../engine/partition/partition-leader.ts';
+import { FORWARDING_WAIT_MS } from '../engine/index.ts';
 import { defineOnLeader, LEADERSHIP_LOST } from './leader-calls.ts';
 import type { LeaderCall } from './queue-service.ts';
 import type { Router } from './relay/router.ts';

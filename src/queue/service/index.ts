@@ -1,7 +1,7 @@
 /** Public API of the node-wide queue service. */
 export type * from './messages.ts';
 export { failuresOf } from './messages.ts';
-export { LEADERSHIP_LOST, peekOffsets, withSubscription } from './leader-calls.ts';
+export { defineOnLeader, LEADERSHIP_LOST, peekOffsets, withSubscription } from './leader-calls.ts';
 export { contentBytes, payloadBytes } from '../engine/message/index.ts';
 export { changeTopic, deleteQueue, registerSubscription } from './queue-admin.ts';
 export type { AdminContext, TopicCommand } from './queue-admin.ts';
@@ -9,9 +9,16 @@ export { queueNameOfTopic, topicOfQueueName } from '../../cluster/metadata/index
 export type * from './queue-service.ts';
 export { mapResult, OK, ok, queueError } from './result.ts';
 export type { QueueError, QueueErrorCode, Result } from './result.ts';
-export { NodeQueues } from './node-queues.ts';
-export { denied } from './denials.ts';
+export { NodeQueues, ROUTED_HOLDER } from './node-queues.ts';
+export { denied, deniedCreation, deniedRedeclaration } from './denials.ts';
 export type { Jobs } from './jobs.ts';
 export { MESSAGES_MAX, notWithin, outOfRange, overlongGroup } from './limits.ts';
-export { REQUEST_TIMEOUT_MS } from './relay/router.ts';
+export { Attachment, REQUEST_TIMEOUT_MS, timedOut } from './relay/router.ts';
 export { clientTopic, findTopic, wrongMode } from './topics.ts';
+export { RESPONSE_BYTES_MAX, storedMessage } from './leader-read.ts';
+export { errorOfRefusal } from './leader-publish.ts';
+export { PageRemainders, readPage, readStoredPage, VIEW } from './pages.ts';
+export type { Page, StoredPage } from './pages.ts';
+export type { LeaderMethod, Router } from './relay/router.ts';
+export { UserBytes } from './user-bytes.ts';
+export type { BufferShare, PublishBuffer } from './publish-buffer.ts';

@@ -22,3 +22,4 @@ export { PartitionState } from './partition-state.ts';
 export type { StoredSubscription } from './partition-state.ts';
 export { SEAL_NOTE } from './seal.ts';
 export { generationOf } from './subscription-registry.ts';
+export { FORWARDING_WAIT_MS } from './partition-leader.ts';

@@ -11,9 +11,7 @@ import type {
   PartitionHistory,
   ReplayRange,
 } from '../../engine/index.ts';
-import { errorOfRefusal } from '../../service/leader-publish.ts';
-import { storedMessage } from '../../service/leader-read.ts';
-import { LEADERSHIP_LOST, OK, ok, queueError } from '../../service/index.ts';
+import { errorOfRefusal, LEADERSHIP_LOST, ok, OK, queueError, storedMessage } from '../../service/index.ts';
 import type { LeaderCall as Call, Result, StoredMessage } from '../../service/index.ts';
 import type { OperationContext } from '../operation.ts';
 import { replayCopier } from './replay-copy.ts';

@@ -1,8 +1,8 @@
 /** Decides whether a finished message is replayed, and what its copy looks like. Pure. */
 import { HEADERS, REPLAY_HEADER, replayedOffset, resumeJobId, textHeader } from '../../../message/index.ts';
-import { PER_HOP } from '../../forwarding/forward-plan.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
 import type { Copier } from '../../engine/index.ts';
+import { PER_HOP } from '../../forwarding/index.ts';
 
 /** The causes that finish a message without a consumer's verdict. */
 const UNHANDLED: readonly string[] = ['purged', 'deleted', 'expired', 'overflow'];

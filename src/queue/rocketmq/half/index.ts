@@ -21,6 +21,7 @@ import { sleep } from '../../../platform/ports/index.ts';
 import { RequestAccess } from '../../../security/index.ts';
 import type { Authorizer, Caller } from '../../../security/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
+import { unwrapHalf, wrapHalf } from '../../forwarding/index.ts';
 import type { OperationContext, Operations } from '../../operations/index.ts';
 import {
   clientTopic,
@@ -36,7 +37,6 @@ import {
 import type { NewMessage, PartitionRef, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { decide } from './decisions.ts';
 import type { Decision } from './decisions.ts';
-import { unwrapHalf, wrapHalf } from '../../forwarding/half-record.ts';
 
 export type { Decision } from './decisions.ts';
 

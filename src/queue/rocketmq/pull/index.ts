@@ -6,12 +6,10 @@ import { offset as toOffset } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { storedMessage } from '../../service/leader-read.ts';
-import { LEADERSHIP_LOST, ok, payloadBytes, queueError } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok, payloadBytes, queueError, readPage, storedMessage } from '../../service/index.ts';
 import type { LeaderCall, LeaderCalls, LeaderHandler, QueueError, Result, StoredMessage } from '../../service/index.ts';
 import { LeaderPull } from './leader-pull.ts';
 import type { Pulled, PullRequest, Selector } from './leader-pull.ts';
-import { readPage } from '../../service/pages.ts';
 import { LeaderStatistics } from './statistics.ts';
 import type { Progress, ProgressRequest, RecentTraffic } from './statistics.ts';
 

@@ -3,10 +3,8 @@ import { byteCount, millis } from '../../../../raft/index.ts';
 import type { LogRecord } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADERSHIP_LOST, ok } from '../../service/index.ts';
-import type { Result } from '../../service/index.ts';
-import { PageRemainders, readPage, VIEW } from '../../service/pages.ts';
-import type { Page } from '../../service/pages.ts';
+import { LEADERSHIP_LOST, ok, PageRemainders, readPage, VIEW } from '../../service/index.ts';
+import type { Page, Result } from '../../service/index.ts';
 
 /** Pages without a match before the client is told how far the search got. */
 const PAGES_MAX = 8;

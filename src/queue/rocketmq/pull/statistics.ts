@@ -8,10 +8,9 @@ import { byteCount, offset as toOffset } from '../../../../raft/index.ts';
 import { BATCH_HEADER_SIZE, readBatchHeader } from '../../../../storage/batch/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { Clock } from '../../../platform/ports/index.ts';
-import { LEADERSHIP_LOST, ok } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok, VIEW } from '../../service/index.ts';
 import type { Result } from '../../service/index.ts';
 import type { Pulled } from './leader-pull.ts';
-import { VIEW } from '../../service/pages.ts';
 import { RollingCount } from './rolling-count.ts';
 import type { Traffic } from './rolling-count.ts';
 

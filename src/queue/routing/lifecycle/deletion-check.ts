@@ -1,9 +1,8 @@
 /** Decides at a partition's leader whether a conditional deletion may take the partition, and seals it in the same step. */
 import type { QueueLeader, Subscription } from '../../engine/index.ts';
 import { QUEUE_GROUP } from '../../engine/index.ts';
-import { ok, queueError } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok, queueError } from '../../service/index.ts';
 import type { QueueError, Result } from '../../service/index.ts';
-import { LEADERSHIP_LOST } from '../../service/leader-calls.ts';
 
 export interface Conditions {
   readonly ifEmpty: boolean;

@@ -1,10 +1,8 @@
 /** A consumer's registration with the keeper of its queue. It follows the queue's leader. */
 import { millis } from '../../../../raft/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
-import { OK } from '../../service/index.ts';
-import type { QueueError, Result } from '../../service/index.ts';
-import { Attachment, REQUEST_TIMEOUT_MS, timedOut } from '../../service/relay/router.ts';
-import type { Router } from '../../service/relay/router.ts';
+import { Attachment, OK, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
+import type { QueueError, Result, Router } from '../../service/index.ts';
 import { PRESENCE } from './queue-keepers.ts';
 
 const LEAVE_TIMEOUT_MS = 5000;

@@ -2,10 +2,8 @@
 import { notFound } from '../../../cluster/controller/index.ts';
 import { findExchange, invalidChange } from '../../../cluster/metadata/routing/index.ts';
 import type { ExchangeType, RoutingChange } from '../../../cluster/metadata/routing/index.ts';
-import { OK } from '../../service/index.ts';
+import { denied, deniedCreation, deniedRedeclaration, OK, REQUEST_TIMEOUT_MS } from '../../service/index.ts';
 import type { QueueError } from '../../service/index.ts';
-import { denied, deniedCreation, deniedRedeclaration } from '../../service/denials.ts';
-import { REQUEST_TIMEOUT_MS } from '../../service/relay/router.ts';
 import type { BindingDeclaration, ExchangeDeclaration } from '../api.ts';
 import { DELAYED_TOPIC, exchangeResource } from '../names.ts';
 import type { CallerParts, OwnerParts } from '../parts.ts';

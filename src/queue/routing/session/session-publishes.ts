@@ -1,7 +1,6 @@
 /** The publishing half of a session: routes and authorizes each, and knows when all earlier ones have their results. */
 import { notFound } from '../../../cluster/controller/index.ts';
-import { ok } from '../../service/index.ts';
-import { denied } from '../../service/denials.ts';
+import { denied, ok } from '../../service/index.ts';
 import type { RoutedMessage } from '../api.ts';
 import { NONE } from '../exchanges/copy-headers.ts';
 import { isShortText } from '../envelope.ts';

@@ -15,7 +15,7 @@ import type { BatchHeader, LogRecord } from '../../../../storage/batch/index.ts'
 import { decompressedBytesMax, decompressStream } from '../../../../storage/compression/index.ts';
 import { AbortedBatches } from '../../../client/index.ts';
 import { withoutAsserted } from '../../../message/index.ts';
-import type { StoredPage } from '../../service/pages.ts';
+import type { StoredPage } from '../../service/index.ts';
 
 interface OpenBatch {
   readonly header: BatchHeader;

@@ -2,10 +2,8 @@
 import type { Topic } from '../../../cluster/metadata/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import type { ServerStream } from '../../../replication/rpc/index.ts';
-import { PageRemainders } from '../../service/pages.ts';
-import { ok } from '../../service/index.ts';
+import { LEADERSHIP_LOST, ok, PageRemainders } from '../../service/index.ts';
 import type { LeaderCall, Result } from '../../service/index.ts';
-import { LEADERSHIP_LOST } from '../../service/leader-calls.ts';
 import type { QueueCounts, QueueStatistics } from '../api.ts';
 import type { RoutingContext } from '../context.ts';
 import type { RecordScanner } from './record-scanner.ts';

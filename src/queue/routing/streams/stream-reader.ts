@@ -13,13 +13,16 @@ import { headerText } from '../../../message/index.ts';
 import type { Partition } from '../../../partition/index.ts';
 import { hasFields } from '../../../replication/rpc/index.ts';
 import type { ServerListener, ServerStream } from '../../../replication/rpc/index.ts';
-import { readPage, readStoredPage } from '../../service/pages.ts';
-import type { PageRemainders } from '../../service/pages.ts';
-import { ok, payloadBytes, queueError } from '../../service/index.ts';
-import type { Result, StoredMessage } from '../../service/index.ts';
-import { LEADERSHIP_LOST } from '../../service/leader-calls.ts';
-import { storedMessage } from '../../service/leader-read.ts';
-import type { LeaderMethod } from '../../service/relay/router.ts';
+import {
+  LEADERSHIP_LOST,
+  ok,
+  payloadBytes,
+  queueError,
+  readPage,
+  readStoredPage,
+  storedMessage,
+} from '../../service/index.ts';
+import type { LeaderMethod, PageRemainders, Result, StoredMessage } from '../../service/index.ts';
 import type { StreamOptions, StreamStart } from '../api.ts';
 import { RecordScanner } from './record-scanner.ts';
 

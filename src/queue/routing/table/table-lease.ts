@@ -8,7 +8,7 @@ import { millis } from '../../../../raft/index.ts';
 import { FeatureLevel } from '../../../platform/feature-level/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { Timer } from '../../../platform/ports/index.ts';
-import { REQUEST_TIMEOUT_MS, timedOut } from '../../service/relay/router.ts';
+import { REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
 import { isServing, RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 

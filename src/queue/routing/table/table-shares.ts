@@ -13,9 +13,8 @@ import type {
   RoutingTable,
 } from '../../../cluster/metadata/routing/index.ts';
 import type { RequestAccess } from '../../../security/index.ts';
-import { queueError } from '../../service/index.ts';
+import { queueError, UserBytes } from '../../service/index.ts';
 import type { QueueError } from '../../service/index.ts';
-import { UserBytes } from '../../service/user-bytes.ts';
 
 type Entry = DeclaredQueue | Exchange | Binding;
 

@@ -5,10 +5,8 @@
 import type { NodeId } from '../../../../raft/index.ts';
 import { sleep } from '../../../platform/ports/index.ts';
 import type { StreamMethod } from '../../../replication/rpc/index.ts';
-import { OK, ok } from '../../service/index.ts';
-import type { NewMessage, QueueError, Result } from '../../service/index.ts';
-import type { BufferShare, PublishBuffer } from '../../service/publish-buffer.ts';
-import { REQUEST_TIMEOUT_MS, timedOut } from '../../service/relay/router.ts';
+import { ok, OK, REQUEST_TIMEOUT_MS, timedOut } from '../../service/index.ts';
+import type { BufferShare, NewMessage, PublishBuffer, QueueError, Result } from '../../service/index.ts';
 import { isServing, RETRY_MS } from '../context.ts';
 import type { RoutingContext } from '../context.ts';
 import { memoryOf } from './temporary-totals.ts';

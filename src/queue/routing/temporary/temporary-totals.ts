@@ -1,6 +1,6 @@
 /** What all temporary queues of a node hold, and how many messages they have discarded without an acknowledgement. */
 import type { NewMessage } from '../../service/index.ts';
-import { UserBytes } from '../../service/user-bytes.ts';
+import { UserBytes } from '../../service/index.ts';
 import type { Death } from '../envelope.ts';
 
 /** `deleted`: its queue ended. `undeliverable`: its queue or node was gone, or it was a dead letter and a target refused it. */
