@@ -92,6 +92,7 @@ export class ClusterAccess {
       bootstrap: this.#options.bootstrap.map(parseAddress).filter((address): address is Address => address !== null),
       clientId,
       sasl,
+      checksFirstNode: true,
       requestTimeoutMs: timeoutMs,
       callTimeoutMs: timeoutMs,
       connectTimeoutMs: Math.min(timeoutMs, 3000),

@@ -31,6 +31,8 @@ export interface ClientOptions {
   readonly strictTimeouts?: boolean;
   /** Milliseconds after which a topic in use is asked for anew, for partitions that were added; default 300,000. */
   readonly metadataMaxAgeMs?: number;
+  /** Spends one request on asking the first node whether it is cut off or demoted. If it is, its peers are asked before it. */
+  readonly checksFirstNode?: boolean;
   /** By API name, where this client is to speak as an older one would. */
   readonly versionEnds?: ReadonlyMap<string, number>;
 }

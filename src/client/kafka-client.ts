@@ -22,6 +22,8 @@ import { ClientError, refusal } from './client-error.ts';
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS } from './client-options.ts';
 import type { ClientOptions, ClientPorts } from './client-options.ts';
 import { afterInput } from './deadlines.ts';
+import { checkNode } from './first-node.ts';
+import type { FirstNode } from './first-node.ts';
 import { hedge, HEDGE_MS } from './hedge.ts';
 import { metadataAfter, NO_METADATA } from './cluster-metadata.ts';
 import type { ClusterMetadata, KnownPartition, KnownTopic } from './cluster-metadata.ts';
@@ -76,6 +78,8 @@ export class KafkaClient {
   #changedBy: string | null = null;
   /** Address of the broker that last answered a request that any broker may answer. */
   #answeredBy: string | null = null;
+  /** See `checksFirstNode`. Null until then. */
+  #firstNode: FirstNode | null = null;
   #closed = false;
 
   constructor(ports: ClientPorts, options: ClientOptions) {
@@ -108,6 +112,7 @@ export class KafkaClient {
   fork(): KafkaClient {
     const child = new KafkaClient(this.ports, this.#options);
     child.#metadata = this.#metadata;
+    child.#firstNode = this.#firstNode;
     if (this.#closed) child.close();
     else child.onClose(this.onClose(() => child.close()));
     return child;
@@ -144,6 +149,7 @@ export class KafkaClient {
     avoid: number | null = null,
   ): Promise<Decoded<Api['response']>> {
     if (!REPEATABLE.has(api.key)) return this.#one(api, body, timeoutMs, avoid);
+    if (this.#mustCheckFirstNode) await this.#checkFirstNode(timeoutMs);
     const ask = async (address: Address): Promise<Decoded<Api['response']>> => {
       const response = await (await this.#linkTo(address)).request(api, body, timeoutMs);
       this.#answeredBy = formatAddress(address);
@@ -306,6 +312,16 @@ export class KafkaClient {
     this.#links.clear();
   }
 
+  get #mustCheckFirstNode(): boolean {
+    return this.#options.checksFirstNode === true && this.#firstNode === null;
+  }
+
+  async #checkFirstNode(timeoutMs: number): Promise<void> {
+    const ask = async (address: Address): Promise<FirstNode> =>
+      checkNode(await this.#linkTo(address), address, timeoutMs);
+    this.#firstNode = await this.#first(this.#candidates(null), formatAddress, ask);
+  }
+
   /** Sends it once: to the first that lets us connect. */
   async #one<Api extends ApiSchema>(
     api: Api,
@@ -313,6 +329,7 @@ export class KafkaClient {
     timeoutMs: number,
     avoid: number | null,
   ): Promise<Decoded<Api['response']>> {
+    if (this.#mustCheckFirstNode) await this.#checkFirstNode(timeoutMs);
     const [link, name] = await this.#first(this.#candidates(avoid), formatAddress, async (address) => {
       return [await this.#linkTo(address), formatAddress(address)] as const;
     });
@@ -353,11 +370,12 @@ export class KafkaClient {
   #candidates(avoid: number | null): readonly Address[] {
     const known = [...this.#metadata.brokers.values()];
     const first = known.length === 0 ? 0 : this.ports.random.below(known.length);
-    const all = [...known.slice(first), ...known.slice(0, first), ...this.#options.bootstrap];
+    const { impaired = [], peers = [] } = this.#firstNode ?? {};
+    const all = [...known.slice(first), ...known.slice(0, first), ...this.#options.bootstrap, ...peers];
     const linked = all.filter((address) => this.#links.has(formatAddress(address)));
     const byName = new Map([...linked, ...all].map((address) => [formatAddress(address), address]));
-    const shunned = avoid === null ? undefined : this.#metadata.brokers.get(avoid);
-    if (shunned !== undefined && byName.delete(formatAddress(shunned))) byName.set(formatAddress(shunned), shunned);
+    for (const shunned of [...impaired, avoid === null ? undefined : this.#metadata.brokers.get(avoid)])
+      if (shunned !== undefined && byName.delete(formatAddress(shunned))) byName.set(formatAddress(shunned), shunned);
     return [...byName.values()];
   }
 

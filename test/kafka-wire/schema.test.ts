@@ -37,7 +37,10 @@ const NO_DEFAULT: Readonly<Record<string, string>> = {
 /** Tagged fields that Flotilla adds to Kafka's messages. A response has one only if the request asks for it. */
 const EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
   'request DescribeCluster': ['/includeMachines bool false 10000 false false'],
-  'response DescribeCluster': ['/brokers/machineId int32 false 10000 -1 false'],
+  'response DescribeCluster': [
+    '/brokers/machineId int32 false 10000 -1 false',
+    '/impairedNodeId int32 false 10000 -1 false',
+  ],
 };
 
 function expectedFallback([, type, , , , , fallback]: Row): string {

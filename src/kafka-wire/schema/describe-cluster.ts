@@ -35,5 +35,7 @@ export const describeCluster = {
       machineId: 'int32 tag 10000 = -1',
     }),
     clusterAuthorizedOperations: 'int32 = -2147483648',
+    // Only with `includeMachines`: the responding node, if it is cut off or demoted.
+    impairedNodeId: 'int32 tag 10000 = -1',
   },
 } as const satisfies ApiSchema;

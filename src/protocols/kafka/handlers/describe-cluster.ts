@@ -37,6 +37,7 @@ export function describeClusterHandler(broker: BrokerView, controller: () => Nod
       clusterId,
       controllerId: controller() ?? -1,
       brokers,
+      impairedNodeId: request.includeMachines && broker.isImpaired?.() === true ? broker.self : -1,
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: CLUSTER_OPERATIONS }),
     });
   });
