@@ -13,8 +13,17 @@ export class ClientWork {
   /** Requests that a healthy cluster finishes promptly, such as publishes. Long polls do not count. */
   started = 0;
   finished = 0;
-  /** The partitions of its last fetch, or those for which it was given no leader. */
+  /** The partitions of its last fetch or coordinator lookup, or those for which it was given no leader. */
   reads = NONE;
+  /**
+   * It got an error that clients retry on the same node, so it waits although each request finishes.
+   * Null while the node has a controller: sessions need not look.
+   */
+  isRefused: boolean | null = null;
+
+  refuse(): void {
+    if (this.isRefused !== null) this.isRefused = true;
+  }
 
   track(request: Promise<unknown>): void {
     const finish = (): void => void (this.finished += 1);

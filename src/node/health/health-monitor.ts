@@ -189,6 +189,7 @@ export class HealthMonitor implements NodeHealth {
     const isUnresolved = (peer: NodeId): boolean =>
       image.brokers.get(peer)?.fenced === false && this.#isSilent(peer, UNRESOLVED);
     const isImpaired = this.isIsolated || (this.isSidelined && silent.length > 0) || silent.some(isUnresolved);
+    if (!isImpaired) this.#stuck?.end(clients.connections.list());
     this.#stuck = isImpaired ? (this.#stuck ?? new StuckClients()) : null;
     const metadata = this.isOutdated ? 'outdated' : this.isIsolated ? 'frozen' : 'current';
     const closed = this.#stuck?.tick({ self: this.#self, image, silent, metadata }, clients.connections.list()) ?? 0;

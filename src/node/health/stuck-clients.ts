@@ -24,6 +24,7 @@ interface Watched {
   unfinishedTicks: number;
   delivered: number;
   idleTicks: number;
+  refusedTicks: number;
 }
 
 /** Nothing new can be committed or delivered through this node. */
@@ -68,16 +69,28 @@ export class StuckClients {
     return stuck.length;
   }
 
+  end(connections: readonly ConnectionInfo[]): void {
+    for (const { work } of connections) work.isRefused = null;
+  }
+
   #isStuck(reach: Reach, connection: ConnectionInfo): boolean {
     const { work, delivered } = connection;
     const seen = this.#watched.get(connection);
     if (seen === undefined)
-      this.#watched.set(connection, { started: work.started, unfinishedTicks: 0, delivered, idleTicks: 0 });
+      this.#watched.set(connection, {
+        started: work.started,
+        unfinishedTicks: 0,
+        delivered,
+        idleTicks: 0,
+        refusedTicks: 0,
+      });
+    work.isRefused = reach.metadata === 'current' ? null : (work.isRefused ?? false);
     if (seen == null) return false;
     if (work.finished < seen.started) seen.unfinishedTicks += 1;
     else [seen.started, seen.unfinishedTicks] = [work.started, 0];
     seen.idleTicks = delivered === seen.delivered && readsBlocked(reach, connection) ? seen.idleTicks + 1 : 0;
     seen.delivered = delivered;
-    return Math.max(seen.unfinishedTicks, seen.idleTicks) >= STUCK_TICKS;
+    seen.refusedTicks = work.isRefused === true ? seen.refusedTicks + 1 : 0;
+    return Math.max(seen.unfinishedTicks, seen.idleTicks, seen.refusedTicks) >= STUCK_TICKS;
   }
 }

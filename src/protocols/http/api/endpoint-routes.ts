@@ -98,6 +98,12 @@ async function serve(
   } catch (error) {
     end();
     const { status, message, details } = explain(error, services);
+    const { isIsolated, isSidelined } = services.node.health;
+    if (status === 404 && (isIsolated || isSidelined))
+      return json(
+        { error: `${message}, but this node is cut off or demoted and may be outdated: use another node` },
+        503,
+      );
     if (status === 403 && call.login === null) return challenge(services.node.security, message);
     return json({ error: message, ...details }, status);
   }

@@ -34,9 +34,17 @@ export function contextOf(context: RequestContext): GroupRequestContext {
 
 export function groupHandlers(groups: GroupCoordinator, transactions: TransactionCoordinator): readonly ApiHandler[] {
   return [
-    apiHandler(API_TABLE.findCoordinator, (request, context) =>
-      respond(findCoordinator(groups, request, contextOf(context), transactions.topic, context.listener?.name)),
-    ),
+    apiHandler(API_TABLE.findCoordinator, (request, context) => {
+      const found = findCoordinator(groups, request, contextOf(context), transactions.topic, context.listener?.name);
+      // librdkafka looks its coordinator up on another connection. Unless that closes too, a node that is cut off keeps naming itself.
+      if (context.work?.isRefused === false) {
+        const topic = request.keyType === 0 ? groups.topic : transactions.topic;
+        const index = topic.partitionOf(request.coordinatorKeys[0] ?? request.key);
+        if (index === null) context.work.refuse();
+        else context.work.reads = [{ name: topic.name, topicId: null, index }];
+      }
+      return respond(found);
+    }),
     apiHandler(API_TABLE.joinGroup, async (request, context) =>
       respond(await joinGroup(groups, request, contextOf(context))),
     ),

@@ -30,6 +30,7 @@ import { ClientSession } from './client-session.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import type { RequestMeter } from './connection-throttle.ts';
 import { deliveredRecords, publishedRecords } from './record-counts.ts';
+import { isRetriedInPlace } from './retried-in-place.ts';
 
 export interface RequestLimits {
   /** Largest request, without its size field (Kafka: socket.request.max.bytes). */
@@ -383,6 +384,8 @@ export class KafkaConnection implements Session<Buffer> {
 
   #settle(turn: Turn, result: HandlerResult<unknown>): void {
     if (this.#closed) return;
+    const { work } = this.#connection;
+    if (work.isRefused === false && result.kind === 'response') work.isRefused = isRetriedInPlace(result.body);
     turn.result = result;
     if (this.#turns[0] !== turn) return;
     this.#writeReady();

@@ -17,10 +17,6 @@ export const REQUEST_NAME = 'rocketmq-grpc';
 const PARTITIONS = 4;
 const CLIENT_ID_LENGTH_MAX = 255;
 
-function usable(found: Result<Topic>): Topic | Refusal {
-  return found.kind === 'error' ? refusalOf(found, { invalid: Code.ILLEGAL_TOPIC }) : found.value;
-}
-
 export class Client extends RocketClient {
   constructor(server: RocketServer, connection: ClientConnection, clientId: string) {
     connection.clientName = clientId.slice(0, CLIENT_ID_LENGTH_MAX);
@@ -32,12 +28,19 @@ export class Client extends RocketClient {
     const topic = this.topics.find(resource?.name ?? '', operation);
     if (topic.kind === 'ok' && resource?.resourceNamespace)
       reportIgnored(this.node, 'resource_namespace', `topic ${resource.name}`, SHARED_NAMESPACE);
-    return usable(topic);
+    return this.#usable(topic);
   }
 
   /** These clients have no request that creates a topic, so asking for its route does. */
   async routedTopic(resource: Resource): Promise<Topic | Refusal> {
-    return usable(await this.topics.ensure(resource?.name ?? '', 'describe', PARTITIONS));
+    return this.#usable(await this.topics.ensure(resource?.name ?? '', 'describe', PARTITIONS));
+  }
+
+  #usable(found: Result<Topic>): Topic | Refusal {
+    if (found.kind === 'ok') return found.value;
+    // A node that is cut off does not learn of new topics.
+    if (found.code === 'not-found' || found.code === 'unavailable') this.connection.work.refuse();
+    return refusalOf(found, { invalid: Code.ILLEGAL_TOPIC });
   }
 
   /** Authorizes consuming as this group. */
