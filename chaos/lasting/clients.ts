@@ -1,5 +1,5 @@
 /** The clients of the `lasting` profile. Each starts on a given node, and `flotilla/client` has its shipped timeouts. */
-import { ClientError, KafkaClient, openClient, parseAddress } from '../../src/client/index.ts';
+import { ClientError, KafkaClient, openClient, parseAddress, TransactionalProducer } from '../../src/client/index.ts';
 import type { Client } from '../../src/client/index.ts';
 import { orClientError, untilClosed } from '../adapters/index.ts';
 import type { User } from '../adapters/index.ts';
@@ -47,10 +47,14 @@ function overWire<Wire extends WireClient>(driver: WireDriver<Wire>, configs: Cl
   };
 }
 
-function connect({ ports, name }: User, nodes: readonly number[]): Client {
+export function kafkaClient({ ports, name }: User, nodes: readonly number[], checksFirstNode = false): KafkaClient {
   const bootstrap = nodes.flatMap((node) => parseAddress(`node${node}:9092`) ?? []);
+  return new KafkaClient(ports, { bootstrap, clientId: name, checksFirstNode });
+}
+
+function connect(user: User, nodes: readonly number[]): Client {
   // The listener gets errors that the client retries.
-  return openClient(new KafkaClient(ports, { bootstrap, clientId: name }), () => undefined);
+  return openClient(kafkaClient(user, nodes), () => undefined);
 }
 
 const succeeds = async (call: Promise<unknown>): Promise<boolean> =>
@@ -83,10 +87,30 @@ const worker: ClientKind = {
   },
 };
 
+const transactions: ClientKind = {
+  ...overKafka({}, false),
+  producer(user, nodes, flow) {
+    const client = kafkaClient(user, nodes);
+    let idle: TransactionalProducer | null = null;
+    const commit = async (body: string): Promise<void> => {
+      // After a failure, a new producer aborts the open transaction.
+      const producer = idle ?? new TransactionalProducer(client, { transactionalId: flow.topic });
+      idle = null;
+      if (producer.identity === null) await producer.init();
+      producer.begin();
+      await producer.send({ topic: flow.topic, partition: 0, key: null, value: Buffer.from(body) });
+      await producer.commit();
+      idle = producer;
+    };
+    return keepSending(user, flow, (body) => succeeds(commit(body)));
+  },
+};
+
 export const CLIENTS = {
   kafka: overKafka({}, false),
   group: overKafka({}, true),
   quorum: overKafka({ replication: 'quorum' }, false),
+  transactions,
   worker,
   amqp: overWire(amqp, QUEUE),
   stomp: overWire(stomp, QUEUE),

@@ -32,6 +32,10 @@ type Link = { readonly from: string; readonly to: string };
 const link = (from: number, to: number): Link => ({ from: `node${from}`, to: `node${to}` });
 const bothWays = (one: number, other: number): readonly Link[] => [link(one, other), link(other, one)];
 const block = (each: Link): Deed => ({ kind: 'block', ...each });
+const refuse = (each: Link): readonly Deed[] => [
+  { kind: 'connects', how: 'refused', ...each },
+  { kind: 'cut', how: 'reset', after: 0, which: null, ...each },
+];
 const dropLarge = (each: Link): Deed => ({ kind: 'mtu', bytes: MTU_BYTES, ...each });
 const slowSync = (node: number, milliseconds: number): Deed => ({ kind: 'slow-sync', node, milliseconds });
 
@@ -43,6 +47,14 @@ function ofLink(deeds: LastingFault['deeds']): LastingFault {
 
 function ofNode(deeds: LastingFault['deeds']): LastingFault {
   return { deeds, servedAfterMs: LINK_MS, named: ({ victim }) => new RegExp(`node ${victim} .* link`) };
+}
+
+function ofIsolation(sever: (victim: number, other: number) => readonly Deed[]): LastingFault {
+  return {
+    deeds: ({ victim, others }) => others.flatMap((other) => sever(victim, other)),
+    servedAfterMs: LINK_MS,
+    named: ({ victim }) => new RegExp(`fenced nodes: ${victim}`),
+  };
 }
 
 /** Wrong by more than the default retention. */
@@ -58,15 +70,12 @@ function ofClock(direction: 'ahead' | 'behind'): LastingFault {
 export const LASTING_FAULTS = {
   'cut-link': ofLink(({ victim, peer }) => bothWays(victim, peer).map(block)),
   'cut-one-way': ofLink(({ victim, peer }) => [block(link(victim, peer))]),
-  'refuse-one-way': ofLink(({ victim, peer }) => [
-    { kind: 'connects', how: 'refused', ...link(victim, peer) },
-    { kind: 'cut', how: 'reset', after: 0, which: null, ...link(victim, peer) },
-  ]),
-  'cut-from-peers': {
-    deeds: ({ victim, others }) => others.flatMap((other) => bothWays(victim, other)).map(block),
-    servedAfterMs: LINK_MS,
-    named: ({ victim }) => new RegExp(`fenced nodes: ${victim}`),
-  },
+  'refuse-one-way': ofLink(({ victim, peer }) => refuse(link(victim, peer))),
+  'cut-from-peers': ofIsolation((victim, other) => bothWays(victim, other).map(block)),
+  'cut-inbound': ofIsolation((victim, other) => [block(link(other, victim))]),
+  'cut-outbound': ofIsolation((victim, other) => [block(link(victim, other))]),
+  // Unlike a cut, this makes relayed requests fail at once.
+  'refused-by-peers': ofIsolation((victim, other) => bothWays(victim, other).flatMap(refuse)),
   'large-frames-link': ofLink(({ victim, peer }) => bothWays(victim, peer).map(dropLarge)),
   'large-frames-out': ofNode(({ victim, others }) => others.map((other) => dropLarge(link(victim, other)))),
   'large-frames-in': ofNode(({ victim, others }) => others.map((other) => dropLarge(link(other, victim)))),

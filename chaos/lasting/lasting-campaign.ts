@@ -7,6 +7,7 @@
  */
 import { present, seededRandom } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
+import { AdminClient } from '../../src/client/index.ts';
 import { NodeView } from '../../src/protocols/http/index.ts';
 import { User } from '../adapters/index.ts';
 import { describeCluster } from '../checkers/index.ts';
@@ -20,7 +21,8 @@ import type { Decision } from '../schedule/index.ts';
 import { SimulationError } from '../sim/index.ts';
 import { serveHttp } from '../wire/index.ts';
 import { Stage, violated } from '../workload/index.ts';
-import { CLIENTS } from './clients.ts';
+import { CLIENTS, kafkaClient } from './clients.ts';
+import type { ClientName } from './clients.ts';
 import { LASTING_FAULTS } from './faults.ts';
 import type { LastingFault, Target } from './faults.ts';
 import { Flow } from './flow.ts';
@@ -48,6 +50,7 @@ const SETTINGS = [
 const ROLES = ['producer', 'consumer'] as const;
 const CALM_MS = 2000;
 const OVERLOAD_MS = 20_000;
+const LATECOMER_MS = 15_000;
 const DRAIN_MS = 60_000;
 /** Away, back, and away for good. */
 const MOVES_MAX = 3;
@@ -115,9 +118,10 @@ class LastingRun {
     );
     await cluster.run((fault.servedAfterMs ?? OVERLOAD_MS) + shape.milliseconds);
     if (cluster.node(controller)?.node.metadataLeader !== controller) this.markers.add('controller-moved');
-    if (fault.servedAfterMs !== null) this.#checkServed(since, fault.servedAfterMs);
+    if (fault.servedAfterMs !== null) this.#checkServed(this.flows, since, fault.servedAfterMs);
     this.#checkMoves(terms, fault.servedAfterMs === null ? 0 : MOVES_MAX);
     if (fault.named !== undefined) this.#checkStatus(target, fault.named(target));
+    if (fault.servedAfterMs !== null && shape.latecomer !== null) await this.#checkLatecomer(shape.latecomer, target);
     await this.#finish();
   }
 
@@ -128,26 +132,47 @@ class LastingRun {
 
   /** Two flows of each kind: the victim leads one, and its peer the other. Most clients start on the victim. */
   async #startClients({ victim, peer }: Target): Promise<void> {
-    const [stage, { world }, { clients, nodes, soleReplicas }] = [this.#stage, this.#cluster, this.#shape];
-    if (soleReplicas) await stage.topic('sole', { assignments: this.#cluster.numbers().map((node) => [node]) });
+    const { clients, nodes, soleReplicas } = this.#shape;
+    if (soleReplicas) await this.#stage.topic('sole', { assignments: this.#cluster.numbers().map((node) => [node]) });
     for (const name of clients) {
       for (const leader of [victim, peer]) {
-        const flow = new Flow(`${name}-${leader}`, () => world.now());
         const replicas = [...new Set([leader, victim, peer, ...this.#nodesFrom(leader)])].slice(0, 3);
-        await stage.topic(flow.topic, { assignments: [replicas], configs: CLIENTS[name].configs });
-        await this.#cluster.run(20);
-        this.flows.push(flow);
-        for (const role of ROLES) {
-          const user = new User(stage, `${flow.topic}-${role}`);
-          const first = user.oneIn(2) ? victim : 1 + user.random.below(nodes);
-          void CLIENTS[name][role](user, this.#nodesFrom(first), flow).catch((error: unknown) => world.fail(error));
-        }
+        await this.#stage.topic(`${name}-${leader}`, { assignments: [replicas], configs: CLIENTS[name].configs });
+        await this.#startFlow(name, `${name}-${leader}`, (user) =>
+          user.oneIn(2) ? victim : 1 + user.random.below(nodes),
+        );
       }
     }
   }
 
-  #checkServed(since: number, boundMs: number): void {
-    const late = this.flows.flatMap((flow) =>
+  async #startFlow(name: ClientName, topic: string, firstNode: (user: User) => number): Promise<Flow> {
+    const { world } = this.#cluster;
+    const flow = new Flow(topic, () => world.now());
+    await this.#cluster.run(20);
+    this.flows.push(flow);
+    for (const role of ROLES) {
+      const user = new User(this.#stage, `${topic}-${role}`);
+      void CLIENTS[name]
+        [role](user, this.#nodesFrom(firstNode(user)), flow)
+        .catch((error: unknown) => world.fail(error));
+    }
+    return flow;
+  }
+
+  async #checkLatecomer(name: ClientName, { victim }: Target): Promise<void> {
+    const cluster = this.#cluster;
+    const admin = new AdminClient(kafkaClient(new User(this.#stage, 'operator'), this.#nodesFrom(victim), true));
+    const topic = { name: `${name}-late`, partitions: 1, replicationFactor: 3, configs: CLIENTS[name].configs };
+    const since = cluster.world.now();
+    await cluster.wait(admin.createTopic(topic));
+    const flow = await this.#startFlow(name, topic.name, () => victim);
+    const isServed = (): boolean => ROLES.every((role) => flow.servedSince(role) < Infinity);
+    await cluster.world.run(isServed, { milliseconds: LATECOMER_MS });
+    this.#checkServed([flow], since, LATECOMER_MS);
+  }
+
+  #checkServed(flows: readonly Flow[], since: number, boundMs: number): void {
+    const late = flows.flatMap((flow) =>
       ROLES.flatMap((role) => {
         const tookMs = flow.servedSince(role) - since;
         const when = tookMs === Infinity ? 'not at all' : `after ${Math.round(tookMs)} ms`;

@@ -19,6 +19,8 @@ export interface LastingShape {
   readonly clients: readonly ClientName[];
   /** Every node has the only replica of some partition, so none can be spared. */
   readonly soleReplicas: boolean;
+  /** One more flow, whose topic is created and whose clients start, on the victim, when the cluster must have recovered. */
+  readonly latecomer: ClientName | null;
   /** How long the clients are watched once they must be served again. */
   readonly milliseconds: number;
 }
@@ -39,6 +41,7 @@ export function drawLastingShape(random: Random, fixed: Partial<LastingShape> = 
     peer: 1 + random.fork('peer').below(nodes - 1),
     clients: drawClients(random.fork('clients')),
     soleReplicas: random.fork('sole replicas').below(3) === 0,
+    latecomer: drawClients(random.fork('latecomer'))[0] ?? null,
     milliseconds: 12_000,
     ...fixed,
     faults: [present(faults[random.fork('fault').below(faults.length)], 'a fault')],

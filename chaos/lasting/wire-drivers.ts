@@ -1,6 +1,7 @@
 /** The simplest producer and consumer of each queue protocol. They have no timeouts, and leave a node only when it tells them to. */
 import type { ProtocolName } from '../../src/config/index.ts';
 import { timeOf } from '../../src/protocols/rocketmq/grpc/api.ts';
+import { REQUEST } from '../../src/protocols/rocketmq/remoting/codes.ts';
 import type { User } from '../adapters/index.ts';
 import { AmqpClient } from '../wire/amqp-client.ts';
 import {
@@ -115,6 +116,7 @@ export const remoting: WireDriver<RemotingClient> = {
   make: () => new RemotingClient(),
   sender: (client, topic) => async (body) => (await client.send(topic, body)).code === 0,
   async consume(client, { topic, receive }, user) {
+    await client.call(REQUEST.route, { topic });
     for (let offset = 0; ;) {
       const { bodies, next } = await client.pull(topic, offset, { waitMs: POLL_MS });
       for (const body of bodies) receive(body);

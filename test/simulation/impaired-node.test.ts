@@ -10,17 +10,22 @@ import {
   serveHttp,
 } from '../../chaos/wire/index.ts';
 import type { Stage } from '../../chaos/workload/index.ts';
-import { API_TABLE } from '../../src/kafka-wire/index.ts';
+import { AdminClient, findCoordinator } from '../../src/client/index.ts';
+import { buildBatch } from '../../storage/batch/index.ts';
+import { API_TABLE, errorCode } from '../../src/kafka-wire/index.ts';
 import { tell } from './story.ts';
 
 const OPTIONS = { serveHttp, settings: ['protocols=beanstalk', 'disk.stall.timeout.ms=20000'] };
 
-async function readyz({ cluster }: Stage, node: number, query = ''): Promise<number> {
+async function get({ cluster }: Stage, node: number, path: string): Promise<{ status: number; text: string }> {
   const client = await cluster.wait(
     new HttpClient().connect(cluster.clientPorts(`probe-${cluster.world.now()}`).network, `node${node}`, HTTP_PORT),
   );
-  return (await cluster.wait(client.fetch('GET', `/readyz${query}`))).status;
+  return cluster.wait(client.fetch('GET', path));
 }
+
+const readyz = async (stage: Stage, node: number, query = ''): Promise<number> =>
+  (await get(stage, node, `/readyz${query}`)).status;
 
 const demoted = ({ cluster }: Stage): number[] =>
   [...cluster.image().brokers.values()].flatMap(({ node, demotion }) => (demotion ? node : []));
@@ -32,7 +37,7 @@ it.each([
   ['large-frames-out', 0, ['http']],
   ['slow-disk', 0, ['stomp']],
 ])('clients are served while %s lasts', async (fault, victim, clients) => {
-  const shape = { nodes: 3, faults: [fault], victim, peer: 1, clients, milliseconds: 5000 };
+  const shape = { nodes: 3, faults: [fault], victim, peer: 1, clients, latecomer: clients[0], milliseconds: 5000 };
   const { failure, markers } = await lastingCampaign({ seed: fault, shape });
   expect(failure?.text).toBeUndefined();
   expect(markers).toContain('leader-moved');
@@ -162,4 +167,106 @@ it('nodes that keep pausing are not demoted', () =>
       await cluster.run(300);
       expect(demoted(stage)).toEqual([]);
     }
+  }));
+
+it('a demoted node shows in the API, and reports the statistics of a queue that it still leads', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    const api = async (path: string) => JSON.parse((await get(stage, 2, `/api/v1${path}`)).text);
+    await stage.topic('q', { assignments: [[1]], configs: { 'queue.mode': 'queue' } });
+    cluster.machine(1).disk.syncDelay = 1500;
+    await cluster.wait(cluster.node(1).node.queues.internal.publish('q', { value: Buffer.from('job') }));
+    await cluster.until(() => demoted(stage).length > 0, 30_000, 'node 1 is demoted');
+    await cluster.run(8000);
+    const statistics = await cluster.wait(cluster.node(2).node.routing.statistics([{ topic: 'q' }]));
+    expect(statistics.value).toMatchObject([{ messages: 1 }]);
+    const { nodes } = await api('/cluster');
+    expect(nodes.map(({ demotion }) => demotion)).toEqual([{ reason: 'disk-slow', peers: [] }, null, null]);
+    stage.heal();
+    await cluster.run(14_000);
+    const { events } = await api('/cluster/events');
+    expect(events.map(({ reason }) => reason).filter((reason) => reason.includes('demot'))).toEqual([
+      'demotion-ended',
+      'demoted',
+    ]);
+  }));
+
+it('raising the session timeout node by node demotes nobody', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    for (const node of cluster.numbers()) {
+      expect(cluster.configure(node, ['broker.session.timeout.ms=18000'])).toBeNull();
+      cluster.kill(node);
+      cluster.startDead();
+      await cluster.world.run(() => demoted(stage).length > 0, { milliseconds: 20_000 });
+      expect(demoted(stage)).toEqual([]);
+    }
+  }));
+
+async function cutOff({ cluster }: Stage, node: number): Promise<void> {
+  for (const peer of cluster.numbers().filter((each) => each !== node)) {
+    cluster.world.network.block(cluster.machine(node), cluster.machine(peer));
+    cluster.world.network.block(cluster.machine(peer), cluster.machine(node));
+  }
+  await cluster.run(12_000);
+}
+
+it('a node that is cut off disconnects a producer that repeats a refused batch, as librdkafka does', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    await stage.topic('t', { assignments: [[1, 2, 3]] });
+    const client = cluster.client('app', { versionEnds: new Map([['Produce', 10]]) });
+    await cluster.wait(client.refresh(null));
+    await cutOff(stage, 1);
+    const records = buildBatch({
+      records: [{ timestamp: client.ports.clock.wallNow(), key: null, value: null }],
+      transactional: true,
+      producer: { id: 7, epoch: 0, baseSequence: 0 },
+    });
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }];
+    const link = await cluster.wait(client.link(1));
+    const codes = new Set<number>();
+    const repeat = async (): Promise<void> => {
+      for (let attempt = 0; attempt < 10; attempt += 1) {
+        const { responses } = await link.request(
+          API_TABLE.produce.schema,
+          { transactionalId: 'x', acks: -1, timeoutMs: 30_000, topicData },
+          30_000,
+        );
+        codes.add(responses[0].partitionResponses[0].errorCode);
+        await client.sleep(1000);
+      }
+    };
+    await expect(cluster.wait(repeat())).rejects.toThrow(/closed/);
+    expect([...codes]).toEqual([errorCode('NOT_ENOUGH_REPLICAS')]);
+  }));
+
+it('a new client whose first address is cut off creates and sees topics', () =>
+  tell({}, async (stage) => {
+    const { cluster } = stage;
+    await cutOff(stage, 1);
+    const bootstrap = [{ host: 'node1', port: 9092 }];
+    const connect = (name: string) =>
+      cluster.client(name, { bootstrap, checksFirstNode: true, requestTimeoutMs: 30_000, callTimeoutMs: 30_000 });
+    await cluster.wait(
+      new AdminClient(connect('creator')).createTopic({ name: 't', partitions: 1, replicationFactor: 2, configs: {} }),
+      5000,
+    );
+    await cluster.run(500);
+    expect((await cluster.wait(connect('reader').refresh(null))).topics.has('t')).toBe(true);
+  }));
+
+it('a node that is cut off disconnects a client that keeps asking it for a coordinator, and calls no topic missing over HTTP', () =>
+  tell(OPTIONS, async (stage) => {
+    const { cluster } = stage;
+    const client = cluster.client('app');
+    const coordinator = await cluster.wait(findCoordinator(client, 'group', 'g'));
+    await cutOff(stage, coordinator);
+    const link = await cluster.wait(client.link(coordinator));
+    for (let attempt = 0; attempt < 6 && link.open; attempt += 1) {
+      await cluster.wait(link.request(API_TABLE.findCoordinator.schema, { keyType: 0, coordinatorKeys: ['g'] }, 1000));
+      await cluster.run(1000);
+    }
+    expect(link.open).toBe(false);
+    expect((await get(stage, coordinator, '/api/v1/topics/new')).status).toBe(503);
   }));
