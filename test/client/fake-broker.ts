@@ -245,6 +245,7 @@ export async function fakeCluster(options: FakeOptions): Promise<FakeCluster> {
     const handlers = [
       apiHandler(API_TABLE.apiVersions, () => respond({ errorCode: 0, apiKeys: versions })),
       metadataHandler(cluster, node, () => ids.filter((id) => !dead.has(id))),
+      apiHandler(API_TABLE.describeCluster, () => respond({ errorCode: 0, clusterId: 'fake', brokers: [] })),
       produceHandler(cluster, node),
       fetchHandler(cluster, node, wait),
       listOffsetsHandler(cluster),

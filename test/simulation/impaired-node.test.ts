@@ -214,17 +214,19 @@ async function cutOff({ cluster }: Stage, node: number): Promise<void> {
 it('a node that is cut off disconnects a producer that repeats a refused batch, as librdkafka does', () =>
   tell({}, async (stage) => {
     const { cluster } = stage;
-    await stage.topic('t', { assignments: [[1, 2, 3]] });
     const client = cluster.client('app', { versionEnds: new Map([['Produce', 10]]) });
-    await cluster.wait(client.refresh(null));
-    await cutOff(stage, 1);
+    // As the former coordinator, it does not know the producer, and must not reject it for good.
+    const node = await cluster.wait(findCoordinator(client, 'transaction', 'x'));
+    await stage.topic('t', { assignments: [[node, (node % 3) + 1]] });
+    await cluster.run(500);
+    await cutOff(stage, node);
     const records = buildBatch({
       records: [{ timestamp: client.ports.clock.wallNow(), key: null, value: null }],
       transactional: true,
       producer: { id: 7, epoch: 0, baseSequence: 0 },
     });
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }];
-    const link = await cluster.wait(client.link(1));
+    const link = await cluster.wait(client.link(node));
     const codes = new Set<number>();
     const repeat = async (): Promise<void> => {
       for (let attempt = 0; attempt < 10; attempt += 1) {

@@ -31,7 +31,7 @@ import { currentLeader, leaderEndpoints } from './current-leader.ts';
 import type { CurrentLeader } from './current-leader.ts';
 import { ProduceVerification } from './produce-verification.ts';
 import { refusalCode, refusalMessage, refusedRecords } from './refusal-code.ts';
-import { NO_COORDINATOR } from './transaction-verifier.ts';
+import { NO_COORDINATOR, retriableWhileImpaired } from './transaction-verifier.ts';
 import type { TransactionVerifier } from './transaction-verifier.ts';
 
 type Result = HandlerResult<ProduceResponse>;
@@ -312,8 +312,9 @@ function* produceAll(producing: Producing, request: ProduceRequest): Appends {
   producing.verification?.flush();
 }
 
-export function produceHandler(broker: BrokerView, verifier: TransactionVerifier = NO_COORDINATOR): ApiHandler {
+export function produceHandler(broker: BrokerView, coordinator: TransactionVerifier = NO_COORDINATOR): ApiHandler {
   const order = new AppendOrder();
+  const verifier = retriableWhileImpaired(coordinator, () => broker.isImpaired?.() === true);
   const handle = (request: ProduceRequest, context: RequestContext): Result | Promise<Result> => {
     const pending = new PendingProduce(broker, request, context.listener?.name);
     const acks = acknowledgementOf(request.acks) ?? 'leader';

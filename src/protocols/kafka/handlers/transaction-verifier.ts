@@ -24,3 +24,13 @@ export interface TransactionVerifier {
 export const NO_COORDINATOR: TransactionVerifier = {
   verify: ({ partitions }) => Promise.resolve(partitions.map(() => errorCode('COORDINATOR_NOT_AVAILABLE'))),
 };
+
+/** A node that is cut off may still take itself for the coordinator. A refusal from its outdated state would end a sound producer. */
+export function retriableWhileImpaired(verifier: TransactionVerifier, isImpaired: () => boolean): TransactionVerifier {
+  return {
+    async verify(request) {
+      const codes = await verifier.verify(request);
+      return isImpaired() ? codes.map((code) => (code === 0 ? 0 : errorCode('COORDINATOR_NOT_AVAILABLE'))) : codes;
+    },
+  };
+}
