@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { World } from '../../chaos/sim/index.ts';
 import { present } from '../../raft/index.ts';
-import { TraceStore } from '../../src/queue/operations/lookup/index.ts';
+import { TraceStore } from '../../src/queue/operations/lookup/trace-store.ts';
 import { Rig, text } from './forwarding-rig.ts';
 import { tell } from './story.ts';
 

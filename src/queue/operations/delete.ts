@@ -1,4 +1,4 @@
-/** Deletes a queue. */
+/** Deletes a queue through the controller, and returns once this node's metadata shows it. */
 import { deleteQueue, wrongMode } from '../service/index.ts';
 import type { Operation } from './operation.ts';
 

@@ -1,4 +1,4 @@
-/** Redrive, lookup, trace and half messages. */
+/** Redrive, lookup, trace and half messages: each request is one operation, or one call to the node's half messages. */
 import { API_TABLE, MESSAGE_BATCH_MAX, QUEUE_LIMITS } from '../../../../kafka-wire/index.ts';
 import { apiHandler, respond } from '../../server/index.ts';
 import type { ApiHandler } from '../../server/index.ts';
