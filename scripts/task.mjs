@@ -43,6 +43,7 @@ const TASKS = {
   'log:large-state': ['none', 'bench/large-state/main.ts', 'add a voter to an embedded log with 1 GB of state'],
   'management:bench': ['bin', 'bench/management.ts', "time RabbitMQ's management API with 10,000 queues"],
   'migrate:rabbitmq': ['bin', 'interop/amqp/migration.ts', 'import and drain a running RabbitMQ'],
+  'mirror:first-copy': ['bin', 'interop/mirror/first-copy.ts', 'mirror a real Kafka while its retention runs'],
   'mirror:speed': ['bin', 'bench/mirror.ts', "compare a mirror's speed with a producer's"],
   'monitoring:check': ['bin', 'test/e2e/deploy/check-monitoring.ts', 'check the alert rules and the dashboard'],
   platform: ['none', 'test/e2e/platform/main.ts', 'install the tarball and use it with any Node, also under Wine'],

@@ -1,8 +1,9 @@
 /** The checks after a promotion, when both clusters have recovered. */
 import { GroupAdmin } from '../../src/client/index.ts';
-import type { KafkaClient, TopicPartition } from '../../src/client/index.ts';
+import type { KafkaClient, MirrorStatus, TopicPartition } from '../../src/client/index.ts';
 import { topicConfigDefinition } from '../../src/cluster/metadata/index.ts';
 import type { Topic } from '../../src/cluster/metadata/index.ts';
+import { missingRecords, rescueRanges } from '../../src/operations/index.ts';
 import type { Partition } from '../../src/partition/index.ts';
 import type { SimCluster } from '../cluster/index.ts';
 import { violated } from '../workload/index.ts';
@@ -18,6 +19,7 @@ export interface AuditParts {
   readonly target: SimCluster;
   readonly clients: TargetClients;
   readonly watch: ImportWatch;
+  readonly status: MirrorStatus;
   /** False after a forced promotion: the target then holds a prefix of each log. */
   readonly isComplete: boolean;
   /** The topics that the mirror has reported as stopped. */
@@ -125,12 +127,29 @@ export class Audit {
     const decidedEnd = TRANSACTIONAL_TOPICS.includes(place.topic) ? 0 : end;
     const originals = await compare('committed', withoutLocal(committed), isComplete ? Infinity : decidedEnd);
     if (name === 'x-0') await compare('committed', withoutLocal(clients.followed), 0);
-    if (place.topic === 'r') watch.judge(name, end);
+    const reported = this.#parts.status.topics.find(({ topic }) => topic === place.topic)?.partitions[place.partition];
+    if (place.topic === 'r') watch.judge(name, end, reported?.skipped ?? 0);
+    else if (!compacted) await this.#rescue(place, originals, withoutLocal(committed));
     if ([...copied.keys()].some((offset) => originals.has(offset) && !committed.has(offset)))
       reach('transaction-cut-off');
     if (watch.withGaps.has(place.topic) && ['k', 'r'].includes(place.topic))
       reach(compacted ? 'compaction-gap' : 'late-start');
     if (name === 'new-2' && end > 0) reach('new-partition');
+  }
+
+  /** I1: a rescue finds exactly the committed records that the target lacks. */
+  async #rescue(place: TopicPartition, originals: Records, copies: Records): Promise<void> {
+    const source = this.#sourceClient;
+    const rescued: number[] = [];
+    const range = (await rescueRanges(source, this.#parts.status, [await source.topic(place.topic)]))[place.partition];
+    if (range !== undefined)
+      for await (const { offset } of missingRecords(source, this.#targetClient, range)) rescued.push(offset);
+    const missing = [...originals.keys()].filter((offset) => !copies.has(offset));
+    if (missing.join() !== rescued.join())
+      violated(
+        'I1',
+        `${place.topic}-${place.partition} lacks offsets [${missing.join()}], but a rescue finds [${rescued.join()}]`,
+      );
   }
 
   #oneIncarnation(records: Records): void {

@@ -1,5 +1,5 @@
 /**
- * I6, inside the target's nodes: no offset is skipped, although retention has since removed it from both clusters.
+ * I6, inside the target's nodes: no offset is skipped without being counted, although retention has since removed it from both clusters.
  * It notes the batches that replicas append, and the first of them that is committed.
  */
 import type { Partition } from '../../src/partition/index.ts';
@@ -32,15 +32,17 @@ export class ImportWatch {
   }
 
   /** For a partition whose source has no gaps. */
-  judge(name: string, end: number): void {
+  judge(name: string, end: number, counted: number): void {
     const { batches, firstCommitted } = this.#imported.get(name) ?? { firstCommitted: null };
     if (firstCommitted === null || batches === undefined) return;
-    for (
-      let offset: number | undefined = firstCommitted;
-      offset !== undefined && offset < end;
-      offset = batches.get(offset)
-    )
-      if (!batches.has(offset)) violated('I6', `${name} goes on to ${end}, but offset ${offset} was never copied`);
+    const bases = [...batches.keys()].sort((left, right) => left - right);
+    for (let [offset, missing] = [firstCommitted, 0]; offset < end;) {
+      const next = batches.get(offset) ?? bases.find((base) => base > offset) ?? end;
+      if (!batches.has(offset)) missing += next - offset;
+      if (missing > counted)
+        violated('I6', `${name} goes on to ${end}, but offset ${offset} was neither copied nor counted`);
+      offset = next;
+    }
   }
 
   #look(partition: Partition): void {

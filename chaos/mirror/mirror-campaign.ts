@@ -234,6 +234,7 @@ class MirrorRun {
       target: target.cluster,
       clients,
       watch,
+      status: await target.wait(this.#operator.retry(() => this.#mirrors.status(NAME))),
       isComplete: this.shape.promotion !== 'forced',
       failed: this.#failed,
       reach: (marker) => this.markers.add(marker),

@@ -122,6 +122,8 @@ transaction.state.log.min.isr=${Math.min(2, replicas)}
 transaction.state.log.num.partitions=3
 group.initial.rebalance.delay.ms=0
 log.cleaner.backoff.ms=500
+log.initial.task.delay.ms=500
+log.retention.check.interval.ms=500
 log.cleaner.dedupe.buffer.size=8388608
 `;
     writeFileSync(this.#configFile(id), config);

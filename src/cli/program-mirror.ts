@@ -9,7 +9,7 @@ const load = () => import('./commands/mirror.ts');
 const PROMOTE_WAIT_S = 300;
 
 function withSettings(command: Command): Command {
-  return command
+  command
     .requiredOption(
       '--from <addresses>',
       'comma-separated host:port list of source brokers; every node must reach them',
@@ -22,7 +22,15 @@ function withSettings(command: Command): Command {
       '--replication-factor <count>',
       "of the mirrored topics (default: this cluster's)",
       wholeNumber('--replication-factor', 1, 32_767),
-    )
+    );
+  return withSourceSecurity(command).option(
+    '--from-secret <name>',
+    "folder in each node's mirror.secrets.dir with the password or the client certificate",
+  );
+}
+
+function withSourceSecurity(command: Command): Command {
+  return command
     .option('--from-tls', 'use TLS to the source; implied by the other --from-tls options')
     .option('--from-tls-ca <file>', "PEM file with the source's CAs (default: those of Node.js)")
     .option('--from-tls-cert <file>', 'PEM file with a client certificate for the source')
@@ -78,6 +86,19 @@ export function addMirrorCommands(program: Command, on: On): void {
     );
   examples(promote, ['mirror promote old', 'mirror promote standby --force']);
   on(promote, async (context, [name = ''], options) => (await load()).promoteMirror(context, name, options));
+  const rescue = named('rescue', 'after a promotion, save the committed records that only the source has')
+    .requiredOption('--to <directory>', 'empty or new directory; gets one TOPIC.jsonl for each topic')
+    .option(
+      '--wait <duration>',
+      "how long to wait for the source's open transactions",
+      duration('--wait', 's', 0, 86_400),
+      PROMOTE_WAIT_S,
+    )
+    .option('--from <addresses>', "comma-separated host:port list of source brokers (default: the mirror's)");
+  examples(withSourceSecurity(rescue), ['mirror rescue standby --to rescued']);
+  on(rescue, async (context, [name = ''], options) =>
+    (await import('./commands/mirror-rescue.ts')).rescueMirror(context, name, options),
+  );
   const remove = named('delete', 'delete a mirror and its credentials; promoted topics stay').option(
     '--delete-topics',
     'also delete its read-only topics with their records',

@@ -18,8 +18,10 @@ export interface NewMirror {
   /** Default: that of this cluster. */
   readonly replicationFactor?: number | undefined;
   readonly sasl?:
-    | { readonly mechanism: PasswordMechanism; readonly user: string; readonly password: string }
+    | { readonly mechanism: PasswordMechanism; readonly user: string; readonly password?: string | undefined }
     | undefined;
+  /** A folder in each node's `mirror.secrets.dir`. It replaces `sasl.password`, `tls.cert` and `tls.key`. */
+  readonly secret?: string | undefined;
   /** The contents of PEM files. Without `ca`, the source is verified against the CAs that Node.js trusts. */
   readonly tls?:
     | { readonly ca?: string | undefined; readonly cert?: string | undefined; readonly key?: string | undefined }
@@ -39,6 +41,7 @@ export interface MirrorSummary {
   readonly excludePattern: string | null;
   readonly groupPattern: string;
   readonly ignoreConfigs: readonly string[];
+  readonly secret?: string;
   /** Includes the failed ones. */
   readonly topicCount: number;
   readonly failedTopics: readonly { readonly topic: string; readonly error: string }[];
@@ -46,17 +49,24 @@ export interface MirrorSummary {
 
 export interface MirrorPartitionStatus {
   readonly partition: number;
-  /** The high watermark here. Null while the partition has no leader. */
+  /** The high watermark here, or at the promotion. Null while the partition has no leader. */
   readonly end: number | null;
   /** The high watermark at the source. Null if the source did not answer, and after a promotion. */
   readonly sourceEnd: number | null;
   readonly lag: number | null;
+  /** Offsets that the source deleted during the first copy, before they were copied. */
+  readonly skipped?: number;
+  /** After a promotion: from this offset on, the source may have committed records that this cluster lacks. Null if unknown. */
+  readonly divergesAt?: number | null;
   /** An error that is being retried. */
   readonly error: string | null;
 }
 
 export interface MirrorTopicStatus {
   readonly topic: string;
+  readonly sourceTopicId?: string | null;
+  /** Some partition has never caught up. */
+  readonly isFirstCopy?: boolean;
   /** Why the topic is not being copied. */
   readonly error: string | null;
   readonly partitions: readonly MirrorPartitionStatus[];
@@ -140,13 +150,26 @@ export class MirrorAdmin {
       groups = '.*',
       ignoreConfigs = [],
       replicationFactor = -1,
-      sasl = null,
+      secret = null,
     } = mirror;
+    const sasl = mirror.sasl ? { ...mirror.sasl, password: mirror.sasl.password ?? '' } : null;
     const tls =
       mirror.tls === undefined
         ? null
         : { ca: pem(mirror.tls.ca), cert: pem(mirror.tls.cert), key: pem(mirror.tls.key) };
-    const request = { name, replace, bootstrap, topics, exclude, groups, ignoreConfigs, replicationFactor, sasl, tls };
+    const request = {
+      name,
+      replace,
+      bootstrap,
+      topics,
+      exclude,
+      groups,
+      ignoreConfigs,
+      replicationFactor,
+      sasl,
+      tls,
+      secret,
+    };
     this.#check(
       await this.#client.any(API_TABLE.mirrorSet.schema, request, TIMEOUT_MS),
       `${replace ? 'update' : 'create'} mirror ${name}`,

@@ -57,6 +57,7 @@ export interface NodeConfig extends NodePorts {
   readonly groups: GroupLimits;
   readonly transactions: TransactionLimits;
   readonly autoCreateTopics: boolean;
+  readonly mirrorSecretsDirectory?: string | null;
   readonly metadataSnapshotBytes: number;
   /** Overrides of each module's default. */
   readonly thresholds?: Partial<Thresholds>;
@@ -331,6 +332,7 @@ export function nodeConfig(read: ReadSettings): NodeConfigResult {
         timeoutScanMs: whole('transaction.abort.timed.out.transaction.cleanup.interval.ms'),
       },
       autoCreateTopics: settings['auto.create.topics.enable'] === true,
+      mirrorSecretsDirectory: text('mirror.secrets.dir'),
       metadataSnapshotBytes: whole('metadata.snapshot.bytes'),
       settings: settingsInForce(read),
     },

@@ -44,6 +44,11 @@ export const SECURITY_SETTINGS = {
     default: null,
     doc: 'File that contains bootstrap.password.',
   },
+  'mirror.secrets.dir': {
+    kind: { kind: 'text', allowed: 'a path' },
+    default: null,
+    doc: 'Directory with one folder of credentials for each --from-secret of a mirror.',
+  },
   'sasl.enabled.mechanisms': {
     kind: { kind: 'list', allowed: `a list of ${SASL_MECHANISMS.join(', ')}` },
     default: null,

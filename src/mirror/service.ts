@@ -12,7 +12,10 @@ import type { Rpc } from '../replication/rpc/index.ts';
 
 /** What the engine needs of its node. */
 export interface MirrorHost {
-  readonly options: { readonly config: { readonly node: NodeId }; readonly ports: Ports };
+  readonly options: {
+    readonly config: { readonly node: NodeId; readonly mirrorSecretsDirectory?: string | null };
+    readonly ports: Ports;
+  };
   readonly rpc: Rpc;
   readonly hosting: Hosting;
   readonly coordinators: { readonly groups: GroupCoordinator };

@@ -25,3 +25,5 @@ export { FAILURE_SAMPLE, FAILURE_STATES, groupFailures } from './failures.ts';
 export type { SampledMessage } from './failures.ts';
 export { reportJson } from './report-json.ts';
 export { checkImports, topicLag } from './mirror-checks.ts';
+export { missingRecords, rescueRanges } from './mirror-rescue.ts';
+export type { RescueRange } from './mirror-rescue.ts';

@@ -4,7 +4,7 @@
  */
 import { offset as toOffset } from '../../raft/index.ts';
 import type { Offset } from '../../raft/index.ts';
-import { readBatchHeader } from '../../storage/batch/index.ts';
+import { BATCH_HEADER_SIZE, readBatchHeader } from '../../storage/batch/index.ts';
 import { isSameOwner } from '../cluster/metadata/index.ts';
 import type { ImportOwner } from '../cluster/metadata/index.ts';
 import type { ProposedBatch } from '../replication/replica/index.ts';
@@ -64,9 +64,11 @@ export class PartitionImport {
       const { logEnd } = this.#partition;
       if (run.from > logEnd) return done({ kind: 'import-gap', logEnd });
       if (!this.#hooks.mayTakeMore()) return done({ kind: 'storage', reason: 'the disk write queue is full' });
-      const batches = importedBatches(run, logEnd);
+      const aborts = this.#abortsInGap(run);
+      if (typeof aborts === 'string') return done({ kind: 'import-refused', reason: aborts });
+      const batches = importedBatches(run, logEnd + aborts.length);
       if (typeof batches === 'string') return done({ kind: 'import-refused', reason: batches });
-      this.#commit(batches, run.logStart ?? 0, done);
+      this.#commit([...aborts, ...batches], run.logStart ?? 0, done);
     });
   }
 
@@ -96,6 +98,22 @@ export class PartitionImport {
       const markers = this.#markers(null);
       this.isAbortPending = markers.length > 0 && partition.replica.propose(markers).kind !== 'appended';
     });
+  }
+
+  /**
+   * The offsets that a mirror skips may hold the markers of open transactions, so those are aborted in the gap. Their records are
+   * below the new log start. One that continues after the gap opens again.
+   */
+  #abortsInGap({ owner, records, logStart = 0 }: ImportRun): readonly ProposedBatch[] | string {
+    const { logEnd } = this.#partition;
+    if (owner.kind !== 'mirror' || logStart <= logEnd) return [];
+    const gap =
+      Math.min(logStart, records.length < BATCH_HEADER_SIZE ? Infinity : Number(records.readBigInt64BE(0))) - logEnd;
+    if (gap <= 0) return [];
+    const markers = this.#markers(null);
+    return markers.length <= gap
+      ? markers
+      : `the source deleted ${gap} offsets while ${markers.length} transactions were open`;
   }
 
   #whenWritable(owner: ImportOwner, done: Done, write: () => void): void {

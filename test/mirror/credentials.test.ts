@@ -1,6 +1,7 @@
 /** A mirror logs in to its source, shows its credentials nowhere, and needs feature level 3. */
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../chaos/cluster/index.ts';
+import { present } from '../../raft/index.ts';
 import { toFact } from '../../src/cli/log-dump/fact.ts';
 import { passwordLogin } from '../../src/client/index.ts';
 import { MirrorRig, Side } from './mirror-rig.ts';
@@ -51,4 +52,40 @@ it('keeps the password out of answers, logs and dumps, and forgets it at promoti
 it('is refused below feature level 3', async () => {
   const rig = await MirrorRig.start({}, { settings: ['feature.level.initial=2'] });
   await expect(rig.create()).rejects.toThrow('mirrors need feature level 3');
+});
+
+it("reads a secret from the node's disk at each login, and stores only its name", async () => {
+  const source = new SimCluster({ seed: 1, nodes: 1, settings: secured(PASSWORD) });
+  const target = source.neighbor('target', { nodes: 1, settings: ['mirror.secrets.dir=/secrets'] });
+  await source.startAll();
+  await target.startAll();
+  const rig = new MirrorRig(loggedIn(source, PASSWORD), new Side(target));
+  const { disk } = present(target.node(1), 'the node').node.options.ports;
+  const store = async (text: string): Promise<void> => {
+    await disk.removeTree('/secrets');
+    await disk.makeDirectory('/secrets/old');
+    const file = await disk.open('/secrets/old/password', 'create');
+    await file.write([Buffer.from(text)], 0);
+    await file.close();
+  };
+  await rig.source.topic('t');
+  await rig.source.write('t', ['a']);
+  const login = { sasl: { mechanism: 'PLAIN', user: 'admin' }, secret: 'old' } as const;
+  await expect(rig.create(login)).rejects.toThrow('node 1 cannot use secret old: cannot read /secrets/old/password');
+  for (const secret of ['..', '../old', ''])
+    await expect(rig.create({ ...login, secret })).rejects.toThrow("a secret's name");
+  await expect(rig.create({ secret: 'old' })).rejects.toThrow('needs a SASL user or TLS');
+  await expect(rig.create({ ...login, sasl: { ...login.sasl, password: 'p' } })).rejects.toThrow('cannot be combined');
+  await rig.wait(store(`\uFEFF${PASSWORD}\r\n`));
+  await rig.create(login);
+  expect(await rig.caughtUp()).toMatchObject({ secret: 'old' });
+  expect(JSON.stringify(target.image()?.mirrors.get('m'))).not.toContain(PASSWORD);
+
+  await rig.wait(store('two\nlines'));
+  await rig.wait(rig.mirrors.resume('m'));
+  await rig.until(({ topics }) => /must hold one line/.test(topics[0]?.partitions[0]?.error ?? ''));
+  await rig.source.write('t', ['b']);
+  await rig.wait(store(PASSWORD));
+  await rig.caughtUp();
+  expect(await rig.target.read('t')).toEqual(['0:a', '1:b']);
 });

@@ -4,6 +4,7 @@ import type { MirrorStatus, MirrorSummary, NewMirror, PasswordMechanism } from '
 import { topicLag } from '../../operations/index.ts';
 import { parseBootstrap, unknownName } from '../cluster-access.ts';
 import { readSecret, withTlsFiles } from '../connection-security.ts';
+import type { AdminSecurity } from '../connection-security.ts';
 import { show } from '../context.ts';
 import type { CliContext } from '../context.ts';
 import { CliError, EXIT } from '../exit-code.ts';
@@ -17,6 +18,7 @@ export interface MirrorOptions {
   readonly groups?: string;
   readonly ignoreConfig?: readonly string[];
   readonly replicationFactor?: number;
+  readonly fromSecret?: string;
   readonly fromTls?: boolean;
   readonly fromTlsCa?: string;
   readonly fromTlsCert?: string;
@@ -42,12 +44,13 @@ function withHint(error: unknown): never {
   throw new CliError(EXIT.data, error.message, hint, { cause: error });
 }
 
-async function sourceLogin(options: MirrorOptions): Promise<NewMirror['sasl']> {
+export async function sourceLogin(options: MirrorOptions): Promise<NewMirror['sasl']> {
   const { fromSaslUser: user, fromSaslPasswordFile: file, fromSaslMechanism: mechanism } = options;
   if (user === undefined) {
     if ((file ?? mechanism) === undefined) return undefined;
     throw new CliError(EXIT.usage, '--from-sasl-password-file and --from-sasl-mechanism need --from-sasl-user');
   }
+  if (options.fromSecret !== undefined && file === undefined) return { mechanism: mechanism ?? 'SCRAM-SHA-512', user };
   const password =
     file === undefined ? (process.env['FLOTILLA_MIRROR_PASSWORD'] ?? '') : await readSecret(file, 'password file');
   if (password !== '') return { mechanism: mechanism ?? 'SCRAM-SHA-512', user, password };
@@ -58,12 +61,12 @@ async function sourceLogin(options: MirrorOptions): Promise<NewMirror['sasl']> {
   );
 }
 
-async function sourceTls({
+export async function sourceTls({
   fromTls,
   fromTlsCa: ca,
   fromTlsCert: cert,
   fromTlsKey: key,
-}: MirrorOptions): Promise<NewMirror['tls']> {
+}: MirrorOptions): Promise<AdminSecurity['tls']> {
   if (key !== undefined && cert === undefined) throw new CliError(EXIT.usage, '--from-tls-key needs --from-tls-cert');
   if (fromTls !== true && (ca ?? cert) === undefined) return undefined;
   return withTlsFiles(async ({ readCa, readCredentials }) => ({
@@ -78,7 +81,11 @@ function listAll({ access: { kafka } }: CliContext): Promise<readonly MirrorSumm
 }
 
 /** Runs a request about an existing mirror, which must be safe to repeat. */
-async function ask<T>(context: CliContext, name: string, request: (admin: MirrorAdmin) => Promise<T>): Promise<T> {
+export async function ask<T>(
+  context: CliContext,
+  name: string,
+  request: (admin: MirrorAdmin) => Promise<T>,
+): Promise<T> {
   const { kafka } = context.access;
   try {
     return await kafka.retry(() => request(new MirrorAdmin(kafka)));
@@ -100,7 +107,7 @@ export async function setMirror(
 ): Promise<void> {
   const { from = '', topics = '', exclude, groups, ignoreConfig: ignoreConfigs, replicationFactor } = options;
   const bootstrap = parseBootstrap(from, '--from');
-  const security = { sasl: await sourceLogin(options), tls: await sourceTls(options) };
+  const security = { sasl: await sourceLogin(options), tls: await sourceTls(options), secret: options.fromSecret };
   const mirror = { name, bootstrap, topics, exclude, groups, ignoreConfigs, replicationFactor, ...security };
   if (action === 'create') await new MirrorAdmin(context.access.kafka).create(mirror).then(undefined, withHint);
   else await ask(context, name, (admin) => admin.update(mirror));
@@ -124,6 +131,8 @@ export async function listMirrors(context: CliContext): Promise<void> {
 function statusText(status: MirrorStatus, byPartition: boolean): string {
   const { topics, skippedGroups, commitsCopiedAt } = status;
   const optional = (name: string, value: string | null): (readonly [string, Cell])[] => (value ? [[name, value]] : []);
+  const expired = topics.flatMap(({ partitions }) => partitions).reduce((sum, { skipped = 0 }) => sum + skipped, 0);
+  const isPromoted = status.state === 'promoted';
   const head = facts([
     ['mirror', status.name],
     ['state', status.state],
@@ -134,12 +143,17 @@ function statusText(status: MirrorStatus, byPartition: boolean): string {
     ...optional('excluded', status.excludePattern),
     ['groups', status.groupPattern],
     ...optional('ignored configs', status.ignoreConfigs.join(', ')),
+    ...optional('secret', status.secret ?? null),
     ['lag', status.lag],
+    ...optional(
+      'skipped',
+      expired === 0 ? null : `${counted(expired, 'offset')} that the source deleted during the first copy`,
+    ),
     ['commits copied', commitsCopiedAt === null ? null : new Date(commitsCopiedAt).toISOString()],
   ]);
   const body = byPartition
     ? table(
-        ['topic', 'partition', 'end', 'source end', 'lag', 'error'],
+        ['topic', 'partition', 'end', isPromoted ? 'diverges at' : 'source end', 'lag', 'error'],
         topics.flatMap(({ topic, error, partitions }) =>
           partitions.length === 0
             ? [[topic, null, null, null, null, error]]
@@ -147,7 +161,7 @@ function statusText(status: MirrorStatus, byPartition: boolean): string {
                 topic,
                 each.partition,
                 each.end,
-                each.sourceEnd,
+                isPromoted ? (each.divergesAt ?? null) : each.sourceEnd,
                 each.lag,
                 error ?? each.error,
               ]),
@@ -222,7 +236,10 @@ export async function promoteMirror(
     state === 'promoted'
       ? `promoted mirror ${name}: ${counted(topicCount, 'topic')} now writable. The source still accepts writes: move its clients here.`
       : `started the promotion of mirror ${name}`;
-  await show(context, { value: { name, state, topicCount }, table: () => text });
+  const next = force
+    ? asTyped(`\nWhen the source is back, save what was not copied: \`flotilla mirror rescue ${name} --to DIRECTORY\``)
+    : '';
+  await show(context, { value: { name, state, topicCount }, table: () => text + next });
 }
 
 export async function deleteMirror(

@@ -182,7 +182,8 @@ const mirrorSettings = object({
     groupPattern: text,
     ignoreConfigs: list(text),
     replicationFactor: nullable(natural),
-    sasl: nullable(object({ mechanism: name, user: name, password: name })),
+    sasl: nullable(object({ mechanism: name, user: name, password: text })),
+    secret: optional(name),
     tls: nullable(object({ ca: text, cert: text, privateKey: text })),
   }),
 });
@@ -195,7 +196,13 @@ const mirrorChange = union<MirrorChange>({
   'force-promote': table,
   delete: table,
   'delete-with-topics': table,
-  advance: object({ version: natural, phase: oneOf('catching-up', 'confirming', 'promoted') }),
+  advance: object({
+    version: natural,
+    phase: oneOf('catching-up', 'confirming', 'promoted'),
+    copies: optional(list(object({ topicId: name, stableEnds: list(whole), ends: list(whole) }))),
+  }),
+  'topic-skip': object({ version: natural, topicId: name, partition: natural, from: natural, to: natural }),
+  'topic-caught-up': object({ version: natural, topicId: name }),
   'sync-topic': object({
     version: natural,
     topic: name,

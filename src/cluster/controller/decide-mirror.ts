@@ -26,7 +26,7 @@ import { finishImportRecords } from './decide-import.ts';
 import { decideCreatePartitions, decideCreateTopics, decideDeleteTopics } from './decide-topic.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 import { isLive } from './election.ts';
-import type { ChangeMirror, MirrorChange, SourceTopic } from './mirror-command.ts';
+import type { ChangeMirror, CopyEnds, MirrorChange, SourceTopic } from './mirror-command.ts';
 import { refusal } from './refusal.ts';
 import type { Refusal } from './refusal.ts';
 
@@ -63,6 +63,11 @@ export function refuseNewMirror(image: MetadataImage, name: string): Refusal | n
 }
 
 function recordsOf(image: MetadataImage, { name, change }: ChangeMirror, context: DecisionContext): Records | Refusal {
+  if ('settings' in change && change.settings.secret !== undefined && image.featureLevel < FeatureLevel.V4)
+    return refusal(
+      'unsupported-feature-level',
+      "a mirror's secret needs feature level 4: run `flotilla cluster upgrade`",
+    );
   if (change.kind === 'create')
     return refuseNewMirror(image, name) ?? [headerRecord(image, { name, settings: change.settings }, 'running')];
   const mirror = image.mirrors.get(name);
@@ -103,25 +108,53 @@ function changeActive(
     case 'force-promote':
       return [headerRecord(image, mirror, 'forcing')];
     case 'advance':
-      return change.phase === 'promoted' ? finish(image, mirror) : [headerRecord(image, mirror, change.phase)];
+      return change.phase === 'promoted'
+        ? [...endRecords(image, mirror, change.copies ?? []), ...finish(image, mirror)]
+        : [headerRecord(image, mirror, change.phase)];
     case 'sync-topic':
       return syncTopic(image, mirror, change.topic, change.source, context);
     case 'topic-problem':
       return problemRecords(image, mirror, change.topic, change.problem);
+    case 'topic-skip':
+    case 'topic-caught-up':
     case 'topic-safe':
     case 'topic-failure': {
       const topic = image.topicsById.get(change.topicId)?.name ?? '';
       const entry = mirror.topics.get(topic);
       if (entry?.topicId !== change.topicId) return [];
-      const changed =
-        change.kind === 'topic-safe' ? { safeUntil: change.safeUntil } : { failure: entry.failure ?? change.failure };
-      return entryRecords(mirror, topic, { ...entry, ...changed });
+      return entryRecords(mirror, topic, changedEntry(entry, change));
     }
     case 'create':
     case 'delete':
     case 'delete-with-topics':
       return refusal('invalid-request', `${change.kind} does not apply to mirror ${mirror.name}`);
   }
+}
+
+function changedEntry(
+  entry: MirroredTopic,
+  change: Extract<MirrorChange, { readonly topicId: string }>,
+): MirroredTopic {
+  if (change.kind === 'topic-safe') return { ...entry, safeUntil: change.safeUntil };
+  if (change.kind === 'topic-failure') return { ...entry, failure: entry.failure ?? change.failure };
+  const { isFirstCopy, ...caughtUp } = entry;
+  if (change.kind === 'topic-caught-up') return caughtUp;
+  const { partition, from, to } = change;
+  const count = to - Math.max(from, entry.starts[partition] ?? Infinity);
+  if (isFirstCopy !== true || count <= 0) return entry;
+  const skipped = entry.starts.map((_start, at) => (entry.skipped?.[at] ?? 0) + (at === partition ? count : 0));
+  return { ...entry, starts: entry.starts.with(partition, to), skipped };
+}
+
+/** A topic that failed while copying may differ from its source anywhere, so its ends say nothing. */
+function endRecords(image: MetadataImage, mirror: Mirror, copies: readonly CopyEnds[]): Records {
+  if (image.featureLevel < FeatureLevel.V4) return [];
+  return copies.flatMap(({ topicId, stableEnds, ends }) => {
+    const topic = image.topicsById.get(topicId)?.name ?? '';
+    const entry = mirror.topics.get(topic);
+    if (entry?.topicId !== topicId || entry.failure !== null) return [];
+    return entryRecords(mirror, topic, { ...entry, promotedAt: { stableEnds, ends } });
+  });
 }
 
 function headerRecord(
@@ -166,7 +199,18 @@ function remove(image: MetadataImage, mirror: Mirror, withTopics: boolean): Reco
 function entryRecords({ name, topics }: Mirror, topic: string, entry: MirroredTopic | null): Records {
   const before = topics.get(topic) ?? null;
   const fields = (each: MirroredTopic | null): string =>
-    JSON.stringify(each && [each.topicId, each.sourceTopicId, each.starts, each.safeUntil, each.problem, each.failure]);
+    JSON.stringify(
+      each && [
+        each.topicId,
+        each.sourceTopicId,
+        each.starts,
+        each.safeUntil,
+        each.problem,
+        each.failure,
+        each.isFirstCopy,
+        each.promotedAt,
+      ],
+    );
   return fields(before) === fields(entry) ? [] : [{ kind: 'mirror-topic-set', name, topic, entry }];
 }
 
@@ -230,6 +274,7 @@ function createCopy(
       sourceTopicId: source.id,
       starts,
       safeUntil,
+      ...(image.featureLevel >= FeatureLevel.V4 && { isFirstCopy: true }),
     }),
   ];
 }

@@ -29,6 +29,8 @@ export interface MirrorSettings {
   readonly sasl: { readonly mechanism: string; readonly user: string; readonly password: string } | null;
   /** PEM text; empty if not given. */
   readonly tls: { readonly ca: string; readonly cert: string; readonly privateKey: string } | null;
+  /** From level 4: the folder in each node's `mirror.secrets.dir` that holds the password and the client certificate. */
+  readonly secret?: string;
 }
 
 export interface MirrorHeader {
@@ -42,7 +44,7 @@ export interface MirroredTopic {
   /** Of the copy. Null if none could be created. */
   readonly topicId: string | null;
   readonly sourceTopicId: string;
-  /** Each partition's log start at the source when it was found. No record from there on may be missed. */
+  /** Each partition's log start at the source when it was found, or last skipped to. No record from there on may be missed. */
   readonly starts: readonly number[];
   /** Until this wall time, the source's compaction removes no tombstone or marker that the copy needs. It is renewed rarely. */
   readonly safeUntil: number;
@@ -50,6 +52,12 @@ export interface MirroredTopic {
   readonly problem: string | null;
   /** Found while copying. Only `resume` clears it. */
   readonly failure: string | null;
+  /** From level 4, like the rest. Set until every partition has caught up once. Meanwhile, deleted offsets may be skipped. */
+  readonly isFirstCopy?: boolean;
+  /** How many offsets each partition has skipped. */
+  readonly skipped?: readonly number[];
+  /** Each partition's last stable offset and log end at the promotion; -1 if unknown. */
+  readonly promotedAt?: { readonly stableEnds: readonly number[]; readonly ends: readonly number[] };
 }
 
 export interface Mirror extends MirrorHeader {
@@ -79,6 +87,7 @@ export const retainedUntil = (wallTime: number, retentionMs: number): number =>
 const LOCAL_CONFIGS: ReadonlySet<string> = new Set([
   'flush',
   'follower.replication.throttled.replicas',
+  'internal.segment.bytes',
   'leader.replication.throttled.replicas',
   'message.downconversion.enable',
   'message.format.version',
@@ -129,11 +138,19 @@ function readHeader({ version, phase, sasl, tls, ...message }: HeaderMessage): M
       replicationFactor: message.replicationFactor || null,
       sasl: sasl ? { mechanism: sasl.mechanism ?? '', user: sasl.user ?? '', password: sasl.password ?? '' } : null,
       tls: tls ? { ca: tls.ca ?? '', cert: tls.cert ?? '', privateKey: tls.privateKey ?? '' } : null,
+      ...(message.secret ? { secret: message.secret } : {}),
     },
   };
 }
 
-function readEntry({ topicId, sourceTopicId, starts, safeUntil, problem, failure }: EntryMessage): MirroredTopic {
+function writeEntry({ starts, skipped = [], promotedAt, ...entry }: MirroredTopic): EntryMessage {
+  const { stableEnds = [], ends = [] } = promotedAt ?? {};
+  return { ...entry, starts: [...starts], skipped: [...skipped], stableEnds: [...stableEnds], ends: [...ends] };
+}
+
+function readEntry(message: EntryMessage): MirroredTopic {
+  const { topicId, sourceTopicId, starts, safeUntil, problem, failure, isFirstCopy, skipped, stableEnds, ends } =
+    message;
   return {
     topicId: topicId || null,
     sourceTopicId: sourceTopicId ?? '',
@@ -141,13 +158,16 @@ function readEntry({ topicId, sourceTopicId, starts, safeUntil, problem, failure
     safeUntil: safeUntil ?? 0,
     problem: problem || null,
     failure: failure || null,
+    ...(isFirstCopy === true && { isFirstCopy }),
+    ...(skipped?.length ? { skipped } : {}),
+    ...(ends?.length ? { promotedAt: { stableEnds: stableEnds ?? [], ends } } : {}),
   };
 }
 
 export function writeMirrorRecord(record: MirrorRecord): RecordMessage {
   if (record.kind === 'mirror-set') return { name: record.name, header: record.header && writeHeader(record.header) };
   const { name, topic, entry } = record;
-  return { name, topic, entry: entry && { ...entry, starts: [...entry.starts] } };
+  return { name, topic, entry: entry && writeEntry(entry) };
 }
 
 export function readMirrorRecord({ name, header, topic, entry }: RecordMessage): MirrorRecord {

@@ -160,6 +160,8 @@ const PARTITION_COLUMNS: readonly Column<Row>[] = [
   { title: 'End', kind: 'number', cell: ({ end }) => count(end) },
   { title: 'Source end', kind: 'number', cell: ({ sourceEnd }) => count(sourceEnd) },
   { title: 'Lag', kind: 'number', cell: ({ lag }) => count(lag) },
+  { title: 'Skipped', kind: 'number', cell: ({ skipped }) => count(skipped) },
+  { title: 'Diverges at', kind: 'number', cell: ({ divergesAt }) => count(divergesAt) },
   { title: 'Error', kind: 'wide', cell: ({ error }) => <bdi>{clipped(error ?? '', 500)}</bdi> },
 ];
 

@@ -21,6 +21,7 @@ export const mirrorSet = {
     sasl: struct('{}?', { mechanism: 'string', user: 'string', password: 'string' }),
     /** The contents of PEM files. */
     tls: struct('{}?', { ca: 'bytes?', cert: 'bytes?', key: 'bytes?' }),
+    secret: 'string? 0+ tag 0 = null',
   },
   response: STATUS,
 } as const satisfies ApiSchema;

@@ -106,8 +106,12 @@ export class Fetcher {
           leader === this.#host.options.config.node ? this.#host.hosting.partition(topicId, index) : null;
         if (partition === null || partition.leading === null) continue;
         led.add(partition);
-        if (this.copies.get(partition)?.isLeading === true) continue;
-        this.copies.set(partition, new PartitionCopy(this.#owner, partition, entry));
+        const known = this.copies.get(partition);
+        if (known?.isLeading === true && known.start === (entry.starts[index] ?? 0)) continue;
+        const copy = new PartitionCopy(this.#owner, partition, entry);
+        // A skip must not reset the lag.
+        if (known?.isLeading === true) copy.caughtUpAt = known.caughtUpAt;
+        this.copies.set(partition, copy);
       }
     }
     for (const partition of this.copies.keys()) if (!led.has(partition)) this.copies.delete(partition);
@@ -215,12 +219,36 @@ export class Fetcher {
         action.kind === 'check-range'
           ? copy.acceptRange(await this.#offsetOf(copy, 'earliest'), await this.#offsetOf(copy, 'latest'))
           : action;
-      if (verdict.kind === 'fail') await this.#confirmFailure(copy, verdict.reason, epoch);
+      const entry = this.#host.image().mirrors.get(this.#mirror.name)?.topics.get(copy.partition.id.topic);
+      if (verdict.kind === 'fail' && verdict.resumeAt !== undefined && entry?.isFirstCopy === true)
+        await this.#skip(copy, verdict.resumeAt);
+      else if (verdict.kind === 'fail') await this.#confirmFailure(copy, verdict.reason, epoch);
     } catch (error) {
       copy.retry(sourceError(error));
       this.#refreshAt = 0;
     }
     copy.isBusy = false;
+  }
+
+  /** The controller counts the offsets and stores the new start, and the next scan continues there. */
+  async #skip(copy: PartitionCopy, to: number): Promise<void> {
+    const { id, highWatermark, logEnd } = copy.partition;
+    const { name, version } = this.#mirror;
+    // Offsets are looked up by name, so they could be those of a recreated topic.
+    await refreshSource(this.#source, [id.topic]);
+    // Uncommitted records may still be lost, and would then be missing from the count.
+    if (highWatermark === logEnd && this.#leaderOf(copy) !== null) {
+      const change = {
+        kind: 'topic-skip',
+        version,
+        topicId: id.topicId,
+        partition: id.index,
+        from: logEnd,
+        to,
+      } as const;
+      await this.#host.commands().submit({ kind: 'change-mirror', name, change }, millis(FETCH_TIMEOUT_MS));
+    }
+    copy.retry(null);
   }
 
   async #offsetOf({ partition: { id } }: PartitionCopy, place: 'earliest' | 'latest'): Promise<number> {

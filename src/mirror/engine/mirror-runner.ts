@@ -142,6 +142,12 @@ export class MirrorRunner {
     if (topics === this.#mirror.topics) return;
     for (const [topic, entry] of topics) {
       const [before, error] = [this.#mirror.topics.get(topic), mirrorErrorOf(entry)];
+      if (before?.isFirstCopy === true && entry.isFirstCopy !== true)
+        log.log('info', 'mirrored topic caught up', {
+          mirror,
+          topic,
+          skipped: (entry.skipped ?? []).reduce((sum, count) => sum + count, 0),
+        });
       if (error !== null && (before === undefined || error !== mirrorErrorOf(before)))
         log.log('error', 'mirrored topic failed', { mirror, topic, error });
     }
@@ -157,7 +163,7 @@ export class MirrorRunner {
     const run = async (): Promise<void> => {
       while (source === null && !isStopped) {
         try {
-          source = await openSource(ports, name, settings);
+          source = await openSource(this.#host.options, name, settings);
         } catch (error) {
           ports.log.log('error', 'mirror cannot start; retrying', { mirror: name, error: sourceError(error) });
           await sleep(ports.clock, REOPEN_MS, wakers);

@@ -37,7 +37,8 @@ export interface CopyOwner {
 /** What a response asks of the fetcher. */
 export type CopyAction =
   | { readonly kind: 'continue' | 'refresh-metadata' | 'check-range' }
-  | { readonly kind: 'fail'; readonly reason: string };
+  /** `resumeAt`: the source's log start, where a first copy may continue instead. */
+  | { readonly kind: 'fail'; readonly reason: string; readonly resumeAt?: number };
 
 const CONTINUE: CopyAction = { kind: 'continue' };
 
@@ -51,6 +52,7 @@ export class PartitionCopy {
   sourceEnd: number | null = null;
   /** When the copy last held everything that the source had. Until it first does, when the copying began. */
   caughtUpAt: number;
+  hasCaughtUp = false;
   readonly #owner: CopyOwner;
   readonly #leading: Partition['leading'];
   readonly #start: number;
@@ -79,6 +81,10 @@ export class PartitionCopy {
 
   get isLeading(): boolean {
     return this.partition.leading === this.#leading;
+  }
+
+  get start(): number {
+    return this.#start;
   }
 
   get isVerified(): boolean {
@@ -130,7 +136,7 @@ export class PartitionCopy {
   }
 
   /** Waits, and then verifies again. */
-  retry(error: string): void {
+  retry(error: string | null): void {
     this.error = error;
     const now = this.#owner.clock.now();
     // Several imports can fail at once. They count as one attempt.
@@ -176,6 +182,7 @@ export class PartitionCopy {
       return {
         kind: 'fail',
         reason: `the source deleted offsets ${position} to ${earliest - 1} before they were copied`,
+        resumeAt: earliest,
       };
     if (latest < position) return this.#diverged(`by ending at offset ${latest}, before the copy's ${position}`);
     this.#lastEpoch = -1;
@@ -207,7 +214,7 @@ export class PartitionCopy {
     const emptyUpTo = last === null && highWatermark <= this.#start ? this.#start : 0;
     const end = Math.max(from, emptyUpTo, last === null ? 0 : last.baseOffset + last.lastOffsetDelta + 1);
     const logStart = Math.min(Math.max(logStartOffset, this.#start), end);
-    if (end >= highWatermark) this.caughtUpAt = this.#owner.clock.now();
+    if (end >= highWatermark) [this.caughtUpAt, this.hasCaughtUp] = [this.#owner.clock.now(), true];
     if (records.length === 0 && end === from && logStart <= this.partition.logStart) {
       if (this.#uncommittedBytes === 0) this.#succeed();
       return CONTINUE;

@@ -2,7 +2,7 @@
 import { ClientError, listOffsets, partitionName } from '../../client/index.ts';
 import type { MirrorStatus, TopicPartition } from '../../client/index.ts';
 import { mirrorCopyOf } from '../../cluster/metadata/index.ts';
-import type { Mirror } from '../../cluster/metadata/index.ts';
+import type { MetadataImage, Mirror } from '../../cluster/metadata/index.ts';
 import { defineMethod } from '../../replication/rpc/index.ts';
 import type { MirrorHost } from '../service.ts';
 import type { Fetcher } from './fetcher.ts';
@@ -13,6 +13,9 @@ export interface CopyProgress extends TopicPartition {
   /** The high watermark. */
   readonly end: number;
   readonly logEnd: number;
+  /** The last stable offset; null while it is unknown. Nodes before feature level 4 send neither this nor `hasCaughtUp`. */
+  readonly stableEnd?: number | null;
+  readonly hasCaughtUp?: boolean;
   /** The log was found equal to the source's in its current epoch. */
   readonly isVerified: boolean;
   /** See `MirroredTopic.safeUntil`. Null while the partition is not being copied. */
@@ -51,6 +54,8 @@ export function ledProgress(host: MirrorHost, mirror: Mirror, fetcher: Fetcher |
           partition: index,
           end,
           logEnd: hosted.logEnd,
+          stableEnd: hosted.lastStableOffset(),
+          hasCaughtUp: copy?.hasCaughtUp === true,
           isVerified: copy?.isVerified === true,
           safeUntil: copy?.guard.safeUntil ?? null,
           error: copy?.error ?? null,
@@ -83,6 +88,24 @@ export async function gatherProgress(host: MirrorHost, { name, version }: Mirror
         copies.set(partitionName(copy), copy);
   }
   return { copies, supervisor, hasLaggingNode: reports.some(([, report]) => (report?.version ?? version) < version) };
+}
+
+/** For each topic that has a copy, the progress of its partitions, as far as their leaders reported it. */
+export function progressByTopic(
+  image: MetadataImage,
+  mirror: Mirror,
+  { copies }: Progress,
+): readonly {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partitions: readonly (CopyProgress | null)[];
+}[] {
+  return [...mirror.topics.keys()].flatMap((topic) => {
+    const copy = mirrorCopyOf(image, mirror, topic);
+    if (copy === null) return [];
+    const reports = copy.partitions.map(({ index: partition }) => copies.get(partitionName({ topic, partition })));
+    return { topic, topicId: copy.id, partitions: reports.map((each) => (each?.topicId === copy.id ? each : null)) };
+  });
 }
 
 /** By `partitionName`; a string is the error. With `committed`, the last stable offsets. */

@@ -3,7 +3,7 @@ import { millis } from '../../../raft/index.ts';
 import { parseAddress } from '../../client/index.ts';
 import { kafkaErrorOf, noAnswer, refuseNewMirror } from '../../cluster/controller/index.ts';
 import type { MirrorChange } from '../../cluster/controller/index.ts';
-import { countMachines, MIRROR_LIMITS } from '../../cluster/metadata/index.ts';
+import { countMachines, invalidTopicName, MIRROR_LIMITS } from '../../cluster/metadata/index.ts';
 import type { MetadataImage, Mirror, MirrorSettings } from '../../cluster/metadata/index.ts';
 import { errorCode } from '../../kafka-wire/index.ts';
 import type { MirrorHost, MirrorRequests, MirrorResult } from '../service.ts';
@@ -60,7 +60,7 @@ async function setMirror(host: MirrorHost, request: SetRequest): Promise<MirrorR
   if (replace && !host.image().mirrors.has(name)) return notFound(name);
   let source: Source | null = null;
   try {
-    source = await openSource(host.options.ports, name, settingsOf(request), FIRST_CONTACT_TIMEOUTS);
+    source = await openSource(host.options, name, settingsOf(request), FIRST_CONTACT_TIMEOUTS);
     const { clusterId } = await source.client.refresh([]);
     if (clusterId === null) return invalid('the source has no cluster id yet');
     if (clusterId === host.image().clusterId) return invalid('the source is this cluster');
@@ -112,6 +112,7 @@ function settingsOf({
   replicationFactor,
   sasl,
   tls,
+  secret,
 }: SetRequest): MirrorSettings {
   const { listItems, textLength } = MIRROR_LIMITS;
   const check = (isValid: boolean, rule: string): void => {
@@ -131,13 +132,22 @@ function settingsOf({
   );
   check(topics !== '', 'the topic pattern must not be empty');
   check(replicationFactor === -1 || replicationFactor > 0, 'the replication factor must be at least 1');
-  check(sasl === null || (sasl.user !== '' && sasl.password !== ''), 'SASL needs a user and a password');
+  check(
+    sasl === null || (sasl.user !== '' && (sasl.password !== '' || secret !== null)),
+    'SASL needs a user and a password',
+  );
   check(
     tls === null || (tls.cert === null) === (tls.key === null),
     'a TLS certificate and its key must be given together',
   );
+  if (secret !== null) {
+    check(invalidTopicName(secret) === null, "a secret's name has 1 to 249 letters, digits, '.', '_' and '-'");
+    check(sasl !== null || tls !== null, 'a secret needs a SASL user or TLS');
+    check(!sasl?.password && !tls?.cert, 'a secret cannot be combined with a password or a client certificate');
+  }
   return {
     bootstrap,
+    ...(secret !== null && { secret }),
     sourceClusterId: '',
     topicPattern: topics,
     excludePattern: exclude === '' ? null : exclude,

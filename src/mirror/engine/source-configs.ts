@@ -8,7 +8,7 @@ import {
   topicConfig,
   topicConfigDefinition,
 } from '../../cluster/metadata/index.ts';
-import type { MetadataImage } from '../../cluster/metadata/index.ts';
+import type { ConfigDefinition, MetadataImage, MirrorSettings } from '../../cluster/metadata/index.ts';
 import { API_TABLE, errorCode } from '../../kafka-wire/index.ts';
 import type { Decoded } from '../../kafka-wire/index.ts';
 import { chunks } from './source.ts';
@@ -40,6 +40,7 @@ const PINNED: ReadonlySet<string> = new Set(['max.message.bytes', 'retention.byt
 export type CopyConfigs = ReadonlyMap<string, string> | string;
 
 type Described = Decoded<typeof API_TABLE.describeConfigs.schema.response>['results'][number];
+type SourceConfig = Pick<Described['configs'][number], 'name' | 'value' | 'configSource'>;
 
 /** Leaves out the topics that the broker does not know yet, or any more. */
 export async function readConfigs(
@@ -62,24 +63,52 @@ export async function readConfigs(
       if (!isDenied) refuseUnlessOk(result.errorCode, `configs of topic ${result.resourceName}`, result.errorMessage);
       found.set(
         result.resourceName,
-        isDenied ? 'the source user lacks the describe-configs permission on it' : copyConfigs(source, image, result),
+        isDenied
+          ? 'the source user lacks the describe-configs permission on it'
+          : copyConfigs(source.settings, image, result.configs),
       );
     }
   }
   return found;
 }
 
-function copyConfigs({ settings }: Source, image: MetadataImage, { configs }: Described): CopyConfigs {
+/** Before 4.0, Kafka has one bound for timestamps in both directions. It applies where the newer configs are absent or unlimited. */
+function withTimestampBounds(configs: readonly SourceConfig[]): readonly SourceConfig[] {
+  const both = configs.find(({ name }) => name === 'message.timestamp.difference.max.ms');
+  if (both === undefined) return configs;
+  const replaced = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms'].filter(
+    (key) => !configs.some(({ name, value }) => name === key && Number.isSafeInteger(Number(value))),
+  );
+  return [
+    ...configs.filter((each) => each !== both && !replaced.includes(each.name)),
+    ...replaced.map((name) => ({ ...both, name })),
+  ];
+}
+
+/** Kafka allows wider ranges, such as any negative `retention.bytes`, or a `max.message.bytes` of 2 GiB. */
+function nearestAllowed({ type }: ConfigDefinition, text: string): string {
+  if (type.kind !== 'integer' || !/^-?\d+$/.test(text)) return text;
+  if (Number(text) < type.min) return String(type.min);
+  return Math.min(Number(text), Number.MAX_SAFE_INTEGER) > type.max ? String(type.max) : text;
+}
+
+export function copyConfigs(
+  settings: MirrorSettings,
+  image: MetadataImage,
+  configs: readonly SourceConfig[],
+): CopyConfigs {
   const mode = configs.find(({ name }) => name === QUEUE_MODE)?.value ?? 'none';
   if (mode !== 'none') return `it is a queue (${QUEUE_MODE}=${mode}), and queues cannot be mirrored`;
   const copied = new Map<string, string>();
-  for (const { name: key, value, configSource } of configs) {
+  for (const { name: key, value, configSource } of withTimestampBounds(
+    configs.filter(({ name }) => isMirroredConfig(settings, name)),
+  )) {
     if (value === null || key === QUEUE_MODE || !isMirroredConfig(settings, key)) continue;
     const isSet = configSource === SET_ON_TOPIC;
     if (!isSet && !INHERITED.has(key)) continue;
     const definition = topicConfigDefinition(key);
     if (definition === null) return `its config ${key} is not supported; the mirror can be told to ignore it`;
-    const text = tidyConfigValue(definition, value);
+    const text = nearestAllowed(definition, tidyConfigValue(definition, value));
     const invalid = invalidTopicConfig(key, text);
     if (invalid !== null) return `its config cannot be copied: ${invalid}; the mirror can be told to ignore it`;
     if (isSet || PINNED.has(key) || text !== topicConfig(image, { configs: new Map() }, key)) copied.set(key, text);

@@ -5,6 +5,8 @@ import type { KnownTopic } from '../../client/index.ts';
 import type { MirrorSettings } from '../../cluster/metadata/index.ts';
 import { API_TABLE } from '../../kafka-wire/index.ts';
 import type { Network, Ports } from '../../platform/ports/index.ts';
+import type { MirrorHost } from '../service.ts';
+import { MirrorSecret } from './secrets.ts';
 
 /** A request about a mirror must be answered within the 20 s that its client waits. */
 const TIMEOUTS = { connectTimeoutMs: 5000, requestTimeoutMs: 5000, callTimeoutMs: 2000 };
@@ -32,11 +34,13 @@ export function sourceError(error: unknown): string {
 
 /** Connects on first use. The caller closes `client`. */
 export async function openSource(
-  ports: Ports,
+  node: MirrorHost['options'],
   name: string,
   settings: MirrorSettings,
   timeouts = TIMEOUTS,
 ): Promise<Source> {
+  const { ports } = node;
+  const secret = settings.secret === undefined ? null : new MirrorSecret(node, settings.secret);
   const compile = async (label: string, pattern: string): Promise<(name: string) => boolean> => {
     const matches = await ports.patterns.compile(pattern);
     if (matches === null) throw new SettingsError(`the ${label} pattern is not a valid RE2 expression: ${pattern}`);
@@ -50,13 +54,17 @@ export async function openSource(
   if (sasl !== null && mechanism === undefined)
     throw new SettingsError(`the SASL mechanism must be one of ${PASSWORD_MECHANISMS.join(', ')}`);
   const client = new KafkaClient(
-    { clock: ports.clock, random: ports.random.fork(`mirror ${name}`), network: await networkOf(ports, settings) },
+    {
+      clock: ports.clock,
+      random: ports.random.fork(`mirror ${name}`),
+      network: await networkOf(ports, settings, secret),
+    },
     {
       bootstrap: settings.bootstrap.map((address) => present(parseAddress(address), 'a checked address')),
       clientId: `flotilla-mirror-${name}`,
       sasl:
         sasl !== null && mechanism !== undefined
-          ? passwordLogin(ports.crypto, mechanism, sasl.user, sasl.password)
+          ? (secret?.login(mechanism, sasl.user) ?? passwordLogin(ports.crypto, mechanism, sasl.user, sasl.password))
           : undefined,
       ...timeouts,
     },
@@ -69,9 +77,10 @@ export async function openSource(
   };
 }
 
-async function networkOf(ports: Ports, { tls }: MirrorSettings): Promise<Network> {
+async function networkOf(ports: Ports, { tls, sasl }: MirrorSettings, secret: MirrorSecret | null): Promise<Network> {
   if (tls === null) return ports.network;
   if (ports.tlsClient === undefined) throw new SettingsError('this node does not support TLS');
+  if (secret !== null) return secret.network(ports.tlsClient, tls.ca, sasl !== null);
   try {
     return await ports.tlsClient({
       ...(tls.ca !== '' && { ca: tls.ca }),

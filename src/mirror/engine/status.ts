@@ -8,7 +8,7 @@ import type {
   TopicPartition,
 } from '../../client/index.ts';
 import { mirrorCopyOf, mirrorErrorOf } from '../../cluster/metadata/index.ts';
-import type { Mirror, MirrorPhase } from '../../cluster/metadata/index.ts';
+import type { Mirror, MirroredTopic, MirrorPhase } from '../../cluster/metadata/index.ts';
 import type { MirrorHost } from '../service.ts';
 import { isMirrored } from './discovery.ts';
 import { gatherProgress, sourceEnds } from './progress.ts';
@@ -36,6 +36,7 @@ export function summaryOf({ name, phase, settings, topics }: Mirror): MirrorSumm
     protocol,
     ...patterns,
     ignoreConfigs,
+    ...(settings.secret !== undefined && { secret: settings.secret }),
     topicCount: topics.size,
     failedTopics,
   };
@@ -53,7 +54,7 @@ const NO_VIEW: SourceView = { partitionCounts: new Map(), ends: new Map(), error
 async function viewSource(host: MirrorHost, mirror: Mirror): Promise<SourceView> {
   let source: Source | null = null;
   try {
-    const opened = await openSource(host.options.ports, mirror.name, mirror.settings);
+    const opened = await openSource(host.options, mirror.name, mirror.settings);
     source = opened;
     await refreshSource(source, null);
     const topics = [...source.client.metadata.topics.values()].filter((topic) =>
@@ -69,6 +70,14 @@ async function viewSource(host: MirrorHost, mirror: Mirror): Promise<SourceView>
   } finally {
     source?.client.close();
   }
+}
+
+function promotedPartitions({ starts, skipped, promotedAt }: MirroredTopic): readonly MirrorPartitionStatus[] {
+  return starts.map((start, partition) => {
+    const [stableEnd = -1, end = -1] = [promotedAt?.stableEnds[partition], promotedAt?.ends[partition]];
+    const offsets = end < 0 ? { end: null, divergesAt: null } : { end, divergesAt: Math.max(start, stableEnd) };
+    return { partition, ...offsets, sourceEnd: null, lag: null, skipped: skipped?.[partition] ?? 0, error: null };
+  });
 }
 
 export async function statusOf(host: MirrorHost, mirror: Mirror): Promise<MirrorStatus> {
@@ -87,6 +96,7 @@ export async function statusOf(host: MirrorHost, mirror: Mirror): Promise<Mirror
       end,
       sourceEnd,
       lag,
+      skipped: mirror.topics.get(wanted.topic)?.skipped?.[wanted.partition] ?? 0,
       error: copy?.error ?? (typeof found === 'string' ? found : null),
     };
   };
@@ -98,7 +108,12 @@ export async function statusOf(host: MirrorHost, mirror: Mirror): Promise<Mirror
     return {
       topic,
       error,
-      partitions: Array.from({ length }, (_unused, partition) => partitionStatus({ topic, partition }, error !== null)),
+      sourceTopicId: entry?.sourceTopicId || null,
+      isFirstCopy: !isPromoted && entry?.isFirstCopy === true,
+      partitions:
+        isPromoted && entry !== undefined
+          ? promotedPartitions(entry)
+          : Array.from({ length }, (_unused, partition) => partitionStatus({ topic, partition }, error !== null)),
     };
   });
   const lags = topics.flatMap(({ error, partitions }) => (error === null ? partitions.map(({ lag }) => lag) : []));

@@ -12,7 +12,7 @@ import type { MirrorHost } from '../service.ts';
 import type { CommitCopier } from './commit-copier.ts';
 import { SAFE_STEPS } from './compaction-guard.ts';
 import { discover, isMirrored } from './discovery.ts';
-import { gatherProgress, sourceEnds } from './progress.ts';
+import { gatherProgress, progressByTopic, sourceEnds } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { chunks, isMetadataCurrent, refreshSource, sourceError } from './source.ts';
 import type { Source } from './source.ts';
@@ -97,7 +97,7 @@ export class Supervisor {
     const { term } = this.#host.image();
     const topics = await this.#syncTopics();
     const progress = await gatherProgress(this.#host, this.#mirror);
-    await this.#submitAll(this.#safeTimes(progress));
+    await this.#submitAll([...this.#safeTimes(progress), ...this.#finishedFirstCopies(progress)]);
     const records =
       phase === 'running' ? null : (topics ?? this.#failedTopic() ?? (await this.#missingRecords(progress)));
     const isFinal = phase !== 'running' && records === null;
@@ -133,6 +133,16 @@ export class Supervisor {
       if (Math.abs(safeUntil - entry.safeUntil) < stepMs) return [];
       return [{ kind: 'topic-safe', version: mirror.version, topicId: copy.id, safeUntil }];
     });
+  }
+
+  #finishedFirstCopies(progress: Progress): readonly MirrorChange[] {
+    const { version, topics } = this.#mirror;
+    return progressByTopic(this.#host.image(), this.#mirror, progress)
+      .filter(
+        ({ topic, partitions }) =>
+          topics.get(topic)?.isFirstCopy === true && partitions.every((each) => each?.hasCaughtUp === true),
+      )
+      .map(({ topicId }) => ({ kind: 'topic-caught-up', version, topicId }));
   }
 
   #failedTopic(): string | null {
@@ -198,8 +208,24 @@ export class Supervisor {
     }
   }
 
-  #advance(phase: 'catching-up' | 'confirming' | 'promoted'): Promise<void> {
-    return this.#submit({ kind: 'advance', version: this.#started.version, phase });
+  async #advance(phase: 'catching-up' | 'confirming' | 'promoted'): Promise<void> {
+    const copies = phase === 'promoted' ? await this.#finalEnds() : [];
+    await this.#submit({ kind: 'advance', version: this.#started.version, phase, copies });
+  }
+
+  /** The fetchers have stopped, so a log that is wholly committed is final. Any other does not delay a promotion: it stays unknown. */
+  async #finalEnds(): Promise<NonNullable<Extract<MirrorChange, { kind: 'advance' }>['copies']>> {
+    const progress = await gatherProgress(this.#host, this.#mirror);
+    return progressByTopic(this.#host.image(), this.#mirror, progress).map(({ topicId, partitions }) => {
+      const final = partitions.map((each) =>
+        typeof each?.stableEnd === 'number' && each.end === each.logEnd ? each : null,
+      );
+      return {
+        topicId,
+        stableEnds: final.map((each) => each?.stableEnd ?? -1),
+        ends: final.map((each) => each?.end ?? -1),
+      };
+    });
   }
 
   async #submitAll(changes: readonly MirrorChange[]): Promise<void> {

@@ -23,10 +23,13 @@ export const MirrorSettings = input({
     input({
       mechanism: oneOf(['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']),
       user: Name,
-      password: Name,
+      password: Type.Optional(Name),
     }),
   ),
   tls: Type.Optional(input({ ca: Pem, cert: Pem, key: Pem })),
+  secret: Type.Optional(
+    Type.String({ minLength: 1, maxLength: 249, description: "A folder in each node's mirror.secrets.dir." }),
+  ),
 });
 
 export const Mirror = Type.Object({
@@ -39,6 +42,7 @@ export const Mirror = Type.Object({
   excludePattern: nullable(Type.String()),
   groupPattern: Type.String(),
   ignoreConfigs: Type.Array(Type.String()),
+  secret: Type.Optional(Type.String()),
   topicCount: Count,
   failedTopics: Type.Array(Type.Object({ topic: Type.String(), error: Type.String() })),
 });
@@ -55,6 +59,8 @@ export const MirrorStatus = Type.Object({
   topics: Type.Array(
     Type.Object({
       topic: Type.String(),
+      sourceTopicId: Type.Optional(nullable(Type.String())),
+      isFirstCopy: Type.Optional(Type.Boolean()),
       error: Problem,
       partitions: Type.Array(
         Type.Object({
@@ -62,6 +68,10 @@ export const MirrorStatus = Type.Object({
           end: nullable(Count),
           sourceEnd: nullable(Count),
           lag: nullable(Count),
+          skipped: Type.Optional(Count),
+          divergesAt: Type.Optional(
+            nullable(Count, 'After a promotion, the first offset at which the source may differ.'),
+          ),
           error: Problem,
         }),
       ),

@@ -1,0 +1,69 @@
+/** After a forced promotion, a rescue finds exactly the committed records that only the source has. */
+import { expect, it } from 'vitest';
+import { deleteRecords, TransactionalProducer } from '../../src/client/index.ts';
+import { missingRecords, rescueRanges } from '../../src/operations/index.ts';
+import { MirrorRig } from './mirror-rig.ts';
+
+async function rescued(rig: MirrorRig): Promise<readonly string[]> {
+  const [status, source] = [await rig.status(), rig.source.client];
+  const read = async (): Promise<readonly string[]> => {
+    const topics = [...(await source.refresh(null)).topics.values()].filter(({ internal }) => !internal);
+    const values: string[] = [];
+    for (const range of await rescueRanges(source, status, topics)) {
+      if (range.expired > 0) values.push(`${range.expired} expired`);
+      for await (const { value } of missingRecords(source, rig.target.client, range))
+        values.push(Buffer.from(value ?? []).toString());
+    }
+    return values.sort();
+  };
+  return rig.wait(read());
+}
+
+it.each([
+  [4, 1],
+  [3, null],
+])(
+  'finds cut-off transactions, the tail and what the mirror never saw, at feature level %i',
+  async (level, divergesAt) => {
+    const rig = await MirrorRig.start({}, { settings: [`feature.level.initial=${level}`] });
+    const { source, target } = rig;
+    for (const topic of ['t', 'u']) {
+      await source.topic(topic);
+      await source.write(topic, ['copied']);
+    }
+    const open = async (transactionalId: string): Promise<TransactionalProducer> => {
+      const producer = new TransactionalProducer(source.client, { transactionalId });
+      await rig.wait(producer.init());
+      producer.begin();
+      await rig.wait(producer.send({ topic: 't', partition: 0, key: null, value: Buffer.from(transactionalId) }));
+      return producer;
+    };
+    const [committed, aborted] = [await open('cut off'), await open('aborted')];
+    await source.write('t', ['copied behind a transaction']);
+    await rig.create();
+    await rig.caughtUp();
+    await rig.promote(true);
+    expect((await rig.status()).topics[0]?.partitions).toMatchObject([{ divergesAt }]);
+
+    await rig.wait(Promise.all([committed.commit(), aborted.abort()]));
+    await rig.wait(source.admin.createPartitions('t', 2));
+    await rig.wait(source.admin.deleteTopic('u'));
+    for (const topic of ['u', 'v']) await source.topic(topic);
+    await source.write('t', ['tail']);
+    await source.write('t', ['new partition'], 1);
+    await source.write('u', ['recreated']);
+    await source.write('v', ['new topic']);
+    await target.write('t', ['own', 'records']);
+    expect(await rescued(rig)).toEqual(['cut off', 'new partition', 'new topic', 'recreated', 'tail']);
+  },
+);
+
+it('reports what the source has deleted since', async () => {
+  const rig = await MirrorRig.start();
+  await rig.source.topic('t');
+  await rig.create();
+  await rig.promote();
+  await rig.source.write('t', ['a', 'b', 'c']);
+  await rig.wait(deleteRecords(rig.source.client, [{ topic: 't', partition: 0, offset: 2 }]));
+  expect(await rescued(rig)).toEqual(['2 expired', 'c']);
+});
