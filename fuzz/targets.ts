@@ -8,6 +8,7 @@ import { filters } from './filters.ts';
 import { data, requests, responses } from './messages.ts';
 import { rocketmq } from './rocketmq.ts';
 import { rocketmqGrpc } from './rocketmq-grpc.ts';
+import { schemas } from './schemas.ts';
 import { sessions } from './sessions.ts';
 import { stomp } from './stomp.ts';
 import type { Target } from './target.ts';
@@ -22,6 +23,7 @@ export const TARGETS: readonly Target[] = [
   coordinatorLogs,
   logins,
   filters,
+  schemas,
   amqp,
   beanstalk,
   stomp,

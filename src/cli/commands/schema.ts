@@ -199,6 +199,7 @@ export async function importSchemas(
     {
       config: options.config,
       exclude: options.exclude,
+      onWarning: (text) => context.note(printable(`flotilla: ${text}`)),
       onProgress: (done, total, what) => context.progress?.(`${done} of ${total} ${what}`),
     },
   )

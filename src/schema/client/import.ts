@@ -8,6 +8,8 @@ export interface ImportOptions {
   readonly config: boolean;
   /** Subjects to leave out. Their ids are still reserved. */
   readonly exclude?: readonly string[] | undefined;
+  /** Called for each schema that does not parse here, and each config that is left out. */
+  readonly onWarning?: ((text: string) => void) | undefined;
   readonly onProgress?: ((done: number, total: number, what: string) => void) | undefined;
 }
 
@@ -27,6 +29,10 @@ interface SourceRegistry {
   readonly maxId: number;
 }
 
+const INVALID_SCHEMA = 42_201;
+/** Rule sets can encrypt fields. They are sent for the target to refuse, because producers would otherwise write plain text. */
+const SENT_CONFIG = /^(compatibility|compatibilityLevel|normalize|\w+RuleSet)$/;
+
 type VersionName = Pick<VersionEntity, 'subject' | 'version'>;
 
 const keyOf = ({ subject, version }: VersionName): string => `version ${version} of subject ${JSON.stringify(subject)}`;
@@ -44,22 +50,51 @@ export async function importRegistry(
   await callRegistry(to, 'PUT', '/mode?force=true', { mode: 'IMPORT', maxId: source.maxId });
   try {
     for (const [at, entity] of versions.entries()) {
-      await explained(
-        `cannot import ${keyOf(entity)}`,
-        callRegistry(to, 'POST', `${subjectPath('subjects', entity.subject)}/versions`, entity),
-      );
+      await explained(`cannot import ${keyOf(entity)}`, importVersion(to, entity, options));
       options.onProgress?.(at + 1, versions.length, 'versions written');
     }
     for (const [subject, config] of source.configs)
       await explained(
         `cannot import the config of ${subject ?? 'the registry'}`,
-        callRegistry(to, 'PUT', subjectPath('config', subject), config),
+        importConfig(to, subject, config, options),
       );
   } finally {
     await callRegistry(to, 'PUT', '/mode', { mode });
   }
   const distinct = (field: 'subject' | 'id'): number => new Set(versions.map((each) => each[field])).size;
   return { subjects: distinct('subject'), versions: versions.length, schemas: distinct('id'), mode };
+}
+
+/** Clients parse schemas themselves, so one that only the source's parser accepts is still worth serving. */
+async function importVersion(
+  to: RegistryTransport,
+  entity: VersionEntity,
+  { onWarning }: ImportOptions,
+): Promise<void> {
+  const path = `${subjectPath('subjects', entity.subject)}/versions`;
+  try {
+    await callRegistry(to, 'POST', path, entity);
+  } catch (error) {
+    if (!(error instanceof RegistryError) || error.code !== INVALID_SCHEMA) throw error;
+    await callRegistry(to, 'POST', `${path}?verbatim=true`, entity);
+    onWarning?.(
+      `${keyOf(entity)} is served to clients as it is, but Flotilla cannot compare or decode with it (${error.message})`,
+    );
+  }
+}
+
+async function importConfig(
+  to: RegistryTransport,
+  subject: string | null,
+  config: object,
+  { onWarning }: ImportOptions,
+): Promise<void> {
+  const fields = Object.entries(config).filter(([, value]) => value !== null);
+  const sent = fields.filter(([key]) => SENT_CONFIG.test(key));
+  if (sent.length > 0) await callRegistry(to, 'PUT', subjectPath('config', subject), Object.fromEntries(sent));
+  for (const [key, value] of fields)
+    if (!SENT_CONFIG.test(key) && value !== false)
+      onWarning?.(`the config ${key} of ${subject ?? 'the registry'} is not supported and was left out`);
 }
 
 function explained<Result>(context: string, work: Promise<Result>): Promise<Result> {

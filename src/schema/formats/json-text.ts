@@ -36,6 +36,16 @@ function checkSize(text: string): boolean {
   return hasSpace;
 }
 
+/** Unterminated strings and comments match too, which keeps the work linear. They stay for `JSON.parse` to refuse. */
+const STRING_OR_COMMENT = /"[^"\\]*(?:\\[^][^"\\]*)*"?|(\/\/[^\r\n]*|\/\*[^]*?\*\/)|\/\*[^]*/g;
+
+/** Blanks them, so that positions in error messages stay right. */
+export function withoutComments(text: string): string {
+  return text.replaceAll(STRING_OR_COMMENT, (token, comment: string | undefined) =>
+    comment === undefined ? token : ' '.repeat(token.length),
+  );
+}
+
 /** Checks the text and removes its white space. */
 export function compactJson(text: string): string {
   const hasSpace = checkSize(text);

@@ -17,12 +17,15 @@ import type { SchemaInput } from './input.ts';
 /** For all comparisons of one request. */
 export const CHECK_MS_MAX = 20_000;
 export const JOB_MS_MAX = 15_000;
+const UNPARSED_BYTES_MAX = 1 << 20;
 
 export interface Candidate {
   readonly source: SchemaSource;
   readonly content: SchemaContent;
   /** Why only an import may register it. */
   readonly flaw: string | null;
+  /** False: the text is kept as it is, and `flaw` says why it does not parse. */
+  readonly isParsed: boolean;
 }
 
 export class SchemaParser {
@@ -41,7 +44,10 @@ export class SchemaParser {
   /** What would be stored for `input`. Its references must exist in `state`. */
   async candidate(state: SchemaState, input: SchemaInput, normalize: boolean): Promise<Candidate> {
     const source = sourceOf(state, input);
-    const texts = await this.#run({ kind: 'texts', source });
+    const parsed = await this.#attempt({ kind: 'texts', source });
+    if (!parsed.ok && Buffer.byteLength(input.text) > UNPARSED_BYTES_MAX)
+      throw failure('invalid-schema', `Invalid schema: ${parsed.reason}`);
+    const texts = parsed.ok ? parsed.value : { canonical: input.text, normalized: input.text, flaw: parsed.reason };
     const byName = input.references.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     const normalized = { ...input, text: texts.normalized, references: byName };
     const stored = normalize ? normalized : { ...input, text: texts.canonical };
@@ -52,6 +58,7 @@ export class SchemaParser {
     return {
       source,
       flaw: texts.flaw,
+      isParsed: parsed.ok,
       content: { ...stored, fingerprint, normalizedFingerprint: this.#hash(normalized), guid },
     };
   }
@@ -63,8 +70,12 @@ export class SchemaParser {
     level: CompatibilityLevel,
     versions: readonly SubjectVersion[],
   ): Promise<readonly string[]> {
-    const compare = (source: SchemaSource, writer: SchemaSource): Promise<readonly string[]> =>
-      this.#run({ kind: 'incompatibilities', source, writer });
+    const compare = async (source: SchemaSource, writer: SchemaSource): Promise<readonly string[]> => {
+      const result = await this.#attempt({ kind: 'incompatibilities', source, writer });
+      return result.ok
+        ? result.value
+        : [`cannot be judged, because the stored version does not parse: ${result.reason}`];
+    };
     const deadline = this.ports.clock.now() + CHECK_MS_MAX;
     for (const { version, id } of level === 'NONE' ? [] : versions) {
       if (this.ports.clock.now() > deadline)
@@ -88,6 +99,12 @@ export class SchemaParser {
   }
 
   async #run<Job extends SchemaJob>(job: Job): Promise<SchemaJobResults[Job['kind']]> {
+    const result = await this.#attempt(job);
+    if (!result.ok) throw failure('invalid-schema', `Invalid schema: ${result.reason}`);
+    return result.value;
+  }
+
+  async #attempt<Job extends SchemaJob>(job: Job): Promise<Outcome<SchemaJobResults[Job['kind']]>> {
     const outcome = await this.#worker.run(job);
     if (outcome.kind === 'failed') throw new Error(`the thread that parses schemas failed: ${outcome.reason}`);
     if (outcome.kind === 'timeout')
@@ -95,9 +112,7 @@ export class SchemaParser {
         'unavailable',
         `the schema was not parsed or compared within ${JOB_MS_MAX} ms; retry, or simplify it`,
       );
-    const result = outcome.value as Outcome<SchemaJobResults[Job['kind']]>;
-    if (!result.ok) throw failure('invalid-schema', `Invalid schema: ${result.reason}`);
-    return result.value;
+    return outcome.value as Outcome<SchemaJobResults[Job['kind']]>;
   }
 
   #hash({ type, text, references, metadata }: SchemaInput): string {

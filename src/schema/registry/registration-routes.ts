@@ -77,7 +77,7 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
     const same = placement.id !== null || placement.deleted ? undefined : findSame(call, state, candidate, false);
     if (same !== undefined && (placement.version ?? same.version) === same.version)
       return versionEntity(call, state, { subject, ...same });
-    if (!isImport) refuseFlaw(candidate);
+    if (!isImport || !(candidate.isParsed || readFlag(call.query, 'verbatim'))) refuseFlaw(candidate);
     const compared = isImport || mode !== 'READWRITE' ? [] : versionsToCompare(state, subject);
     const reasons = await parser.incompatibilities(state, candidate.source, compatibility, compared);
     if (reasons.length > 0) {
@@ -105,7 +105,9 @@ async function register(call: RegistryCall): Promise<VersionEntity> {
 async function lookUp(call: RegistryCall): Promise<VersionEntity> {
   const [state, withDeleted] = [await call.store.current(), readFlag(call.query, 'deleted')];
   requireVersions(state, call.subject, withDeleted);
-  const same = findSame(call, state, await candidateOf(call, state, true), withDeleted);
+  const candidate = await candidateOf(call, state, true);
+  const same = findSame(call, state, candidate, withDeleted);
+  if (same === undefined && !candidate.isParsed) refuseFlaw(candidate);
   if (same === undefined) throw failure('schema-not-found', 'Schema not found');
   return versionEntity(call, state, { subject: call.subject, ...same });
 }

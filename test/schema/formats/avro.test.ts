@@ -37,6 +37,8 @@ describe('Avro text', () => {
     expect(parsed('AVRO', { ...field(['null', 'my-app.R']), namespace: 'my-app' }).flaw).toContain('hyphen');
     for (const namespace of ['db.2024', 'größe'])
       expect(parsed('AVRO', { ...field(['null', `${namespace}.R`]), namespace }).flaw).toContain(namespace);
+    for (const code of [field('int', { name: 'a; throw 1' }), record([], { name: 'a(){}' })])
+      expect(parsed('AVRO', code).flaw).toContain('invalid name');
     expect(parsed('AVRO', field('R', { default: {} })).flaw).toContain('the default contains itself');
     expect(parsed('AVRO', field(['R', { type: 'map', values: 'int' }], { default: {} })).flaw).toBeNull();
     expect(parsed('AVRO', { type: 'enum', name: 'E', symbols: ['constructor'] }).flaw).toBeNull();
@@ -58,8 +60,7 @@ describe('Avro text', () => {
     [field('constructor'), 'undefined type name'],
     [field(undefined), 'has no type'],
     [field(['int', 'int']), 'duplicate union branch'],
-    [field('int', { name: 'a; throw 1' }), 'invalid field name'],
-    [record([], { name: 'a(){}' }), 'invalid name'],
+    [field('int', { name: 'a.b' }), 'invalid field name'],
     ['['.repeat(101) + ']'.repeat(101), 'levels deep'],
     [record([], { doc: 'x'.repeat(2 ** 20) }), 'the limit is 1048576'],
   ])('refuses bad schema %#', (schema, reason) => {

@@ -111,3 +111,34 @@ it('an accepted change keeps every valid value valid', () => {
   expect(counts.accepted).toBeGreaterThan(PAIRS);
   expect(counts.refused).toBeGreaterThan(PAIRS / 4);
 });
+
+it('an accepted change to a member of a oneOf makes no valid object match twice', () => {
+  const properties = fc.dictionary(
+    fc.constantFrom('a', 'b'),
+    fc.constantFrom<unknown>(true, false, { const: 0 }, { const: 1 }),
+  );
+  const member = fc.record({ type: fc.constant('object'), properties, additionalProperties: fc.boolean() });
+  const options = [undefined, 0, 1, 2];
+  const values = options.flatMap((a) =>
+    options.flatMap((b) =>
+      [
+        { a, b },
+        { a, b, c: 0 },
+      ].map((each) => JSON.stringify(each)),
+    ),
+  );
+  let accepted = 0;
+  for (const [kept, old, next] of fc.sample(fc.tuple(member, member, properties), { numRuns: PAIRS, seed: 3 })) {
+    const [writer, reader] = [
+      parsed('JSON', { oneOf: [kept, old] }),
+      parsed('JSON', { oneOf: [kept, { ...old, properties: next }] }),
+    ];
+    if (reader.incompatibilities(writer).length > 0) continue;
+    accepted += 1;
+    expect(
+      values.filter((each) => writer.encode(each).ok && !reader.encode(each).ok),
+      writer.canonical + reader.canonical,
+    ).toEqual([]);
+  }
+  expect(accepted).toBeGreaterThan(PAIRS / 20);
+});

@@ -108,3 +108,36 @@ it('imports without the excluded subjects, and reserves their ids', async () => 
   expect(await target.code('GET /config/unwanted')).toBe(40_408);
   expect((await target.register('here', record('Here'))).id).toBe(id + 1);
 });
+
+it('imports a schema that does not parse here and a config that is unknown, and says so', async () => {
+  const cluster = source.cluster.neighbor('lenient', { nodes: 1 });
+  await cluster.startAll();
+  const target = serveRegistry(cluster);
+  const held = { schemaType: 'JSON', schema: '{"$ref": "other.json"}' };
+  const pages = {
+    '/subjects': ['s'],
+    '/subjects/s/versions': [1],
+    '/subjects/s/versions/1': { id: 7, ...held },
+    '/config/s': { compatibilityLevel: 'FULL', compatibilityGroup: 'major' },
+  };
+  const from = async (request) => {
+    const page = pages[request.target.split('?')[0]];
+    return { status: page ? 200 : 404, body: JSON.stringify(page ?? { error_code: 40_401, message: 'not found' }) };
+  };
+  for (const round of ['first', 'again']) {
+    const warnings: string[] = [];
+    await cluster.wait(
+      importRegistry(from, overKafka(cluster.client(round)), {
+        config: true,
+        onWarning: (text) => warnings.push(text),
+      }),
+    );
+    expect(warnings).toEqual([expect.stringContaining('other.json'), expect.stringContaining('compatibilityGroup')]);
+  }
+  expect(await target.ok('GET /schemas/ids/7')).toMatchObject(held);
+  expect(await target.ok('GET /config/s')).toEqual({ compatibilityLevel: 'FULL' });
+  for (const line of ['POST /subjects/s', 'POST /subjects/s/versions'])
+    expect((await target.ok(line, held)).id).toBe(7);
+  expect(await target.code('POST /subjects/new/versions?verbatim=true', held)).toBe(42_201);
+  expect(await target.code('POST /subjects/s/versions', { ...held, schema: '{}' })).toBe(40_901);
+});

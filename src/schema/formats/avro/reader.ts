@@ -3,7 +3,7 @@
  * spelling of Apache Avro's `Schema.toString`, so that a serializer's text finds a schema that was registered from a file.
  */
 import avsc from 'avsc';
-import { isObject, parseJson, sortedEntries } from '../json-text.ts';
+import { isObject, parseJson, sortedEntries, withoutComments } from '../json-text.ts';
 import type { JsonObject } from '../json-text.ts';
 import { elementBudget, FORMAT_LIMITS } from '../limits.ts';
 import { AvroEncoder } from './encoder.ts';
@@ -16,7 +16,8 @@ export interface ReadType {
   spell(sorted: boolean): unknown;
 }
 
-const TOLERATED_IN_NAMES = /-|(?![a-zA-Z])\p{L}|(?<=\.)\d/gu;
+const TOLERATED_IN_NAMES = /[^\w.]|(?<!\w)\d/gu;
+const EMPTY_NAME_PART = /(?<=\.)(?=\.|$)/g;
 const PRIMITIVE_TYPES: ReadonlyMap<unknown, AvroType> = new Map(PRIMITIVES.map((kind) => [kind, { kind }]));
 
 function properties(json: JsonObject, reserved: readonly string[], sorted: boolean): JsonObject {
@@ -53,7 +54,7 @@ export class AvroReader {
   readonly #budget = elementBudget();
 
   read(text: string): ReadType {
-    const [json, known] = [parseJson(text), this.#named.size];
+    const [json, known] = [parseJson(withoutComments(text)), this.#named.size];
     this.flaws = [];
     avsc.Type.forSchema(this.#forAvsc(json) as avsc.Schema, {
       registry: this.#checked,
@@ -84,9 +85,13 @@ export class AvroReader {
     if (typeof name === 'string' && name.length > FORMAT_LIMITS.nameLength)
       throw new Error(`a name has more than ${FORMAT_LIMITS.nameLength} characters`);
     if (typeof name !== 'string') return name;
-    const valid = name.replaceAll(TOLERATED_IN_NAMES, (character) => `_${character.codePointAt(0)}_`);
+    const valid = name
+      .replaceAll(TOLERATED_IN_NAMES, (character) => `_${character.codePointAt(0)}_`)
+      .replaceAll(EMPTY_NAME_PART, '_0_');
     if (valid !== name)
-      this.flaws.push(`invalid name: "${name}" has a hyphen, a letter outside ASCII, or a digit after a dot`);
+      this.flaws.push(
+        `invalid name: "${name}" has a hyphen or another character outside A-Z, a-z, 0-9 and _, or a part that starts with a digit`,
+      );
     return valid;
   }
 
@@ -110,8 +115,9 @@ export class AvroReader {
       name: this.#nameForAvsc(name),
       namespace: name.includes('.') ? undefined : this.#nameForAvsc(namespace ?? undefined),
     };
+    const symbol = (each: unknown): unknown => symbolForAvsc(this.#nameForAvsc(each));
     if (type === 'enum' && Array.isArray(json['symbols']))
-      return { ...named, symbols: json['symbols'].map(symbolForAvsc), default: symbolForAvsc(json['default']) };
+      return { ...named, symbols: json['symbols'].map(symbol), default: symbol(json['default']) };
     if (type === 'enum' || type === 'fixed' || !Array.isArray(fields)) return named;
     const checkable = fields.map((field: unknown) => {
       if (!isObject(field) || field['type'] === undefined) throw new Error(`a field of ${name} has no type`);

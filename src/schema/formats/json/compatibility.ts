@@ -4,6 +4,7 @@
  */
 import { member } from '../json-text.ts';
 import { checkDepth, FORMAT_LIMITS, stepBudget } from '../limits.ts';
+import type { Budget } from '../limits.ts';
 import { Verdicts } from '../verdicts.ts';
 import { assertionReasons, requiredBy, sizeRange } from './assertions.ts';
 import type { PatternTest } from './assertions.ts';
@@ -21,13 +22,28 @@ const isEmpty = (items: Iterable<unknown>): boolean => items[Symbol.iterator]().
 const itemSchema = ({ lists, single }: SchemaNode, index: number): SchemaNode =>
   lists.prefixItems?.[index] ?? single.items ?? ANYTHING;
 
+/** Follows references that have nothing beside them. */
+function resolved(node: SchemaNode): SchemaNode {
+  const target = node.single.$ref;
+  if (target === undefined || node.values !== null || Object.keys(node.assertions).length > 0) return node;
+  return children(node).size === 1 ? resolved(target) : node;
+}
+
 export class JsonComparison {
-  readonly #budget = stepBudget('comparing the schemas');
-  readonly #inclusions = new Verdicts(this.#budget);
-  readonly #equalities = new Verdicts(this.#budget);
+  readonly #budget: Budget;
+  readonly #inclusions: Verdicts;
+  readonly #equalities: Verdicts;
+  /** Compares two nodes of the writer. Verdicts are kept by node ids, which are unique only within one schema. */
+  #withinWriter: JsonComparison | null = null;
   readonly #patterns = new Patterns();
   readonly #test: PatternTest = (pattern, text) => this.#patterns.test(pattern, text, this.#budget);
   readonly #sizes = new Map<SchemaNode, number>();
+
+  constructor(budget: Budget = stepBudget('comparing the schemas')) {
+    this.#budget = budget;
+    this.#inclusions = new Verdicts(budget);
+    this.#equalities = new Verdicts(budget);
+  }
 
   /** @param writers the value matches all of them */
   reasons(reader: SchemaNode, writers: readonly SchemaNode[], path: string): readonly string[] {
@@ -139,7 +155,29 @@ export class JsonComparison {
         ];
         if ([...cases].every((each) => ours.some((node) => this.#excludes(node, each, depth + 1)))) return true;
       }
-    return writer.excluded.some((node) => this.#same(reader, node));
+    return writer.excluded.some(
+      (node) => this.#same(reader, node) || (kind === 'object' && this.#implies(reader, resolved(node), writer)),
+    );
+  }
+
+  /**
+   * Whether each value of the case that matches the reader's node also matches `other`, a node of the writer. The two may differ only
+   * in properties that the case lacks, or always fills as `other` demands.
+   */
+  #implies(reader: SchemaNode, other: SchemaNode, writer: Case): boolean {
+    this.#visit(reader, other);
+    if (other.values !== null || other.single.unevaluatedProperties !== undefined) return false;
+    if (valueKey(reader.assertions) !== valueKey(other.assertions)) return false;
+    const [ours, theirs] = [children(reader), children(other)];
+    const within = (this.#withinWriter ??= new JsonComparison(this.#budget));
+    within.#withinWriter = within;
+    return [...new Set([...ours.keys(), ...theirs.keys()])].every((label) => {
+      if (this.#same(ours.get(label), theirs.get(label))) return true;
+      if (!label.startsWith('properties/')) return false;
+      const name = label.slice('properties/'.length);
+      const written = this.#propertySchemas(writer.nodes, name);
+      return this.#propertySchemas([other], name).every((node) => within.reasons(node, written, '').length === 0);
+    });
   }
 
   #propertySchemas(nodes: readonly SchemaNode[], name: string): readonly SchemaNode[] {

@@ -73,9 +73,22 @@ function opaqueOptions(key: string, value: { readonly type?: unknown }): unknown
   return key === 'options' && typeof value.type === 'string' ? { ...value, type: 'bytes' } : value;
 }
 
+function currentDescriptor(): protobuf.INamespace {
+  const json = JSON.parse(JSON.stringify(descriptor)) as typeof descriptor;
+  const { Edition, FieldOptions } = json.nested.google.nested.protobuf.nested;
+  Object.assign(Edition.values, { EDITION_UNSTABLE: 9999 });
+  Object.assign(FieldOptions.nested.FeatureSupport.fields, {
+    removalError: { type: 'string', id: 5, protoName: 'removal_error' },
+  });
+  return json as protobuf.INamespace;
+}
+
+/** protobufjs's `descriptor.proto`, with what Protobuf has added since. */
+export const DESCRIPTOR_JSON = currentDescriptor();
+
 /** Has the standard options. */
 export const DESCRIPTOR_ROOT = protobuf.Root.fromJSON(
-  JSON.parse(JSON.stringify(descriptor), opaqueOptions) as protobuf.INamespace,
+  JSON.parse(JSON.stringify(DESCRIPTOR_JSON), opaqueOptions) as protobuf.INamespace,
 );
 
 export const FILE_DESCRIPTOR = DESCRIPTOR_ROOT.lookupType('google.protobuf.FileDescriptorProto');

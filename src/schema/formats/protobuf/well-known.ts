@@ -1,9 +1,9 @@
 /** The files that clients import without registering them: `google/protobuf`, `google/type` and `confluent`. */
 import protobuf from 'protobufjs';
 import api from 'protobufjs/google/protobuf/api.json' with { type: 'json' };
-import descriptor from 'protobufjs/google/protobuf/descriptor.json' with { type: 'json' };
 import sourceContext from 'protobufjs/google/protobuf/source_context.json' with { type: 'json' };
 import types from 'protobufjs/google/protobuf/type.json' with { type: 'json' };
+import { DESCRIPTOR_JSON } from './descriptor.ts';
 
 export const DESCRIPTOR_PATH = 'google/protobuf/descriptor.proto';
 
@@ -11,7 +11,7 @@ const google = (name: string): string => `google/protobuf/${name}.proto`;
 
 /** In protobufjs's JSON form, with their imports. */
 const LIBRARY_FILES: ReadonlyMap<string, readonly [json: unknown, ...imports: string[]]> = new Map([
-  [DESCRIPTOR_PATH, [descriptor]],
+  [DESCRIPTOR_PATH, [DESCRIPTOR_JSON]],
   [google('source_context'), [sourceContext]],
   [google('type'), [types, google('any'), google('source_context')]],
   [google('api'), [api, google('type')]],
