@@ -110,10 +110,10 @@ export class PartitionImport {
     const gap =
       Math.min(logStart, records.length < BATCH_HEADER_SIZE ? Infinity : Number(records.readBigInt64BE(0))) - logEnd;
     if (gap <= 0) return [];
-    const markers = this.#markers(null);
-    return markers.length <= gap
-      ? markers
-      : `the source deleted ${gap} offsets while ${markers.length} transactions were open`;
+    const aborts = this.#markers(null);
+    return aborts.length <= gap
+      ? aborts
+      : `the source deleted ${gap} offsets while ${aborts.length} transactions were open`;
   }
 
   #whenWritable(owner: ImportOwner, done: Done, write: () => void): void {

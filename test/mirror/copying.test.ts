@@ -100,7 +100,7 @@ it('keeps the copy of a source topic that is deleted or recreated', async () => 
   expect(await target.read('t')).toEqual(['0:new', '1:newer']);
 });
 
-it('stops when retention overtakes it after the first copy, also before the first record, but not when retention only reaches it', async () => {
+it('stops when retention overtakes it after the first copy, even an empty one, but not when retention only reaches it', async () => {
   const rig = await MirrorRig.start();
   const { source, target } = rig;
   for (const topic of ['behind', 'empty', 'level']) await source.topic(topic);
