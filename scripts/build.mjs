@@ -97,6 +97,9 @@ const apart = {
     bundler.onResolve({ filter: /\/schema\/registry\/index\.ts$/ }, ({ kind }) =>
       kind === 'dynamic-import' ? { path: './schema-registry.js', external: true } : undefined,
     );
+    bundler.onResolve({ filter: /\/log\/tools\/index\.ts$/ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { path: './embedded-log.js', external: true } : undefined,
+    );
     // The registry, the HTTP API and the CLI share one copy of the parsers.
     bundler.onResolve({ filter: /\/formats\/index\.ts$/ }, ({ kind }) =>
       kind === 'entry-point' ? undefined : { path: './schema-formats.js', external: true },
@@ -184,6 +187,16 @@ async function buildBundles() {
     stdin: { contents: await zstdModule() },
     outfile: join(target, 'zstd.js'),
     sourcemap: false,
+  });
+  await build({
+    ...common,
+    outdir: target,
+    plugins: [...plugins, onlyUsedFiles],
+    entryPoints: { 'embedded-log': 'src/log/tools/index.ts' },
+    // It imports the user's machine, which may be an ES module.
+    supported: {},
+    sourcemap: false,
+    lineLimit: 200,
   });
   buildLazyPackages(target);
   for (const [name, entry] of Object.entries(entries))

@@ -8,6 +8,7 @@ import { withOutput } from './program-shared.ts';
 import { certCommand } from './program-cert.ts';
 import { faultCommands } from './program-fault.ts';
 import { logStatusCommand } from './program-log-status.ts';
+import { embeddedLogCommands } from './program-log.ts';
 
 export type SetExitCode = (code: number) => void;
 
@@ -197,7 +198,8 @@ function wireCommand(): Command {
 }
 
 function logCommand(setExitCode: SetExitCode): Command {
-  const log = new Command('log').description('inspect files in a data directory, or an embedded log');
+  const log = new Command('log').description('run and use an embedded log, or inspect files in a data directory');
+  for (const command of embeddedLogCommands()) log.addCommand(command);
   log.addCommand(logStatusCommand(setExitCode));
   log
     .command('dump')

@@ -57,7 +57,7 @@ export async function runCli(args: readonly string[]): Promise<number> {
   let exitCode: number = EXIT.ok;
   // Timers of the ports keep no process alive: a command that waits must not just end.
   const awake = setInterval(() => undefined, 1 << 30);
-  watchOutput(args[0] !== 'produce');
+  watchOutput(args[0] !== 'produce' && !(args[0] === 'log' && (args[1] === 'append' || args[1] === 'serve')));
   try {
     // A program of its own, down to its help.
     if (args[0] === 'chaos') return await (await import('./commands/chaos.ts')).chaos(args.slice(1));

@@ -276,14 +276,13 @@ export class ReplicatedGroup implements Group {
     this.#trim();
   }
 
-  async withoutTrimming<T>(work: () => Promise<T>): Promise<T> {
+  /** Returns the function that ends the hold. */
+  holdTrimming(): () => void {
     this.#trimHolds += 1;
-    try {
-      return await work();
-    } finally {
+    return () => {
       this.#trimHolds -= 1;
       this.#trim();
-    }
+    };
   }
 
   #trim(): void {

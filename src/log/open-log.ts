@@ -11,7 +11,7 @@ import { checkMachineOptions, MACHINE_SETTINGS, MachineRunner } from './machine/
 import type { MachineCalls, MachineOptions } from './machine/index.ts';
 import { openGroup } from './open-group.ts';
 import { checkOptions } from './options.ts';
-import { ClientService, serveLog, serveMachine } from './remote/index.ts';
+import { ClientService, serveAdmin, serveLog, serveMachine } from './remote/index.ts';
 
 export interface Lifetime {
   /** Hands leadership over, rejects the pending calls as `closed`, and releases the directory and the port. */
@@ -46,15 +46,19 @@ export async function openLogOn(
     closed: group.closed.then((error) => (error.code === 'closed' ? null : error)),
   };
   const service = new ClientService(group);
+  const backups = backupApi(group);
   if (machine === undefined) {
     const calls = logApi(group);
     serveLog(service, group, calls);
-    return { ...calls, ...adminApi(group), ...backupApi(group), ...lifetime };
+    const admin = adminApi(group);
+    serveAdmin(service, admin, backups);
+    return { ...calls, ...admin, ...backups.calls, ...lifetime };
   }
   const runner = new MachineRunner(group, { ...options, machine });
   // Before the state is restored: meanwhile this replica answers for its status, and passes leadership on.
   const admin = machineAdminApi(group, () => runner.status());
   serveMachine(service, runner);
+  serveAdmin(service, admin, backups);
   await runner.start();
-  return { ...runner.calls, ...admin, ...backupApi(group), ...lifetime };
+  return { ...runner.calls, ...admin, ...backups.calls, ...lifetime };
 }

@@ -1,6 +1,7 @@
 /** Backups, and new groups from a backup or a survivor. */
 import { describe, expect, it } from 'vitest';
-import { recoverLogOn, restoreLogOn } from '../../src/log/backup/index.ts';
+import { recoverLogOn, restoreLogOn, saveBackup } from '../../src/log/backup/index.ts';
+import { ADMIN, openClient } from '../../src/log/remote/index.ts';
 import { bytes, contents } from './harness.ts';
 import { counter, SimMachines } from './machine/sim-machines.ts';
 
@@ -199,6 +200,42 @@ it('recovers all logs of a survivor, says what may be lost, and ignores old memb
   await nodes.world.runFor(2000);
   expect(await nodes.totals([1])).toEqual([7]);
   expect(await nodes.run(contents(await nodes.open(1, { ...ALONE, name: 'events' })))).toEqual(['event']);
+});
+
+describe('a backup over the network', () => {
+  const connect = (nodes) =>
+    nodes.run(openClient(nodes.ports(5), { servers: nodes.ids.map((id) => `node${id}:7000`) }));
+
+  it('starts again on another member if its own dies', async () => {
+    const { nodes } = await backedUp();
+    const client = await connect(nodes);
+    let starts = 0;
+    async function* parts() {
+      for await (const part of client.stream(ADMIN.backup, () => null)) {
+        if ('start' in part) starts += 1;
+        else if (starts === 1) nodes.world.machine(client.servers.current.server.host).kill();
+        yield part;
+      }
+    }
+    await nodes.run(saveBackup(nodes.ports(5), '/backup', parts()));
+    nodes.killAll();
+    await nodes.restore(1, nodes.machine(5).disk.durableBytes('/backup'), ALONE);
+    await nodes.start(1, tokens, ALONE);
+    expect([starts, await nodes.totals([1])]).toEqual([2, [3]]);
+  });
+
+  it('counts against the limit and holds trimming only while its client lives', async () => {
+    const { nodes } = await backedUp(1);
+    const [client, log] = [await connect(nodes), nodes.logs[1]];
+    for (let count = 0; count < 4; count += 1) await nodes.run(client.stream(ADMIN.backup, () => null).next());
+    await expect(nodes.backup(1)).rejects.toMatchObject({ code: 'overloaded' });
+    await nodes.run(log.snapshot());
+    expect(log.status().logStart).toBe(0);
+    nodes.machine(5).kill();
+    await nodes.world.runFor(1000);
+    expect(log.status().logStart).toBeGreaterThan(0);
+    await nodes.backup(1);
+  });
 });
 
 describe('changes nothing', () => {

@@ -1,34 +1,28 @@
 /** `backup`: copies this replica's newest snapshot and the committed batches after it. Commands continue, and trimming waits. */
 import { present, termBefore } from '../../../raft/index.ts';
 import type { Offset } from '../../../raft/index.ts';
-import type { DiskFile } from '../../../storage/index.ts';
 import { LogError, storageError } from '../errors.ts';
 import type { ReplicatedGroup } from '../group.ts';
 import { Guard } from '../guard.ts';
 import { checkNames, invalid } from '../options.ts';
-import type { BackupCalls, BackupInfo } from './api.ts';
+import { abortError } from '../pending-calls.ts';
+import type { BackupCalls } from './api.ts';
 import { encodeBackup } from './backup-file.ts';
 import { batchRuns } from './log-copy.ts';
-import { checkPath, isWithin, parentOf } from './paths.ts';
+import { checkPath, isWithin } from './paths.ts';
+import { saveBackup } from './save-backup.ts';
+import type { BackupPart } from './save-backup.ts';
 
 const BACKUPS_MAX = 4;
-/** One sync of a whole large file would hold up the journal's. */
-const SYNC_BYTES = 16 << 20;
 
-async function writeChunks(file: DiskFile, chunks: AsyncIterable<Buffer>): Promise<number> {
-  let position = 0;
-  await file.truncate(0);
-  for await (const chunk of chunks) {
-    await file.write([chunk], position);
-    if ((position % SYNC_BYTES) + chunk.length >= SYNC_BYTES) await file.datasync();
-    position += chunk.length;
-  }
-  await file.datasync();
-  return position;
+export interface Backups {
+  readonly calls: BackupCalls;
+  /** For a client that writes the file itself. */
+  parts(signal: AbortSignal | undefined): AsyncGenerator<BackupPart, void>;
 }
 
-/** Null: a snapshot from the leader has replaced the log meanwhile. */
-async function copyTo(file: DiskFile, group: ReplicatedGroup, guard: Guard): Promise<BackupInfo | null> {
+/** False: a snapshot from the leader has replaced the log meanwhile. */
+async function* copy(group: ReplicatedGroup, guard: Guard): AsyncGenerator<BackupPart, boolean> {
   const { replica, ledger, appliedFile, settings } = group;
   const stored = await group.openSnapshot();
   const start = stored?.end ?? 0;
@@ -36,7 +30,7 @@ async function copyTo(file: DiskFile, group: ReplicatedGroup, guard: Guard): Pro
   try {
     if (group.machineOf(settings.id)?.health === 'diverged')
       throw new LogError('refused', 'the majority contradicts the state of this replica: back up another node');
-    if (start > end || start < log.logStart) return null;
+    if (start > end || start < log.logStart) return false;
     const snapshot = stored && {
       end: start,
       term: present(termBefore(replica.core, start as Offset), 'the term at a snapshot'),
@@ -53,64 +47,65 @@ async function copyTo(file: DiskFile, group: ReplicatedGroup, guard: Guard): Pro
       applied: appliedFile.record,
     };
     const chunks = encodeBackup({ head, state: stored?.chunks ?? [], batches: batchRuns(log, start, end) });
-    return { offset: end, term, bytes: await writeChunks(file, guard.each(chunks)) };
+    yield { start: { offset: end, term } };
+    for await (const chunk of guard.each(chunks)) {
+      yield { chunk };
+      if (guard.stopped !== null) throw guard.stopped;
+    }
+    return true;
   } catch (error) {
-    if (start < log.logStart && guard.stopped === null) return null;
-    throw error;
+    if (start < log.logStart && guard.stopped === null) return false;
+    throw storageError(error);
   } finally {
     await stored?.close();
   }
 }
 
-async function writeBackup(group: ReplicatedGroup, path: string, guard: Guard): Promise<BackupInfo> {
-  const { disk, random } = group.host.ports;
-  if (!(await disk.exists(parentOf(path)))) throw invalid(`the directory ${parentOf(path)} does not exist`);
-  const temporary = `${path}.${Buffer.from(random.bytes(4)).toString('hex')}.tmp`;
-  const file = await disk.open(temporary, 'exclusive');
-  const copy = async (): Promise<BackupInfo> => {
-    try {
-      for (;;) {
-        await guard.wait(group.barrier());
-        const info = await group.withoutTrimming(() => copyTo(file, group, guard));
-        if (info !== null) return info;
-      }
-    } finally {
-      await file.close();
-    }
-  };
+async function* partsOf(
+  group: ReplicatedGroup,
+  running: Set<Guard>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<BackupPart, void> {
+  if (running.size >= BACKUPS_MAX) throw new LogError('overloaded', `${BACKUPS_MAX} backups are running`);
+  if (signal?.aborted === true) throw abortError(signal);
+  const guard = new Guard();
+  const abort = (): void => guard.stop(abortError(present(signal, 'the signal that aborted')));
+  const resumeTrimming = group.holdTrimming();
+  running.add(guard);
+  signal?.addEventListener('abort', abort);
   try {
-    const info = await copy();
-    await disk.rename(temporary, path);
-    await disk.syncDirectory(parentOf(path));
-    group.sink.log('info', 'backup written', { path, ...info });
-    return info;
+    do await guard.wait(group.barrier());
+    while (!(yield* copy(group, guard)));
   } finally {
-    if (await disk.exists(temporary)) await disk.removeFile(temporary);
+    signal?.removeEventListener('abort', abort);
+    running.delete(guard);
+    resumeTrimming();
   }
 }
 
-export function backupApi(group: ReplicatedGroup): BackupCalls {
-  const running = new Map<Guard, Promise<unknown>>();
+export function backupApi(group: ReplicatedGroup): Backups {
+  const { ports } = group.host;
+  const running = new Set<Guard>();
+  const writes = new Set<Promise<unknown>>();
   /** A failed store ends no disk call, so a backup cannot even clean up. */
   const halted = new Guard();
   group.onStop(async () => {
-    if (running.size === 0) return;
-    for (const guard of running.keys()) guard.stop(present(group.stopped, 'the reason of a stop'));
+    for (const guard of running) guard.stop(present(group.stopped, 'the reason of a stop'));
+    if (writes.size === 0) return;
     void group.host.halted.then((error) => halted.stop(error));
-    await Promise.allSettled(running.values());
+    await Promise.allSettled(writes);
   });
-  return {
-    async backup(file, options = {}) {
-      checkNames('backup', options, ['signal']);
-      const path = checkPath(group.host.ports, 'file', file);
-      if (isWithin(path, group.settings.directory)) throw invalid(`${path} must be outside of the log's directory`);
-      if (group.stopped !== null) throw group.stopped;
-      if (running.size >= BACKUPS_MAX) throw new LogError('overloaded', `${BACKUPS_MAX} backups are running`);
-      return await Guard.until(options.signal, (guard) => {
-        const written = halted.wait(writeBackup(group, path, guard)).finally(() => running.delete(guard));
-        running.set(guard, written);
-        return written.then(undefined, (error: unknown) => Promise.reject(storageError(error) as Error));
-      });
-    },
+  const parts: Backups['parts'] = (signal) => partsOf(group, running, signal);
+  const backup: BackupCalls['backup'] = async (file, options = {}) => {
+    checkNames('backup', options, ['signal']);
+    const path = checkPath(ports, 'file', file);
+    if (isWithin(path, group.settings.directory)) throw invalid(`${path} must be outside of the log's directory`);
+    if (group.stopped !== null) throw group.stopped;
+    const written = halted.wait(saveBackup(ports, path, parts(options.signal)));
+    writes.add(written);
+    const info = await written.finally(() => writes.delete(written));
+    group.sink.log('info', 'backup written', { path, ...info });
+    return info;
   };
+  return { calls: { backup }, parts };
 }

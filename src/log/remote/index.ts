@@ -1,4 +1,6 @@
 /** Remote clients of an embedded log, and the members' side of them. */
+export { ADMIN, serveAdmin } from './admin-methods.ts';
+export type { Change } from './admin-methods.ts';
 export type { ConnectOptions, RemoteLog } from './api.ts';
 export type { LogClient } from './client.ts';
 export { connectLogOn, openClient, remoteLog } from './connect.ts';
