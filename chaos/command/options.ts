@@ -215,6 +215,7 @@ function checkLogShape(shape: Partial<LogShape>): void {
       'divergences',
       'recoveries',
       'stallMs',
+      'clients',
       'tailBytes',
     ].includes(name)
       ? 0
@@ -223,7 +224,7 @@ function checkLogShape(shape: Partial<LogShape>): void {
       name,
       JSON.stringify(value),
       least,
-      ['nodes', 'voters', 'stores', 'plainLogs'].includes(name) ? NODES_MAX : 2 ** 30,
+      ['nodes', 'voters', 'stores', 'plainLogs', 'clients'].includes(name) ? NODES_MAX : 2 ** 30,
     );
   }
 }

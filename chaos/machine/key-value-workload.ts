@@ -4,8 +4,10 @@ import type { Command, Result, State } from '../../examples/key-value/machine.js
 import { millis } from '../../raft/index.ts';
 import type { Random } from '../../raft/index.ts';
 import type { Machine, MachineSettings } from '../../src/log/machine/index.ts';
-import type { LogNodes, Process } from './log-nodes.ts';
+import type { RemoteLog } from '../../src/log/remote/index.ts';
+import type { Handle, LogNodes, Process } from './log-nodes.ts';
 import { MachineWorkload } from './machine-workload.ts';
+import { Watcher } from './watcher.ts';
 
 const KEYS = 4;
 const invariant = ({ entries, leases }: State): boolean =>
@@ -43,6 +45,7 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
   readonly #padding: number;
   readonly #stallMs: number;
   readonly #revisions = new Map<string, number>();
+  readonly #watchers = new Map<number, Watcher>();
   #lease = 0;
 
   constructor(nodes: LogNodes, name: string, settings: MachineSettings, { padding, upgrades, stallMs }: KeyValueShape) {
@@ -62,9 +65,24 @@ export class KeyValueWorkload extends MachineWorkload<State, Command, Result> {
     return { ...settings, machine: { ...machine, apply } };
   }
 
+  override opened(process: Process, log: Handle): void {
+    if (process.isRemote === true || process.node === 1)
+      this.#watchers.set(
+        process.node,
+        new Watcher(this.nodes, process, log as Handle & RemoteLog, () => this.newest()),
+      );
+  }
+
+  override async probe(node: number): Promise<boolean> {
+    if (!(await super.probe(node))) return false;
+    await this.#watchers.get(node)?.reaches(this.newest());
+    return true;
+  }
+
   /** Makes one random call. */
   act(node: number, random: Random, abortMs: number | undefined): Promise<unknown> {
     const roll = random.below(40);
+    if (roll < 14 && this.nodes.clients.has(node)) return this.query(node, false);
     if (roll === 0) return this.snapshot(node);
     if (roll === 13) return this.backup(node, { kind: 'backup' });
     if (roll < 14) return this.query(node, roll < 4);

@@ -16,6 +16,7 @@ import { recorderOf, runLogs } from './log-run.ts';
 import type { FaultPlan } from './log-run.ts';
 import { watchLogTime } from './log-time.ts';
 import { PlainWorkload } from './plain-workload.ts';
+import { closeClients, connectClients } from './remote-clients.ts';
 import { checkRecovery, checkRestore } from './restore-check.ts';
 import { drawRollout } from './rollout.ts';
 import type { Call } from './workload.ts';
@@ -26,6 +27,8 @@ export interface LogShape extends FaultPlan, KeyValueShape {
   /** Named logs that run the key-value example. */
   readonly stores: number;
   readonly plainLogs: number;
+  /** Remote clients, each of which uses every store and plain log. */
+  readonly clients: number;
   /** 1: with three voters or more, a further log has a diverged replica. */
   readonly divergences: number;
   /** 1: the run ends with a power loss of all nodes, and `recoverLog`. */
@@ -98,6 +101,7 @@ export function drawLogShape(random: Random, fixed: Partial<LogShape> = {}): Log
     closeTimeoutMs: oneOf(random, 3, 5000, 5000),
     divergences: oneOf(random, 0, 0, 0, 1),
     recoveries: oneOf(random, 0, 0, 1),
+    clients: oneOf(random, 0, 2, 2, 3),
     ...fixed,
   };
 }
@@ -106,6 +110,7 @@ export function smallerLogShapes({ sizes }: LogShape): readonly ((shape: LogShap
   return [
     ({ stores }) => (stores > 0 ? { plainLogs: 0 } : {}),
     ({ plainLogs }) => ({ stores: plainLogs > 0 ? 0 : 1 }),
+    () => ({ clients: 0 }),
     () => ({ padding: 0 }),
     () => ({ creepMs: 0 }),
     () => ({ upgrades: 0 }),
@@ -120,20 +125,17 @@ export function smallerLogShapes({ sizes }: LogShape): readonly ((shape: LogShap
 }
 
 function startBursts(
-  { world }: LogNodes,
+  nodes: LogNodes,
   shape: LogShape,
   user: { readonly name: string; act(node: number, random: Random, abortMs: number | undefined): unknown },
 ): void {
+  const { world } = nodes;
   const end = world.now() + shape.milliseconds;
   const random = world.random.fork(user.name);
   const burst = (): void => {
     if (world.now() >= end) return;
     for (let left = oneOf(random, 1, 1, 1, 2, 5); left > 0; left -= 1)
-      user.act(
-        1 + random.below(shape.nodes),
-        random,
-        random.below(10) === 0 ? 300 * random.fraction() ** 4 : undefined,
-      );
+      user.act(nodes.drawCaller(random), random, random.below(10) === 0 ? 300 * random.fraction() ** 4 : undefined);
     world.after(-shape.everyMs * Math.log(1 - random.fraction()), burst);
   };
   world.after(0, burst);
@@ -174,11 +176,15 @@ export async function logCampaign({
     for (const user of diverged === null ? workloads : [...workloads, diverged]) startBursts(nodes, shape, user);
   };
   const finish = async (): Promise<void> => {
+    await closeClients(nodes);
     await diverged?.check();
     if (shape.recoveries > 0) await checkRecovery(nodes, workloads);
     for (const workload of workloads) await checkRestore(nodes, workload);
   };
-  const prepare = async (): Promise<void> => await diverged?.prepare();
+  const prepare = async (): Promise<void> => {
+    await diverged?.prepare();
+    await connectClients(nodes, workloads, shape.clients, timeoutMs);
+  };
   const run = { nodes, workloads, shape, decisions, prepare, begin, finish, victim: diverged?.node };
   onRecorder?.(recorderOf(run));
   const result = await runLogs(run);

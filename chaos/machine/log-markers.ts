@@ -35,6 +35,11 @@ export const LOG_MARKERS: Readonly<Record<string, (seen: Seen) => boolean>> = {
   'call-closed': returned('closed'),
   'call-disk-full': returned('disk-full'),
   'outcome-unknown': returned('outcome-unknown'),
+  'client-outlasted-fault': ({ calls }) =>
+    calls.some(
+      ({ process, outcome, calledAt, returnedAt }) =>
+        process.isRemote === true && outcome === 'done' && (returnedAt ?? 0) - calledAt > 1000,
+    ),
   'append-conflict': returned('conflict'),
   'entry-trimmed': returned('trimmed'),
 };

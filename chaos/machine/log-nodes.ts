@@ -3,6 +3,7 @@
  *
  * Like a supervised application, a process exits when one of its logs stops. Only a disk fault excuses that.
  */
+import type { Random } from '../../raft/index.ts';
 import type { GroupAdmin } from '../../src/log/admin/index.ts';
 import type { LogOptions, LogPorts, Sizes } from '../../src/log/contract.ts';
 import { LogError } from '../../src/log/errors.ts';
@@ -23,6 +24,7 @@ export interface Process {
   readonly name: string;
   readonly ports: LogPorts;
   readonly logs: Map<string, Handle>;
+  readonly isRemote?: boolean;
   isStopping: boolean;
 }
 
@@ -72,6 +74,8 @@ export function isTransient(error: unknown): error is LogError {
 
 export class LogNodes extends SimNodes {
   readonly users: LogUser[] = [];
+  /** Their handles are those of `connectLog`, without the calls of a member. */
+  readonly clients = new Map<number, Process>();
   /** Requests that the group carried out, by kind. */
   readonly granted = new Set<
     GroupRequest['request'] | 'upgrade' | 'restore' | 'second restore' | 'recovery' | 'divergence' | 'wrong clock'
@@ -140,11 +144,21 @@ export class LogNodes extends SimNodes {
   }
 
   process(node: number): Process | null {
-    return this.#processes.get(node) ?? null;
+    return this.#processes.get(node) ?? this.clients.get(node) ?? null;
   }
 
   isAlive(process: Process): boolean {
-    return this.#processes.get(process.node) === process;
+    return this.process(process.node) === process;
+  }
+
+  /** The nodes and the remote clients. */
+  callers(): readonly number[] {
+    return [...this.numbers(), ...this.clients.keys()];
+  }
+
+  drawCaller(random: Random): number {
+    const callers = this.callers();
+    return callers[random.below(callers.length)] ?? 1;
   }
 
   isWhole(): boolean {

@@ -119,7 +119,7 @@ async function recover({ nodes, workloads }: LogRun<FaultPlan>): Promise<void> {
   for (let left = PROBES_MAX; ; left -= 1) {
     const open = new Set<string>();
     for (const workload of workloads) {
-      for (const node of nodes.numbers()) {
+      for (const node of nodes.callers()) {
         const what = `${workload.name} on node ${node}`;
         open.add(what);
         void workload.probe(node).then((worked) => worked && open.delete(what));

@@ -23,13 +23,19 @@ type Input<Command> =
   | { readonly kind: 'query' | 'stale query' | 'snapshot' | 'backup' | RolloutStep['kind'] };
 type Log<State, Command> = Handle & MachineAdmin & MachineCalls<State, Envelope<Command>, unknown>;
 
+interface Reading {
+  readonly text: string;
+  readonly index: number;
+  readonly version: number;
+}
+
 export const EMPTY_COMMAND = 'empty command';
 const SHOWN = 200;
 
 export class MachineWorkload<State, Command, Result> extends Workload<Log<State, Command>, Input<Command>> {
   readonly history: MachineHistory<State, Command, Result>;
   readonly #settings: MachineSettings;
-  readonly #readers = new WeakMap<Process, (state: State, index: number, version: number) => string>();
+  readonly #readers = new WeakMap<Process, (state: State) => Reading>();
   readonly #subject: Subject<State, Command, Result>;
   /** The nodes whose next start runs the new code. */
   readonly #deployed = new Set<number>();
@@ -56,14 +62,25 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
     if (this.#subject.previous !== undefined && !this.#deployed.has(process.node) && this.#upgrades === 0)
       this.#runsPrevious.add(process);
     const { machine, read } = this.history.watch(process.node, this.#runsPrevious.has(process));
-    this.#readers.set(process, read);
+    const status = (): ReturnType<Log<State, Command>['machineStatus']> => {
+      const log = process.logs.get(this.name) as Log<State, Command> | undefined;
+      // A client can be faster than `openLog`. It asks again after this error.
+      if (log === undefined) throw new LogError('timeout', 'the application has no handle yet');
+      return log.machineStatus();
+    };
+    const reading = (state: State): Reading => {
+      const { commands: index, version } = status();
+      return { text: read(state, index, version), index, version };
+    };
+    this.#readers.set(process, reading);
+    const queries = { reading, index: () => status().commands };
     const onDivergence = ({ offset, local, remote }: Divergence): void =>
       this.nodes.fail(
         'S1',
         `the snapshots of nodes ${local.id} and ${remote.id} at offset ${offset} have different hashes: ` +
           'equal states must give equal hashes, and later commands must not change what capture returns',
       );
-    return { ...this.#settings, machine, onDivergence };
+    return { ...this.#settings, machine: { ...machine, queries }, onDivergence };
   }
 
   submit(
@@ -93,17 +110,10 @@ export class MachineWorkload<State, Command, Result> extends Workload<Log<State,
   query(node: number, stale: boolean): Promise<Call<unknown> | null> {
     return this.call(node, { kind: stale ? 'stale query' : 'query' }, async (log, _options, process) => {
       const least = { ...this.#seen };
-      const { text, index, version } = await log.query(
-        (state) => {
-          const { commands, version: current } = log.machineStatus();
-          return {
-            text: this.#readers.get(process)?.(state, commands, current) ?? '',
-            index: commands,
-            version: current,
-          };
-        },
-        { stale },
-      );
+      const read = this.#readers.get(process);
+      const { text, index, version } = await (read === undefined
+        ? log.query<Reading>('reading')
+        : log.query(read, { stale }));
       if (stale) return text;
       // The search of `judge` compares states, and so cannot see that a command without an effect is missing.
       if (index < least.index || version < least.version)

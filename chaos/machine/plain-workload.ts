@@ -52,7 +52,7 @@ export class PlainWorkload extends Workload<LogCalls, Input> {
   /** Makes one random call. */
   act(node: number, random: Random, abortMs: number | undefined): Promise<unknown> {
     const recent = Math.max(0, this.#last - random.below(random.below(2) === 0 ? 3 : 40));
-    if (random.below(30) === 0) return this.backup(node, 'backup');
+    if (random.below(30) === 0 && !this.nodes.clients.has(node)) return this.backup(node, 'backup');
     const roll = random.below(20);
     if (roll < 4) return this.readAround(this.#append(node, { count: 1 }), random, (reader) => this.#bounds(reader));
     if (roll < 9) return this.#append(node, { count: roll < 6 ? 1 : 2 + random.below(4) }, abortMs);
@@ -87,9 +87,11 @@ export class PlainWorkload extends Workload<LogCalls, Input> {
       if (typeof input === 'string' || base === undefined) continue;
       if (outcome === 'failed' || output === CONFLICT)
         violated('G1a', `${this.textOf(call)}, but it is at offset ${base}`);
-      if (base < (newest.get(process) ?? 0))
+      // An append whose connection was lost may commit after those that went to the next server.
+      const isOrdered = process.isRemote !== true || outcome === 'done';
+      if (isOrdered && base < (newest.get(process) ?? 0))
         violated('D4', `${this.textOf(call)} overtook an earlier append of ${process.name}`);
-      newest.set(process, base);
+      if (isOrdered) newest.set(process, base);
       if (input.after === undefined) continue;
       for (let offset = (input.after ?? -1) + 1; offset < base; offset += 1)
         if (this.#entries.has(offset)) violated('S8', `${this.textOf(call)}, although offset ${offset} holds an entry`);

@@ -71,7 +71,7 @@ export abstract class Workload<Log = unknown, Input = unknown> implements LogUse
     return this.calls.map((call) => {
       const { process, calledAt, returnedAt, outcome } = call;
       return {
-        who: `node${process.node} ${this.name}`,
+        who: `${process.isRemote === true ? process.name : `node${process.node}`} ${this.name}`,
         what: this.textOf(call),
         from: calledAt,
         until: returnedAt,
@@ -96,7 +96,7 @@ export abstract class Workload<Log = unknown, Input = unknown> implements LogUse
     random: Random,
     read: (node: number) => Promise<unknown>,
   ): Promise<void> {
-    const node = 1 + random.below(this.nodes.numbers().length);
+    const node = this.nodes.drawCaller(random);
     let left = READS_PER_WRITE_MAX;
     void write.then(() => {
       left = 0;
@@ -116,10 +116,12 @@ export abstract class Workload<Log = unknown, Input = unknown> implements LogUse
     abortMs?: number,
   ): Promise<Call<Input> | null> {
     const { nodes } = this;
-    const process = nodes
-      .numbers()
-      .map((step, _, all) => nodes.process(1 + ((node + step - 2) % all.length)))
-      .find((each) => each?.logs.has(this.name));
+    const process =
+      nodes.clients.get(node) ??
+      nodes
+        .numbers()
+        .map((step, _, all) => nodes.process(1 + ((node + step - 2) % all.length)))
+        .find((each) => each?.logs.has(this.name));
     if (process === null || process === undefined) return null;
     const { clock } = process.ports;
     await new Promise<void>((resolve) => clock.defer(resolve));
