@@ -1,6 +1,6 @@
 /**
- * `npm run task -- log:speed [flotilla] [etcd] [dledger] [failover]`: three processes of each system in turn, with 200-byte writes
- * through the leader. Each phase runs for ten seconds, after a warm-up of the same kind.
+ * `npm run task -- log:speed [PART…] [--seconds=10]`: three processes of each system in turn, with 200-byte writes through the leader.
+ * Each phase follows a warm-up of the same kind. In `etcd` and the `-remote` parts, a fourth process writes with the system's client.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { freePorts, nodeRandom } from '../../src/platform/runtime/index.ts';
 import { Figures, figureTable, percentile } from '../figure.ts';
 import type { Figure } from '../figure.ts';
-import { failoverPauses, flotilla } from './group.ts';
-import { runMember } from './member.ts';
+import { failoverPauses, flotilla, flotillaRemote } from './group.ts';
+import { runClient, runMember } from './member.ts';
 import { dledger, etcd } from './peers.ts';
 import { Processes } from './speed.ts';
 import type { Rig, Speed } from './speed.ts';
@@ -26,8 +26,10 @@ function speed(measure: (rig: Rig) => Promise<Speed>): Part {
 
 const PARTS: Readonly<Record<string, Part>> = {
   flotilla: speed(flotilla),
+  'flotilla-remote': speed(flotillaRemote),
   etcd: speed(etcd),
-  dledger: speed(dledger),
+  dledger: speed((rig) => dledger(rig, false)),
+  'dledger-remote': speed((rig) => dledger(rig, true)),
   failover: async (rig, figures) => {
     const pauses = await failoverPauses(rig);
     figures.add('pause after kill -9 of the leader, median', percentile(pauses, 0.5), 'ms');
@@ -35,9 +37,12 @@ const PARTS: Readonly<Record<string, Part>> = {
   },
 };
 
-async function main(names: readonly string[]): Promise<number> {
+async function main(args: readonly string[]): Promise<number> {
+  const option = args.find((arg) => /^--seconds=[1-9]\d{0,3}$/.test(arg));
+  const seconds = Number(option?.split('=')[1] ?? 10);
+  const names = args.filter((arg) => arg !== option);
   if (names.some((name) => !Object.hasOwn(PARTS, name))) {
-    console.error(`usage: npm run task -- log:speed [${Object.keys(PARTS).join('] [')}]`);
+    console.error(`usage: npm run task -- log:speed [${Object.keys(PARTS).join('] [')}] [--seconds=10]`);
     return 64;
   }
   const all: Figure[] = [];
@@ -47,9 +52,9 @@ async function main(names: readonly string[]): Promise<number> {
     const ports = await freePorts(6, '127.0.0.1', nodeRandom());
     const directory = mkdtempSync(join(tmpdir(), 'flotilla-log-speed-'));
     const processes = new Processes();
-    const figures = new Figures(name, name === 'dledger' ? 'os' : 'always', (figure) => all.push(figure));
+    const figures = new Figures(name, name.startsWith('dledger') ? 'os' : 'always', (figure) => all.push(figure));
     try {
-      await part({ directory, ports, seconds: 10, processes }, figures);
+      await part({ directory, ports, seconds, processes }, figures);
     } finally {
       await processes.kill();
       rmSync(directory, { recursive: true });
@@ -61,4 +66,5 @@ async function main(names: readonly string[]): Promise<number> {
 
 const [first, id, directory = '', ...voters] = process.argv.slice(2);
 if (first === 'member') await runMember(Number(id), directory, voters);
+else if (first === 'client') await runClient(Number(id), voters);
 else process.exitCode = await main(process.argv.slice(2));

@@ -1,5 +1,6 @@
-/** One process of a benchmarked `flotilla/log` group. It runs each task that its parent sends, and returns the result. */
-import { openLog } from '../../src/log/index.ts';
+/** One process of a benchmarked `flotilla/log` group, or its remote client. It runs each task that its parent sends, and returns the result. */
+import { connectLog, openLog } from '../../src/log/index.ts';
+import type { RemoteLog } from '../../src/log/index.ts';
 import type { Speed } from './speed.ts';
 
 const WINDOW = 2000;
@@ -20,7 +21,21 @@ export async function runMember(id: number, directory: string, voters: readonly 
       apply: (counts, { from }: Command) => (counts[from] = (counts[from] ?? 0) + 1),
     },
   });
-  let sent = await log.query((counts) => counts[id] ?? 0);
+  serveTasks(id, log, await log.query((counts) => counts[id] ?? 0), () => log.query(() => log.leadership().leader));
+}
+
+export async function runClient(id: number, voters: readonly string[]): Promise<void> {
+  const log = await connectLog<Command, number>({ servers: voters.map((voter) => voter.replace(/^\d+@/, '')) });
+  serveTasks(id, log, 0, () => Promise.resolve(null));
+}
+
+function serveTasks(
+  id: number,
+  log: Pick<RemoteLog<Command, number>, 'submit'>,
+  applied: number,
+  leader: Tasks['leader'],
+): void {
+  let sent = applied;
   const submit = async (): Promise<void> => {
     const expected = (sent += 1);
     const count = await log.submit({ from: id, text: TEXT });
@@ -48,7 +63,7 @@ export async function runMember(id: number, directory: string, voters: readonly 
     latencies: await oneByOne(seconds),
   });
   const tasks: Tasks = {
-    leader: () => log.query(() => log.leadership().leader),
+    leader,
     oneByOne,
     speed: (seconds) => round(seconds).then(() => round(seconds)),
   };

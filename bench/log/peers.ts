@@ -39,14 +39,17 @@ export function etcd({ directory, ports, seconds, processes }: Rig): Promise<Spe
   return speedOf(processes.start(join(bin, 'bench'), args, ['ignore', 'pipe', 'inherit']));
 }
 
-export function dledger({ directory, ports, seconds, processes }: Rig): Promise<Speed> {
+export function dledger({ directory, ports, seconds, processes }: Rig, isRemote: boolean): Promise<Speed> {
   const jars = jarsOfPom('bench/log/dledger/pom.xml');
-  succeed('Member.java cannot be compiled', 'javac', '-d', directory, '-cp', jars, 'bench/log/dledger/Member.java');
+  const sources = ['Member', 'Client'].map((name) => `bench/log/dledger/${name}.java`);
+  succeed('the drivers of DLedger cannot be compiled', 'javac', '-d', directory, '-cp', jars, ...sources);
   const peers = [0, 1, 2].map((index) => `n${index}-127.0.0.1:${ports[index]}`).join(';');
-  const members = [0, 1, 2].map((index) => {
-    const java = ['-Xmx1g', '-XX:+UseParallelGC', '-cp', `${directory}:${jars}`];
-    const args = [...java, 'Member', `n${index}`, peers, directory, String(seconds)];
-    return processes.start('java', args, ['ignore', 'pipe', 'inherit']);
-  });
+  const options = ['-Xmx1g', '-XX:+UseParallelGC', '-cp', `${directory}:${jars}`];
+  const java = (...args: string[]): ChildProcess =>
+    processes.start('java', [...options, ...args], ['ignore', 'pipe', 'inherit']);
+  const members = [0, 1, 2].map((index) =>
+    java('Member', `n${index}`, peers, directory, String(isRemote ? 0 : seconds)),
+  );
+  if (isRemote) members.push(java('Client', peers, String(seconds)));
   return Promise.race(members.map(speedOf));
 }

@@ -1,5 +1,5 @@
 // One of three DLedger members. The one that is elected appends 200-byte entries in its own process and prints the figures as JSON.
-// Arguments: ID PEERS DIRECTORY SECONDS
+// Arguments: ID PEERS DIRECTORY SECONDS. With 0 seconds, it only serves.
 import io.openmessaging.storage.dledger.DLedgerConfig;
 import io.openmessaging.storage.dledger.DLedgerServer;
 import io.openmessaging.storage.dledger.protocol.AppendEntryRequest;
@@ -62,6 +62,7 @@ public class Member {
     config.setMaxHeartBeatLeak(10);
     server = new DLedgerServer(config);
     server.startup();
+    if (args[3].equals("0")) Thread.currentThread().join();
     while (!server.getMemberState().isLeader()) Thread.sleep(100);
     Thread.sleep(3000);
     long nanos = Long.parseLong(args[3]) * 1_000_000_000L;
